@@ -18,6 +18,15 @@ const failUploads = (cluster: SimCluster) => {
 }
 const isLogged = (cluster: SimCluster, text: string) => cluster.trace.lines().some(line => line.includes(text))
 
+/** The letters in the quarantine directories of broker `id`. */
+function savedLetters(cluster: SimCluster, id: number): string {
+  const files = cluster.files(id).filter(({ path }) => /-stray\/\d+\.log$/.test(path))
+  const text = files.map(({ path }) => cluster.machine(id).readFile(path).toString('latin1')).join('')
+  return Array.from(text.matchAll(/([a-z])\1{399}/g), ([, letter]) => letter)
+    .sort()
+    .join('')
+}
+
 /** Replaces the only running replica with `id`. */
 async function electUnclean(cluster: SimCluster, orders: TieredPartition, id: number, before = () => {}) {
   await cluster.stop('graceful', orders.leader)
@@ -40,6 +49,7 @@ test.for([
     await electUnclean(cluster, orders, 5, () => cluster.machine(5).disk.failNext('open', fault))
     await orders.until(() => orders.replica()?.log.logEndOffset, 8)
     expect(isLogged(cluster, fault.code)).toBe(true)
+    expect(savedLetters(cluster, 5)).toBe('')
     await orders.write('x')
     expect([orders.ranges, await orders.readLetters()]).toEqual(['0-2 2-4 4-6 6-8', 'abcdefghx'])
   })
@@ -47,20 +57,28 @@ test.for([
 
 const KEPT_LOCALLY = { 'min.insync.replicas': '1', 'local.retention.bytes': '-1' }
 
-test('an unclean leader with other records at uploaded offsets discards them, and keeps the remote ones', () =>
+test.for([
+  { lost: 'defgh', failing: null },
+  { lost: 'd', failing: null },
+  { lost: 'defgh', failing: '-stray/' },
+  { lost: 'defgh', failing: 'orders-0/log-start' }
+])('a diverged unclean leader saves $lost and keeps the remote records (ENOSPC: $failing)', ({ lost, failing }) =>
   withTiering(async cluster => {
     const orders = await TieredPartition.create(cluster, [4, 5], KEPT_LOCALLY)
     await orders.write('abc')
     await orders.uploaded('0-2')
     await cluster.stop('graceful', 5)
     cluster.store.faultOf = () => 'unavailable'
-    await orders.write('defgh')
+    await orders.write(lost)
     await electUnclean(cluster, orders, 5)
     cluster.store.faultOf = () => null
     await orders.write('wxyz')
     await orders.until(() => orders.storedLetters(), 'abcwxy')
-    await electUnclean(cluster, orders, 4)
+    await electUnclean(cluster, orders, 4, () => {
+      if (failing !== null) cluster.machine(4).disk.failNext('open', { code: 'ENOSPC', path: failing })
+    })
     await orders.write('klm')
+    expect(savedLetters(cluster, 4)).toBe(`c${lost}`)
     cluster.start(5)
     await cluster.healed()
     await orders.until(() => orders.storedLetters(), 'abcwxykl')
@@ -70,7 +88,8 @@ test('an unclean leader with other records at uploaded offsets discards them, an
       'abcwxyklm',
       true
     ])
-  }))
+  })
+)
 
 test('an unclean leader that agrees with the remote segments keeps its records after them', () =>
   withTiering(async cluster => {

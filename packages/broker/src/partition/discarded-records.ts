@@ -1,4 +1,4 @@
-// Saves the records that a follower must truncate after an unclean election. They may have been acknowledged.
+// Saves the records that a replica must truncate after an unclean election. They may have been acknowledged.
 import { type Disk, DiskError, makeDurableDirectory, replaceWhole } from '@streambus/base'
 import { readBaseOffset } from '@streambus/protocol/records'
 import { findLastBatch, type Log } from '@streambus/storage-log'

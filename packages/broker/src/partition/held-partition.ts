@@ -1,5 +1,6 @@
 // An open replica with its current role on this broker: leader, follower or neither.
 import { assert, DiskError, mark } from '@streambus/base'
+import { isUnreadable } from '@streambus/storage-log'
 import type { PartitionImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import type { NotLed } from './commit-queue.ts'
@@ -32,6 +33,8 @@ export interface RoleHost {
   readonly replication?: ReplicationHost
   /** A new leader has discarded its log, which ended at `logEndOffset`, and continues at the remote end. */
   readonly onRemoteRestart?: (replica: Replica, logEndOffset: number) => void
+  /** Such a leader has first saved its records from `fromOffset` on in `directory`. */
+  readonly onDivergedSaved?: (replica: Replica, fromOffset: number, directory: string) => void
 }
 
 /**
@@ -87,10 +90,38 @@ function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   const { logEndOffset } = log
   if (remote === null || (remote.endOffset <= logEndOffset && !hasDiverged(replica, remote))) return
   mark('a new leader continues after the remote segments')
+  // Two copies, so that a retry after the truncation does not overwrite the copy of the truncated records.
+  saveGivenUp(replica, remote.endOffset, host)
   // Otherwise a crash during the restart could keep the diverged records after the remote end.
   replica.truncateTo(remote.endOffset)
+  saveGivenUp(replica, agreedOffset(replica, remote), host)
   replica.restartAt(remote.endOffset)
   host.onRemoteRestart?.(replica, logEndOffset)
+}
+
+/** Saves the records from `offset` on if an unclean election may have given them up. Throws DiskError. */
+function saveGivenUp(replica: Replica, offset: number, host: RoleHost): void {
+  const { log, uncleanEpoch } = replica
+  const fromOffset = Math.max(offset, log.logStartOffset)
+  if (fromOffset >= log.logEndOffset || log.epochOf(log.logEndOffset - 1) >= uncleanEpoch) return
+  const discarded = replica.discardFrom(fromOffset)
+  if (discarded === null) return
+  try {
+    for (let isDone = false; !isDone; ) isDone = discarded.step()
+    host.onDivergedSaved?.(replica, fromOffset, discarded.path)
+  } catch (error) {
+    // A corrupt log is saved only up to the corruption, because no retry would get further.
+    if (error instanceof DiskError || !isUnreadable(error)) throw error
+  }
+}
+
+/** The offset up to which a common leader epoch proves that the log equals the remote one. */
+function agreedOffset({ log }: Replica, remote: RemoteLog): number {
+  for (const { lastEpoch, endOffset } of remote.segments.toReversed()) {
+    const offset = Math.min(endOffset, log.endOffsetForEpoch(lastEpoch).endOffset)
+    if (offset > log.logStartOffset && log.epochOf(offset - 1) === lastEpoch) return offset
+  }
+  return log.logStartOffset
 }
 
 /** Local reads skip a lost range, so the local start moves past the part of it that the remote segments have. */

@@ -26,7 +26,9 @@ import { leaderIn, type TopicEntry } from './topic-entry.ts'
 
 export type { ReplicationHost }
 
-export interface PartitionSetOptions extends ReplicaOpenerOptions, Pick<RoleHost, 'onRemoteRestart'> {
+export interface PartitionSetOptions
+  extends ReplicaOpenerOptions,
+    Pick<RoleHost, 'onRemoteRestart' | 'onDivergedSaved'> {
   readonly probe: PartitionProbe
   /** A topic's effective settings. */
   readonly settingsOf: (topic: TopicImage) => TopicSettings

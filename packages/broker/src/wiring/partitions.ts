@@ -50,6 +50,11 @@ export function createPartitions(options: PartitionsOptions): PartitionSet {
         log_end_offset: logEndOffset,
         offset: remote?.endOffset
       }),
+    onDivergedSaved: ({ topic, index: partition }, fromOffset, directory) => {
+      const message =
+        'after an unclean election the leader discards records that its remote log may lack, and has saved a copy: delete the directory when you no longer need it'
+      log.warn(message, { event: 'records_quarantined', topic, partition, from_offset: fromOffset, directory })
+    },
     onStray: directory =>
       log.warn('a directory that belongs to no topic was set aside', { event: 'stray_directory', directory })
   })
