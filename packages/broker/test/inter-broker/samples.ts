@@ -233,6 +233,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
 
 /** RPCs with the optional fields that later releases have added: the name, the arguments and the response. */
 export const OPTIONAL_FIELD_SAMPLES: Record<string, readonly [RpcName, readonly unknown[], unknown]> = {
+  'register with an epoch marker': ['register', [{ ...broker, clusterId: 'c', hasEpochMarker: true }], undefined],
   'alterInSync with options': [
     'alterInSync',
     [

@@ -11,6 +11,7 @@ import { PeerCalls } from '../../src/cluster/peer-calls.ts'
 import { type RpcCall, sendRpc, serveRpc } from '../../src/cluster/rpc.ts'
 import { named, number, ShapeMismatch, struct } from '../../src/inter-broker/shape.ts'
 import { LATEST_VERSION, RPCS, type RpcName } from '../../src/inter-broker/table.ts'
+import { MetadataState } from '../../src/metadata/image.ts'
 import { NewerMetadata, RecordCodec } from '../../src/metadata/records.ts'
 import { OPTIONAL_FIELD_SAMPLES, RECORD_SAMPLES, RPC_SAMPLES } from './samples.ts'
 
@@ -43,15 +44,25 @@ function endpoint(answer?: unknown) {
   return { calls, sent, served, respondTo }
 }
 
+const RECORDS = { ...RECORD_SAMPLES, 'broker with an epoch marker': { ...RECORD_SAMPLES.broker, hasEpochMarker: true } }
+
 test('no released record or RPC has been removed', () => {
-  expect(Object.keys(RECORD_SAMPLES)).toEqual(expect.arrayContaining(Object.keys(golden.records)))
+  expect(Object.keys(RECORDS)).toEqual(expect.arrayContaining(Object.keys(golden.records)))
   expect(SAMPLES.map(([key]) => key)).toEqual(expect.arrayContaining(Object.keys(golden.rpcs)))
 })
 
-test.each(Object.entries(RECORD_SAMPLES))('the record %s has its golden frame', (name, record) => {
+test.each(Object.entries(RECORDS))('the record %s has its golden frame', (name, record) => {
   const codec = new RecordCodec()
   expect(codec.encodeAll([record]).toString('base64')).toBe(golden.records[name])
   expect(codec.decodeAll(frame(golden.records[name]))).toEqual([record])
+})
+
+test("a registration's epoch marker flag survives fencing and a metadata snapshot", () => {
+  const [codec, image, restored] = [new RecordCodec(), new MetadataState(), new MetadataState()]
+  image.applyAll(codec.decodeAll(frame(golden.records['broker with an epoch marker'])))
+  image.applyAll([{ type: 'broker-state', nodeId: 1, isFenced: true, isStopping: false }])
+  restored.restore(codec.decodeAll(codec.encodeAll(image.records())))
+  expect(restored.brokers.get(1)?.hasEpochMarker).toBe(true)
 })
 
 const SAMPLES = [
