@@ -128,3 +128,15 @@ test.for(['vote', 'log', ''])('a voter that lost "%s" does not elect one that la
     expect(cluster.image.topicByName('committed')).toBeDefined()
   })
 )
+
+test.for([1, 2, 3, 4])('a power loss does not bring back the log copy of a former single voter, seed %i', LIMIT, seed =>
+  withSimCluster({ brokers: 3, seed }, async cluster => {
+    await cluster.until(() => (cluster.voterIds.length === 3 ? null : 'the quorum has not grown'))
+    await cluster.stop('power', 1)
+    expect(cluster.machine(1).disk.exists(`${METADATA}/log.copy`)).toBe(false)
+    cluster.damage(1, { kind: 'flip', path: `${METADATA}/vote`, position: 45, bit: 6 })
+    cluster.damage(1, { kind: 'delete', path: `${METADATA}/log` })
+    cluster.start(1)
+    await cluster.healed()
+  })
+)

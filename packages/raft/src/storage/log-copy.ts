@@ -1,5 +1,5 @@
 // A second copy of a single voter's log, because no other node could restore lost entries.
-import { type Clock, type Disk, DiskError, type DiskFile, readWhole } from '@streambus/base'
+import { type Clock, type Disk, DiskError, type DiskFile, parentOf, readWhole } from '@streambus/base'
 import type { Entry, Position } from '../core/entry.ts'
 import { type BatchPosition, EntryBatches } from './entry-batches.ts'
 
@@ -105,9 +105,17 @@ export class LogCopy {
   }
 
   /** There are other voters now. */
+  /** Durable: a copy that returned after a power loss would make a node without a vote pass for a single voter. */
   remove(): void {
+    if (this.#unlink()) this.#disk.syncDirectory(parentOf(this.#path))
+  }
+
+  /** False: there was no file. */
+  #unlink(): boolean {
     this.close()
-    for (const path of [this.#temporary, this.#path]) if (this.#disk.exists(path)) this.#disk.unlink(path)
+    const paths = [this.#temporary, this.#path].filter(path => this.#disk.exists(path))
+    for (const path of paths) this.#disk.unlink(path)
+    return paths.length > 0
   }
 
   close(): void {
@@ -141,7 +149,7 @@ export class LogCopy {
       change()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.remove()
+      this.#unlink()
     }
   }
 }
