@@ -43,6 +43,9 @@ export function nextVoter<M>(members: Members<M>): M | null {
   const candidates = learners.filter(each => isRegistered(each) && isAlive(each))
   const [best = null] = candidates.toSorted((a, b) => votersInRack(members, a) - votersInRack(members, b))
   const missing = missingVoters(members)
+  // Promoting only one learner would make the number of voters even: a larger majority, and no more fault tolerance.
+  const needsPair = missing > 0 && voters.length % 2 === 1 && voters.every(isRegistered)
+  if (needsPair && candidates.length < 2) return null
   if (best === null || missing > 0) return best
   // With a voter down, `spareVoter` would demote that one, whatever its rack.
   const isStable = missing === 0 && voters.every(each => isRegistered(each) && isAlive(each))

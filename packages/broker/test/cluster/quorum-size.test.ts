@@ -29,7 +29,7 @@ function membersOf({ voters, learners = '', away = '', left = '' }: Some) {
 test('the next voter is one that is there, and has not left', () => {
   const next = (some: Some) => nextVoter(membersOf(some))
   expect(next({ voters: 'a', learners: 'b' })).toBeNull()
-  expect(next({ voters: 'a', learners: 'bc', away: 'b' })).toBe('c')
+  expect(next({ voters: 'a', learners: 'bcd', away: 'b' })).toBe('c')
   expect(next({ voters: 'a', learners: 'bc', away: 'bc' })).toBeNull()
   // On the way from one to three there are two for a moment.
   expect(next({ voters: 'ac', learners: 'b' })).toBe('b')
@@ -118,4 +118,12 @@ test('voters are not swapped between racks while one is down', () => {
   const rackOf = (id: string): string => (id === 'b' ? 'a' : id)
   expect(nextVoter({ ...membersOf({ voters: 'abc', learners: 'd' }), rackOf })).toBe('d')
   expect(nextVoter({ ...membersOf({ voters: 'abc', learners: 'd', away: 'c' }), rackOf })).toBeNull()
+})
+
+test('an odd number of voters grows only if two learners can be promoted', () => {
+  expect(nextVoter(membersOf({ voters: 'a', learners: 'bc', away: 'c' }))).toBeNull()
+  expect(nextVoter(membersOf({ voters: 'abc', learners: 'de', away: 'e' }))).toBeNull()
+  expect(nextVoter(membersOf({ voters: 'abc', learners: 'de' }))).toBe('d')
+  // A decommissioned voter is still replaced.
+  expect(nextVoter(membersOf({ voters: 'a', learners: 'bcd', left: 'a', away: 'cd' }))).toBe('b')
 })
