@@ -59,6 +59,30 @@ export class MountCheck {
     return `log directory ${path} is empty, and ${mountPoint} of ${FSTAB} is not mounted: mount it and restart; ${remedy}`
   }
 
+  /**
+   * The former ids of the rejected directories whose disks are not mounted. An empty directory on a mounted disk of its
+   * own is not among them: that disk was replaced or wiped.
+   */
+  unmountedIds(): ReadonlySet<string> {
+    const unmounted = this.#options.paths.filter(path => this.problem(path) !== null && !this.#hasOwnDisk(path))
+    return new Set(unmounted.flatMap(path => this.#earlierIds.get(resolve(path)) ?? []))
+  }
+
+  /** Whether `path` is on a mounted device that has neither the root directory nor a log directory with data. */
+  #hasOwnDisk(path: string): boolean {
+    const { disk, paths } = this.#options
+    if (unmountedAbove(disk, resolve(path)) !== null) return false
+    const others = [resolve('/'), ...paths.filter(each => this.#ids.get(each) != null)]
+    try {
+      let existing = resolve(path)
+      while (!disk.exists(existing) && existing !== dirname(existing)) existing = dirname(existing)
+      return others.every(other => disk.space(other).device !== disk.space(existing).device)
+    } catch (error) {
+      if (error instanceof DiskError) return false
+      throw error
+    }
+  }
+
   /** Tells each usable directory, given with its id, about the others. Throws DiskError. */
   record(directoryIds: ReadonlyMap<string, string>): void {
     const { disk, paths } = this.#options

@@ -354,12 +354,13 @@ export class PartitionSet {
 
   /**
    * The last complete replica stays offline without its log directory, which may come back. Once another replica leads
-   * and has given it up, it resyncs into a directory that is present.
+   * and has given it up, it resyncs into a directory that is present. The replicas of an unmounted disk stay offline,
+   * because their copies could fill the other disks.
    */
   #reopenElsewhere(entry: TopicEntry, partition: PartitionImage, settings: TopicSettings): Held | null {
     const { leader, replicas, isr, eligible = [] } = partition
     const isGivenUp = leader >= 0 && ![...isr, ...eligible].includes(this.#options.nodeId)
-    if (!isGivenUp || !this.#opener.isHomeMissing(partition)) return null
+    if (!isGivenUp || !this.#opener.isHomeLost(partition)) return null
     return this.#open(entry, { ...partition, directories: replicas.map(() => '') }, settings)
   }
 

@@ -22,6 +22,7 @@ import {
   type PartitionHome,
   PartitionHomes,
   type PartitionHomesOptions,
+  PartitionMissing,
   refuseIfLost,
   refuseIfMoved
 } from './partition-home.ts'
@@ -32,6 +33,8 @@ import type { TopicEntry } from './topic-entry.ts'
 export interface ReplicaOpenerOptions extends PartitionHomesOptions {
   readonly clock: Clock
   readonly nodeId: number
+  /** The ids of log directories whose disks are not mounted. Default: none. */
+  readonly unmountedIds?: ReadonlySet<string>
   /** The disk monitors' state of a directory; always the same object. */
   readonly stateOf: (directory: LogDirectory) => DirectoryState
   /** Read buffers. A fetch returns its buffer once it is written to the socket. */
@@ -173,11 +176,12 @@ export class ReplicaOpener {
     if (home !== undefined) this.#assignments.push({ topicId, index, directoryId: this.#options.idOf(home) })
   }
 
-  /** The metadata places the replica in a log directory that this broker does not have. */
-  isHomeMissing({ replicas, directories }: PartitionImage): boolean {
+  /** The metadata places the replica in a log directory that is missing, and not merely unmounted. */
+  isHomeLost({ replicas, directories }: PartitionImage): boolean {
     const { nodeId, idOf } = this.#options
     const known = directories?.[replicas.indexOf(nodeId)] ?? ''
-    return known !== '' && !this.#options.directories.some(directory => idOf(directory) === known)
+    if (known === '' || this.#options.unmountedIds?.has(known) === true) return false
+    return !this.#options.directories.some(directory => idOf(directory) === known)
   }
 
   /** The replicas, since the last call, that are not in the directory that the metadata assigns to them. */
@@ -225,14 +229,28 @@ export class ReplicaOpener {
   }
 
   /** The directory that holds the partition, or the one to create it in. Throws PartitionMissing or DiskError. */
-  #findHome(topic: TopicImage, { index, replicas, directories }: PartitionImage): PartitionHome {
+  #findHome(topic: TopicImage, partition: PartitionImage): PartitionHome {
+    const { index, replicas, directories } = partition
     const { nodeId, idOf } = this.#options
     const known = directories?.[replicas.indexOf(nodeId)]
     const found = this.#homes.find(topic, index, known)
+    if (found === null && known === '') this.#refuseIfUnmounted(topic, partition)
     const home = found ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }
     const directoryId = idOf(home.directory)
     if (directoryId !== known) this.#assignments.push({ topicId: topic.id, index, directoryId })
     return home
+  }
+
+  /**
+   * When a broker registers without a log directory, the controller removes that directory's replicas from the ISR and
+   * clears their directory ids. New replicas have no id either, but they are in the ISR or ELR, or are being added.
+   */
+  #refuseIfUnmounted({ name }: TopicImage, { index, isr, eligible = [], adding = [] }: PartitionImage): void {
+    const { nodeId, unmountedIds = [] } = this.#options
+    const ids = [...unmountedIds].join(',')
+    if (ids === '' || [...isr, ...eligible, ...adding].includes(nodeId)) return
+    const remedy = `if it is permanently lost, set log.dirs.lost=${ids} to resync its replicas`
+    throw new PartitionMissing(`${name}-${index} may be on a disk that is not mounted: mount it and restart; ${remedy}`)
   }
 
   #directoryForNew(): LogDirectory {

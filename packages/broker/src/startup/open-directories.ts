@@ -23,6 +23,8 @@ export interface ClaimedDirectories {
   /** The paths of directories that were empty. */
   readonly begun: ReadonlySet<string>
   readonly failedDirectories: readonly FailedDirectory[]
+  /** The ids of the failed directories whose disks are not mounted. */
+  readonly unmountedIds: ReadonlySet<string>
 }
 
 /**
@@ -105,7 +107,14 @@ function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
       'a log directory was empty and is used as a new one. If it should have data, its disk may not be mounted'
     log.warn(message, { event: 'log_dir_new', log_dir: resolve(path), cluster_id: clusterId })
   }
-  return { home, clusterId, directoryIds, begun: new Set(begun), failedDirectories }
+  return {
+    home,
+    clusterId,
+    directoryIds,
+    begun: new Set(begun),
+    failedDirectories,
+    unmountedIds: mounts.unmountedIds()
+  }
 }
 
 /** A marker in the log directories of a decommissioned broker. */

@@ -29,6 +29,7 @@ export function createPartitions(options: PartitionsOptions): PartitionSet {
     directories,
     idOf: ({ path }) => claimed.directoryIds.get(path) ?? '',
     lostIds: new Set([...config.values['log.dirs.lost'], ...claimed.formerIds]),
+    unmountedIds: claimed.unmountedIds,
     stateOf: directory => diskWatch.stateOf(directory),
     buffers: options.fetchPool,
     openFiles,

@@ -18,8 +18,8 @@ function checkOf(disk: MemoryDisk, ids: Readonly<Record<string, string | null>>,
 }
 
 describe('an empty directory that the other log directories know', () => {
-  function used(): MemoryDisk {
-    const disk = new MemoryDisk()
+  function used(): Machine {
+    const disk = new Machine()
     const ids = { '/a': 'A', '/b': 'B' }
     for (const path of Object.keys(ids)) disk.makeDirectory(path)
     checkOf(disk, ids).record(new Map(Object.entries(ids)))
@@ -30,6 +30,15 @@ describe('an empty directory that the other log directories know', () => {
   test('is rejected until its id is listed as lost', () => {
     expect(checkOf(used(), { '/a': 'A', '/b': null }).problem('/b')).toContain('set log.dirs.lost=B')
     expect(checkOf(used(), { '/a': 'A', '/b': null }, ['B']).problem('/b')).toBeNull()
+  })
+
+  test.skipIf(resolve('/') !== '/')('counts as unmounted unless it is on a mounted disk of its own', () => {
+    const disk = used()
+    disk.makeDirectory('/b')
+    disk.mounted = ['/a']
+    expect([...checkOf(disk, { '/a': 'A', '/b': null }).unmountedIds()]).toEqual(['B'])
+    disk.mounted = ['/a', '/b']
+    expect([...checkOf(disk, { '/a': 'A', '/b': null }).unmountedIds()]).toEqual([])
   })
 
   test('is new if its data is at another path now, as is a directory that was added', () => {
