@@ -37,12 +37,18 @@ export function removedVoters(disk: Disk, directory: string): readonly string[] 
  * stored state unchanged.
  */
 export async function withoutLostVoters(options: LostVotersOptions): Promise<OpenedStorage['stored']> {
-  const { disk, directory, storage, stored, own, lost } = options
+  const { disk, directory, storage, stored, own } = options
+  const recorded = removedVoters(disk, directory)
+  const lost = new Set([...options.lost, ...recorded])
   const { entries, snapshot, vote } = stored
   const { voters }: Membership =
     entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
   const others = voters.filter(({ id }) => id !== own.id)
   if (others.length === 0 || !others.every(({ id }) => isLost(lost, id))) return stored
+  // The file is written first, because the new membership no longer names these voters. After a crash in between, the
+  // next start completes the removal from the file.
+  const removed = new Set([...recorded, ...others.map(({ id }) => directoryIdOf(id))])
+  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from([...removed].join('\n')))
   const last = entries.at(-1) ?? snapshot
   // No other member has used this term.
   const term = Math.max(vote.term, last.term) + 1
@@ -56,7 +62,5 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
   await new Promise<void>(resolve => {
     storage.write({ sequence: 0, vote: next, restart: null, entries: [entry] }, resolve)
   })
-  const removed = [...removedVoters(disk, directory), ...others.map(({ id }) => directoryIdOf(id))]
-  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(removed.join('\n')))
   return { ...stored, vote: next, entries: [...entries, entry], recoverTo: null }
 }

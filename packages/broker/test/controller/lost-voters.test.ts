@@ -1,6 +1,6 @@
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { type LostVotersOptions, withoutLostVoters } from '../../src/controller/lost-voters.ts'
+import { type LostVotersOptions, removedVoters, withoutLostVoters } from '../../src/controller/lost-voters.ts'
 
 const member = (id: string) => ({ id, address: `${id}:1` })
 const snapshot = { index: 4, term: 2, membership: { voters: [member('1-a')], learners: [member('2-b')] } }
@@ -44,4 +44,18 @@ test.each([
 ])('nothing changes when %s', async (_, lost, voters) => {
   const { next, stored, written } = await goOn(lost, voters)
   expect([next, written]).toEqual([stored, []])
+})
+
+test('a crash during the membership write keeps the lost voters, and the next start removes them', async () => {
+  const disk = new MemoryDisk()
+  disk.makeDirectory('/metadata')
+  const stored = { vote: { term: 6, vote: null }, snapshot, entries: [], recoverTo: null }
+  const options = { disk, directory: '/metadata', stored, own: member('2-b') }
+  // The process ends before the write calls back.
+  void withoutLostVoters({ ...options, storage: { write() {} }, lost: new Set(['a']) })
+  expect(removedVoters(disk, '/metadata')).toEqual(['a'])
+
+  const next = await withoutLostVoters({ ...options, storage: { write: (_, durable) => durable() }, lost: new Set() })
+  expect(next.entries).toMatchObject([{ membership: { voters: [member('2-b')] } }])
+  expect(removedVoters(disk, '/metadata')).toEqual(['a'])
 })
