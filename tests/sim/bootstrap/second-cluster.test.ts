@@ -65,23 +65,37 @@ test.for<readonly [string, readonly string[], RegExp | null]>([
   })
 )
 
-test('a single broker that has restarted on its own data keeps running when another cluster dials it', LIMIT, () =>
+/** Broker 1 loses its disk and creates a cluster while the other members are down. */
+async function createSecondCluster(cluster: SimCluster, settings: Settings): Promise<void> {
+  await cluster.stop('kill', 1, 2, 3)
+  cluster.machine(1).wipe()
+  settings['cluster.join'] = ''
+  cluster.start(1)
+  await untilServing(cluster, 1)
+}
+
+test('a single broker that has run for a day keeps running when another cluster dials it', LIMIT, () =>
   withRecords(3, async (cluster, settings) => {
-    await cluster.stop('kill', 1, 2, 3)
-    cluster.machine(1).wipe()
-    settings['cluster.join'] = ''
-    for (const _ of ['creates its cluster', 'restarts']) {
-      await cluster.stop('graceful', 1)
-      cluster.start(1)
-      await untilServing(cluster, 1)
-    }
+    await createSecondCluster(cluster, settings)
+    const clock = cluster.machine(1).life!
+    const wallMs = clock.wallMs.bind(clock)
+    clock.wallMs = () => wallMs() + 24 * 3_600_000
     cluster.start(2, 3)
     await cluster.sleep(3_000)
     expect(cluster.machine(1).isServing).toBe(true)
     expect(cluster.trace.lines().join('\n')).toMatch(/n1 error: n\d:9000 expects broker 1 of cluster/)
+  })
+)
+
+test('a second cluster that has restarted on its first day stops when the members return', LIMIT, () =>
+  withRecords(3, async (cluster, settings) => {
+    await createSecondCluster(cluster, settings)
     await cluster.stop('kill', 1)
-    cluster.machine(1).wipe()
     cluster.start(1)
+    await untilServing(cluster, 1)
+    cluster.machine(1).isLeaving = true
+    cluster.start(2, 3)
+    await cluster.until(() => (cluster.machine(1).life === null ? null : 'broker 1 does not stop'), 5_000)
   })
 )
 

@@ -12,6 +12,8 @@ import { QuorumTraffic } from './quorum-traffic.ts'
 const REFUSED_MS = 2_000
 /** A few members suffice as seeds. */
 const CALLERS_MAX = 16
+/** For this long after creating its cluster, a single broker stops if another cluster expects it as a member. */
+const NEW_CLUSTER_MS = 24 * 3_600_000
 
 export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly clusterId: string
@@ -29,8 +31,8 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly lostVoters: ReadonlySet<string>
   /** This broker forms a second cluster beside its original one. `problem` has the evidence and the remedy. */
   readonly onSecondCluster: (problem: string) => void
-  /** The log directory was empty when this process started. Default: false. */
-  readonly isNewDisk?: boolean
+  /** The wall-clock time at which this broker created its cluster on an empty disk. Default: null, unknown. */
+  readonly clusterCreatedMs?: number | null
   /** Another cluster expects its member here, but this broker has data of its own and keeps running. */
   readonly onForeignCaller?: (problem: string) => void
   /** Another broker has opened a connection for Kafka requests. */
@@ -130,13 +132,14 @@ export class QuorumNetwork {
   }
 
   #onMisdialed(caller: Caller): void {
-    const { id, clusterId, isNewDisk = false, onSecondCluster, onForeignCaller } = this.#options
+    const { id, clusterId, clock, clusterCreatedMs = null, onSecondCluster, onForeignCaller } = this.#options
     if (expectedNodeId(caller) !== Number.parseInt(id, 10)) return
     if (this.#isMember && this.#members.length === 1) {
       const evidence = `${describeCaller(caller)}, but this broker is a cluster of its own, as after a disk loss`
       const rejoin = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
       // An established or restored broker may only have an address that the other cluster has used before.
-      const report = isNewDisk ? onSecondCluster : onForeignCaller
+      const isNew = clusterCreatedMs !== null && Math.abs(clock.wallMs() - clusterCreatedMs) < NEW_CLUSTER_MS
+      const report = isNew ? onSecondCluster : onForeignCaller
       report?.(`${evidence}: ${rejoin}; to keep it separate, change cluster.listener`)
     } else if (caller.cluster === clusterId && this.callers.size < CALLERS_MAX) this.callers.add(caller.address)
   }

@@ -7,7 +7,7 @@ import type { ConfigValues } from '../config/schema.ts'
 import { claimDirectories, noteJournal, readMetaProperties, requireData } from '../controller/meta-properties.ts'
 import { holdsMetadata, type MetadataHome, metadataHome, refuseKafkaData } from '../controller/metadata-home.ts'
 import { repairLostVote } from '../controller/metadata-repair.ts'
-import { refuseSecondCluster } from '../controller/second-cluster.ts'
+import { clusterCreatedMs, recordClusterCreation, refuseSecondCluster } from '../controller/second-cluster.ts'
 import { MountCheck } from '../log-dirs/mount-check.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import type { Log } from '../observability/log.ts'
@@ -22,6 +22,8 @@ export interface ClaimedDirectories {
   readonly formerIds: readonly string[]
   /** The paths of directories that were empty. */
   readonly begun: ReadonlySet<string>
+  /** When this broker created its cluster on an empty disk; null if it did not, or the time is unknown. */
+  readonly clusterCreatedMs?: number | null
   readonly failedDirectories: readonly FailedDirectory[]
   /** The ids of the failed directories whose disks are not mounted. */
   readonly unmountedIds: ReadonlySet<string>
@@ -32,11 +34,11 @@ export interface ClaimedDirectories {
  * Rejects with a message for the operator.
  */
 export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
-  const { prng, log, cluster } = options
+  const { disk, clock, prng, log, cluster } = options
   const claimed = claim(options)
   const { home, begun } = claimed
   if (cluster.listener === null)
-    return { ...claimed, formerIds: readMetaProperties(options.disk, home.logDirectory)?.formerIds ?? [] }
+    return { ...claimed, formerIds: readMetaProperties(disk, home.logDirectory)?.formerIds ?? [] }
   const { directoryId, formerIds = [] } = await repairLostVote({
     ...options,
     home,
@@ -45,7 +47,9 @@ export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirect
     newId: () => randomUuid(prng),
     onDamage: what => log.error(what, { event: 'metadata_damaged' })
   })
-  return { ...claimed, directoryIds: new Map(claimed.directoryIds).set(home.logDirectory, directoryId), formerIds }
+  if (begun.has(home.logDirectory) && !cluster.isJoining) recordClusterCreation(disk, home.logDirectory, clock.wallMs())
+  const directoryIds = new Map(claimed.directoryIds).set(home.logDirectory, directoryId)
+  return { ...claimed, directoryIds, formerIds, clusterCreatedMs: clusterCreatedMs(disk, home.logDirectory) }
 }
 
 interface ClaimOptions {

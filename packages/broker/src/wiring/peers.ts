@@ -40,8 +40,8 @@ export interface PeersOptions {
   readonly home: MetadataHome
   readonly clusterId: string
   readonly directoryIds: ReadonlyMap<string, string>
-  /** The paths of the log directories that were empty. */
-  readonly begun: ReadonlySet<string>
+  /** See QuorumNetworkOptions. */
+  readonly clusterCreatedMs?: number | null
   readonly settings: () => ConfigValues
   readonly onLeft: () => void
   readonly onSecondCluster: (problem: string) => void
@@ -70,7 +70,6 @@ export async function createPeers(options: PeersOptions): Promise<Peers> {
     directoryId: directoryIds.get(home.logDirectory) ?? '',
     seeds,
     isJoining,
-    isNewDisk: options.begun.has(home.logDirectory),
     onForeignCaller: message =>
       repeated.remind('foreign caller', { log, level: 'error', message, fields: { event: 'foreign_cluster' } }),
     ...membershipLines(log, listen),
