@@ -35,6 +35,8 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     narrowing: ['applyRole: replication === undefined'],
     tiering: [
       'catchUpRemoteEnd',
+      'saveGivenUp',
+      'agreedOffset',
       'dropUploadedLoss',
       'hasDiverged',
       'applyRole: if (isLed) catchUpRemoteEnd(replica, host)',

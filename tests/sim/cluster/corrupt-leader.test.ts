@@ -6,7 +6,7 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { retrying } from '../../safety/session.ts'
 import type { Leadership } from '../broker-parts.ts'
-import { createPartition, valuesOf } from './partition-script.ts'
+import { createPartition, startServing, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -85,6 +85,9 @@ test('a leader with a corrupt uncommitted batch, which no follower can copy, yie
     const { running, disk } = cluster.machine(2)
     const batch = new RecordBatchBuilder().append({ value: Buffer.from('tail'), timestamp: 0 }).build()
     ;(running!.partitions.leaderById(orders.topic.id, 0) as Leadership).appendFromClient(batch, 13)
+    // A follower joins the ISR only once it has all records of earlier epochs.
+    await cluster.stop('graceful', 2)
+    await startServing(cluster, 2)
     const path = `/data/orders-0/${'0'.repeat(20)}.log`
     disk.flipBit(path, cluster.machine(2).readFile(path).indexOf('tail'), 0)
     cluster.start(3)

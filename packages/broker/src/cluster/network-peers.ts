@@ -60,7 +60,7 @@ export interface NetworkPeersOptions {
   /** Called at most once. A running broker must stop; a starting one fails by itself. */
   readonly onSecondCluster: (problem: string) => void
   /** See QuorumNetworkOptions. */
-  readonly isNewDisk?: boolean
+  readonly clusterCreatedMs?: number | null
   readonly onForeignCaller?: (problem: string) => void
   readonly sessionTimeoutMs: () => number
   readonly limits: () => ReplicationLimits

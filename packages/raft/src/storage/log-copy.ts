@@ -104,8 +104,10 @@ export class LogCopy {
     if (this.#file !== null) this.begin(this.read(index + 1))
   }
 
-  /** There are other voters now. */
-  /** Durable: a copy that returned after a power loss would make a node without a vote pass for a single voter. */
+  /**
+   * There are other voters now. The removal is fsynced: a copy that returned after a power loss would make a node
+   * without a vote pass for a single voter.
+   */
   remove(): void {
     if (this.#unlink()) this.#disk.syncDirectory(parentOf(this.#path))
   }

@@ -209,12 +209,13 @@ export class DiskFaults {
   }
 
   async #stop(id: number): Promise<void> {
-    const { cluster, random, oracle, processes, workload, ledger } = this.#scene
+    const { cluster, random, oracle, processes, workload, operator, topic, ledger, has } = this.#scene
     const how = random.pick(['all', 'all', 'all', 'alone', 'last', 'last', 'rejoining'])
     if (how === 'last') {
       const { replicas = [] } = cluster.partition(ledger) ?? {}
       await processes.stop(replicas.filter(each => each !== id && cluster.machines.has(each)))
       await cluster.sleep(300)
+      if (has('delete-records') && random.chance(0.6)) operator.deleteRecords(topic, ledger, true)
       // Several segments then exist only on the bad disk.
       if (random.chance(0.4)) workload.append(ledger, 24)
       await cluster.sleep(100)

@@ -144,11 +144,11 @@ export class PartitionHistory implements PartitionRef {
     )
   }
 
-  /** An unclean election may lose whatever its winner lacks. */
+  /** An unclean election may lose whatever its winner has not fsynced. */
   #adopt(winner: ReplicaState): void {
     let endOffset = winner.highWatermark
     const isShared = (offset: number): boolean => winner.records[offset] === this.#committed[offset]
-    while (endOffset < Math.min(winner.endOffset, this.endOffset) && isShared(endOffset)) endOffset++
+    while (endOffset < Math.min(winner.durableEndOffset, this.endOffset) && isShared(endOffset)) endOffset++
     this.#givenUp.push(...this.#committed.flatMap((each, offset) => (each && !isShared(offset) ? [each] : [])))
     this.#committed = Array.from({ length: endOffset }, (_, offset) => winner.records[offset])
     this.allowDeletion(winner.startOffset)

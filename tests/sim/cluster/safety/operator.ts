@@ -179,14 +179,15 @@ export class Operator {
   }
 
   /** Mostly of everything, because an empty log has no leader epoch; or up to the end of a replica that is behind. */
-  deleteRecords(topic: TopicModel, ledger: PartitionLedger): void {
+  deleteRecords(topic: TopicModel, ledger: PartitionLedger, isPartial = false): void {
     const { cluster, random, oracle } = this.#context
     const history = oracle.historyOf(ledger)
     const { endOffset, uncleanEpoch } = history
     if (topic.configs['cleanup.policy'] === 'compact' || endOffset === 0) return
     const ends = history.image.replicas.map(id => history.stateOf(id).endOffset)
     const behind = ends.filter(end => end > 0 && end < endOffset)
-    const offset = random.pick([endOffset, endOffset, endOffset, random.between(1, endOffset), ...behind, ...behind])
+    const partial = random.between(1, endOffset)
+    const offset = isPartial ? partial : random.pick([endOffset, endOffset, endOffset, partial, ...behind, ...behind])
     this.#startOn(topic, 'DeleteRecords', `partition ${ledger.index} before ${offset}`, async () => {
       ledger.deletableBefore = Math.max(ledger.deletableBefore, offset)
       history.allowDeletion(offset)
