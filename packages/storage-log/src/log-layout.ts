@@ -69,6 +69,11 @@ export class LogLayout {
     return this.#start.offset
   }
 
+  /** Ahead of `logStartOffset` while a deletion is being prepared. */
+  get storedStartOffset(): number {
+    return this.#start.storedOffset
+  }
+
   get active(): Segment {
     return this.segments.active
   }

@@ -56,6 +56,11 @@ export class LogStart {
     return this.#offset
   }
 
+  /** Where the log starts when it is opened again. */
+  get storedOffset(): number {
+    return this.#stored
+  }
+
   /** The log starts at `offset` or above after every power cut, once this is done. Throws DiskError. */
   *store(offset: number): DiskWork {
     if (offset <= this.#durable) return

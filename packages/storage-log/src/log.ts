@@ -62,12 +62,13 @@ export class Log {
 
   /**
    * Opens the files of this closed log again, or a complete copy of them, with the state that only memory had. Throws
-   * as `open` does, also if the files do not have the same offsets.
+   * as `open` does, also if the files do not have the same offsets. A prepared deletion takes effect.
    */
   reopen(options: LogOptions): Log {
     const { recoveryPoint, logStartOffset, logEndOffset } = this
     const log = new Log({ ...options, recoveryPoint, logStartOffset, syncsLater: false }, this)
-    if (log.logStartOffset !== logStartOffset || log.logEndOffset !== logEndOffset) {
+    const isSameStart = [logStartOffset, this.#layout.storedStartOffset].includes(log.logStartOffset)
+    if (!isSameStart || log.logEndOffset !== logEndOffset) {
       log.closeUnclean()
       const reason = `it has offsets ${log.logStartOffset} to ${log.logEndOffset}, not ${logStartOffset} to ${logEndOffset}`
       throw new LogCorrupt({ path: log.directory, position: 0, reason, quarantined: null })

@@ -3,6 +3,7 @@ import { alterReplicaLogDirsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { PartitionLedger } from '../../safety/ledger.ts'
 import { IdempotentProducer, type ProducerSession, TransactionalProducer } from '../../safety/producers.ts'
+import { createPartition, replicaOn, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -113,3 +114,16 @@ test.each([1, 2])('moves survive crashes and power losses, seed %i', seed =>
     await checkReplicas(cluster, ledgers)
   })
 )
+
+test('a move completes a DeleteRecords that has only stored its log start', () =>
+  withSimCluster({ brokers: 2, settings: SETTINGS }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2])
+    for (const value of ['a', 'b']) await cluster.produce(orders, [value])
+    const replica = replicaOn(cluster, orders, 1)!
+    for (const fsync of replica.prepareLogStart(1)) await fsync()
+    const target = DIRECTORIES.find(path => path !== replica.directory.path)!
+    await cluster.admin.moveReplica(orders, 1, target)
+    await cluster.until(() => (replica.directory.path === target ? null : 'the replica has not moved'))
+    await cluster.sleep(100)
+    expect([await valuesOf(cluster, orders, 1), await valuesOf(cluster, orders, 2)]).toEqual([['b'], ['b']])
+  }))

@@ -1,6 +1,6 @@
 // A broker whose fsyncs hang cannot apply metadata changes, so its clients must use other brokers.
 import { expect, test } from 'vitest'
-import { createPartition, valuesOf } from './partition-script.ts'
+import { createPartition, untilIsr, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -45,3 +45,17 @@ test.each([
     }
   })
 )
+
+test('a broker that is elected while its fsyncs hang is fenced, and returns when they complete', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+    await cluster.admin.reassign(orders, [3, 2, 1])
+    await cluster.healed()
+    const resumeSyncs = cluster.machine(3).disk.stallSyncs()
+    await cluster.admin.elect(orders)
+    expect(cluster.partition(orders)?.leader).toBe(3)
+    await untilIsr(cluster, orders, [1, 2], 5_000)
+    await cluster.produce(orders, ['a'])
+    resumeSyncs()
+    await cluster.healed()
+  }))

@@ -120,6 +120,17 @@ export class BrokerLifecycle {
     await quorum.handOver()
   }
 
+  /**
+   * For a broker that cannot apply metadata: it would not notice that it has been elected as a leader. It is unfenced
+   * again as soon as it applies this change.
+   */
+  fence(): void {
+    const { nodeId, store, routed } = this.#options
+    const { isStopping = false, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
+    // Without a controller, there are no elections either.
+    routed.changeBroker({ nodeId, isFenced: true, isStopping, brokerEpoch }).catch(() => {})
+  }
+
   stop(): void {
     this.#sleeper.stop()
   }

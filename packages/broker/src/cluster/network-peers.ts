@@ -206,7 +206,10 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
       this.#connections.dismiss()
     }
     const onMetadataStalled = (isStalled: boolean): void => {
-      if (isStalled) this.#options.onMetadataStalled()
+      if (isStalled) {
+        this.#options.onMetadataStalled()
+        lifecycle.fence()
+      }
       // Disconnecting is not enough: a client may reconnect to the same broker for its metadata.
       this.#connections.restrictTo?.(isStalled ? new Set(local.store.image.brokers.keys()) : null)
     }

@@ -171,6 +171,7 @@ export class Replica {
   /** Switches to the reopened log after a move. Roles, the high watermark and waiting requests are not affected. */
   continueIn(log: Log, directory: DirectoryState): void {
     mark('a replica moves to another log directory')
+    const { logStartOffset } = this.log
     this.log = log
     this.directory = directory
     this.truncationCount++
@@ -178,6 +179,8 @@ export class Replica {
     this.#countsWithAborted = null
     log.onDurable(() => this.onDurable?.())
     if (!this.isAlone) this.watchDamage()
+    // A DeleteRecords request had already stored its log start.
+    if (log.logStartOffset > logStartOffset) this.#recordsDeleted()
     // Closing the old log has fsynced it.
     this.onDurable?.()
   }
@@ -447,6 +450,10 @@ export class Replica {
     this.directory.checkSyncs()
     this.lastDeletion = { startOffset: this.log.logStartOffset, atMs: this.clock.monotonicMs() }
     this.log.deleteRecordsBefore(offset)
+    this.#recordsDeleted()
+  }
+
+  #recordsDeleted(): void {
     this.#logStartMoved()
     // A replica that forgot the deletion could still be elected, and would serve the records again.
     if (!this.isAlone) this.log.copyLogStart()
