@@ -81,6 +81,7 @@ async function replay([mutant, ...others]: readonly Mutant[], simulator: Simulat
 async function measure(mutants: readonly Mutant[], simulators: readonly Simulator[]): Promise<boolean> {
   const board = new Scoreboard(mutants, console.log)
   await runSeeds(board, {
+    catalog: allMutants(),
     simulators,
     firstSeed: integer('seed', 1),
     seedCount: integer('seeds', values.seed === undefined ? 2_000 : 1),

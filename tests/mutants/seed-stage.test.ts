@@ -36,7 +36,14 @@ async function measure(
     requests.push(request)
     return Promise.resolve({ failure: null, infected: [], lines: [], ...respond(request) })
   }
-  await runSeeds(board, { simulators: [{ run, stop }], firstSeed: 1, seedCount: 20, triesMax: 4, onProgress() {} })
+  await runSeeds(board, {
+    catalog: [mutant('rare')],
+    simulators: [{ run, stop }],
+    firstSeed: 1,
+    seedCount: 20,
+    triesMax: 4,
+    onProgress() {}
+  })
   const hasPassed = board.finish(false)
   return {
     lines,
@@ -54,6 +61,11 @@ test('a mutant runs only on the seeds that infect it, until one fails or its tri
   expect(lines[0]).toMatch(/^killed +weak .*by seed 6 with LOST .*--only weak --seed 6 --trace/)
   expect(lines[1]).toMatch(/^survived +strong .*4 seeds/)
   expect(lines[2]).toMatch(/^never reached unreached/)
+})
+
+test('the seeds that take a rare branch are tried first', async () => {
+  const { seedsOf } = await measure(['a'], ({ seed }) => ({ infected: seed % 7 === 0 ? ['a', 'rare'] : ['a'] }))
+  expect(seedsOf('a')).toEqual([1, 7, 14, 2])
 })
 
 test('a seed that fails without a mutant kills none, and fails the run', async () => {

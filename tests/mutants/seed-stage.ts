@@ -8,8 +8,12 @@ import type { Simulator } from './simulator.ts'
 const FIRST_ROUND_SEEDS = 4
 /** Each named mutant has to be killed, and some need a rare sequence of events. */
 const NAMED_TRIES_FACTOR = 4
+/** How much a branch counts towards the choice of a seed, by its distance from the mutant. */
+const WEIGHTS = { function: 100, file: 15, other: 1 }
 
 export interface SeedStageOptions {
+  /** All mutants, also those that are not measured. */
+  readonly catalog: readonly Mutant[]
   readonly simulators: readonly Simulator[]
   readonly firstSeed: number
   readonly seedCount: number
@@ -23,25 +27,57 @@ export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Pr
   const triesLeft = (mutant: Mutant): number =>
     triesMax * (mutant.name === undefined ? 1 : NAMED_TRIES_FACTOR) - board.passed(mutant).seeds
   const pending = (): Mutant[] => board.alive.filter(mutant => triesLeft(mutant) > 0)
+  const baselines = new Baselines(options.catalog)
   for (let done = 0; done < seedCount && pending().length > 0; ) {
     const length = Math.min(Math.max(done, FIRST_ROUND_SEEDS), seedCount - done)
     const seeds = Array.from({ length }, (_, i) => firstSeed + done + i)
-    const infectedBy = new Map<number, ReadonlySet<string>>()
     await distribute(simulators, seeds, async (seed, simulator) => {
       const { failure, infected } = await simulator.run({ seed, mutantId: null })
-      if (failure === null) infectedBy.set(seed, new Set(infected))
+      if (failure === null) baselines.add(seed, infected)
       else board.failedBaseline(seed, failure)
     })
+    done += length
+    // Most tries are kept for the later rounds, which have more seeds to choose from.
+    const roundsLeft = Math.ceil(Math.log2(seedCount / done))
     await distribute(simulators, pending(), async (mutant, simulator) => {
-      const passed = board.passed(mutant)
-      for (const seed of seeds.filter(each => infectedBy.get(each)?.has(mutant.id)).slice(0, triesLeft(mutant))) {
+      for (const seed of baselines.take(mutant, Math.ceil(triesLeft(mutant) / (1 + 2 * roundsLeft)))) {
         const failure = await runMutant(simulator, seed, mutant.id)
         if (failure !== null) return board.killedBySeed(mutant, seed, failure)
-        passed.seeds++
+        board.passed(mutant).seeds++
       }
     })
-    done += length
     onProgress(`after ${done} seeds, ${board.alive.length} mutants are alive`)
+  }
+}
+
+/** The mutants that each seed infects, which show the branches that it takes. */
+class Baselines {
+  readonly #catalog: readonly Mutant[]
+  readonly #seedsOf = new Map<string, number[]>()
+  readonly #taken = new Set<string>()
+
+  constructor(catalog: readonly Mutant[]) {
+    this.#catalog = catalog
+  }
+
+  add(seed: number, infected: readonly string[]): void {
+    for (const id of infected) if (this.#seedsOf.get(id)?.push(seed) === undefined) this.#seedsOf.set(id, [seed])
+  }
+
+  /** Up to `count` further seeds that infect `mutant`. Those that take rare branches near it come first. */
+  take(mutant: Mutant, count: number): number[] {
+    const scores = new Map<number, number>()
+    for (const { id, file, within } of this.#catalog) {
+      const seeds = this.#seedsOf.get(id) ?? []
+      const weight = file !== mutant.file ? WEIGHTS.other : within === mutant.within ? WEIGHTS.function : WEIGHTS.file
+      for (const seed of seeds) scores.set(seed, (scores.get(seed) ?? 0) + weight / seeds.length)
+    }
+    const best = (this.#seedsOf.get(mutant.id) ?? [])
+      .filter(seed => !this.#taken.has(`${mutant.id} ${seed}`))
+      .toSorted((a, b) => (scores.get(b) ?? 0) - (scores.get(a) ?? 0) || a - b)
+      .slice(0, count)
+    for (const seed of best) this.#taken.add(`${mutant.id} ${seed}`)
+    return best
   }
 }
 

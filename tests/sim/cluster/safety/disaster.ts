@@ -6,6 +6,7 @@ import { labelOf } from '../../../safety/session.ts'
 import type { TopicImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
 import { planOf, restoreBrokers, savedCut, verifyLogs } from '../parts.ts'
+import { type StoredCut, storedCuts } from '../remote/stored-cuts.ts'
 import type { Context } from './context.ts'
 import { STORE_URL } from './store-faults.ts'
 
@@ -25,6 +26,7 @@ export class Disaster {
   /** A wall time by which each record was known to be committed. */
   readonly #committedMs = new Map<Entry, number>()
   #isWatching = true
+  #restoredCut: StoredCut | undefined
 
   constructor(context: Context) {
     this.#context = context
@@ -34,8 +36,9 @@ export class Disaster {
 
   async watch(): Promise<void> {
     const { cluster, model } = this.#context
-    while (this.#isWatching) {
+    for (;;) {
       await cluster.sleep(POLL_MS)
+      if (!this.#isWatching) return
       for (const entry of model.partitions.flatMap(ledger => ledger.committed()))
         if (!this.#committedMs.has(entry)) this.#committedMs.set(entry, this.#clock.wallMs())
       if (cluster.image.remote.store?.lastCutMs === undefined || !this.#random.chance(COPY_CHANCE)) continue
@@ -56,6 +59,7 @@ export class Disaster {
     for (const { operation } of cluster.store.requests) count(`store requests (${operation})`)
     for (const copy of copies) await this.#verify(copy)
     const saved = await this.#open(this.#random.pick(copies))
+    this.#restoredCut = storedCuts(cluster.store, STORE_URL).at(-1)
     const missing = await this.#restore(saved)
     settings['remote.storage.url'] = `${STORE_URL}-restored`
     // The other replicas of the broker that was not restored may start much later.
@@ -161,7 +165,11 @@ export class Disaster {
     if (cluster.partition(ledger) === undefined) return []
     const { records, problem } = await cluster.read(ledger)
     holds(problem === null, 'UNREADABLE', () => `the restored ${labelOf(ledger)}: ${problem}`)
-    return records.map(record => ledger.checkRecord(record, 'the restored cluster'))
+    // Below its minimum ISR a partition is cut at its log end, and the next leader may have replaced those records.
+    const { committedOffset = Number.POSITIVE_INFINITY } = this.#restoredCut?.partition(ledger) ?? {}
+    const idAt = new Map(ledger.committed().map(({ offset, id }) => [offset, id]))
+    const committed = records.filter(({ offset, id }) => offset < committedOffset || idAt.get(offset) === id)
+    return committed.map(record => ledger.checkRecord(record, 'the restored cluster'))
   }
 }
 

@@ -31,7 +31,7 @@ export class DiskFaults {
     return [
       [3, 'damage', () => this.#damageStopped(({ class: kind }) => kind !== 'metadata' && kind !== 'identity')],
       [3, 'damage', () => this.#damageStopped(() => false, true)],
-      [1, 'damage', () => this.#damageStopped(target => this.#isSegment(target))],
+      [2, 'damage', () => this.#damageStopped(target => this.#isSegment(target))],
       [2, 'damage', () => this.#damageRunning()],
       [2, 'damage', () => this.#reportCorruption()],
       [
@@ -210,7 +210,13 @@ export class DiskFaults {
 
   async #stop(id: number): Promise<void> {
     const { cluster, random, oracle, processes, workload, operator, topic, ledger, has } = this.#scene
-    const how = random.pick(['all', 'all', 'all', 'alone', 'last', 'last', 'rejoining'])
+    const mayCommitAlone = this.#scene.model.minIsr(topic.ref.id, oracle.historyOf(ledger).image) === 1
+    const how = random.pick([mayCommitAlone ? 'last' : 'all', 'all', 'all', 'alone', 'last', 'last', 'rejoining'])
+    // Several segments, and a checkpoint of the high watermark.
+    if (random.chance(0.4)) {
+      workload.append(ledger, 12)
+      await cluster.sleep(random.pick([200, 900]))
+    }
     if (how === 'last') {
       const { replicas = [] } = cluster.partition(ledger) ?? {}
       await processes.stop(replicas.filter(each => each !== id && cluster.machines.has(each)))

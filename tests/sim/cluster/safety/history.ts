@@ -13,6 +13,8 @@ export interface HistoryOptions {
   readonly image: PartitionImage
   /** Whether some file of that broker contains the bytes. */
   readonly isOnDisk: (id: number, bytes: Buffer) => boolean
+  /** The broker has the episode's bad disk. */
+  readonly isFaulty: (id: number) => boolean
 }
 
 export class PartitionHistory implements PartitionRef {
@@ -21,6 +23,7 @@ export class PartitionHistory implements PartitionRef {
   readonly label: string
   readonly proposals = new Proposals()
   readonly #isOnDisk: HistoryOptions['isOnDisk']
+  readonly #isFaulty: HistoryOptions['isFaulty']
   readonly #known = new Map<string, StoredRecord>()
   readonly #states = new Map<number, ReplicaState>()
   /** The replicas that have changed since their producer state was checked. */
@@ -47,12 +50,13 @@ export class PartitionHistory implements PartitionRef {
   /** The next election compares logs, although the only complete replica is on a bad disk. */
   expectsFurthest = false
 
-  constructor({ topic, image, isOnDisk }: HistoryOptions) {
+  constructor({ topic, image, isOnDisk, isFaulty }: HistoryOptions) {
     this.topic = topic
     this.index = image.index
     this.label = labelOf(this)
     this.image = image
     this.#isOnDisk = isOnDisk
+    this.#isFaulty = isFaulty
   }
 
   /** One more than the highest committed offset. */
@@ -72,6 +76,11 @@ export class PartitionHistory implements PartitionRef {
 
   committedAt(offset: number): StoredRecord | undefined {
     return this.#committed[offset]
+  }
+
+  /** What a complete replica of `image` must have at least; 0 if that is not known. */
+  requiredEnd({ partitionEpoch }: PartitionImage): number {
+    return this.#isUnknown || this.isAbandoned || partitionEpoch !== this.image.partitionEpoch ? 0 : this.endOffset
   }
 
   /** Called before a DeleteRecords request is sent. */
@@ -124,9 +133,10 @@ export class PartitionHistory implements PartitionRef {
       const what = `${name}, and has fsynced ${durableEndOffset} of ${this.endOffset} committed offsets`
       holds(this.mayForget || durableEndOffset >= this.endOffset, 'NOT_DURABLE', () => what)
       this.#checkDeleted(state)
-      if (replica === null || !this.#unchecked.delete(state)) continue
+      // Recovery replays the producer state from batch headers, before the scrubber has verified their checksums.
+      if (replica === null || this.#isFaulty(id) || !this.#unchecked.delete(state)) continue
       const records = this.#committed.concat(state.records.slice(this.endOffset, endOffset))
-      checkProducers(replica, records, `${this.label} on ${nameOf(id)}`)
+      checkProducers(replica, records, this.endOffset, `${this.label} on ${nameOf(id)}`)
     }
   }
 

@@ -231,7 +231,10 @@ export class Operator {
     const size = Math.min(cluster.ids.length, random.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4]))
     const first = this.#drawReplicas(size)
     // Partitions with the same leader share their followers' fetch sessions.
-    const assignment = [first, ...random.pick([[], [], [], [first], [first], [this.#drawReplicas(size)]])]
+    const assignment = [
+      first,
+      ...(has('disk-pressure') ? [first] : random.pick([[], [], [], [first], [this.#drawReplicas(size)]]))
+    ]
     const isCompacted = has('compaction')
     const minIsr = random.chance(0.3) ? this.#drawMinIsr() : null
     // A segment holds all bulk data on a slow link, and one batch of it under a throttle.
@@ -239,6 +242,7 @@ export class Operator {
     const configs: Configs = {
       'segment.bytes': segmentBytes,
       ...(has('unclean') && random.chance(0.25) && { 'unclean.leader.election.enable': 'true' }),
+      ...(plan.mayForget && random.chance(0.5) && { 'flush.policy': 'os' }),
       ...(isCompacted && {
         'cleanup.policy': random.pick(['compact', 'compact,delete']),
         'delete.retention.ms': random.pick(['100', '400']),

@@ -63,17 +63,18 @@ export class Oracle {
   }
 
   historyOf({ topic, index }: PartitionRef): PartitionHistory {
-    const history = this.#histories.get(`${topic.id}/${index}`)
+    const history = this.find(topic.id, index)
     if (history === undefined) throw new Error(`${labelOf({ topic, index })} was never in the metadata`)
     return history
   }
 
-  isUncleanAllowed(topicId: string, index: number): boolean {
-    return this.#histories.get(`${topicId}/${index}`)?.isUncleanAllowed !== false
+  /** Undefined until the end of the event that creates the partition. */
+  find(topicId: string, index: number): PartitionHistory | undefined {
+    return this.#histories.get(`${topicId}/${index}`)
   }
 
   proposed(proposal: IsrProposal, response: Promise<IsrResponse>): void {
-    const history = this.#histories.get(`${proposal.topicId}/${proposal.index}`)
+    const history = this.find(proposal.topicId, proposal.index)
     if (history === undefined) return
     const withdraw = history.proposals.add(proposal)
     this.#changed.add(history)
@@ -115,7 +116,7 @@ export class Oracle {
     for (const history of this.#histories.values()) history.isAbandoned ||= !image.topicById(history.topic.id)
     for (const topic of image.topics()) {
       for (const partition of topic.partitions) {
-        const history = this.#histories.get(`${topic.id}/${partition.index}`) ?? this.#create(topic, partition)
+        const history = this.find(topic.id, partition.index) ?? this.#create(topic, partition)
         const { configs } = topic
         history.isUncleanAllowed ||= configs.get('unclean.leader.election.enable') === 'true'
         history.isExpiring ||= configs.has('retention.bytes') || configs.has('remote.storage.enable')
@@ -134,13 +135,18 @@ export class Oracle {
       cluster
         .files(broker)
         .some(file => !file.isDirectory && cluster.machine(broker).readFile(file.path).includes(bytes))
-    const history = new PartitionHistory({ topic: { id, name }, image, isOnDisk })
+    const history = new PartitionHistory({
+      topic: { id, name },
+      image,
+      isOnDisk,
+      isFaulty: broker => broker === this.faultyId
+    })
     this.#histories.set(`${id}/${image.index}`, history)
     return history
   }
 
   #watch(replica: Replica, id: number, running: Running): void {
-    const history = this.#histories.get(`${replica.topicId}/${replica.index}`)
+    const history = this.find(replica.topicId, replica.index)
     // The topic was created and deleted within one event.
     if (history === undefined) return
     if (this.#processes.get(id) !== running) this.#watchProcess(id, running)

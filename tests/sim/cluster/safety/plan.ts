@@ -101,10 +101,10 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     glitchChance: random.pick([0, 0.2, 0.6]),
     progressChance: random.pick([0, 0, 0.05, 0.3]),
     staticMinIsr: has('configs') ? random.pick([null, null, 1, 2]) : null,
-    lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 30_000]),
+    lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 30_000, 30_000]),
     checkpointMs: random.pick([700, 60_000]),
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
-    mayForget: has('configs') && !has('restore') && random.chance(0.3),
+    mayForget: has('configs') && !has('restore') && random.chance(has('old-version') ? 0.7 : 0.3),
     fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
     purgeWaitMsMax: random.pick([-1, 700])
   }

@@ -4,7 +4,7 @@ import type { Replica } from '../parts.ts'
 import type { Records, StoredRecord } from './replica-state.ts'
 
 /** `records`: the partition's records up to the replica's log end, including those that it has deleted or never had. */
-export function checkProducers(replica: Replica, records: Records, name: string): void {
+export function checkProducers(replica: Replica, records: Records, committedEnd: number, name: string): void {
   const { log, highWatermark, lastStableOffset, settings } = replica
   const { logStartOffset } = log
   const open = openTransactions(records)
@@ -12,7 +12,9 @@ export function checkProducers(replica: Replica, records: Records, name: string)
     const what = `${name} has the transaction of producer ${producerId} open since offset ${txnFirstOffset}`
     holds(open.has(producerId), 'PRODUCER_STATE', () => `${what}, and it has ended`)
   }
-  for (const written of openTransactions(records.slice(0, highWatermark)).values()) {
+  // A restart lowers the high watermark, but does not bring back the decided records that compaction has removed.
+  const decidedEnd = settings.isCompacted ? Math.max(highWatermark, committedEnd) : highWatermark
+  for (const written of openTransactions(records.slice(0, decidedEnd)).values()) {
     const undecided = written.find(({ offset }) => offset >= logStartOffset)?.offset ?? highWatermark
     const what = `${name} has the last stable offset ${lastStableOffset}, and offset ${undecided} is undecided`
     holds(lastStableOffset <= undecided, 'LAST_STABLE_OFFSET', () => what)

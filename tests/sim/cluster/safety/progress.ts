@@ -67,7 +67,7 @@ function isPromised({ cluster, model, oracle, ledger, plan }: Scene, core: reado
   if (!isQuick || present.length < minIsr) return false
   const complete = completeReplicas(partition).filter(id => present.includes(id) && isIntact(id))
   const isRunning = (id: number): boolean => isr.includes(id) && cluster.machine(id).isServing
-  const needed = plan.mayForget ? completeReplicas(partition).length : 2
+  const needed = Math.max(2, plan.mayForget ? completeReplicas(partition).length : 0)
   return (
     complete.some(isRunning) || complete.length >= needed || (complete.length > 0 && able.length === replicas.length)
   )
@@ -80,14 +80,21 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
   const mayLag = isr.some(id => cluster.tcp.slowLinks.has(nameOf(id)))
   const limitMs = COMMIT_MS_MAX + (mayLag ? plan.lagMsMax : 0)
   // Several batches make the replicas roll a segment.
-  const batches = scene.random.pick([1, 6])
+  const batchesMax = scene.random.pick([1, 6])
+  let writtenEpoch: number | undefined
   let isCommitted = false
   for (let waitedMs = 0; !isCommitted; waitedMs += POLL_MS) {
     // An operation that was in flight, or a change of the ISR before the failover, can end the promise.
     if (!isPromised(scene, core)) return
     const what = `no write to ${scene.oracle.historyOf(ledger).label} commits within ${limitMs} ms`
     holds(waitedMs < limitMs, 'NO_PROGRESS', () => `${what}, although ${core.map(nameOf).join(' ')} are healthy`)
-    if (waitedMs % RETRY_MS === 0) workload.append(ledger, batches, number => (isCommitted ||= number === batches))
+    if (waitedMs % RETRY_MS === 0) {
+      // Retries are small, or they would outrun a follower that fetches one batch at a time.
+      const { leaderEpoch } = cluster.partition(ledger) ?? {}
+      const batches = leaderEpoch === writtenEpoch ? 1 : batchesMax
+      writtenEpoch = leaderEpoch
+      workload.append(ledger, batches, number => (isCommitted ||= number === batches))
+    }
     await cluster.sleep(POLL_MS)
   }
   await checkDirectories(scene, core)

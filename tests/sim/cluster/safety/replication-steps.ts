@@ -128,7 +128,15 @@ async function electUnclean(scene: Scene): Promise<void> {
   operator.elect(topic, ledger, 'unclean')
   await cluster.sleep(300)
   // The new leader reuses the offsets that were lost.
-  workload.append(ledger, random.pick([0, 2, 10]))
+  workload.append(ledger, random.pick([0, 2, 2, 10]))
+  if (random.chance(0.65)) return
+  // Its log is then compared with one from before the election.
+  await cluster.sleep(100)
+  await processes.stop([id], 'kill')
+  await processes.startAndWait(random.pick(others))
+  await processes.startAndWait(id)
+  operator.elect(topic, ledger, 'unclean')
+  await cluster.sleep(300)
 }
 
 /** Such a reassignment cannot complete. Often the old leader then fails, and the operator picks another target. */

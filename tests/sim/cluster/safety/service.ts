@@ -50,10 +50,10 @@ async function writeProblem({ cluster, model, oracle, plan }: Context, workload:
   const { traffic } = oracle
   const [{ restarts }, epochs] = [traffic, partitions.map(ledger => cluster.partition(ledger)?.partitionEpoch).join()]
   // A new segment takes several fsyncs, and a small response carries one partition.
-  const limitMs = 15 + 4 * plan.diskMsMax + (2 + 2 * partitions.length) * plan.delayMsMax
-  for (let round = 0; round < 2; round++) {
-    const pending = new Set(partitions)
-    for (const ledger of partitions) workload.append(ledger, 1, () => pending.delete(ledger))
+  const limitMs = 5 + 3 * plan.diskMsMax + (1 + 2 * partitions.length) * plan.delayMsMax
+  for (const written of [partitions.slice(0, 1), partitions.slice(0, 1), partitions]) {
+    const pending = new Set(written)
+    for (const ledger of written) workload.append(ledger, 1, () => pending.delete(ledger))
     await cluster.sleep(limitMs)
     if (pending.size > 0) return `a write to ${[...pending].map(labelOf).join()} takes more than ${limitMs} ms`
   }

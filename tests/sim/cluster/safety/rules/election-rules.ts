@@ -1,7 +1,20 @@
 // The rules for an election that compares logs: it waits for enough reports to tolerate one bad disk, and no longer.
+
+import { holds } from '../../../kit/violation.ts'
 import type { LogReport } from '../../parts.ts'
 import type { Change } from './partition-rules.ts'
-import type { WatchedBroker } from './watched-broker.ts'
+import { intercept, type WatchedBroker } from './watched-broker.ts'
+
+/** An election need not wait for a second log if this one has not been closed since it was in the ISR. */
+export function watchReports({ replication, oracle, machine, check }: WatchedBroker): void {
+  intercept(replication, 'describeLog', (describe, topicId, index) => {
+    const report = describe(topicId, index)
+    const { wasInIsr = false } = oracle.find(topicId, index)?.stateOf(machine.id).replica ?? {}
+    const what = `broker ${machine.id} doubts a log that has been in the ISR since it was opened`
+    check(() => holds(!wasInIsr || report?.condition !== 'intact', 'ELECTION', () => what))
+    return report
+  })
+}
 
 export function checkElection(broker: WatchedBroker, change: Change, reports: ReadonlyMap<number, LogReport>): void {
   const { before, after, topic, mayForget } = change
@@ -17,7 +30,11 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   const awaited = replicas.filter(id => eligible.includes(id) || !adding.includes(id))
   const haveAllReported = awaited.every(id => reports.has(id) || broker.peers.isRemoved(id))
   const intact = eligible.filter(isIntact)
-  const isProven = intact.some(id => conditionOf(id) === 'verified' && !unverified.includes(id))
+  const proven = intact.filter(id => conditionOf(id) === 'verified' && !unverified.includes(id))
+  const isProven = proven.length > 0
+  const history = broker.oracle.find(topic.id, before.index)
+  const isShort = (id: number): boolean => (reports.get(id)?.endOffset ?? 0) < (history?.requiredEnd(before) ?? 0)
+  rule(!proven.some(isShort), 'a log that has lost committed records counts as verified')
   const isCompared = eligible.filter(id => reports.has(id)).length >= Math.max(2, mayForget ? eligible.length : 0)
   const isSafe = intact.length > 0 && (isProven || isCompared || haveAllReported)
   if (after.leader < 0) return rule(!isSafe, 'a safe election is not held')
@@ -29,25 +46,47 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   )
   if (isSafe) {
     rule(!isUnclean && isIntact(after.leader), 'an intact eligible replica is passed over')
-    return checkWinner(change, reports, { intact, others: isProven ? [] : replicas.filter(isIntact) }, rule)
+    return checkWinner(change, reports, { intact, proven, others: isProven ? [] : replicas.filter(isIntact) }, rule)
   }
-  if (isUnclean && broker.oracle.isUncleanAllowed(topic.id, before.index)) return
+  if (isUnclean && history?.isUncleanAllowed !== false) return rule(!isStaleWinner(change, reports), 'a stale log wins')
   const isKnown = (id: number): boolean => (conditionOf(id) ?? 'offline') !== 'offline'
   rule(haveAllReported && eligible.every(isKnown), 'a leader is elected while a longer log may be down')
   const isDamagedMember = eligible.includes(after.leader) && conditionOf(after.leader) === 'damaged'
   rule(isUnclean !== isDamagedMember, 'followers keep their logs only for a damaged leader that was eligible')
 }
 
-/** `intact`: the eligible logs without known damage. `others`: the logs that may show that a sole one is short. */
+/** The winner was emptied before the previous unclean election, and another replica has records from after that. */
+function isStaleWinner({ before, after }: Change, reports: ReadonlyMap<number, LogReport>): boolean {
+  const { uncleanEpoch = -1, eligible = [], leaderEpoch } = before
+  const { lastEpoch, deletedEpoch = -1 } = reports.get(after.leader) as LogReport
+  const isLater = (log: LogReport): boolean =>
+    log.condition !== 'unreadable' && log.lastEpoch >= uncleanEpoch && log.lastEpoch <= leaderEpoch
+  return (
+    lastEpoch < 0 &&
+    deletedEpoch < uncleanEpoch &&
+    !eligible.includes(after.leader) &&
+    [...reports.values()].some(isLater)
+  )
+}
+
+/**
+ * `intact`: the eligible logs without known damage, of which `proven` are verified. `others`: the logs that may show
+ * that a sole one is short.
+ */
 function checkWinner(
   { before, after }: Change,
   reports: ReadonlyMap<number, LogReport>,
-  { intact, others }: { readonly intact: readonly number[]; readonly others: readonly number[] },
+  { intact, proven, others }: Readonly<Record<'intact' | 'proven' | 'others', readonly number[]>>,
   rule: (condition: boolean, what: string) => void
 ): void {
   const logOf = (id: number): LogReport => reports.get(id) as LogReport
   const winner = logOf(after.leader)
   if (intact.includes(after.leader)) {
+    const isBehind = ({ lastEpoch, endOffset }: LogReport): boolean =>
+      endOffset <= winner.endOffset || (lastEpoch >= 0 && lastEpoch < winner.lastEpoch)
+    const rivals = intact.filter(id => id !== after.leader).map(logOf)
+    const isVouchedFor = proven.includes(after.leader) || rivals.length === 0 || rivals.some(isBehind)
+    rule(isVouchedFor, 'the shortest log wins although it is not verified')
     const hasMore = ({ highWatermark, lastEpoch }: LogReport): boolean =>
       highWatermark > winner.endOffset && lastEpoch >= (before.uncleanEpoch ?? -1)
     return rule(intact.length > 1 || !others.map(logOf).some(hasMore), 'another log has more committed records')

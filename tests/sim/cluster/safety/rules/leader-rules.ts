@@ -1,5 +1,5 @@
 // The rules for a leader in one epoch: what its followers have reported must justify each ISR proposal and each yield.
-import type { IsrProposal, IsrResponse, Leadership } from '../../../broker-parts.ts'
+import type { IsrProposal, IsrResponse, IsrTracker, Leadership } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { Replica } from '../../parts.ts'
@@ -12,6 +12,7 @@ const SLACK_MS = 100
 const BACKOFF_MS = { min: 100, max: 500 }
 /** See "Failover and leader election" in docs/CLUSTER.md. */
 const YIELD_MS = 2_000
+const JOIN_WAIT_MS = 1_000
 
 /** A follower's last accepted fetch. */
 interface Report {
@@ -21,6 +22,10 @@ interface Report {
   /** When it first reported this offset, and when it last reported the leader's log end. */
   readonly advancedMs: number
   readonly caughtUpMs: number
+  /** The leader's log end at that fetch. */
+  readonly leaderEnd: number
+  /** Until when it is one fetch behind, so that commits may wait for it although it is outside the ISR. */
+  readonly closeUntilMs: number
 }
 
 /** The high watermark at each replica's last yield. */
@@ -38,6 +43,8 @@ export class LeaderRules {
   /** The last proposal. `failedMs` is Infinity while it is in flight, and after it has been applied or superseded. */
   #last = { partitionEpoch: -1, failedMs: 0 }
   #yieldedMs: number
+  /** By follower, whether it was live at its last fetch or review. */
+  readonly #wasLive = new Map<number, boolean>()
 
   constructor(broker: WatchedBroker, leadership: Leadership, fetches: FetchRules) {
     this.leadership = leadership
@@ -48,9 +55,20 @@ export class LeaderRules {
     intercept(leadership, 'fetched', (fetched, contact, offset, logStartOffset = 0) => {
       const [known, nowMs] = [this.#reports.get(contact.brokerId), this.#nowMs]
       const advancedMs = known?.offset === offset ? known.advancedMs : nowMs
-      const caughtUpMs = offset >= leadership.replica.log.logEndOffset ? nowMs : (known?.caughtUpMs ?? this.#startMs)
-      this.#reports.set(contact.brokerId, { offset, logStartOffset, contact, advancedMs, caughtUpMs })
+      const leaderEnd = leadership.replica.log.logEndOffset
+      const closeUntilMs = offset >= (known?.leaderEnd ?? leaderEnd) ? nowMs + JOIN_WAIT_MS + SLACK_MS : 0
+      const caughtUpMs = offset >= leaderEnd ? nowMs : (known?.caughtUpMs ?? this.#startMs)
+      this.#reports.set(contact.brokerId, {
+        offset,
+        logStartOffset,
+        contact,
+        advancedMs,
+        caughtUpMs,
+        leaderEnd,
+        closeUntilMs
+      })
       if (offset >= (this.#behind.get(contact.brokerId)?.offset ?? 0)) this.#behind.delete(contact.brokerId)
+      this.#wasLive.set(contact.brokerId, this.#isLive(contact.brokerId))
       const isCounted = fetched(contact, offset, logStartOffset)
       const { inSync } = leadership
       const isReplica = inSync?.followerIds.includes(contact.brokerId) || inSync?.isAdding(contact.brokerId) || false
@@ -59,6 +77,7 @@ export class LeaderRules {
       return isCounted
     })
     intercept(leadership, 'reviewFollowers', review => {
+      for (const id of this.#wasLive.keys()) this.#wasLive.set(id, this.#isLive(id))
       review()
       broker.check(() => this.#checkFollowers())
     })
@@ -101,9 +120,39 @@ export class LeaderRules {
       const hasAll =
         offset >= Math.max(replica.highWatermark, this.#startOffset) && logStartOffset >= replica.sharedLogStart
       this.#rule(hasAll, 'PROPOSAL', `adds ${nameOf(id)} to the ISR, which has only ${logStartOffset} to ${offset}`)
+      this.#rule(
+        this.#wasLive.get(id) === true && !this.#isWithdrawn(id),
+        'PROPOSAL',
+        `adds ${nameOf(id)}, which is not eligible`
+      )
     }
     for (const id of members.filter(each => !proposed.includes(each)))
       this.#rule(!this.#isHealthy(id), 'PROPOSAL', `removes ${nameOf(id)} from the ISR, which keeps up`)
+  }
+
+  #isLive(id: number): boolean {
+    const { isFenced = true, isStopping } = this.#broker.local.store.image.brokers.get(id) ?? {}
+    return !isFenced && !isStopping
+  }
+
+  /** This leader has confirmed that it knows that the follower is about to reset its log. */
+  #isWithdrawn(id: number): boolean {
+    const { replica, epoch } = this.leadership
+    const history = this.#broker.oracle.find(replica.topicId, replica.index)
+    const standing = history?.image.leaderEpoch === epoch ? history.stateOf(id).replica?.standing : undefined
+    return standing === 'withdrawn' || standing === 'resigned'
+  }
+
+  /** Without a pending proposal, only the ISR and the followers that are about to join it may delay a commit. */
+  #checkCommit({ members, electableFollowers }: IsrTracker): void {
+    const { replica, minInSync } = this.leadership
+    if (members.length < minInSync || electableFollowers.length >= members.length) return
+    const joining = [...this.#reports.values()].filter(
+      ({ offset, closeUntilMs }) => offset >= replica.highWatermark || this.#nowMs < closeUntilMs
+    )
+    const awaited = [...joining, ...electableFollowers.map(id => this.#reports.get(id))]
+    const offset = Math.min(replica.log.durableEndOffset, ...awaited.map(report => report?.offset ?? -1))
+    this.#rule(replica.highWatermark >= offset, 'NO_PROGRESS', `does not commit up to ${offset}, which the ISR has`)
   }
 
   #isHealthy(id: number): boolean {
@@ -129,6 +178,7 @@ export class LeaderRules {
     const isApplied = local.controller.appliedIndex === local.store.knownIndex
     const isFree =
       (isApplied && partitionEpoch > this.#last.partitionEpoch) || nowMs > this.#last.failedMs + BACKOFF_MS.max
+    if (isFree) this.#checkCommit(inSync)
     for (const id of inSync.followerIds) {
       const { offset = -1, advancedMs = this.#startMs } = this.#reports.get(id) ?? {}
       const { logEndOffset } = replica.log
@@ -145,12 +195,9 @@ export class LeaderRules {
 
   #checkYield(): void {
     const { inSync, replica, minInSync } = this.leadership
-    const { machine, replication, local } = this.#broker
+    const { machine, replication } = this.#broker
     const nowMs = this.#nowMs + SLACK_MS
-    const live = (inSync?.followerIds ?? []).filter(id => {
-      const { isFenced = true, isStopping } = local.store.image.brokers.get(id) ?? {}
-      return !isFenced && !isStopping
-    })
+    const live = (inSync?.followerIds ?? []).filter(id => this.#isLive(id))
     const fetching = live.filter(id => nowMs - this.#fetches.requestedMs(id) < replication.sessionTimeoutMs())
     const isUnable = replica.isDamaged || machine.hasDiskErrors || fetching.length + 1 < minInSync
     this.#rule(isUnable, 'YIELD', 'yields although it can serve')

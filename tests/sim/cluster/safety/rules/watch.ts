@@ -4,6 +4,7 @@ import { Leadership } from '../../../broker-parts.ts'
 import { NetworkPeers } from '../../parts.ts'
 import type { Context } from '../context.ts'
 import { watchController } from './controller-rules.ts'
+import { watchReports } from './election-rules.ts'
 import { FetchRules } from './fetch-rules.ts'
 import { LeaderRules } from './leader-rules.ts'
 import { watchWaits } from './wait-rules.ts'
@@ -33,6 +34,7 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   }
   const broker = { ...context, machine, peers, replication, local, check }
   watchController(broker)
+  watchReports(broker)
   const fetches = new FetchRules(broker)
   const leaders = new Map<string, LeaderRules>()
   onLeadership.set(replication, leadership => {
