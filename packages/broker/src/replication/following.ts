@@ -299,7 +299,8 @@ export class Following {
     mark('a follower truncates')
     this.#events.truncated(replica, log.logEndOffset, target)
     replica.truncateTo(target)
-    return 'fetch'
+    // No record is left to show that the deleted ones, and with them the producer state, are the leader's.
+    return isGivenUp && log.logStartOffset === log.logEndOffset ? this.#restart(response.logStartOffset) : 'fetch'
   }
 
   /**

@@ -37,7 +37,8 @@ export class StuckLeaders {
     const { highWatermark } = replica
     const isRepeated = last?.highWatermark === highWatermark
     const waitMs = isRepeated ? Math.min(2 * last.waitMs, WAIT_MS.max) : WAIT_MS.first
-    if (nowMs - sinceMs < waitMs) return
+    // A disk counts as stalled only after seconds.
+    if (nowMs - sinceMs < waitMs && (isRepeated || !replica.directory.isStalled)) return
     mark('a leader that cannot serve yields')
     this.#yielded.set(replica, { highWatermark, waitMs })
     this.#sinceMs.delete(leadership)

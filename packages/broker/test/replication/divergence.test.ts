@@ -139,3 +139,13 @@ test.each([
   follow(replica, each.election)
   expect(Array.from(replica.log.activeProducers(), ({ producerId }) => producerId)).toEqual(each.producers)
 })
+
+test('a log that a truncation empties after an unclean election forgets the producers of its deleted records', () => {
+  const { replica } = newReplica()
+  const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
+  const batch = new RecordBatchBuilder().append({ value: Buffer.from('a'), timestamp: 1_000 }).build(producer)
+  replica.appendFollowed(Buffer.concat([at(0, batch), at(1, batchOf('b', 'c'))]), 1)
+  replica.moveLogStart(2)
+  follow(replica, 'unclean').accept(divergingAt(2, 1))
+  expect([replica.log.logEndOffset, [...replica.log.activeProducers()]]).toEqual([1, []])
+})

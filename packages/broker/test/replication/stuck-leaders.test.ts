@@ -57,3 +57,9 @@ test('the wait before a leader yields doubles up to a minute until a record is c
   replica.commitFollowed(1)
   expect(lead()).toBe(2_000)
 })
+
+test('a leader whose fsync is already overdue yields at once, but only the first time', () => {
+  const { replica, lead } = setup({ ...CUT_OFF, isr: [1, 2, 3], eligible: [] })
+  replica.directory.setStall('an fsync has been pending for 5 s', null)
+  expect([lead(), lead()]).toEqual([0, 4_000])
+})

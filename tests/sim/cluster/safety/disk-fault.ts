@@ -49,7 +49,10 @@ export class DiskFaults {
   }
 
   endPressure(): void {
-    for (const end of this.#pressures.values()) end()
+    for (const [id, end] of this.#pressures) {
+      end()
+      this.#stopForRepair(id)
+    }
     this.#pressures.clear()
   }
 
@@ -66,14 +69,18 @@ export class DiskFaults {
     )
   }
 
-  /** A log directory that has failed at startup is offline until a restart, so a broker with several is stopped. */
   endOpenErrors(): void {
     for (const id of this.#openErrors) {
-      const machine = this.#scene.cluster.machines.get(id)
-      machine?.failOpen(null)
-      if (machine !== undefined && machine.logDirs.length > 1 && !machine.isLeaving) machine.end('kill')
+      this.#scene.cluster.machines.get(id)?.failOpen(null)
+      this.#stopForRepair(id)
     }
     this.#openErrors.clear()
+  }
+
+  /** A log directory that has failed at startup is offline until a restart, so a broker with several is stopped. */
+  #stopForRepair(id: number): void {
+    const machine = this.#scene.cluster.machines.get(id)
+    if (machine !== undefined && machine.logDirs.length > 1 && !machine.isLeaving) machine.end('kill')
   }
 
   /** The broker may exit for it, and a log that it opens meanwhile is offline. */

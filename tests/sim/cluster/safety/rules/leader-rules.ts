@@ -206,7 +206,8 @@ export class LeaderRules {
       'YIELD',
       'yields although no other leader could commit'
     )
-    const waitMs = yielded.get(replica) === replica.highWatermark ? 2 * YIELD_MS : YIELD_MS
+    const waitMs =
+      yielded.get(replica) === replica.highWatermark ? 2 * YIELD_MS : replica.directory.isStalled ? 0 : YIELD_MS
     this.#rule(nowMs - this.#yieldedMs >= waitMs, 'YIELD', `yields within ${waitMs} ms`)
     yielded.set(replica, replica.highWatermark)
     this.#yieldedMs = nowMs - SLACK_MS
