@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest'
+import { ClusterCommands } from '../../src/controller/cluster-commands.ts'
+import { SILENT_CONTROLLER_PROBE } from '../../src/controller/controller-probe.ts'
+import { LOG_COMPARISON_VERSION } from '../../src/inter-broker/table.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { openController, wish } from './harness.ts'
+import { openTopic } from './one-topic.ts'
 
 async function openCluster(minInSync = 1) {
   const opened = await openController({ brokerIds: [1, 2, 3], minInSync })
@@ -163,4 +167,54 @@ test('a delayed shutdown request of an earlier process does not apply to the bro
   expect(store.image.brokers.get(2)).toMatchObject({ isFenced: true, isStopping: false })
   await cluster.changeBroker({ ...stopping, brokerEpoch: store.image.brokers.get(2)!.epoch })
   expect(store.image.brokers.get(2)).toMatchObject({ isFenced: false, isStopping: true })
+})
+
+test('a full-disk report of an unregistered broker commits nothing', async () => {
+  const { commands, log } = await openCluster()
+  const before = log.status.commitIndex
+  await commands.noteRoom({ nodeId: 9, isFull: true })
+  expect(log.status.commitIndex).toBe(before)
+})
+
+describe('after the only ISR member has yielded', () => {
+  /** `endOffsets` are the log ends that brokers 1, 2, … report. `events` are the later commands' metric labels. */
+  async function openLeaderless(replicas: readonly number[], version: number, endOffsets: readonly number[] = []) {
+    const events: string[] = []
+    const probe = { ...SILENT_CONTROLLER_PROBE, began: (event: string) => void events.push(event) }
+    const { queue, store, topic, partition, proposeIsr } = await openTopic(replicas, { minInSync: 1, probe })
+    if (version > 0) {
+      await queue.run('raise_version', () => ({ records: [{ type: 'protocol-version', version }], respond() {} }))
+    }
+    const log = { condition: 'intact', lastEpoch: 0, highWatermark: 0, epochs: [[0, 0]] } as const
+    const reports = new Map(endOffsets.map((endOffset, at) => [at + 1, { ...log, endOffset }]))
+    const commands = new ClusterCommands({
+      queue,
+      image: store.image,
+      rules: () => ({ minInSync: 1, mayForget: false }),
+      replicas: { surveyLogs: () => Promise.resolve(() => reports), isRemoved: () => false }
+    })
+    await proposeIsr([1])
+    const name = { topicId: topic().id, index: 0 }
+    const { leaderEpoch, partitionEpoch } = partition()
+    const isr = [{ brokerId: 1, brokerEpoch: -1 }]
+    await commands.alterInSync([{ ...name, nodeId: 1, leaderEpoch, partitionEpoch, isr, isYielding: true }])
+    expect(partition().leader).toBe(-1)
+    events.length = 0
+    return { commands, name, partition, events }
+  }
+
+  test.each([LOG_COMPARISON_VERSION - 1, LOG_COMPARISON_VERSION])(
+    'one recovery elects a sole replica without a log report, at protocol version %i',
+    async version => {
+      const { commands, partition, events } = await openLeaderless([1], version)
+      expect([await commands.recoverLeaders(), await commands.recoverLeaders()]).toEqual([true, false])
+      expect([partition().leader, events]).toEqual([1, ['recover_leaders']])
+    }
+  )
+
+  test('a requested unclean election is clean if the winner extends the eligible log', async () => {
+    const { commands, name, partition } = await openLeaderless([1, 2], LOG_COMPARISON_VERSION, [1, 2])
+    expect(await commands.electLeaders([name], true)).toEqual(['NONE'])
+    expect([partition().leader, partition().uncleanEpoch]).toEqual([2, undefined])
+  })
 })

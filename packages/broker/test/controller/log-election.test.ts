@@ -214,3 +214,8 @@ describe('an empty log outside the ELR', () => {
     expect(run({ eligible: [1], uncleanEpoch: 2 }, { 2: CURRENT, 3: EMPTY }, { isUncleanAllowed: true }).leader).toBe(2)
   })
 })
+
+test('the successor of a leader that has yielded is an unverified replica only if its log is as long', () => {
+  const yielded = reportOf([0, 0, 1], 'verified')
+  expect([FULL, SHORT].map(other => run(ALL, { 1: yielded, 2: other }, { avoided: 1 }).leader)).toEqual([2, 1])
+})

@@ -7,6 +7,7 @@ import {
   answerIn,
   ask,
   batchOf,
+  fetchFrom,
   hostOf,
   Leadership,
   ManualClock,
@@ -106,4 +107,22 @@ test('a follower that does not report the new log start by itself is made to sen
   leader.reviewFollowers()
   const response = answerIn(await ask(sessions, [], { sessionId, sessionEpoch: 2 }))
   expect(response?.errorCode).toBe(Errors.OFFSET_NOT_AVAILABLE.code)
+})
+
+test('a leadership is checked for timeouts as long as a deletion waits', async () => {
+  const { leader, report, deleteRecords } = await leading([1, 2])
+  await deleteRecords()
+  expect(leader.isAwaited).toBe(true)
+  await report(2, 2)
+  expect(leader.isAwaited).toBe(false)
+})
+
+test('a follower that got the new log start with records gets no other response before it fetches again', async () => {
+  const { clock, leader } = await leading([1, 2])
+  const sessions = served(clock, leader)
+  leader.deleteRecordsBefore(2)
+  leader.appendOwn(batchOf('d'))
+  const { sessionId = 0 } = await ask(sessions, [fetchFrom(END)])
+  leader.reviewFollowers()
+  expect((await ask(sessions, [], { sessionId, sessionEpoch: 1 })).responses).toEqual([])
 })

@@ -9,7 +9,7 @@ import type { RepeatedLines } from '../../src/observability/repeated-lines.ts'
 import { replicationLines } from '../../src/observability/replication-lines.ts'
 import type { Replica } from '../../src/partition/replica.ts'
 import { Following, type FollowingEvents, type LeaderResponse } from '../../src/replication/following.ts'
-import { batchOf, NO_EVENTS, NO_NEWS, newReplica } from './replicas.ts'
+import { batchOf, NO_EVENTS, NO_NEWS, newReplica, segmentPath } from './replicas.ts'
 
 const LEADER_EPOCH = 2
 
@@ -110,6 +110,29 @@ describe('the records that a follower truncates', () => {
     expect(savedOn(disk, batches)).toEqual([[0], true])
   })
 
+  test.each([
+    ['all saved if the leader has deleted the records before them', false, 1, 1, 0],
+    ['all saved if the log is compacted and lacks the diverging epoch', true, 0, 0, 0],
+    ['saved from the divergence if the log is compacted and has that epoch', true, 1, 0, 1],
+    ['saved from the divergence if the log is not compacted', false, 0, 0, 1]
+  ])('are %s', (_, isCompacted, epoch, leaderStart, savedOffset) => {
+    const { disk, replica } = newReplica(undefined, { isCompacted })
+    const batches = [0, 1, 2].map(offset => at(offset, batchOf('a'), epoch))
+    for (const batch of batches) replica.appendFollowed(batch, epoch)
+    follow(replica, 'unclean').accept(divergingAt(1, leaderStart))
+    expect(savedOn(disk, batches.slice(savedOffset))).toEqual([[savedOffset], true])
+  })
+
+  test('may be corrupt if they are uncommitted', () => {
+    const { disk, replica, batches } = withBatches(2)
+    replica.commitFollowed(1)
+    replica.isAlone = false
+    replica.watchDamage()
+    disk.flipBit(segmentPath(0), Buffer.concat(batches).length - 2, 0)
+    follow(replica, 'clean').accept(divergingAt(1))
+    expect([replica.log.logEndOffset, replica.isDamaged]).toEqual([1, false])
+  })
+
   test('stay in its log while the disk is too full to save them', () => {
     const { disk, replica, batches } = withBatches(3)
     const events: unknown[] = []
@@ -148,4 +171,24 @@ test('a log that a truncation empties after an unclean election forgets the prod
   replica.moveLogStart(2)
   follow(replica, 'unclean').accept(divergingAt(2, 1))
   expect([replica.log.logEndOffset, [...replica.log.activeProducers()]]).toEqual([1, []])
+})
+
+test('without an unclean election, an emptied log keeps its open transaction', () => {
+  const { replica } = newReplica()
+  const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true }
+  const batch = new RecordBatchBuilder().append({ value: Buffer.from('a'), timestamp: 1_000 }).build(producer)
+  replica.appendFollowed(at(0, batch), 1)
+  replica.commitFollowed(1)
+  replica.moveLogStart(1)
+  follow(replica, 'clean')
+  expect(replica.log.firstUndecidedOffset).not.toBe(-1)
+})
+
+test("after an unclean election, a follower that diverged below its own log start restarts at the leader's", () => {
+  const { replica } = newReplica()
+  for (const offset of [0, 1, 2]) replica.appendFollowed(at(offset, batchOf('a')), 1)
+  replica.commitFollowed(2)
+  replica.moveLogStart(2)
+  follow(replica, 'unclean').accept(divergingAt(1))
+  expect([replica.log.logStartOffset, replica.log.logEndOffset]).toEqual([0, 0])
 })

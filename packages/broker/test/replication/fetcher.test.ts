@@ -18,8 +18,8 @@ function fetcherOver(
     link: () => link,
     nodeId: 2,
     brokerEpoch: () => 1,
-    bytesMax: () => 1_000,
-    partitionBytesMax: () => 1_000,
+    bytesMax: () => 1 << 20,
+    partitionBytesMax: () => 1 << 20,
     throttle: new ReassignmentThrottle(clock, () => throttledBytesPerSecond),
     onFailed,
     onRecords() {}
@@ -142,11 +142,13 @@ test('one request reports all partitions that the same fsync has made durable', 
 /** A leader that responds when the test tells it to. `offsets` has the fetch offsets of each request. */
 function manualLink() {
   const offsets: number[][] = []
+  const requests: Input<FetchRequest>[] = []
   const pending: PromiseWithResolvers<never>[] = []
   const link = {
     receivedBytes: 0,
-    fetch({ topics }: Input<FetchRequest>) {
-      offsets.push(topics?.[0]?.partitions.map(({ fetchOffset }) => fetchOffset) ?? [])
+    fetch(request: Input<FetchRequest>) {
+      requests.push(request)
+      offsets.push(request.topics?.[0]?.partitions.map(({ fetchOffset }) => fetchOffset) ?? [])
       const response = Promise.withResolvers<never>()
       pending.push(response)
       return response.promise
@@ -161,7 +163,7 @@ function manualLink() {
     for (const response of pending.splice(0)) response.reject(new Error('disconnected'))
     return settle()
   }
-  return { link, offsets, respond, disconnect }
+  return { link, requests, offsets, respond, disconnect }
 }
 
 test('a fetch times out only after its response has stopped arriving', () => {
@@ -212,5 +214,74 @@ test('a partition that is due when flush.policy changes from os to synced is fet
   disk.completeSyncs()
   await settle()
   expect(offsets.flat()).toEqual([1])
+  fetcher.close()
+})
+
+test('after a disconnect, the next session begins only when a partition has finished its fsync', async () => {
+  const clock = new ManualClock()
+  const { link, offsets, respond, disconnect } = manualLink()
+  const fetcher = fetcherOver(link, clock, () => {})
+  const disk = new MemoryDisk({ syncs: 'manual' })
+  const replica = reopened(disk, clock, 0, { settings: { flushPolicy: 'os' } })
+  fetcher.add(new Following(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
+  await respond({ ...NO_NEWS, records: batchOf('a') })
+  replica.updateSettings(TOPIC_DEFAULTS)
+  await disconnect()
+  offsets.length = 0
+  clock.advance(10)
+  disk.completeSyncs()
+  await settle()
+  expect(offsets).toEqual([[1]])
+  fetcher.close()
+})
+
+function followingOf(
+  clock: ManualClock,
+  index: number,
+  roles: { isInIsr?: boolean; isMoving?: boolean } = {}
+): Following {
+  const replica = reopened(new MemoryDisk(), clock, 0, { index, settings: { flushPolicy: 'os' } })
+  return new Following(Object.assign(replica, roles), LEADER)
+}
+
+test('the reassignment throttle does not delay other replicas that catch up', async () => {
+  const clock = new ManualClock()
+  const { link, requests, respond } = manualLink()
+  const fetcher = fetcherOver(link, clock, undefined, 1)
+  fetcher.add(followingOf(clock, 0, { isInIsr: false, isMoving: true }))
+  await respond({ ...NO_NEWS, records: batchOf('a') })
+  fetcher.add(followingOf(clock, 1, { isInIsr: false }))
+  expect(requests.at(-1)?.topics).toMatchObject([{ partitions: [{ partition: 1 }] }])
+  fetcher.close()
+})
+
+test.each([
+  ['forgets a removed partition', 1, [{ topicId: TOPIC_ID, partitions: [0] }]],
+  ['keeps a partition that is removed and added again', 0, []]
+])('the fetch session %s', async (_, addedIndex, forgottenTopicsData) => {
+  const clock = new ManualClock()
+  const { link, requests, respond } = manualLink()
+  const fetcher = fetcherOver(link, clock)
+  const removed = followingOf(clock, 0)
+  fetcher.add(removed)
+  await respond()
+  requests.length = 0
+  fetcher.remove(removed)
+  fetcher.add(followingOf(clock, addedIndex))
+  expect(requests).toMatchObject([{ topics: [{ partitions: [{ partition: addedIndex }] }], forgottenTopicsData }])
+  fetcher.close()
+})
+
+test.each([
+  ['doubles after a fast response that leaves it behind', 2, 32_768],
+  ['is unchanged by a response that reaches the high watermark', 1, 16_384]
+])('the fetch size of a replica outside the ISR %s', async (_, highWatermark, partitionMaxBytes) => {
+  const clock = new ManualClock()
+  const { link, requests, respond } = manualLink()
+  const fetcher = fetcherOver(link, clock)
+  fetcher.add(followingOf(clock, 0, { isInIsr: false }))
+  fetcher.add(followingOf(clock, 1))
+  await respond({ ...NO_NEWS, records: batchOf('a'.repeat(1_000)), highWatermark })
+  expect(requests.at(-1)?.topics?.[0]?.partitions.at(-1)).toMatchObject({ partition: 0, partitionMaxBytes })
   fetcher.close()
 })

@@ -8,6 +8,7 @@ import {
   answerIn,
   ask,
   batchOf,
+  fetchFrom,
   hostOf,
   Leadership,
   ManualClock,
@@ -259,4 +260,42 @@ test('the leader verifies a batch that it has just written as soon as a follower
   expect([following.accept(answerIn(response) ?? NO_NEWS), replica.isDamaged]).toEqual(['later', false])
   const { sessionId = 0 } = response
   await expect(ask(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1 })).rejects.toThrow(LogCorrupt)
+})
+
+test('a response omits a partition whose follower knows its high watermark and log start', async () => {
+  expect((await ask(setup().sessions, [fetchFrom(0)])).responses).toEqual([])
+})
+
+test('a follower is active until its last request, plus the time to receive the records of the response', async () => {
+  const { clock, leadership, sessions } = setup()
+  const activity = () => [0, 100, 1_000].map(ms => sessions.isActiveSince(2, clock.monotonicMs() + ms))
+  expect(activity()).toEqual([false, false, false])
+  await ask(sessions, [fetchFrom(0)])
+  expect(activity()).toEqual([true, false, false])
+  leadership.appendOwn(batchOf('a'.repeat(2_000)))
+  await ask(sessions, [fetchFrom(0)])
+  expect(activity()).toEqual([true, true, false])
+})
+
+test.each([
+  ['leaves the ISR once a minimum ISR has confirmed the records', 1, [[1, 3]]],
+  ['stays in the ISR while no other follower has confirmed the records', 0, []]
+])('a follower whose fsync hangs %s', async (_, otherOffset, expected) => {
+  const clock = new ManualClock()
+  const leadership = new Leadership(newReplica(clock, { minInsyncReplicas: 2 }).replica, 1)
+  const proposed: number[][] = []
+  const host = hostOf(clock, {
+    alterIsr: ({ isr }) => new Promise(() => void proposed.push(isr.map(({ brokerId }) => brokerId)))
+  })
+  leadership.update(rolesOf([1, 2, 3]), host)
+  leadership.appendOwn(batchOf('a'))
+  const sessions = served(clock, leadership)
+  const { sessionId = 0 } = await ask(sessions, [fetchFrom(0)])
+  for (const sessionEpoch of [1, 2, 3]) {
+    clock.advance(1_000)
+    await ask(sessions, [], { sessionId, sessionEpoch })
+    leadership.fetched({ brokerId: 3, brokerEpoch: 1, lastContactMs: clock.monotonicMs() }, otherOffset)
+    leadership.reviewFollowers()
+  }
+  expect(proposed).toEqual(expected)
 })

@@ -1,8 +1,16 @@
 import { Errors } from '@streambus/protocol'
-import { stampOffsetAndEpoch } from '@streambus/protocol/records'
-import { expect, test } from 'vitest'
+import {
+  HEADER_BYTES,
+  LENGTH_AT,
+  PREFIX_BYTES,
+  RECORD_COUNT_AT,
+  RecordBatchBuilder,
+  recomputeCrc,
+  stampOffsetAndEpoch
+} from '@streambus/protocol/records'
+import { expect, test, vi } from 'vitest'
 import { Following } from '../../src/replication/following.ts'
-import { batchOf, NO_EVENTS, NO_NEWS, newReplica } from './replicas.ts'
+import { batchAt, batchOf, NO_EVENTS, NO_NEWS, newReplica, settle } from './replicas.ts'
 
 function newFollower() {
   const { replica } = newReplica()
@@ -20,12 +28,6 @@ test('a new replica begins where the log of its leader starts, also inside a bat
   following.accept({ ...NO_NEWS, records, highWatermark: 5, logStartOffset: 3 })
   expect([log.logStartOffset, log.logEndOffset]).toEqual([3, 5])
 })
-
-function batchAt(offset: number, ...values: readonly string[]): Buffer {
-  const records = batchOf(...values)
-  stampOffsetAndEpoch(records, 0, offset, 1)
-  return records
-}
 
 test("a log that ends with a gap inside the leader's batch is truncated to the batch and takes it whole", () => {
   const { log, following } = newFollower()
@@ -66,4 +68,35 @@ test('what lies below the log is refused', () => {
   stampOffsetAndEpoch(records, 0, 0, 1)
   expect(following.accept({ ...NO_NEWS, records, highWatermark: 5, logStartOffset: 3 })).toBe('later')
   expect([log.logStartOffset, log.logEndOffset]).toEqual([3, 3])
+})
+
+test("a new replica appends a batch whose last record is the leader's log start", () => {
+  const { log, following } = newFollower()
+  following.accept({ ...NO_NEWS, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 1 })
+  following.accept({ ...NO_NEWS, records: batchAt(0, 'a', 'b'), highWatermark: 2, logStartOffset: 1 })
+  expect([log.logStartOffset, log.logEndOffset]).toEqual([1, 2])
+})
+
+test("a log that ends with a gap inside a producer's batch appends it even if compaction has emptied it", () => {
+  const { log, following } = newFollower()
+  following.accept({ ...NO_NEWS, records: Buffer.concat([batchAt(0, 'a'), batchAt(2, 'c')]) })
+  following.replica.truncateTo(2)
+  const record = { value: Buffer.from('b'), timestamp: 1_000 }
+  const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
+  const records = new RecordBatchBuilder().append(record).append(record).build(producer).subarray(0, HEADER_BYTES)
+  records.writeInt32BE(HEADER_BYTES - PREFIX_BYTES, LENGTH_AT)
+  records.writeInt32BE(0, RECORD_COUNT_AT)
+  recomputeCrc(records, 0, HEADER_BYTES)
+  stampOffsetAndEpoch(records, 0, 1, 1)
+  expect([following.accept({ ...NO_NEWS, records }), log.logEndOffset]).toEqual(['fetch', 1])
+  expect([following.accept({ ...NO_NEWS, records }), log.logEndOffset]).toEqual(['sync', 3])
+})
+
+test.each([false, true])('a follower reports its fsync unless it has ended meanwhile (%s)', async hasEnded => {
+  const onDurable = vi.fn()
+  const following = new Following(newReplica().replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable })
+  following.accept({ ...NO_NEWS, records: batchAt(0, 'a') })
+  if (hasEnded) following.end()
+  await settle()
+  expect(onDurable).toHaveBeenCalledTimes(hasEnded ? 0 : 1)
 })

@@ -216,3 +216,39 @@ test('a follower that is always one quick fetch behind joins the ISR under conti
   }
   expect(asked.map(membersOf)).toEqual([[1, 2, 3]])
 })
+
+test('a follower that returns with an empty log leaves the ISR, and one that has not fetched yet stays', () => {
+  const { asked, heard, membersOf } = setup()
+  heard(3, 0, { logEndOffset: 10, highWatermark: 10 })
+  expect(asked.map(membersOf)).toEqual([[1, 2]])
+})
+
+test('the high watermark still waits for a joining follower after a metadata change', () => {
+  const { inSync, heard } = setup([1, 2])
+  heard(3, 10, { logEndOffset: 10, highWatermark: 10 })
+  inSync.update(rolesOf([1], 1, 2))
+  expect(inSync.ackedOffset(20, 1)).toBe(10)
+})
+
+test('the furthest log end of the followers is known once all have fetched, also from offset 0', () => {
+  const { inSync, heard } = setup([1])
+  const leader = { logEndOffset: 10, highWatermark: 10 }
+  heard(2, 4, leader)
+  expect(inSync.furthestFollowerEnd).toBe(Number.POSITIVE_INFINITY)
+  heard(3, 0, leader)
+  expect(inSync.furthestFollowerEnd).toBe(4)
+})
+
+test.each([
+  ['leaves the ISR if it repeats its fetch offset', 5, 5, [[1]]],
+  ['stays in the ISR if its fetch offset advances', 5, 6, []],
+  ['stays in the ISR if it fetches from the log end again', 10, 10, []]
+])('a stuck follower %s', (_, firstOffset, nextOffset, proposed) => {
+  const { clock, asked, inSync, heard, membersOf } = setup([1, 2])
+  const leader = { logEndOffset: 10, highWatermark: 5 }
+  heard(2, firstOffset, leader)
+  inSync.stuck(2)
+  clock.advance(1_501)
+  heard(2, nextOffset, leader)
+  expect(asked.map(membersOf)).toEqual(proposed)
+})

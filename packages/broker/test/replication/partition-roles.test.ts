@@ -119,3 +119,9 @@ test('a replica that had no room to open takes the role that it has by then', ()
   partitions.retryOffline()
   expect([leader(), typeof partitions.copy('t', 0, 2)]).toEqual(['NOT_LEADER_OR_FOLLOWER', 'object'])
 })
+
+test('a leader has no reader for consumers that fetch from a follower', () => {
+  const { partitions, become } = openSet()
+  become({})
+  expect(partitions.copy('t', 0)).toBe('NOT_LEADER_OR_FOLLOWER')
+})

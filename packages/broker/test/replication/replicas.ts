@@ -1,7 +1,7 @@
 // Replicas of one partition without brokers around them, for tests of what passes between them.
 import { nextTurn } from '@streambus/base/timers'
-import type { FetchResponse, Input } from '@streambus/protocol'
-import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { type FetchResponse, type Input, ZERO_UUID } from '@streambus/protocol'
+import { RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { DirectoryState } from '../../src/log-dirs/directory-state.ts'
@@ -11,7 +11,7 @@ import { SILENT_PARTITION_PROBE } from '../../src/partition/partition-probe.ts'
 import { Replica } from '../../src/partition/replica.ts'
 import { SILENT_REPLICATION_PROBE } from '../../src/partition/replication-probe.ts'
 import { FollowerSessions } from '../../src/replication/follower-sessions.ts'
-import type { FollowingEvents, LeaderResponse } from '../../src/replication/following.ts'
+import type { FollowedPartition, FollowingEvents, LeaderResponse } from '../../src/replication/following.ts'
 import { TOPIC_DEFAULTS } from '../bare-broker.ts'
 
 export const TOPIC_ID = 'topicAAAAAAAAAAAAAAAAA'
@@ -77,6 +77,32 @@ export function batchOf(...values: readonly string[]): Buffer {
   const builder = new RecordBatchBuilder()
   for (const value of values) builder.append({ key: null, value: Buffer.from(value), headers: [], timestamp: 1_000 })
   return builder.build()
+}
+
+/** A batch as the leader of epoch 1 sends it. */
+export function batchAt(offset: number, ...values: readonly string[]): Buffer {
+  const records = batchOf(...values)
+  stampOffsetAndEpoch(records, 0, offset, 1)
+  return records
+}
+
+/** The request of a follower in epoch 1 whose records below `fetchOffset` are committed. */
+export function fetchFrom(fetchOffset: number): FollowedPartition {
+  return {
+    partition: 0,
+    currentLeaderEpoch: 1,
+    fetchOffset,
+    lastFetchedEpoch: fetchOffset > 0 ? 1 : -1,
+    logStartOffset: 0,
+    partitionMaxBytes: 1 << 20,
+    replicaDirectoryId: ZERO_UUID,
+    highWatermark: fetchOffset
+  }
+}
+
+/** The path of a segment of partition 0. */
+export function segmentPath(baseOffset: number): string {
+  return `/data/t-0/${String(baseOffset).padStart(20, '0')}.log`
 }
 
 /** The partitions of a topic as they answer followers. */

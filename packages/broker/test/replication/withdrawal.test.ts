@@ -1,4 +1,5 @@
 // The fetches and the resignation of a corrupt follower, and of an empty one after an unclean election.
+import { Errors } from '@streambus/protocol'
 import { stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
 import type { IsrProposal, IsrResponse, ReplicaRoles } from '../../src/partition/isr-tracker.ts'
@@ -13,6 +14,7 @@ import {
   Leadership,
   ManualClock,
   NO_EVENTS,
+  NO_NEWS,
   newReplica,
   rolesOf,
   served,
@@ -156,3 +158,17 @@ test.each([
   await follow(leader, follower, roles)
   expect([follower.log.logStartOffset, follower.log.logEndOffset]).toEqual([logStartOffset, 3])
 })
+
+test.each([
+  ['NONE', 0, 'withdrawn', 1],
+  ['NOT_LEADER_OR_FOLLOWER', 0, 'withdrawing', 1],
+  ['OFFSET_OUT_OF_RANGE', 0, 'withdrawing', 0],
+  ['OFFSET_OUT_OF_RANGE', 5, 'withdrawing', 5]
+] as const)(
+  'after %s with log start %i, a corrupt follower is %s and fetches from %i',
+  (error, start, standing, offset) => {
+    const following = followingOf(withdraw(replicaWith(1, 2, 2)))
+    following.accept({ ...NO_NEWS, errorCode: Errors[error].code, logStartOffset: start })
+    expect([following.replica.standing, following.request(1000).fetchOffset]).toEqual([standing, offset])
+  }
+)
