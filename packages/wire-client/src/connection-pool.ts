@@ -19,6 +19,8 @@ export class ConnectionPool {
     const known = this.#connections.get(key)
     if (known !== undefined) {
       const connection = await known
+      // Responses arrive in order, so a new request would wait too. TCP may take many minutes to detect a dead host.
+      if (connection.isStalled) connection.destroy()
       if (connection.isOpen) return connection
       // Another caller may have replaced it while this one waited.
       if (this.#connections.get(key) !== known) return this.get(address, lane)

@@ -164,6 +164,11 @@ export class Connection {
     return this.#inFlight.waitingCount
   }
 
+  /** A request has timed out, and its response has still not arrived. */
+  get isStalled(): boolean {
+    return this.#inFlight.count > this.#inFlight.waitingCount
+  }
+
   /** The version `send` would use, or null when the peer does not speak this API. */
   versionOf(api: Pick<AnyApi, 'key' | 'accepted' | 'namesUntil'>): number | null {
     return this.#versions === null ? null : highestCommonVersion(api, this.#versions)

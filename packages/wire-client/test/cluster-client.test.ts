@@ -1,4 +1,4 @@
-import type { Input, MetadataResponse } from '@streambus/protocol'
+import { type Input, type MetadataResponse, metadataApi } from '@streambus/protocol'
 import { afterEach, expect, it } from 'vitest'
 import type { Address } from '../src/address.ts'
 import { ClusterClient } from '../src/cluster-client.ts'
@@ -144,4 +144,15 @@ it('opens a new connection after the old one is gone', async () => {
   const response = await cluster.retry(() => cluster.metadata(null))
   expect(response.clusterId).toBe('back')
   expect(broker.connectionCount()).toBe(2)
+})
+
+it('replaces a connection on which a request has timed out', async () => {
+  const silent = await startFrames(afterVersions(() => {}))
+  stops.push(() => silent.stop())
+  const cluster = client(silent.address)
+  const first = await cluster.any()
+  const response = first.send(metadataApi, { topics: [] }, { timeoutMs: 1 })
+  await expect(response).rejects.toMatchObject({ failure: 'request-timeout' })
+  const second = await cluster.any()
+  expect([first.isOpen, second.isOpen]).toEqual([false, true])
 })
