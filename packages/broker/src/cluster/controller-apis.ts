@@ -91,9 +91,13 @@ export class ControllerApis {
 
   /** Adds a broker to the quorum as a learner. It replaces an expired member with the same node id and another disk. */
   async join(id: PeerId, address: string): Promise<void> {
-    const { quorum, clock } = this.#context
+    const { quorum, network, clock } = this.#context
     const members = [...quorum.status.voters, ...quorum.status.learners]
-    if (members.some(member => peerIdOf(member) === id)) return
+    if (members.some(member => peerIdOf(member) === id)) {
+      // A member that has lost its log connects only to its seed, and its recorded address may be missing or stale.
+      if (network.addressOf(id) === null) network.found({ id, address })
+      return
+    }
     for (const member of members) {
       const { nodeId } = member
       if (nodeId !== Number.parseInt(id, 10)) continue
