@@ -42,6 +42,8 @@ export class LogLayout {
   readonly snapshots: SnapshotFiles
   readonly lost: LostRanges
   producers: ProducerState
+  /** A truncation has begun to change the files and has not finished, so this object may not match them. */
+  isPartlyTruncated = false
   readonly #gaps: CompactionGaps
   readonly #context: SegmentContext
   readonly #options: LogLayoutOptions
@@ -165,6 +167,7 @@ export class LogLayout {
     this.lost.save()
     truncateCompactedEpochs(this.#context.disk, this.#context.directory, endOffset)
     this.#options.lowerRecoveryPoint(endOffset)
+    this.isPartlyTruncated = true
     this.#cutOff(this.segments.removeFrom(offset))
     const { active } = this
     const wasEnded = !active.isActive
@@ -185,13 +188,14 @@ export class LogLayout {
     this.lost.save()
     truncateCompactedEpochs(this.#context.disk, this.#context.directory, 0)
     this.#options.lowerRecoveryPoint(0)
+    this.isPartlyTruncated = true
     // Upwards the log start goes first: after a crash, the next start drops what lies below it. Downwards it goes last:
     // records that were deleted must not come back.
     const isUpwards = offset > this.logStartOffset
     if (isUpwards) this.#start.storeNow(offset)
     // Before the segments: what a snapshot knows of the old records must not be taken for the state of the new ones.
     this.snapshots.dropAbove(-1)
-    const removed = this.segments.removeFrom(0)
+    const removed = this.segments.all
     const isBelowStart = ({ endOffset }: Segment): boolean => isUpwards && endOffset <= offset
     this.#cutOff(removed.filter(segment => !isBelowStart(segment)))
     for (const segment of removed) if (isBelowStart(segment)) this.#delete(segment)
@@ -283,6 +287,7 @@ export class LogLayout {
     const replay = this.#replay(nowMs)
     this.producers = loadProducerState(replay, endOffset)
     if (this.active.aborted === null) this.loadAborted(this.active, nowMs)
+    this.isPartlyTruncated = false
   }
 
   #replay(nowMs: number): ReplayOptions {

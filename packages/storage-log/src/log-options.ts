@@ -106,6 +106,11 @@ export interface LogOptions {
    * when there is none left; nothing is tried again then.
    */
   readonly makeRoom?: () => boolean
+  /**
+   * A truncation has failed after it began to change the files. The log has closed itself, and must be opened again
+   * without `cleanStart`. Called before the truncation throws `error`, unless `onFatal` was.
+   */
+  readonly onTruncationFailed?: (error: Error) => void
   /** A disk error after which nothing may be acknowledged any more. The process has to end. */
   readonly onFatal: (error: DiskError) => void
 }

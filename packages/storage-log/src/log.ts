@@ -51,6 +51,9 @@ export class Log {
   readonly #purged: PurgedOffset
   /** Counts truncations: what a compaction round read before one must not come back after it. */
   #generation = 0
+  readonly #onTruncationFailed: LogOptions['onTruncationFailed']
+  /** The error that left this log partly truncated. Later reads and truncations throw it again. */
+  #truncationError: Error | null = null
 
   /**
    * Opens or creates a log; after an unclean stop this is where recovery happens. Throws LogCorrupt when durable bytes
@@ -106,6 +109,7 @@ export class Log {
     this.isEndVerified = previous?.isEndVerified ?? (isAfterCleanStop && endsAtCheckpoint && recovered.isTailUntouched)
     this.#clock = options.clock
     this.#probe = probe
+    this.#onTruncationFailed = options.onTruncationFailed
     const expirationMs = () => this.config.producerIdExpirationMs
     this.#layout = new LogLayout(context, recovered, { clock: options.clock, lowerRecoveryPoint, expirationMs })
     this.#reader = new LogReader(this.#layout.segments, options)
@@ -248,6 +252,7 @@ export class Log {
    * the result. Throws OffsetOutOfRange; LogCorrupt or DiskError, and from then on SegmentOffline for a while.
    */
   read(options: ReadOptions): ReadResult {
+    if (this.#truncationError !== null) throw this.#truncationError
     const { fromOffset } = options
     if (fromOffset < this.logStartOffset || fromOffset > this.logEndOffset) {
       throw new OffsetOutOfRange(fromOffset, this.logStartOffset, this.logEndOffset)
@@ -366,20 +371,12 @@ export class Log {
   truncateTo(offset: number): void {
     if (offset >= this.logEndOffset) return
     if (offset <= this.#layout.segments.first.baseOffset) return this.restartAt(offset)
-    this.#tail.guarded(() => {
-      this.#flusher.leaveJournal()
-      this.#layout.cutAt(offset, this.#clock.wallMs())
-    })
-    this.#truncated()
+    this.#truncate(() => this.#layout.cutAt(offset, this.#clock.wallMs()))
   }
 
   /** Drops all records; the next one gets `offset`. For a follower that is behind its leader's log start. */
   restartAt(offset: number): void {
-    this.#tail.guarded(() => {
-      this.#flusher.leaveJournal()
-      this.#layout.restartAt(offset, this.#clock.wallMs())
-    })
-    this.#truncated()
+    this.#truncate(() => this.#layout.restartAt(offset, this.#clock.wallMs()))
   }
 
   /** Moves the log start up to `offset` (at most the log end). Durable when it returns. Lower values change nothing. */
@@ -538,7 +535,22 @@ export class Log {
     return countExpired({ segments, config, logStartOffset, deletableEndOffset, nowMs, skips: this.#clock.skips })
   }
 
-  #truncated(): void {
+  /** After an error the log is either unchanged or closed: only recovery can tell what partly changed files hold. */
+  #truncate(change: () => void): void {
+    if (this.#truncationError !== null) throw this.#truncationError
+    try {
+      this.#tail.guarded(() => {
+        this.#flusher.leaveJournal()
+        change()
+      })
+    } catch (error) {
+      if (this.#layout.isPartlyTruncated) {
+        this.#truncationError = error as Error
+        this.closeUnclean()
+        if (!this.isFailed) this.#onTruncationFailed?.(this.#truncationError)
+      }
+      throw error
+    }
     this.#generation++
     this.#tail.truncated()
   }

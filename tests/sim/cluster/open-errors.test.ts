@@ -99,3 +99,22 @@ test('the cleaner reports a compacted segment whose age it cannot read, and the 
     await cluster.sleep(2_000)
     expect(await cluster.produce(orders, [{ key: 'd', value: 'small' }])).toBe(3)
   }))
+
+test('a follower whose log reset is interrupted goes offline, and recovers when files can be opened again', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const machine = cluster.machine(3)
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+    await cluster.produce(orders, ['a'])
+    cluster.isolate(3)
+    for (const value of ['b', 'c']) await cluster.produce(orders, [value])
+    await cluster.admin.deleteRecords(orders, 2)
+    machine.failOpen({ code: 'EMFILE', path: `/orders-0/${'2'.padStart(20, '0')}.log` })
+    cluster.reconnect()
+    const { life } = machine
+    await logged(cluster, 'EMFILE')
+    expect(machine.running?.partitions.isOffline('orders', 0)).toBe(true)
+    machine.failOpen(null)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, 3)).toEqual(['c'])
+    expect(life?.isOver).toBe(false)
+  }))

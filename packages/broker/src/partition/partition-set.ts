@@ -16,7 +16,7 @@ import type { LateSyncs } from './late-syncs.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { NewPartitions } from './new-partitions.ts'
-import { PartitionMissing, ReplicaLost } from './partition-home.ts'
+import { type Deletions, PartitionMissing, ReplicaLost } from './partition-home.ts'
 import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
 import { ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
@@ -78,10 +78,11 @@ export class PartitionSet {
     this.#options = options
     this.#new = new NewPartitions(options)
     this.#remover = new ReplicaRemover(options)
-    this.#opener = new ReplicaOpener(options, {
+    const deletions: Deletions = {
       wasDeleted: topicId => this.#image?.wasDeleted(topicId) === true,
       onDeleted: (path, topicId) => this.#remover.deleteLater(path, topicId)
-    })
+    }
+    this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#onTruncationFailed(...failure))
     this.lateSyncs = this.#opener.lateSyncs
   }
 
@@ -393,19 +394,34 @@ export class PartitionSet {
     }
   }
 
-  /** Null: the replica is offline until `retryOffline`, whose recovery repairs a partly changed log. */
+  /** Null: the replica is offline. */
   #withRole(entry: TopicEntry, held: Held, image: PartitionImage): Held | null {
     try {
       applyRole(held, image, this.#options, this.#awaited)
       return held
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#close(held, 'NOT_LEADER_OR_FOLLOWER')
-      this.#opener.requireRecovery(held.replica)
-      this.#waiting.add(entry.id)
-      this.#options.onOffline(entry.name, image.index, error)
+      // A failed truncation may have closed it already.
+      if (!held.replica.isGone) this.#closeForRecovery(entry, held, error)
       return null
     }
+  }
+
+  #onTruncationFailed(topic: string, index: number, error: Error): void {
+    const entry = this.#byName.get(topic)
+    const held = entry?.partitions[index]
+    // `#withRole` handles a replica that is still being opened.
+    if (entry === undefined || held == null) return
+    entry.partitions[index] = null
+    this.#closeForRecovery(entry, held, error)
+  }
+
+  /** The replica is offline until `retryOffline`, whose recovery repairs a partly changed log. */
+  #closeForRecovery(entry: TopicEntry, held: Held, error: Error): void {
+    this.#close(held, 'NOT_LEADER_OR_FOLLOWER')
+    this.#opener.requireRecovery(held.replica)
+    this.#waiting.add(entry.id)
+    this.#options.onOffline(entry.name, held.replica.index, error)
   }
 
   /** The first step closes all replicas of the topic. */

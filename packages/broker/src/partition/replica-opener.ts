@@ -56,20 +56,25 @@ export interface ReplicaOpenerOptions extends PartitionHomesOptions {
   readonly checkedLog?: (directory: string) => CheckedLog | null
 }
 
+/** See `onTruncationFailed` in LogOptions. */
+type TruncationListener = (topic: string, index: number, error: Error) => void
+
 export class ReplicaOpener {
   /** The fsyncs of logs that were recovered after a crash. */
   readonly lateSyncs: LateSyncs
   readonly #options: ReplicaOpenerOptions
   readonly #homes: PartitionHomes
+  readonly #onTruncationFailed: TruncationListener
   readonly #byDirectory: ReadonlyMap<LogDirectory, Set<Replica>>
   readonly #assignments: DirectoryAssignment[] = []
   /** The directories of logs that this process has closed uncleanly, and opens again. */
   readonly #unclean = new Set<string>()
   #isSyncingNow = false
 
-  constructor(options: ReplicaOpenerOptions, deletions: Deletions) {
+  constructor(options: ReplicaOpenerOptions, deletions: Deletions, onTruncationFailed: TruncationListener) {
     const { directories, openFiles } = options
     this.#options = options
+    this.#onTruncationFailed = onTruncationFailed
     this.lateSyncs = new LateSyncs(options.clock)
     this.#homes = new PartitionHomes(options, deletions)
     this.#byDirectory = new Map(directories.map(directory => [directory, new Set()]))
@@ -224,6 +229,7 @@ export class ReplicaOpener {
       journal: home.journal,
       lowerRecoveryPoint: offset => home.lowerCheckpoints(topic, index, offset),
       makeRoom: () => this.#options.stateOf(home).releaseBallast(),
+      onTruncationFailed: error => this.#onTruncationFailed(topic, index, error),
       onFatal
     }
   }

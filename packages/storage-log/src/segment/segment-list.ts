@@ -100,7 +100,7 @@ export class SegmentList implements IndexFiles {
     this.#inactiveBytes -= removed.sizeBytes
   }
 
-  /** Takes out every segment that begins at or after `offset`; may leave the list empty until `reset`. */
+  /** Takes out every segment that begins at or after `offset`, which is above the first one's base offset. */
   removeFrom(offset: number): Segment[] {
     let keep = this.#segments.length
     while (keep > 0 && (this.#segments[keep - 1] as Segment).baseOffset >= offset) keep--
@@ -117,14 +117,9 @@ export class SegmentList implements IndexFiles {
     this.#forget(replaced)
   }
 
-  get isEmpty(): boolean {
-    return this.#segments.length === 0
-  }
-
+  /** Replaces all segments. */
   reset(segment: Segment): void {
-    assert(this.isEmpty, 'only an empty list is reset')
-    this.#segments.push(segment)
-    this.#countInactive()
+    this.#forget(this.#segments.splice(0, this.count, segment))
   }
 
   #checkOnline(segment: Segment): void {
