@@ -108,6 +108,7 @@ export class ReplicaOpener {
     })
     this.#unclean.delete(directory)
     this.lateSyncs.add(log)
+    dropStaleCleanerCheckpoint(home, topic.name, index, log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)
     if (image.replicas.length === 1) home.soleReplicas.add({ topicId: topic.id, index })
     const replica: Replica = new Replica({
@@ -263,4 +264,13 @@ export class ReplicaOpener {
     const id = this.placement()(this.#options.nodeId)
     return this.#options.directories.find(directory => this.#options.idOf(directory) === id) as LogDirectory
   }
+}
+
+/**
+ * The cleaner never compacts the active segment, so a checkpoint above its base offset describes files that were lost
+ * or replaced. With it, the cleaner would drop tombstones and keep the values that they delete. Throws DiskError.
+ */
+function dropStaleCleanerCheckpoint(home: LogDirectory, topic: string, index: number, log: Log): void {
+  if (home.firstDirtyOffsetOf(topic, index) <= log.activeSegment.baseOffset) return
+  home.saveFirstDirtyOffset(topic, index, null)
 }
