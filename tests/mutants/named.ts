@@ -59,7 +59,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'the first replica that restarts is elected',
     file: 'controller/log-election.ts',
     within: 'findComplete',
-    text: 'eligible.length < needed && !haveAllReported(partition, election)',
+    text: 'eligible.length < needed && (isAnyOffline || !haveAllReported(partition, election))',
     replacement: 'false'
   },
   {

@@ -91,14 +91,16 @@ function findComplete(
   candidates: readonly Candidate[],
   election: LogElection
 ): Candidate | undefined {
-  const eligible = candidates.filter(({ isEligible }) => isEligible)
+  // A log that cannot be opened, as for lack of file descriptors, may be the good one.
+  const eligible = candidates.filter(({ isEligible, condition }) => isEligible && condition !== 'offline')
+  const isAnyOffline = candidates.some(({ isEligible, condition }) => isEligible && condition === 'offline')
   const intact = eligible.filter(isIntact)
   const [best] = furthestOf(intact)
   if (best === undefined) return undefined
   if (intact.some(({ condition }) => condition === 'verified')) return best
   mark('no eligible log is verified')
   const needed = Math.max(2, election.mayForget ? (partition.eligible?.length ?? 0) : 0)
-  if (eligible.length < needed && !haveAllReported(partition, election)) return undefined
+  if (eligible.length < needed && (isAnyOffline || !haveAllReported(partition, election))) return undefined
   if (intact.length > 1) return best
   mark('an eligible log is compared with the others')
   // Without a second eligible log to compare with, a replica that had left the ISR may show that `best` is short.

@@ -126,6 +126,7 @@ function* elections(history: History, responding: readonly number[], modes: read
 }
 
 const isReadable = ({ disk }: Survivor): boolean => disk !== 'unreadable' && disk !== 'offline'
+const isOnline = ({ disk }: Survivor): boolean => disk !== 'offline'
 const seemsIntact = ({ disk }: Survivor): boolean => disk === 'good' || disk === 'shortened'
 const isGoodAndEligible = ({ disk, isComplete }: Survivor): boolean => isComplete && disk === 'good'
 const isElected = ({ winner }: Case): boolean => winner !== undefined
@@ -222,16 +223,24 @@ describe('electByLogs', () => {
       when: ({ mode, responders }) => mode.isGraceful && responders.some(isGoodAndEligible),
       holds: isClean
     },
-    'two eligible replicas suffice': {
-      when: ({ mode, responders }) => !mode.mayForget && eligibleAmong(responders).length >= 2,
+    'two eligible replicas suffice if their logs can be opened': {
+      when: ({ mode, responders }) => !mode.mayForget && eligibleAmong(responders).filter(isOnline).length >= 2,
       holds: isClean
+    },
+    'after a crash, an eligible log that cannot be opened does not vouch for the other one': {
+      when: ({ mode, replicas }) =>
+        !mode.isGraceful && eligibleAmong(replicas).length === 2 && !eligibleAmong(replicas).every(isOnline),
+      holds: each => !isClean(each)
     },
     'after a crash with flush.policy=os, a clean election waits for every eligible replica': {
       when: each => each.mode.mayForget && isClean(each),
       holds: ({ replicas, responders }) => eligibleAmong(responders).length === eligibleAmong(replicas).length
     },
-    'all replicas suffice if an eligible one is readable': {
-      when: each => haveAllResponded(each) && eligibleAmong(each.replicas).some(isReadable),
+    'all replicas suffice if an eligible one is readable, and none is offline': {
+      when: each =>
+        haveAllResponded(each) &&
+        eligibleAmong(each.replicas).every(isOnline) &&
+        eligibleAmong(each.replicas).some(isReadable),
       holds: isElected
     },
     'all replicas suffice if the eligible one is unreadable and another has the same records': {

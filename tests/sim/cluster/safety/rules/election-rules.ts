@@ -27,6 +27,7 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
     return lastEpoch > before.leaderEpoch ? 'unreadable' : condition
   }
   const isIntact = (id: number): boolean => conditionOf(id) === 'verified' || conditionOf(id) === 'intact'
+  const isKnown = (id: number): boolean => (conditionOf(id) ?? 'offline') !== 'offline'
   const awaited = replicas.filter(id => eligible.includes(id) || !adding.includes(id))
   const haveAllReported = awaited.every(id => reports.has(id) || broker.peers.isRemoved(id))
   const intact = eligible.filter(isIntact)
@@ -35,8 +36,10 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   const history = broker.oracle.find(topic.id, before.index)
   const isShort = (id: number): boolean => (reports.get(id)?.endOffset ?? 0) < (history?.requiredEnd(before) ?? 0)
   rule(!proven.some(isShort), 'a log that has lost committed records counts as verified')
-  const isCompared = eligible.filter(id => reports.has(id)).length >= Math.max(2, mayForget ? eligible.length : 0)
-  const isSafe = intact.length > 0 && (isProven || isCompared || haveAllReported)
+  const isCompared = eligible.filter(isKnown).length >= Math.max(2, mayForget ? eligible.length : 0)
+  const isSafe =
+    intact.length > 0 &&
+    (isProven || isCompared || (haveAllReported && eligible.every(id => conditionOf(id) !== 'offline')))
   if (after.leader < 0) return rule(!isSafe, 'a safe election is not held')
   const isUnclean = after.uncleanEpoch !== before.uncleanEpoch
   const isKept = (id: number): boolean => after.eligible?.includes(id) === true
@@ -49,24 +52,20 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
     return checkWinner(change, reports, { intact, proven, others: isProven ? [] : replicas.filter(isIntact) }, rule)
   }
   if (isUnclean && history?.isUncleanAllowed !== false) return rule(!isStaleWinner(change, reports), 'a stale log wins')
-  const isKnown = (id: number): boolean => (conditionOf(id) ?? 'offline') !== 'offline'
   rule(haveAllReported && eligible.every(isKnown), 'a leader is elected while a longer log may be down')
   const isDamagedMember = eligible.includes(after.leader) && conditionOf(after.leader) === 'damaged'
   rule(isUnclean !== isDamagedMember, 'followers keep their logs only for a damaged leader that was eligible')
 }
 
-/** The winner was emptied before the previous unclean election, and another replica has records from after that. */
+/** The winner was emptied before the previous unclean election, and another replica has records that have survived it. */
 function isStaleWinner({ before, after }: Change, reports: ReadonlyMap<number, LogReport>): boolean {
   const { uncleanEpoch = -1, eligible = [], leaderEpoch } = before
   const { lastEpoch, deletedEpoch = -1 } = reports.get(after.leader) as LogReport
-  const isLater = (log: LogReport): boolean =>
-    log.condition !== 'unreadable' && log.lastEpoch >= uncleanEpoch && log.lastEpoch <= leaderEpoch
-  return (
-    lastEpoch < 0 &&
-    deletedEpoch < uncleanEpoch &&
-    !eligible.includes(after.leader) &&
-    [...reports.values()].some(isLater)
-  )
+  const isLater = ([id, log]: readonly [number, LogReport]): boolean =>
+    log.condition !== 'unreadable' &&
+    log.lastEpoch >= (eligible.includes(id) ? 0 : uncleanEpoch) &&
+    log.lastEpoch <= leaderEpoch
+  return lastEpoch < 0 && deletedEpoch < uncleanEpoch && !eligible.includes(after.leader) && [...reports].some(isLater)
 }
 
 /**
