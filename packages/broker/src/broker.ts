@@ -8,6 +8,7 @@ import { markerOf } from './controller/meta-properties.ts'
 import { markAsSecondCluster } from './controller/second-cluster.ts'
 import type { HistoryRecorder } from './history/history-recorder.ts'
 import { LifecycleLines } from './observability/lifecycle-lines.ts'
+import { atMost } from './scheduling/sleep.ts'
 import { checkLatePorts } from './startup/check-ports.ts'
 import { isCleanRestart, provenEpoch } from './startup/clean-restart.ts'
 import { MetadataPublisher } from './startup/metadata-publisher.ts'
@@ -29,6 +30,9 @@ import { type ReleasedNames, withReleasedNames } from './wiring/released-names.t
 import type { Running } from './wiring/running.ts'
 import { SchemaService } from './wiring/schemas.ts'
 import { createSubsystems } from './wiring/subsystems.ts'
+
+/** How long a graceful shutdown waits for the controller's queued commands. */
+const COMMANDS_MS_MAX = 5_000
 
 export type { BrokerOptions }
 
@@ -244,7 +248,11 @@ export class Broker {
     const { directories, quorum, controller, partitions, maintenance, diskWatch, peers } = this.#running
     this.#running.mover.stop()
     await maintenance.stop()
-    if (isClean) await Promise.all([controller.settled(), ...directories.map(({ journal }) => journal.settle())])
+    if (isClean) {
+      // A command cannot be committed while the fsyncs of the other voters hang.
+      const commands = atMost(this.#context.clock, COMMANDS_MS_MAX, controller.settled())
+      await Promise.all([commands, ...directories.map(({ journal }) => journal.settle())])
+    }
     // The disk monitors run until here, because the steps above may wait for an fsync that never completes.
     diskWatch.stop()
     this.#context.diskProbe.close()

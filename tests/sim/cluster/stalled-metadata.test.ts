@@ -59,3 +59,14 @@ test('a broker that is elected while its fsyncs hang is fenced, and returns when
     resumeSyncs()
     await cluster.healed()
   }))
+
+test('a controller shuts down although its last command cannot be committed', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const { topic } = await createPartition(cluster, 'orders', [1])
+    for (const id of [2, 3]) cluster.machine(id).disk.stallSyncs()
+    void cluster.admin.setConfig(topic, 'retention.ms', '86400000')
+    await cluster.sleep(100)
+    const sinceMs = cluster.nowMs
+    await cluster.stop('graceful', 1)
+    expect(cluster.nowMs - sinceMs).toBeLessThan(20_000)
+  }))

@@ -5,6 +5,13 @@ export function sleep(clock: Pick<Clock, 'after'>, ms: number): Promise<void> {
   return new Promise(resolve => void clock.after(ms, resolve))
 }
 
+/** Waits for `work`, but no longer than `ms`, and leaves no timer behind. */
+export function atMost(clock: Pick<Clock, 'after'>, ms: number, work: Promise<void>): Promise<void> {
+  const timeout = Promise.withResolvers<void>()
+  const timer = clock.after(ms, timeout.resolve)
+  return Promise.race([work, timeout.promise]).finally(() => timer.cancel())
+}
+
 /** The delay after failed attempt number `attempt`, from 0: it starts at 2 ms and doubles up to `maxMs`. */
 export function backoffMs(attempt: number, maxMs: number): number {
   return Math.min(2 ** (attempt + 1), maxMs)
