@@ -70,13 +70,13 @@ export class ReadCheck {
     if (checked === undefined || position >= checked.foundBytes) return null
     const isNext = position >= checked.from && position <= checked.until
     if (isNext && Math.min(end, checked.foundBytes) <= checked.until) return null
-    const { position: at, reason } = this.#walk(segment, {
-      from: position,
-      until: end,
-      bytesMax: end,
-      before: { endOffset: -1, leaderEpoch: -1 }
-    })
+    const before = { endOffset: -1, leaderEpoch: -1 }
+    const { position: at, reason } = this.#walk(segment, { from: position, until: end, bytesMax: end, before })
     if (reason !== null) return damaged(segment, at, reason)
+    // Only the next batch shows that the base offset of the last one is too high.
+    const next = segment.scanNear(end)
+    if (next.next() === 'batch' && next.batch.baseOffset < before.endOffset)
+      return damaged(segment, end, 'the offsets of two batches overlap')
     if (!isNext) checked.from = position
     checked.until = isNext ? Math.max(checked.until, end) : end
     return null

@@ -115,3 +115,12 @@ test('a log that is cut and grows again while it is checked is not taken for dam
   for (let i = 0; i < 4; i++) append(log, { valueBytes: 170 })
   expect([[...steps].length > 0, heard]).toEqual([true, []])
 })
+
+test.each([Number.POSITIVE_INFINITY, 0])(
+  'a base offset beyond its segment fails the read (%d bytes at once)',
+  atOnce => {
+    const { log, heard, listen } = damagedLog(4)
+    listen(true)
+    expect([read(log, 0, atOnce), heard.length]).toEqual(['LogCorrupt', 1])
+  }
+)

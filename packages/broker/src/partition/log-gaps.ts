@@ -1,5 +1,5 @@
 // Finds where records continue after a compaction gap, for comparing leader epochs across replicas.
-import { readBaseOffset, readRecordCount } from '@streambus/protocol/records'
+import { readBaseOffset, readLastOffset, readRecordCount, walkBatches } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'
 
 /**
@@ -18,4 +18,15 @@ export function gapEnd(log: Log, offset: number): number {
     fromOffset = read.nextOffset
   }
   return untilOffset
+}
+
+/** The highest base offset in `batches` that follows a gap, for a log that ends at `endOffset`; −1: there is no gap. */
+export function lastGapEnd(batches: Buffer, endOffset: number): number {
+  let [found, nextOffset] = [-1, endOffset]
+  walkBatches(batches, at => {
+    const baseOffset = readBaseOffset(batches, at)
+    if (baseOffset > nextOffset) found = Math.max(found, baseOffset)
+    nextOffset = readLastOffset(batches, at) + 1
+  })
+  return found
 }

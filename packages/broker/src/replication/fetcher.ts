@@ -290,6 +290,7 @@ export class Fetcher {
     this.#inFlight = 0
     this.#forgotten = []
     for (const following of this.#followed.values()) {
+      following.onSessionLost()
       if (following.isDurable) this.#due.add(following)
       else this.#syncing.add(following)
     }

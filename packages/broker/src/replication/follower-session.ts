@@ -104,6 +104,7 @@ export class FollowerSession implements FollowerContact {
   close(): void {
     this.#behindTimer?.cancel()
     for (const partition of this.#partitions.values()) partition.end()
+    this.#ready.clear()
     this.#respondToParked()
   }
 

@@ -4,7 +4,7 @@ import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@strea
 import { AppendRefused, isUnreadable } from '@streambus/storage-log'
 import type { DiscardedRecords } from '../partition/discarded-records.ts'
 import { WITHDRAWN_LOG_START } from '../partition/isr-tracker.ts'
-import { gapEnd } from '../partition/log-gaps.ts'
+import { gapEnd, lastGapEnd } from '../partition/log-gaps.ts'
 import type { Replica } from '../partition/replica.ts'
 
 export type FollowedPartition = FetchRequest['topics'][number]['partitions'][number]
@@ -54,6 +54,8 @@ export class Following {
   #withdrawnOffset: number | null = null
   /** No leader epoch has shown yet that this log is a prefix of the leader's. An ISR member's committed part is one. */
   #isUnmatched: boolean
+  /** The log end at which a response was last dropped for a gap. */
+  #doubtedOffset = -1
   #discarded: DiscardedRecords | null = null
 
   /** `onDurable` is called when a `sync` step has finished. */
@@ -94,6 +96,11 @@ export class Following {
   get isDurable(): boolean {
     const { log, settings } = this.replica
     return settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset
+  }
+
+  /** The leader recognizes a repeated request only within one fetch session. */
+  onSessionLost(): void {
+    this.#doubtedOffset = -1
   }
 
   /** Nothing may be appended after this. */
@@ -150,6 +157,7 @@ export class Following {
     this.#isUnmatched = false
     if (!this.#canContinue(response.compaction.purgedOffset)) return this.#resync(response)
     const { records } = response
+    if (records !== null && this.#doubtsGap(records, response.highWatermark)) return 'fetch'
     if (records !== null && replica.truncateInsideBatch(records)) return 'fetch'
     if (isFaultAt('a follower cannot apply a response')) return 'later'
     const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
@@ -157,6 +165,18 @@ export class Following {
     replica.replicatedOffset = response.compaction.purgeLimit
     // DeleteRecords waits for the next request, which reports the new log start.
     return this.#moveLogStart(response.logStartOffset) && step === 'wait' ? 'fetch' : step
+  }
+
+  /**
+   * No checksum covers a batch's base offset, so bit rot there looks like a gap. Unless compaction explains the gap, the
+   * follower requests the same offset once more, which makes the leader verify its batches.
+   */
+  #doubtsGap(records: Buffer, leaderHighWatermark: number): boolean {
+    const { log, settings } = this.replica
+    const explainedEnd = settings.isCompacted ? leaderHighWatermark : -1
+    if (this.#doubtedOffset === log.logEndOffset || lastGapEnd(records, log.logEndOffset) <= explainedEnd) return false
+    this.#doubtedOffset = log.logEndOffset
+    return true
   }
 
   /**

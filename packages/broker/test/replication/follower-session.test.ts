@@ -299,3 +299,33 @@ test.each([
   }
   expect(proposed).toEqual(expected)
 })
+
+test('a session that closes reports no partition as a success', async () => {
+  const { leadership, sessions, following } = setup()
+  const parked = ask(sessions, [following.request(1_000)], { maxWaitMs: 500 })
+  leadership.appendOwn(batchOf('a'))
+  sessions.close()
+  expect((await parked).responses).toEqual([])
+})
+
+test.each([
+  { batch: 'last', index: 2, byte: 3, bytesMax: 1_000 },
+  { batch: 'only', index: 0, byte: 7, bytesMax: 1 }
+])('a flipped bit in the base offset of the $batch batch of a response is not taken for a gap', async each => {
+  const clock = new ManualClock()
+  const { disk, replica } = newReplica(clock)
+  replica.isAlone = false
+  replica.watchDamage()
+  const leadership = new Leadership(replica, 1)
+  leadership.update(rolesOf([1, 2]), hostOf(clock))
+  for (const value of ['a', 'b', 'c']) leadership.appendOwn(batchOf(value))
+  disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, each.index * batchOf('a').length + each.byte, 0)
+  const { following, follower } = setup()
+  const sessions = served(clock, leadership)
+  const response = await ask(sessions, [following.request(each.bytesMax)])
+  following.accept(answerIn(response)!)
+  expect(follower.log.logEndOffset).toBe(0)
+  const retry = ask(sessions, [following.request(each.bytesMax)], { sessionId: response.sessionId!, sessionEpoch: 1 })
+  await expect(retry).rejects.toThrow(LogCorrupt)
+  expect(replica.isDamaged).toBe(true)
+})

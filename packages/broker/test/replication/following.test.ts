@@ -31,7 +31,7 @@ test('a new replica begins where the log of its leader starts, also inside a bat
 
 test("a log that ends with a gap inside the leader's batch is truncated to the batch and takes it whole", () => {
   const { log, following } = newFollower()
-  following.accept({ ...NO_NEWS, records: Buffer.concat([batchAt(0, 'a'), batchAt(3, 'd')]) })
+  following.replica.appendFollowed(Buffer.concat([batchAt(0, 'a'), batchAt(3, 'd')]), 1)
   following.replica.truncateTo(3)
   const response = { ...NO_NEWS, records: batchAt(1, 'b', 'c', 'd', 'e') }
   expect([following.accept(response), log.logEndOffset]).toEqual(['fetch', 1])
@@ -79,7 +79,7 @@ test("a new replica appends a batch whose last record is the leader's log start"
 
 test("a log that ends with a gap inside a producer's batch appends it even if compaction has emptied it", () => {
   const { log, following } = newFollower()
-  following.accept({ ...NO_NEWS, records: Buffer.concat([batchAt(0, 'a'), batchAt(2, 'c')]) })
+  following.replica.appendFollowed(Buffer.concat([batchAt(0, 'a'), batchAt(2, 'c')]), 1)
   following.replica.truncateTo(2)
   const record = { value: Buffer.from('b'), timestamp: 1_000 }
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }

@@ -62,8 +62,9 @@ export function readBatches(segment: Segment, position: number, host: ReadHost, 
   }
   const { endBytes, nextOffset } = new WholeBatches(segment, position, whole.subarray(0, limit), options.untilOffset)
   if (endBytes === 0) {
+    const lastOffset = readLastOffset(whole, 0)
     pool.give(whole)
-    return emptyRead(options.fromOffset)
+    return nothingBefore(segment, position, lastOffset, options)
   }
   segment.cursors.remember(nextOffset, position + endBytes)
   return new PooledRead(pool, whole, endBytes, nextOffset)
@@ -76,7 +77,8 @@ function readLate(segment: Segment, position: number, host: ReadHost, options: R
   if (!segment.advance(scanner)) return emptyRead(fromOffset)
   const first = scanner.batch
   const isLarge = first.sizeBytes > bytesMax
-  if (first.lastOffset >= untilOffset || (isLarge && !minOneBatch)) return emptyRead(fromOffset)
+  if (first.lastOffset >= untilOffset || (isLarge && !minOneBatch))
+    return nothingBefore(segment, position, first.lastOffset, options)
   const end = isLarge
     ? { position: position + first.sizeBytes, offset: first.lastOffset + 1 }
     : (segment.wholeEnd(position, position + bytesMax, untilOffset) ??
@@ -96,6 +98,14 @@ function readLate(segment: Segment, position: number, host: ReadHost, options: R
     begun: whole.subarray(0, pieceBytes),
     whole: isBegun ? whole : null
   })
+}
+
+/** The first batch is not wanted yet. If its base offset is corrupt, it never would be. */
+function nothingBefore(segment: Segment, position: number, lastOffset: number, options: ReadOptions): ReadResult {
+  const { path, endOffset } = segment
+  if (lastOffset < endOffset) return emptyRead(options.fromOffset)
+  const reason = `a batch cannot have offset ${lastOffset} in a segment that ends at ${endOffset}`
+  throw new LogCorrupt({ path, position, reason, quarantined: null })
 }
 
 function noBatch({ path }: Segment, position: number, firstBytes: number): LogCorrupt {
