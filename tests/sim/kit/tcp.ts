@@ -35,6 +35,8 @@ export class SimTcp {
   readonly blocked = new Set<string>()
   /** Bytes per second of each connection between these machines and other brokers. */
   readonly slowLinks = new Map<string, number>()
+  /** By `from>to`: a new connection stalls after that many writes of its client have arrived. */
+  readonly stallsAfter = new Map<string, number>()
   #clientPort = 40_000
 
   constructor(network: SimNetwork) {
@@ -118,7 +120,12 @@ export class SimTcp {
       this.#sockets.add(server)
       server.connect(toClient)
       port.life.turn(() => port.accept(server as unknown as Socket))
-      client.connect(this.#stream({ from: machine, to: host, isStalled }, server))
+      const toServer = this.#stream({ from: machine, to: host, isStalled }, server)
+      let writesLeft = this.stallsAfter.get(`${machine}>${host}`) ?? -1
+      client.connect(segment => {
+        if (writesLeft-- === 0) connection?.stall()
+        toServer(segment)
+      })
       const stall = (): void => void (own.isStalled = true)
       const reset = (): void => [client, server].forEach(end => end.arrived('reset'))
       const own: Connection = { from: machine, to: host, client, isStalled: false, stall, reset }

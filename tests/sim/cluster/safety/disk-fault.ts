@@ -43,7 +43,7 @@ export class DiskFaults {
       [4, 'open-errors', () => this.#failOpen(), 'lasting'],
       [1, 'open-errors', () => this.endOpenErrors()],
       [2, 'disk-pressure', () => this.#addPressure('full disk'), 'lasting'],
-      [2, 'disk-pressure', () => this.#addPressure('hanging fsyncs'), 'lasting'],
+      [4, 'disk-pressure', () => this.#addPressure('hanging fsyncs'), 'lasting'],
       [1, 'disk-pressure', () => this.endPressure()]
     ]
   }
@@ -158,7 +158,8 @@ export class DiskFaults {
     const segments = cluster.files(id).filter(target => this.#isSegment(target) && (disk.sizeOf(target.path) ?? 0) > 0)
     if (!this.#isPossible || segments.length === 0) return
     const target = random.pick(segments)
-    const position = random.below(disk.sizeOf(target.path) ?? 0)
+    // No checksum covers the first 16 bytes of a batch.
+    const position = random.below(Math.min(random.pick([16, Number.POSITIVE_INFINITY]), disk.sizeOf(target.path) ?? 0))
     const damage = { kind: 'flip', path: target.path, position, bit: random.below(8) } as const
     count('damage (running)')
     cluster.trace.add(`DAMAGE on ${nameOf(id)}, which is running: ${describeDamage(damage)}`)

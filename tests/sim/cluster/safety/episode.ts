@@ -33,7 +33,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     while (random.chance(plan.glitchChance)) glitch(scene)
     const [, , run, kind] = random.pick(weighted)
     await run()
-    if (random.chance(kind === 'lasting' ? 0.5 : plan.progressChance)) await checkProgress(scene, disks.troubled)
+    if (random.chance(kind === 'lasting' ? 0.7 : plan.progressChance)) await checkProgress(scene, disks.troubled)
     await cluster.sleep(random.pick(PAUSES_MS))
   }
   if (forfeits.length === 0 && random.chance(0.5)) await checkProgress(scene, disks.troubled)

@@ -42,9 +42,26 @@ export function networkSteps(scene: Scene): Step[] {
     [3, 'connections', fault('stalled connections', onConnection('stall'))],
     [2, 'connections', fault('reset connections', onConnection('reset'))],
     [2, 'connections', fault('firewall', firewall), 'lasting'],
+    [2, 'connections', () => stallReconnection(scene)],
     [2, 'connections', () => cluster.reconnect()],
     [4, 'bandwidth', () => fallBehindOnSlowLink(scene)]
   ]
+}
+
+/** A follower reconnects to its leader. One of its first requests arrives only after it has connected once more. */
+async function stallReconnection(scene: Scene): Promise<void> {
+  const { cluster, random, ledger, count } = scene
+  const { tcp } = cluster
+  const [follower, leader] = [nameOf(drawVictim(scene)), nameOf(cluster.partition(ledger)?.leader ?? -1)]
+  if (follower === leader) return
+  count('stalled reconnection')
+  cluster.trace.add(`FAULT: the next connections from ${follower} to ${leader} stall`)
+  tcp.stallsAfter.set(`${follower}>${leader}`, random.between(1, 3))
+  for (const connection of tcp.between(follower, leader)) connection.reset()
+  await cluster.sleep(200)
+  tcp.stallsAfter.clear()
+  await cluster.sleep(2_200)
+  cluster.reconnect()
 }
 
 /** Holds up one broker, or one direction between two, and ends by itself before a session expires. */

@@ -216,12 +216,19 @@ export class Operator {
     if (this.isChangingMembers || cluster.ids.length < 2 || isMoving || this.tasks.problem() !== null) return
     this.isChangingMembers = true
     const sizes = model.partitions.map(ledger => [ledger, cluster.partition(ledger)?.replicas.length ?? 0] as const)
+    const wasDown = new Set<number>()
+    cluster.loop.afterEach(() => {
+      if (!cluster.machines.has(id)) return
+      for (const { nodeId, isFenced } of cluster.image.brokers.values()) if (isFenced) wasDown.add(nodeId)
+    })
     this.#start('leave', `broker ${id}`, async () => {
       while (!(await cluster.leave(id))) await cluster.sleep(1_000)
+      // The replicas of a broker that is down move only to live ones, after a warning, so that several can be removed.
+      const targets = cluster.ids.filter(other => !wasDown.has(id) || !wasDown.has(other))
       for (const [ledger, size] of sizes) {
         const replicas = cluster.partition(ledger)?.replicas ?? []
         const what = `${labelOf(ledger)} had ${size} replicas, and has ${replicas.join()} after broker ${id} has left`
-        holds(replicas.length >= Math.min(size, cluster.ids.length), 'REPLICAS_DROPPED', () => what)
+        holds(replicas.length >= Math.min(size, targets.length), 'REPLICAS_DROPPED', () => what)
       }
     })
   }

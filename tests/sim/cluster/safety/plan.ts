@@ -128,6 +128,7 @@ export function settingsOf({
     'transaction.state.log.num.partitions': '1',
     'replica.lag.time.max.ms': String(lagMsMax),
     ...(staticMinIsr !== null && { 'min.insync.replicas': String(staticMinIsr) }),
+    ...(features.includes('damage') && { 'log.scrub.interval.ms': '3000' }),
     ...(features.includes('throttle') && { 'follower.replication.throttled.rate': '3000' }),
     ...(features.includes('log-dirs') && { 'log.dirs': '/data,/second' })
   }

@@ -129,9 +129,10 @@ async function electUnclean(scene: Scene): Promise<void> {
   await cluster.sleep(300)
   // The new leader reuses the offsets that were lost.
   workload.append(ledger, random.pick([0, 2, 2, 10]))
+  await cluster.sleep(100)
+  if (scene.has('delete-records') && random.chance(0.3)) operator.deleteRecords(topic, ledger)
   if (random.chance(0.65)) return
   // Its log is then compared with one from before the election.
-  await cluster.sleep(100)
   await processes.stop([id], 'kill')
   await processes.startAndWait(random.pick(others))
   await processes.startAndWait(id)
