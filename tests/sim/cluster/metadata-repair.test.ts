@@ -140,3 +140,12 @@ test.for([1, 2, 3, 4])('a power loss does not bring back the log copy of a forme
     await cluster.healed()
   })
 )
+
+test('the quorum drops an earlier identity of a broker whose join request was applied late', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const { quorum } = cluster.machine(cluster.controllerId!).running!
+    await quorum.changeMembers({ kind: 'add-learner', member: { id: '3-earlierAAAAAAAAAAAAAAA', address: 'n3:9000' } })
+    expect(quorum.members).toHaveLength(4)
+    await cluster.healed()
+    expect(quorum.members).toHaveLength(3)
+  }))

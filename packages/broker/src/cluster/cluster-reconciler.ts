@@ -42,7 +42,7 @@ export class ClusterReconciler {
   readonly #balance: LeaderBalance
   readonly #growth: ReplicaGrowth
   #reconciledIndex = -1
-  /** Since when each unregistered member has been down. */
+  /** Since when each unregistered or replaced member has been down. */
   #downSinceMs: ReadonlyMap<string, number> = new Map()
 
   constructor(options: ClusterReconcilerOptions) {
@@ -79,8 +79,14 @@ export class ClusterReconciler {
     const { quorum, image, isAlive, clock } = this.#options
     const { voters, learners, leader } = quorum.status
     const nowMs = clock.monotonicMs()
-    const away = [...voters, ...learners]
-      .filter(member => !image.brokers.has(member.nodeId) && member.nodeId !== leader?.nodeId && !isAlive(member))
+    const members = [...voters, ...learners]
+    // The join requests of two processes of one broker can both succeed, if each has taken a new directory id.
+    const isReplaced = ({ nodeId }: QuorumMember): boolean =>
+      members.some(each => each.nodeId === nodeId && isAlive(each))
+    const isUnregistered = ({ nodeId }: QuorumMember): boolean =>
+      !image.brokers.has(nodeId) && nodeId !== leader?.nodeId
+    const away = members
+      .filter(member => !isAlive(member) && (isUnregistered(member) || isReplaced(member)))
       .map(member => [peerIdOf(member), this.#downSinceMs.get(peerIdOf(member)) ?? nowMs] as const)
     this.#downSinceMs = new Map(away)
     const [out] = away.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []

@@ -84,7 +84,7 @@ export class Following {
     if (!this.isDurable) replica.log.requestSync()
   }
 
-  /** An empty log can join the ISR with its first fetch, and its producer state may be that of records that were lost. */
+  /** An empty log can join the ISR with its first fetch, and its producer state may be that of lost records. */
   get #hasStaleProducers(): boolean {
     const { log, uncleanEpoch } = this.replica
     if (!this.#isUnmatched || uncleanEpoch < 0 || log.logStartOffset < log.logEndOffset) return false
@@ -168,7 +168,7 @@ export class Following {
   }
 
   /**
-   * No checksum covers a batch's base offset, so bit rot there looks like a gap. Unless compaction explains the gap, the
+   * No checksum covers a batch's base offset, so bit rot there looks like a gap. Unless compaction explains it, the
    * follower requests the same offset once more, which makes the leader verify its batches.
    */
   #doubtsGap(records: Buffer, leaderHighWatermark: number): boolean {
