@@ -13,7 +13,9 @@ export const ELECTION_BUGS: readonly Bug[] = [
     id: 'e1',
     name: 'the first replica that restarts is elected',
     ...LOG_ELECTION,
-    edits: [['if (eligible.length < needed && !haveAllReported(partition, election)) return undefined', '']]
+    edits: [
+      ['if (eligible.length < needed && (isAnyOffline || !haveAllReported(partition, election))) return undefined', '']
+    ]
   },
   {
     id: 'e2',

@@ -131,7 +131,11 @@ export class PartitionHistory implements PartitionRef {
       const { replica, durableEndOffset, endOffset } = state
       const name = `${nameOf(id)} can be elected for ${this.label}`
       const what = `${name}, and has fsynced ${durableEndOffset} of ${this.endOffset} committed offsets`
-      holds(this.mayForget || durableEndOffset >= this.endOffset, 'NOT_DURABLE', () => what)
+      holds(
+        this.mayForget || this.#commitEpoch < this.uncleanEpoch || durableEndOffset >= this.endOffset,
+        'NOT_DURABLE',
+        () => what
+      )
       this.#checkDeleted(state)
       // Recovery replays the producer state from batch headers, before the scrubber has verified their checksums.
       if (replica === null || this.#isFaulty(id) || !this.#unchecked.delete(state)) continue

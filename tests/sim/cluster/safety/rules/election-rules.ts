@@ -57,7 +57,7 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   rule(isUnclean !== isDamagedMember, 'followers keep their logs only for a damaged leader that was eligible')
 }
 
-/** The winner was emptied before the previous unclean election, and another replica has records that have survived it. */
+/** The winner was emptied before the previous unclean election, and another replica has records that survived it. */
 function isStaleWinner({ before, after }: Change, reports: ReadonlyMap<number, LogReport>): boolean {
   const { uncleanEpoch = -1, eligible = [], leaderEpoch } = before
   const { lastEpoch, deletedEpoch = -1 } = reports.get(after.leader) as LogReport

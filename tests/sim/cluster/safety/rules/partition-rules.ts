@@ -1,4 +1,4 @@
-// The rules for one partition's metadata before and after a command: every change has a cause, and every cause a change.
+// The rules for one partition's metadata before and after a command: each change has a cause, and each cause a change.
 import type { MetadataImage, PartitionImage, TopicImage } from '../../../broker-parts.ts'
 import type { ControllerEvent, IsrChange, LocalMetadata, Reassignment } from '../../parts.ts'
 import { completeReplicas } from '../model.ts'
