@@ -83,10 +83,9 @@ export class ClusterReconciler {
     // The join requests of two processes of one broker can both succeed, if each has taken a new directory id.
     const isReplaced = ({ nodeId }: QuorumMember): boolean =>
       members.some(each => each.nodeId === nodeId && isAlive(each))
-    const isUnregistered = ({ nodeId }: QuorumMember): boolean =>
-      !image.brokers.has(nodeId) && nodeId !== leader?.nodeId
     const away = members
-      .filter(member => !isAlive(member) && (isUnregistered(member) || isReplaced(member)))
+      .filter(member => member.nodeId !== leader?.nodeId && !isAlive(member))
+      .filter(member => !image.brokers.has(member.nodeId) || isReplaced(member))
       .map(member => [peerIdOf(member), this.#downSinceMs.get(peerIdOf(member)) ?? nowMs] as const)
     this.#downSinceMs = new Map(away)
     const [out] = away.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []
