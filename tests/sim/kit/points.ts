@@ -5,10 +5,13 @@ import type { Random } from './random.ts'
 const ENABLED_CHANCE = 0.5
 /** How often an enabled site fires. A failure must leave room for progress. */
 const FAULT_CHANCE = 0.25
+/** An election needs several reports in one attempt, so after some failures a site lets a series of calls pass. */
+const RESPITE = { afterFaults: 3, calls: 8 }
 const DELAY_CHANCE = 0.5
 const DELAYS_MS = [5, 50, 300, 700]
 
 let reached = new Set<string>()
+const faults = new Map<string, { count: number; passesLeft: number }>()
 let sites: { readonly random: Random; readonly byName: Map<string, Random | null> } | null = null
 
 export function mark(name: string): void {
@@ -16,7 +19,11 @@ export function mark(name: string): void {
 }
 
 export function isFaultAt(name: string): boolean {
-  return fire(name, FAULT_CHANCE) !== null
+  const state = faults.get(name) ?? { count: 0, passesLeft: 0 }
+  faults.set(name, state)
+  if (state.passesLeft-- > 0 || fire(name, FAULT_CHANCE) === null) return false
+  if (++state.count % RESPITE.afterFaults === 0) state.passesLeft = RESPITE.calls
+  return true
 }
 
 export function delayMsAt(name: string): number {
@@ -35,6 +42,7 @@ export function collectMarks(): ReadonlySet<string> {
 
 /** Null disables all sites. */
 export function enableFaultSites(random: Random | null): void {
+  faults.clear()
   sites = random === null ? null : { random, byName: new Map() }
 }
 
