@@ -118,3 +118,18 @@ test('a follower whose log reset is interrupted goes offline, and recovers when 
     expect(await valuesOf(cluster, orders, 3)).toEqual(['c'])
     expect(life?.isOver).toBe(false)
   }))
+
+test('a replica that opens late reports its log directory without a further metadata change', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const old = await createPartition(cluster, 'orders', [3])
+    await cluster.healed()
+    await cluster.stop('graceful', 3)
+    cluster.machine(3).failOpen(TOPIC_ID_FILE)
+    await startServing(cluster, 3)
+    await cluster.admin.deleteTopic(old.topic)
+    const orders = await createPartition(cluster, 'orders', [3])
+    await cluster.sleep(500)
+    expect(cluster.partition(orders)?.directories).toEqual([''])
+    cluster.machine(3).failOpen(null)
+    await cluster.healed()
+  }))

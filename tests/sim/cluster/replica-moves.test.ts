@@ -3,7 +3,7 @@ import { alterReplicaLogDirsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { PartitionLedger } from '../../safety/ledger.ts'
 import { IdempotentProducer, type ProducerSession, TransactionalProducer } from '../../safety/producers.ts'
-import { createPartition, replicaOn, valuesOf } from './partition-script.ts'
+import { createPartition, logged, replicaOn, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -126,4 +126,16 @@ test('a move completes a DeleteRecords that has only stored its log start', () =
     await cluster.until(() => (replica.directory.path === target ? null : 'the replica has not moved'))
     await cluster.sleep(100)
     expect([await valuesOf(cluster, orders, 1), await valuesOf(cluster, orders, 2)]).toEqual([['b'], ['b']])
+  }))
+
+test('a move that finds its log corrupt takes only that replica offline, and the replica resyncs', () =>
+  withSimCluster({ brokers: 3, settings: SETTINGS }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+    await cluster.produce(orders, ['a'])
+    const { log, directory } = replicaOn(cluster, orders, 2)!
+    cluster.machine(2).disk.flipBit(`${log.directory}/${'0'.repeat(20)}.log`, 10, 0)
+    await cluster.admin.moveReplica(orders, 2, DIRECTORIES.find(path => path !== directory.path)!)
+    await logged(cluster, 'partition is offline')
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, 2)).toEqual(['a'])
   }))

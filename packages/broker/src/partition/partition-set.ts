@@ -57,6 +57,8 @@ interface Damage {
 export class PartitionSet {
   /** The fsyncs of logs that were recovered after a crash. */
   readonly lateSyncs: LateSyncs
+  /** Partitions may have come online without a metadata change. */
+  onReopened: (() => void) | null = null
   readonly #options: PartitionSetOptions
   readonly #byName = new Map<string, TopicEntry>()
   readonly #byId = new Map<string, TopicEntry>()
@@ -82,7 +84,7 @@ export class PartitionSet {
       wasDeleted: topicId => this.#image?.wasDeleted(topicId) === true,
       onDeleted: (path, topicId) => this.#remover.deleteLater(path, topicId)
     }
-    this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#onTruncationFailed(...failure))
+    this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#takeOffline(...failure))
     this.lateSyncs = this.#opener.lateSyncs
   }
 
@@ -205,7 +207,8 @@ export class PartitionSet {
   }
 
   switchDirectory(move: DirectorySwitch): ReturnType<typeof switchDirectory> {
-    return switchDirectory(move, { disk: this.#options.disk, opener: this.#opener, remover: this.#remover })
+    const onOffline = (error: Error): void => this.#takeOffline(move.replica.topic, move.replica.index, error)
+    return switchDirectory(move, { onOffline, disk: this.#options.disk, opener: this.#opener, remover: this.#remover })
   }
 
   /** Deletes an already renamed directory in the background. */
@@ -280,6 +283,7 @@ export class PartitionSet {
         entry.partitions[partition.index] = this.#opener.syncingNow(() => this.#open(entry, partition, settings))
       }
     }
+    if (waiting.length > 0) this.onReopened?.()
   }
 
   /**
@@ -407,7 +411,7 @@ export class PartitionSet {
     }
   }
 
-  #onTruncationFailed(topic: string, index: number, error: Error): void {
+  #takeOffline(topic: string, index: number, error: Error): void {
     const entry = this.#byName.get(topic)
     const held = entry?.partitions[index]
     // `#withRole` handles a replica that is still being opened.

@@ -17,11 +17,13 @@ export interface SwitchHost {
   readonly disk: Disk
   readonly opener: ReplicaOpener
   readonly remover: ReplicaRemover
+  /** The log stays in its old directory, and cannot be opened there either. */
+  readonly onOffline: (error: Error) => void
 }
 
 /**
  * Synchronous, so no record is appended while both directories have the log, and after a crash either one is complete.
- * Returns the error if the replica continues in its old directory. After a throw it has no open log.
+ * Returns the error if the replica stays in its old directory. After a throw it has no open log.
  */
 export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error | null {
   const { replica, source, target } = move
@@ -30,7 +32,12 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
   const isClean = closeDurably(replica.log, source)
   const moved = openCopy(move, host, isClean)
   if (moved instanceof Error) {
-    opener.adopt(replica, source, opener.reopen(replica, source, isClean))
+    try {
+      opener.adopt(replica, source, opener.reopen(replica, source, isClean))
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      host.onOffline(error)
+    }
     return moved
   }
   const aside = source.ballast.withRoom(() => setAside(disk, oldPath, replica.topicId, 'deleted'))

@@ -54,6 +54,7 @@ export class MetadataPublisher {
       // Awaiting this would deadlock: the controller responds only after the current change has been applied.
       void controller.assignDirectories(nodeId, partitions.takeAssignments())
     }
+    partitions.onReopened = onApplied
     controller.onImage(changed => {
       applySettings()
       topicLines.changed(changed, image)
@@ -67,6 +68,7 @@ export class MetadataPublisher {
 
   /** Logs the cluster events that are still being aggregated. */
   stop(): void {
+    this.#options.partitions.onReopened = null
     this.#events?.close()
   }
 }
