@@ -3,9 +3,12 @@ import { crc32 } from 'node:zlib'
 import type { Clock } from '@streambus/base'
 import {
   computeCrc,
+  MAGIC,
   readBaseOffset,
   readCrc,
   readLastOffset,
+  readLeaderEpoch,
+  readMagic,
   readRecordCount,
   walkBatches
 } from '@streambus/protocol/records'
@@ -130,10 +133,19 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
   read.release()
   let nextOffset = untilOffset
   let end = 0
+  let before = { endOffset: 0, epoch: -1 }
+  const { logEndOffset, latestEpoch } = replica.log
   walkBatches(all, (at, sizeBytes) => {
     const baseOffset = readBaseOffset(all, at)
     const endOffset = readLastOffset(all, at) + 1
-    if (computeCrc(all, at, at + sizeBytes) !== readCrc(all, at)) throw corruptBatch(replica, baseOffset, endOffset)
+    if (computeCrc(all, at, at + sizeBytes) !== readCrc(all, at))
+      throw corruptBatch(replica, 'a CRC mismatch', baseOffset, endOffset)
+    // The CRC does not cover these fields, and a restore would reject the whole cut for them.
+    const epoch = readLeaderEpoch(all, at)
+    const isInOrder = baseOffset >= before.endOffset && epoch >= before.epoch
+    if (!isInOrder || endOffset > logEndOffset || epoch > latestEpoch || readMagic(all, at) !== MAGIC)
+      throw corruptBatch(replica, 'an invalid header', Math.max(fromOffset, before.endOffset), untilOffset)
+    before = { endOffset, epoch }
     // One empty batch may have replaced records on both sides of an extent's boundary.
     const isCrossing = readRecordCount(all, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
     if (!isCrossing || at === 0) nextOffset = isCrossing ? Math.min(endOffset, untilOffset) : endOffset
@@ -146,9 +158,9 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
 }
 
 /** Starts the repair from another replica, if there is one. */
-function corruptBatch(replica: Replica, baseOffset: number, endOffset: number): CorruptBatch {
+function corruptBatch(replica: Replica, problem: string, baseOffset: number, endOffset: number): CorruptBatch {
   const remedy = replica.isAlone ? `: wait until a tiered topic has uploaded it, or ${deletionRemedy(endOffset)}` : ''
-  const error = new CorruptBatch(`the batch at offset ${baseOffset} has a CRC mismatch${remedy}`)
+  const error = new CorruptBatch(`the batch at offset ${baseOffset} has ${problem}${remedy}`)
   if (!replica.isAlone) replica.damaged(error, endOffset)
   return error
 }

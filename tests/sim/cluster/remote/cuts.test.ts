@@ -349,3 +349,25 @@ test('a corrupt local batch is never uploaded, and stops the cuts only if the st
     await cluster.admin.deleteRecords(orders, 7)
     expect((await nextCut(cluster)).values(orders)).toEqual([])
   }))
+
+test.each([
+  { field: 'base offset', position: 2 },
+  { field: 'length', position: 11 },
+  { field: 'leader epoch', position: 14 },
+  { field: 'magic byte', position: 16 }
+])('a batch whose $field is corrupt, which no CRC shows, is backed up from another replica', ({ position }) =>
+  withSimCluster({ brokers: 3, settings: { ...OFTEN, 'remote.storage.url': STORE_URL } }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+    const { disk, running } = cluster.machine(1)
+    const path = `/data/orders-0/${'0'.repeat(20)}.log`
+    vi.spyOn(running!.partitions.find('orders', 0)!.log, 'checkAll').mockImplementation(function* () {})
+    await nextCut(cluster)
+    await cluster.produce(orders, ['a'])
+    const firstBytes = disk.sizeOf(path)!
+    await cluster.produce(orders, ['b'])
+    disk.flipBit(path, firstBytes + position, 2)
+    const { records } = (await nextCut(cluster)).read(orders)
+    expect(records.map(({ offset, value }) => `${offset}:${value}`)).toEqual(['0:a', '1:b'])
+    expect(cluster.partition(orders)?.leader).not.toBe(1)
+  })
+)
