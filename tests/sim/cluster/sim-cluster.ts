@@ -351,6 +351,7 @@ export class SimCluster {
   async forget(id: number): Promise<void> {
     const machine = this.machine(id)
     await this.until(() => (machine.life === null ? null : `${nameOf(id)} has left and does not exit`))
+    machine.isRestartDue = false
     this.machines.delete(id)
   }
 

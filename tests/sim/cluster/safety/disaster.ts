@@ -69,7 +69,6 @@ export class Disaster {
     const isLost = ({ partitions }: TopicImage, index: number): boolean =>
       partitions[index]?.replicas.join() === String(missing)
     await cluster.healed({ mayHang: oracle.hasUncleanElection, isExempt: isLost })
-    const partitionCount = model.partitions.length
     // Such a partition has to be offline: an empty log would hide the loss.
     for (const ledger of model.partitions.filter(
       each => cluster.partition(each)?.replicas.join() === String(missing)
@@ -80,7 +79,7 @@ export class Disaster {
     }
     await this.#checkRecords(Date.parse(saved.createdAt))
     // An offline partition copies none of its segments.
-    if (model.partitions.length < partitionCount) return
+    if ([...cluster.image.topics()].some(topic => topic.partitions.some(({ index }) => isLost(topic, index)))) return
     const isCopied = (): boolean =>
       [...cluster.image.remote.all()].every(({ log }) => log.segments.every(({ origin }) => origin === undefined))
     await cluster.until(() => (isCopied() ? null : 'segments are still in the old prefix'))

@@ -170,7 +170,11 @@ export class Oracle {
     const machine = this.#cluster.machines.get(id)
     const isClosed = replica.isGone || machine?.running !== running
     // The only replica of a partition has recovered its log, and serves it once that is fsynced.
-    const isRecovering = replica.isAlone && machine?.isServing !== true && state.leaderEpoch < 0
+    const isRecovering =
+      replica.isAlone &&
+      replica.log.durableEndOffset < replica.highWatermark &&
+      machine?.isServing !== true &&
+      state.leaderEpoch < 0
     const leadership =
       replica.isLeader && !isClosed && !isRecovering && running.partitions.leaderById(replica.topicId, replica.index)
     const formerEpoch = state.leaderEpoch

@@ -10,7 +10,12 @@ export function checkProducers(replica: Replica, records: Records, committedEnd:
   const open = openTransactions(records)
   for (const { producerId, txnFirstOffset } of log.openTransactions()) {
     const what = `${name} has the transaction of producer ${producerId} open since offset ${txnFirstOffset}`
-    holds(open.has(producerId), 'PRODUCER_STATE', () => `${what}, and it has ended`)
+    // The winner of an unclean election may have lacked both its first record and its marker.
+    holds(
+      open.has(producerId) || records[txnFirstOffset] === undefined,
+      'PRODUCER_STATE',
+      () => `${what}, and it has ended`
+    )
   }
   // A restart lowers the high watermark, but does not bring back the decided records that compaction has removed.
   const decidedEnd = settings.isCompacted ? Math.max(highWatermark, committedEnd) : highWatermark
