@@ -70,3 +70,19 @@ test('a controller shuts down although its last command cannot be committed', ()
     await cluster.stop('graceful', 1)
     expect(cluster.nowMs - sinceMs).toBeLessThan(20_000)
   }))
+
+test.each([{ replicas: [3] }, { replicas: [3, 1, 2] }])(
+  'a partition on brokers $replicas stays readable while the disk of broker 3 is too full for metadata',
+  ({ replicas }) =>
+    withSimCluster({ brokers: 3 }, async cluster => {
+      const orders = await createPartition(cluster, 'orders', replicas)
+      await cluster.produce(orders, ['a'])
+      const freeSpace = cluster.machine(3).fillDisk('/')
+      await cluster.admin.setConfig(orders.topic, 'retention.ms', '86400000')
+      await cluster.sleep(10_000)
+      expect(cluster.image.brokers.get(3)?.isFenced).toBe(replicas.length > 1)
+      expect(await valuesOf(cluster, orders)).toEqual(['a'])
+      freeSpace()
+      await cluster.healed()
+    })
+)

@@ -97,9 +97,18 @@ export class Membership {
       const checks = isStalled ? stalledChecks + 1 : 0
       this.#watchStall(appliedIndex, checks)
       if (isStalled && role === 'leader' && checks % STALL.transferChecks === 0) void quorum.handOver()
-      if (checks === STALL.refuseChecks) onMetadataStalled(true)
+      if (checks === STALL.refuseChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
       else if (!isStalled && stalledChecks >= STALL.refuseChecks) onMetadataStalled(false)
     })
+  }
+
+  /** A full disk can still be read, and the consumers of a partition with one replica have no other broker. */
+  #servesFromFullDisk(): boolean {
+    const { quorum, store, nodeId } = this.#options
+    if (!quorum.isOutOfSpace) return false
+    return [...store.image.topics()].some(({ partitions }) =>
+      partitions.some(({ leader, replicas }) => leader === nodeId && replicas.length === 1)
+    )
   }
 
   #scheduleTick(): void {

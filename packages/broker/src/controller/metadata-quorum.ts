@@ -251,6 +251,11 @@ export class MetadataQuorum implements MetadataStream {
     }
   }
 
+  /** The disk is too full for the next entry of the metadata log. */
+  get isOutOfSpace(): boolean {
+    return this.#running?.storage.isOutOfSpace === true
+  }
+
   /** This start has removed all other voters as lost. */
   get hasRemovedLostVoters(): boolean {
     return this.#hasRemovedLostVoters

@@ -180,6 +180,11 @@ export class DiskStorage implements RaftStorage {
     return !this.#hasFailed && this.#held.length === 0 && this.#log.reserve(commandBytes)
   }
 
+  /** A write has found the disk full, and waits for its retry. */
+  get isOutOfSpace(): boolean {
+    return this.#held.length > 0
+  }
+
   write(write: Write, durable: () => void): void {
     this.#held.push({ write, durable })
     if (this.#held.length === 1) this.#writeHeld()
