@@ -92,3 +92,20 @@ test('a partition fails over although the fsyncs of the active controller hang',
     await cluster.healed()
     expect(await cluster.produce(orders, ['b'])).toBe(1)
   }))
+
+test("the only follower stays in the ISR while its leader's fsync is just as slow", () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const replicas = controllerFirst(cluster).slice(1)
+    const orders = await createPartition(cluster, 'orders', replicas)
+    await createPartition(cluster, 'idle', replicas)
+    await cluster.produce(orders, ['a'])
+    await cluster.healed()
+    const before = cluster.partition(orders)?.partitionEpoch
+    const stalls = replicas.map(id => cluster.machine(id).disk.stallSyncs())
+    const produced = cluster.produce(orders, ['b'])
+    await cluster.sleep(2_500)
+    for (const resumeSyncs of stalls) resumeSyncs()
+    await produced
+    await cluster.sleep(1_000)
+    expect(cluster.partition(orders)?.partitionEpoch).toBe(before)
+  }))

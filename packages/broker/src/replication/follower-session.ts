@@ -332,7 +332,9 @@ class SentPartition implements TailWatcher {
    */
   #reviewUnconfirmed(): void {
     if (this.#sentOffset < 0 || this.leadership?.inSync == null) return
-    const { inSync, minInSync } = this.leadership
+    const { inSync, minInSync, replica } = this.leadership
+    // Until the leader's own fsync completes, a smaller ISR would commit nothing sooner.
+    if (replica.settings.flushPolicy !== 'os' && replica.log.durableEndOffset <= this.#sentOffset) return
     const ahead = inSync.members.filter(brokerId => inSync.endOf(brokerId) > this.#sentOffset)
     if (ahead.length + 1 >= minInSync) inSync.stuck(this.#session.brokerId)
   }
