@@ -164,9 +164,9 @@ export class Connection {
     return this.#inFlight.waitingCount
   }
 
-  /** A request has timed out, and its response has still not arrived. */
+  /** The oldest request has timed out, and its response has still not arrived. */
   get isStalled(): boolean {
-    return this.#inFlight.count > this.#inFlight.waitingCount
+    return this.#inFlight.isOldestAbandoned
   }
 
   /** The version `send` would use, or null when the peer does not speak this API. */

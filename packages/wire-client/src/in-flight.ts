@@ -28,6 +28,11 @@ export class InFlight {
     return this.#waiting
   }
 
+  /** The request whose response is due next has timed out. */
+  get isOldestAbandoned(): boolean {
+    return this.count > this.#waiting && this.#entries.values().next().value === null
+  }
+
   nextCorrelationId(): number {
     const id = this.#nextId
     this.#nextId = id === CORRELATION_ID_MAX ? 0 : id + 1

@@ -156,3 +156,22 @@ it('replaces a connection on which a request has timed out', async () => {
   const second = await cluster.any()
   expect([first.isOpen, second.isOpen]).toEqual([false, true])
 })
+
+it('keeps a connection on which a request has timed out behind a long one that is still awaited', async () => {
+  const received = Promise.withResolvers<() => void>()
+  const slow = await startFrames(
+    afterVersions(({ socket, header }) =>
+      received.resolve(() => socket.write(metadataFrame(header.correlationId, { brokers: [], topics: [] })))
+    )
+  )
+  stops.push(() => slow.stop())
+  const cluster = client(slow.address)
+  const connection = await cluster.any()
+  const long = connection.send(metadataApi, { topics: [] }).catch(error => error)
+  const respond = await received.promise
+  const short = connection.send(metadataApi, { topics: [] }, { timeoutMs: 1 })
+  await expect(short).rejects.toMatchObject({ failure: 'request-timeout' })
+  await cluster.any()
+  respond()
+  expect(await long).toMatchObject({ topics: [] })
+})
