@@ -5,6 +5,7 @@ import type { CleanedGroup } from './compaction/rewrite.ts'
 import { dropCleaned, swapIn } from './compaction/swap.ts'
 import type { CompactionGaps } from './compaction-gaps.ts'
 import type { EpochCache } from './epoch-cache.ts'
+import { LogCorrupt } from './errors.ts'
 import { LogStart } from './log-start.ts'
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
 import type { LostRanges } from './lost-ranges.ts'
@@ -159,6 +160,24 @@ export class LogLayout {
     if ((all[1] as Segment).endOffset > this.logStartOffset) this.#syncDirectory()
     this.segments.removeFirst()
     return first.sizeBytes
+  }
+
+  /**
+   * Throws LogCorrupt if `cutAt(offset)` would begin at a batch that overlaps its successor. Its base offset is corrupt
+   * then, and the cut would leave a gap in the place of earlier records.
+   */
+  checkCut(offset: number): void {
+    const index = this.segments.floorIndex(offset - 1)
+    const segment = this.segments.all[index] as Segment
+    const position = segment.positionOf(offset)
+    if (position < 0) return
+    const scanner = segment.scanNear(position)
+    if (!segment.advance(scanner)) return
+    const { lastOffset } = scanner.batch
+    const segmentEnd = this.segments.all[index + 1]?.baseOffset ?? segment.endOffset
+    if (lastOffset < (scanner.next() === 'batch' ? scanner.batch.baseOffset : segmentEnd)) return
+    const reason = 'the offsets of two batches overlap'
+    throw new LogCorrupt({ path: segment.path, position, reason, quarantined: null })
   }
 
   /** Cuts everything from the batch that contains `offset`, which is above the first segment's base. */

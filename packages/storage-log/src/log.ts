@@ -371,7 +371,10 @@ export class Log {
   truncateTo(offset: number): void {
     if (offset >= this.logEndOffset) return
     if (offset <= this.#layout.segments.first.baseOffset) return this.restartAt(offset)
-    this.#truncate(() => this.#layout.cutAt(offset, this.#clock.wallMs()))
+    this.#truncate(() => {
+      this.#reader.attempt(() => this.#layout.checkCut(offset))
+      this.#layout.cutAt(offset, this.#clock.wallMs())
+    })
   }
 
   /** Drops all records; the next one gets `offset`. For a follower that is behind its leader's log start. */

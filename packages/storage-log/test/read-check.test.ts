@@ -124,3 +124,14 @@ test.each([Number.POSITIVE_INFINITY, 0])(
     expect([read(log, 0, atOnce), heard.length]).toEqual(['LogCorrupt', 1])
   }
 )
+
+test.each([
+  [0, 3],
+  [7, 2]
+])('a truncation does not cut at a batch whose base offset is corrupt (byte %d, bit %d)', (position, bit) => {
+  const { log, heard, listen } = damagedLog(position, bit)
+  const { sizeBytes } = log
+  listen(true)
+  expect(() => log.truncateTo(1)).toThrow('overlap')
+  expect([log.sizeBytes, heard.length]).toEqual([sizeBytes, 1])
+})
