@@ -219,6 +219,7 @@ test('a partition with a backlog does not starve another under the rate limit', 
       const busy = await TieredPartition.create(cluster, [1], {}, 'busy')
       const quiet = await TieredPartition.create(cluster, [1], {}, 'quiet')
       await busy.write('a'.repeat(21))
+      await busy.uploaded('0-2')
       await quiet.write('abc')
       await quiet.uploaded('0-2')
       expect(busy.remote?.segments.length).toBeLessThan(4)
