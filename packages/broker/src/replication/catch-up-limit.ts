@@ -1,15 +1,18 @@
-// Sizes the fetches of replicas outside the ISR by the measured speed of their connection.
+// Sizes the fetches of replicas that a reassignment adds by the measured speed of their connection.
 
 /** How long their records may occupy the connection in one response. A write can wait for two responses. */
 const TRANSFER_MS = 100
 /** The limit starts here. The leader sends a larger batch if it is the first of its response. */
 const BYTES_MIN = 16 * 1024
+/** How much of the measured rate is kept after a slower response. */
+const RATE_DECAY = 0.9
 
 /** Responses arrive in order, so a large one delays the writes of every ISR member on the same connection. */
 export class CatchUpLimit {
   #partitionBytes = BYTES_MIN
   /** The shortest response time so far. Smaller responses would not save it. */
   #roundTripMs = Number.POSITIVE_INFINITY
+  #bytesPerMs = 0
   #lastResponseMs = Number.NEGATIVE_INFINITY
   /** The record bytes in the current response: all, those of lagging replicas, and the most for one such replica. */
   #totalBytes = 0
@@ -22,7 +25,7 @@ export class CatchUpLimit {
   }
 
   /**
-   * Counts one partition of a response. `isLagging`: it is outside the ISR and still behind, so the leader has not
+   * Counts one partition of a response. `isLagging`: it is being added and still behind, so the leader has not
    * waited for new records before it responded.
    */
   count(bytes: number, isLagging: boolean): void {
@@ -37,8 +40,9 @@ export class CatchUpLimit {
     this.#roundTripMs = Math.min(this.#roundTripMs, receivedMs - sentMs)
     if (this.#laggingBytes > 0) {
       const transferMs = receivedMs - Math.max(sentMs + this.#roundTripMs, this.#lastResponseMs)
-      const laggingMs = Math.max(1, (transferMs * this.#laggingBytes) / this.#totalBytes)
-      const fittingBytes = Math.floor((this.#largestBytes * TRANSFER_MS) / laggingMs)
+      // Latency only ever makes a connection look slower than it is, so the best recent rate counts.
+      this.#bytesPerMs = Math.max(this.#totalBytes / Math.max(1, transferMs), RATE_DECAY * this.#bytesPerMs)
+      const fittingBytes = Math.floor((this.#bytesPerMs * TRANSFER_MS * this.#largestBytes) / this.#laggingBytes)
       this.#partitionBytes = Math.max(BYTES_MIN, Math.min(fittingBytes, 2 * this.#partitionBytes))
     }
     this.#lastResponseMs = receivedMs

@@ -132,9 +132,7 @@ export class Fetcher {
 
   /** Includes the partition in the next request, or later if its reassignment is throttled. */
   #enqueue(following: Following): void {
-    // An ISR member would delay every write.
-    const { isMoving, isInIsr } = following.replica
-    const waitMs = isMoving && !isInIsr ? this.#options.throttle.waitMs : 0
+    const waitMs = isBeingAdded(following) ? this.#options.throttle.waitMs : 0
     if (waitMs <= 0) return void this.#due.add(following)
     mark('a reassignment is throttled')
     this.#nameAfter(following, Math.min(waitMs, THROTTLE_CHECK_MS))
@@ -205,10 +203,12 @@ export class Fetcher {
         following.replica.log.requestSync()
         continue
       }
-      const { topicId, isInIsr } = following.replica
+      const { topicId } = following.replica
       const partitions = topics.get(topicId) ?? []
       topics.set(topicId, partitions)
-      partitions.push(following.request(isInIsr ? partitionBytesMax() : (catchUpBytes ??= this.#catchUpBytes())))
+      partitions.push(
+        following.request(isBeingAdded(following) ? (catchUpBytes ??= this.#catchUpBytes()) : partitionBytesMax())
+      )
       following.requestedIn = number
     }
     this.#due.clear()
@@ -232,7 +232,7 @@ export class Fetcher {
     }
   }
 
-  /** The fetch size of a partition outside the ISR. It is reduced only if writes depend on this connection. */
+  /** The fetch size of a replica that is being added. It is reduced only if writes depend on this connection. */
   #catchUpBytes(): number {
     const bytesMax = this.#options.partitionBytesMax()
     for (const { replica } of this.#followed.values()) {
@@ -258,8 +258,8 @@ export class Fetcher {
         if (byteCount > 0) this.#options.onRecords(following, byteCount)
         if (following.replica.isMoving) this.#options.throttle.spend(byteCount)
         const step = accept(following, partition)
-        const { isInIsr, log } = following.replica
-        this.#catchUp.count(byteCount, !isInIsr && log.logEndOffset < partition.highWatermark)
+        const { log } = following.replica
+        this.#catchUp.count(byteCount, isBeingAdded(following) && log.logEndOffset < partition.highWatermark)
         if (step === 'fetch') this.#enqueue(following)
         else if (step === 'sync') this.#syncing.add(following)
         if (step === 'later') this.#nameLater(following)
@@ -311,6 +311,11 @@ export class Fetcher {
       if (!this.#isClosed) run()
     })
   }
+}
+
+/** Only such a replica may be slowed down: an ISR member would delay every write. */
+function isBeingAdded({ replica }: Following): boolean {
+  return replica.isMoving && !replica.isInIsr
 }
 
 /** A read error during truncation may be transient. */

@@ -275,11 +275,11 @@ test.each([
 test.each([
   ['doubles after a fast response that leaves it behind', 2, 32_768],
   ['is unchanged by a response that reaches the high watermark', 1, 16_384]
-])('the fetch size of a replica outside the ISR %s', async (_, highWatermark, partitionMaxBytes) => {
+])('the fetch size of a replica that is being added %s', async (_, highWatermark, partitionMaxBytes) => {
   const clock = new ManualClock()
   const { link, requests, respond } = manualLink()
   const fetcher = fetcherOver(link, clock)
-  fetcher.add(followingOf(clock, 0, { isInIsr: false }))
+  fetcher.add(followingOf(clock, 0, { isInIsr: false, isMoving: true }))
   fetcher.add(followingOf(clock, 1))
   await respond({ ...NO_NEWS, records: batchOf('a'.repeat(1_000)), highWatermark })
   expect(requests.at(-1)?.topics?.[0]?.partitions.at(-1)).toMatchObject({ partition: 0, partitionMaxBytes })
