@@ -22,7 +22,7 @@ const isLogged = (cluster: SimCluster, text: string) => cluster.trace.lines().so
 function savedLetters(cluster: SimCluster, id: number): string {
   const files = cluster.files(id).filter(({ path }) => /-stray\/\d+\.log$/.test(path))
   const text = files.map(({ path }) => cluster.machine(id).readFile(path).toString('latin1')).join('')
-  return Array.from(text.matchAll(/([a-z])\1{399}/g), ([, letter]) => letter)
+  return Array.from(text.matchAll(/([a-z])\1{399}/g), ([, letter = '']) => letter)
     .sort()
     .join('')
 }

@@ -115,7 +115,7 @@ describe('the records that a follower truncates', () => {
     ['all saved if the log is compacted and lacks the diverging epoch', true, 0, 0, 0],
     ['saved from the divergence if the log is compacted and has that epoch', true, 1, 0, 1],
     ['saved from the divergence if the log is not compacted', false, 0, 0, 1]
-  ])('are %s', (_, isCompacted, epoch, leaderStart, savedOffset) => {
+  ])('are %s', (_, ...[isCompacted, epoch, leaderStart, savedOffset]) => {
     const { disk, replica } = newReplica(undefined, { isCompacted })
     const batches = [0, 1, 2].map(offset => at(offset, batchOf('a'), epoch))
     for (const batch of batches) replica.appendFollowed(batch, epoch)
