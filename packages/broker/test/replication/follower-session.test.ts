@@ -273,6 +273,8 @@ test('a follower is active until its last request, plus the time to receive the 
   await ask(sessions, [fetchFrom(0)])
   expect(activity()).toEqual([true, false, false])
   leadership.appendOwn(batchOf('a'.repeat(2_000)))
+  leadership.replica.log.requestSync()
+  await settle()
   await ask(sessions, [fetchFrom(0)])
   expect(activity()).toEqual([true, true, false])
 })
@@ -289,6 +291,8 @@ test.each([
   })
   leadership.update(rolesOf([1, 2, 3]), host)
   leadership.appendOwn(batchOf('a'))
+  leadership.replica.log.requestSync()
+  await settle()
   const sessions = served(clock, leadership)
   const { sessionId = 0 } = await ask(sessions, [fetchFrom(0)])
   for (const sessionEpoch of [1, 2, 3]) {
