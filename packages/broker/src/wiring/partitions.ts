@@ -57,6 +57,9 @@ export function createPartitions(options: PartitionsOptions): PartitionSet {
       log.warn(message, { event: 'records_quarantined', topic, partition, from_offset: fromOffset, directory })
     },
     onStray: directory =>
-      log.warn('a directory that belongs to no topic was set aside', { event: 'stray_directory', directory })
+      log.warn('a directory was quarantined: it may hold the only copy of its records', {
+        event: 'stray_directory',
+        directory
+      })
   })
 }
