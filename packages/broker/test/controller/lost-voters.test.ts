@@ -51,7 +51,7 @@ test('a crash during the membership write keeps the lost voters, and the next st
   disk.makeDirectory('/metadata')
   const stored = { vote: { term: 6, vote: null }, snapshot, entries: [], recoverTo: null }
   const options = { disk, directory: '/metadata', stored, own: member('2-b') }
-  // The process ends before the write calls back.
+  // The process crashes before the write completes.
   void withoutLostVoters({ ...options, storage: { write() {} }, lost: new Set(['a']) })
   expect(removedVoters(disk, '/metadata')).toEqual(['a'])
 

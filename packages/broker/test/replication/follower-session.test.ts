@@ -273,8 +273,6 @@ test('a follower is active until its last request, plus the time to receive the 
   await ask(sessions, [fetchFrom(0)])
   expect(activity()).toEqual([true, false, false])
   leadership.appendOwn(batchOf('a'.repeat(2_000)))
-  leadership.replica.log.requestSync()
-  await settle()
   await ask(sessions, [fetchFrom(0)])
   expect(activity()).toEqual([true, true, false])
 })
