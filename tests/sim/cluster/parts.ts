@@ -5,6 +5,7 @@ import '@streambus/schema-registry'
 
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { ControllerApis } from '../../../packages/broker/src/cluster/controller-apis.ts'
+export { TcpLeaderLink } from '../../../packages/broker/src/cluster/leader-links.ts'
 export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/cluster/node-ids.ts'
 export type { LocalMetadata } from '../../../packages/broker/src/cluster/peers.ts'
@@ -23,6 +24,11 @@ export { localOffset } from '../../../packages/broker/src/partition/across-tiers
 export type { CommitWaiter } from '../../../packages/broker/src/partition/commit-queue.ts'
 export { NO_REMOTE_TIER } from '../../../packages/broker/src/partition/remote-tier.ts'
 export type { Replica } from '../../../packages/broker/src/partition/replica.ts'
+export type {
+  FollowedPartition,
+  FollowStep,
+  LeaderResponse
+} from '../../../packages/broker/src/replication/following.ts'
 export { remoteViewOf } from '../../../packages/broker/src/view/remote-view.ts'
 export { ConsoleLogs } from '../../../packages/broker/src/wiring/console-logs.ts'
 export { commitOffsets, committedOffsets } from '../../../packages/broker/src/wiring/console-offsets.ts'

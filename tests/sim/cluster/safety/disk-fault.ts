@@ -33,6 +33,8 @@ export class DiskFaults {
       [3, 'damage', () => this.#damageStopped(() => false, true)],
       [2, 'damage', () => this.#damageStopped(target => this.#isSegment(target))],
       [2, 'damage', () => this.#damageRunning()],
+      [1, 'damage', () => this.#damageInheritedTail(), 'lasting'],
+      [1, 'damage', () => this.#loseSegment()],
       [2, 'damage', () => this.#reportCorruption()],
       [
         4,
@@ -150,16 +152,49 @@ export class DiskFaults {
     return [last, ...evidence]
   }
 
-  /** Bit rot in the records of a running broker, which the scrubber, a read or a follower has to find. */
-  #damageRunning(): void {
-    const { cluster, random, oracle, count } = this.#scene
+  /** One of several segments is gone, so that the log has a lost range. */
+  async #loseSegment(): Promise<void> {
+    const { cluster, random, workload, ledger, count } = this.#scene
+    workload.append(ledger, 14)
+    await cluster.sleep(random.pick([300, 1_200]))
+    if (!this.#isPossible) return
     const id = drawVictim(this.#scene)
+    await this.#stop(id)
+    const closed = cluster
+      .files(id)
+      .filter(target => this.#isSegment(target))
+      .slice(0, -1)
+    if (closed.length === 0) return
+    const target = random.pick(closed)
+    count('lost segment')
+    cluster.damage(id, { kind: 'delete', path: target.path })
+    await this.#afterStoppedFault(id, [target])
+  }
+
+  /** A leader is elected with records that its followers have to copy before they join the ISR, and those rot. */
+  async #damageInheritedTail(): Promise<void> {
+    const { cluster, processes, workload, ledger } = this.#scene
+    const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
+    if (!this.#isPossible || !cluster.machines.has(leader)) return
+    const followers = replicas.filter(id => id !== leader)
+    await processes.stop(followers, 'kill')
+    workload.append(ledger, 3)
+    await processes.stop([leader], 'graceful')
+    await processes.startAndWait(leader)
+    this.#damageRunning(leader, true)
+    processes.start(...followers)
+  }
+
+  /** Bit rot in the records of a running broker, which the scrubber, a read or a follower has to find. */
+  #damageRunning(id = drawVictim(this.#scene), isAtEnd = false): void {
+    const { cluster, random, oracle, count } = this.#scene
     const { disk } = cluster.machine(id)
     const segments = cluster.files(id).filter(target => this.#isSegment(target) && (disk.sizeOf(target.path) ?? 0) > 0)
     if (!this.#isPossible || segments.length === 0) return
-    const target = random.pick(segments)
+    const target = random.pick(isAtEnd ? segments.slice(-1) : segments)
+    const sizeBytes = disk.sizeOf(target.path) ?? 0
     // No checksum covers the first 16 bytes of a batch.
-    const position = random.below(Math.min(random.pick([16, Number.POSITIVE_INFINITY]), disk.sizeOf(target.path) ?? 0))
+    const position = isAtEnd ? sizeBytes - 1 : random.below(random.pick([Math.min(16, sizeBytes), sizeBytes]))
     const damage = { kind: 'flip', path: target.path, position, bit: random.below(8) } as const
     count('damage (running)')
     cluster.trace.add(`DAMAGE on ${nameOf(id)}, which is running: ${describeDamage(damage)}`)

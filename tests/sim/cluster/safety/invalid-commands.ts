@@ -1,13 +1,30 @@
-// Sends the controller of a healthy cluster commands that it must reject. rules/ judges the responses to most of them.
+// Sends the controller commands that it must reject. rules/ judges the responses to most of them.
 import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { errorName } from '../../../safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
 import type { IsrChange, Running } from '../parts.ts'
 import type { Context } from './context.ts'
+import type { PartitionHistory } from './history.ts'
 
 const UNKNOWN = 99
 
+/** Called before the first topic is created, when no replica stands in the way. */
+export async function unregisterOnlyBroker({ cluster }: Context): Promise<void> {
+  const { errorCode } = await (cluster.machine(1).running as Running).cluster.unregister(1)
+  holds(errorName(errorCode) === 'INVALID_REQUEST', 'INVALID_COMMAND', () => 'the only broker is unregistered')
+}
+
+/** The last ISR member resigns, although no replica may replace it. */
+export function resignLastMember({ cluster }: Context, { topic, image }: PartitionHistory): void {
+  const { index, leader: nodeId, leaderEpoch, partitionEpoch, isr, eligible = [] } = image
+  if (isr.length !== 1 || (cluster.image.protocolVersion === 0 && eligible.length > 0)) return
+  const { isServing, running } = cluster.machines.get(cluster.controllerId ?? -1) ?? {}
+  if (isServing)
+    void running?.cluster.alterInSync([{ topicId: topic.id, index, nodeId, leaderEpoch, partitionEpoch, isr: [] }])
+}
+
+/** To a healthy cluster. */
 export async function sendInvalidCommands({ cluster, count }: Context, ledger: PartitionLedger): Promise<void> {
   const commands = (cluster.machine(cluster.controllerId ?? -1).running as Running).cluster
   const name = { topicId: ledger.topic.id, index: ledger.index }

@@ -42,10 +42,28 @@ export function networkSteps(scene: Scene): Step[] {
     [3, 'connections', fault('stalled connections', onConnection('stall'))],
     [2, 'connections', fault('reset connections', onConnection('reset'))],
     [2, 'connections', fault('firewall', firewall), 'lasting'],
+    [1, 'connections', () => restartBehindFirewall(scene), 'lasting'],
     [2, 'connections', () => stallReconnection(scene)],
     [2, 'connections', () => cluster.reconnect()],
     [4, 'bandwidth', () => fallBehindOnSlowLink(scene)]
   ]
+}
+
+/** The followers crash, and cannot connect to their leader again. So it yields to logs that are not verified. */
+async function restartBehindFirewall({ cluster, random, processes, workload, ledger, count }: Scene): Promise<void> {
+  const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
+  if (leader < 0) return
+  count('restart behind a firewall')
+  cluster.trace.add(`FAULT: the followers of ${nameOf(leader)} cannot connect to it`)
+  const followers = replicas.filter(id => id !== leader && cluster.machines.has(id))
+  for (const id of followers) {
+    await processes.stop([id], 'kill')
+    cluster.tcp.block(nameOf(id), nameOf(leader))
+    await cluster.sleep(random.pick([0, 300]))
+  }
+  workload.append(ledger, random.between(0, 2))
+  processes.start(...followers)
+  await cluster.sleep(random.pick([0, 5_000]))
 }
 
 /** A follower reconnects to its leader. One of its first requests arrives only after it has connected once more. */

@@ -47,6 +47,8 @@ const COMPANIONS: Partial<Record<Feature, number>> = {
   reassign: 0.15
 }
 
+export const THROTTLED_BYTES_PER_SECOND = 3_000
+
 export interface Plan {
   readonly features: readonly Feature[]
   readonly brokers: number
@@ -104,7 +106,7 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 30_000, 30_000]),
     checkpointMs: random.pick([700, 60_000]),
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
-    mayForget: has('configs') && !has('restore') && random.chance(has('old-version') ? 0.7 : 0.3),
+    mayForget: !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : 0.04),
     fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
     purgeWaitMsMax: random.pick([-1, 700])
   }
@@ -129,7 +131,7 @@ export function settingsOf({
     'replica.lag.time.max.ms': String(lagMsMax),
     ...(staticMinIsr !== null && { 'min.insync.replicas': String(staticMinIsr) }),
     ...(features.includes('damage') && { 'log.scrub.interval.ms': '3000' }),
-    ...(features.includes('throttle') && { 'follower.replication.throttled.rate': '3000' }),
+    ...(features.includes('throttle') && { 'follower.replication.throttled.rate': String(THROTTLED_BYTES_PER_SECOND) }),
     ...(features.includes('log-dirs') && { 'log.dirs': '/data,/second' })
   }
 }

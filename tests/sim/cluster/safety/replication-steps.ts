@@ -31,6 +31,7 @@ export function replicationSteps(scene: Scene): Step[] {
     [5, 'transactions', () => workload.transact(ledger)],
     [random.chance(0.2) ? 1 : 0, 'transactions', () => workload.abandonTransaction(ledger)],
     [4, 'compaction', () => compact(scene)],
+    [2, 'compaction', () => interruptCopy(scene)],
     [4, 'restore', () => fillSegments(scene)],
     [2, 'consumers', () => workload.probe(ledger)],
     [1, 'consumers', () => fetchFromStaleLeader(scene)]
@@ -175,6 +176,28 @@ async function compact(scene: Scene): Promise<void> {
     workload.append(ledger, 3)
     await cluster.sleep(COMPACTION_MS / 3)
   }
+}
+
+/** A replica copies a compacted log from its start. Halfway, it restarts or gets another leader. */
+async function interruptCopy(scene: Scene): Promise<void> {
+  const { cluster, random, oracle, processes, operator, topic, ledger, count } = scene
+  const history = oracle.historyOf(ledger)
+  if (history.endOffset < 20) await compact(scene)
+  const { leader, replicas } = history.image
+  const id = shuffled(random, cluster.ids).find(each => each !== leader)
+  if (id === undefined || !cluster.machines.has(leader)) return
+  const state = history.stateOf(id)
+  const { replica: former } = state
+  if (replicas.includes(id)) operator.removeAndAdd(topic, ledger, id)
+  else operator.reassign(topic, ledger, [...replicas, id])
+  const hasBegun = (): boolean => ![null, former].includes(state.replica) && state.endOffset > state.startOffset
+  for (let leftMs = 500; leftMs > 0 && !hasBegun(); leftMs--) await cluster.sleep(1)
+  if (!hasBegun() || state.endOffset >= history.endOffset) return
+  count('interrupted copy')
+  const stopped = random.pick([[id], [leader], [id, leader]])
+  await processes.stop(stopped, 'kill')
+  if (random.chance(0.5)) await compact(scene)
+  processes.start(...stopped)
 }
 
 async function fetchFromStaleLeader({ cluster, workload, ledger }: Scene): Promise<void> {

@@ -15,7 +15,7 @@ import { Disaster } from './disaster.ts'
 import { playEpisode } from './episode.ts'
 import { checkSurvivors, type Forfeit, forfeit, isOnlyCopy } from './forfeits.ts'
 import type { PartitionHistory } from './history.ts'
-import { sendInvalidCommands } from './invalid-commands.ts'
+import { resignLastMember, sendInvalidCommands, unregisterOnlyBroker } from './invalid-commands.ts'
 import { MetadataChecks } from './metadata-checks.ts'
 import { Model, type TopicModel } from './model.ts'
 import { Operator } from './operator.ts'
@@ -114,6 +114,7 @@ class SafetyRun {
   /** False: an internal topic has lost its only copy, so the seed ends early. */
   async play(): Promise<boolean> {
     const { cluster, plan, model, random, has } = this.#context
+    if (plan.brokers === 1) await unregisterOnlyBroker(this.#context)
     // Internal topics are created now, so that they have all the replicas that they should.
     if (has('transactions')) await initProducerId(this.#verifier, 'setup')
     const committer = has('consumers') && random.chance(0.5) ? await this.#startCommitter() : null
@@ -169,7 +170,8 @@ class SafetyRun {
   }
 
   #onChange(history: PartitionHistory, isNewFault: boolean): void {
-    const { model, oracle, checks } = this.#context
+    const { model, oracle, checks, random } = this.#context
+    if (random.chance(0.03)) resignLastMember(this.#context, history)
     const { fault } = oracle
     const ledger = model.topics.get(history.topic.id)?.partitions[history.index]
     if (ledger !== undefined) ledger.isUnchecked ||= history.uncleanEpoch >= 0

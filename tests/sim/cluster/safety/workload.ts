@@ -17,7 +17,7 @@ import { Tasks } from './tasks.ts'
 
 /** More partitions than a broker reads without yielding. */
 const WIDE_FETCH_PARTITIONS = 100
-const PRODUCE_VERSION = 13
+export const PRODUCE_VERSION = 13
 const COMMIT_TIMEOUT_MS = 60_000
 /** The data that a slow or throttled follower has to copy. */
 const BULK = { batches: 6, valueBytes: 8_000 }

@@ -1,14 +1,12 @@
 // Judges each command of a controller against the metadata on which it was decided: what it changes, and its response.
 import type { ErrorName } from '@streambus/protocol'
-import type { PartitionImage } from '../../../broker-parts.ts'
+import type { PartitionImage, TopicImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
-import type { IsrChange, LogReport, MetadataRecord, PartitionName, Reassignment } from '../../parts.ts'
+import type { IsrChange, LogReport, MetadataRecord, Reassignment } from '../../parts.ts'
 import { completeReplicas } from '../model.ts'
 import { checkElection } from './election-rules.ts'
 import { type Change, type Command, checkChange, originalReplicas } from './partition-rules.ts'
-import { intercept, type WatchedBroker } from './watched-broker.ts'
-
-const keyOf = ({ topicId, index }: PartitionName): string => `${topicId}/${index}`
+import { intercept, isLive as isLiveNow, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 export function watchController(broker: WatchedBroker): void {
   const { local, peers, check } = broker
@@ -25,6 +23,7 @@ export function watchController(broker: WatchedBroker): void {
   intercept(local.cluster, 'noteRoom', (run, space) => as({ space }, () => run(space)))
   intercept(local.cluster, 'alterInSync', (run, proposals) => as({ proposals }, () => run(proposals)))
   intercept(local.cluster, 'reassign', (run, reassignments) => as({ reassignments }, () => run(reassignments)))
+  watchDuties(broker)
   const surveyed = new Map<string, ReadonlyMap<number, LogReport>>()
   intercept(peers, 'surveyLogs', async (run, partitions) => {
     const reportsOf = await run(partitions)
@@ -45,7 +44,9 @@ export function watchController(broker: WatchedBroker): void {
         for (const [key, change] of changes) {
           checkChange(change)
           const reports = surveyed.get(key)
-          if (reports !== undefined) checkElection(broker, change, reports)
+          if (reports === undefined) continue
+          change.rule(change.before.replicas.length > 1, 'ELECTION', 'a sole replica waits for a comparison of logs')
+          checkElection(broker, change, reports)
         }
       })
       const checkedResponse = (): unknown => {
@@ -56,6 +57,44 @@ export function watchController(broker: WatchedBroker): void {
       return { records, respond: checkedResponse }
     }
     return run(event, judged, onRefused)
+  })
+}
+
+/** The controller's periodic work finds exactly the partitions that need it. */
+function watchDuties(broker: WatchedBroker): void {
+  const { local, model, check } = broker
+  const some = (test: (partition: PartitionImage, topic: TopicImage) => boolean): boolean =>
+    [...local.store.image.topics()].some(topic => topic.partitions.some(partition => test(partition, topic)))
+  intercept(local.cluster, 'recoverLeaders', async run => {
+    const isDue = some(({ leader, replicas }) => leader < 0 && replicas.some(id => isLiveNow(broker, id)))
+    const hasRun = await run()
+    check(() => holds(hasRun === isDue, 'ELECTION', () => `logs are ${isDue ? 'not ' : 'needlessly '}compared`))
+    return hasRun
+  })
+  let commandCount = 0
+  intercept(local.queue, 'run', (run, ...command) => {
+    commandCount++
+    return run(...command)
+  })
+  intercept(local.cluster, 'finishReassignments', run => {
+    const isDue = some((partition, { id: topicId, configs }) => {
+      const { replicas, isr, adding = [], removing = [] } = partition
+      const target = replicas.filter(id => !removing.includes(id))
+      const inSync = (ids: readonly number[]): number => ids.filter(id => isr.includes(id)).length
+      const needed = Math.max(
+        model.highestMinIsr(topicId, { ...partition, replicas: target, adding: [] }),
+        Number(configs.get('min.insync.replicas') ?? 1),
+        inSync(originalReplicas(partition))
+      )
+      const hasCopied = adding.length + removing.length > 0 && inSync(adding) === adding.length
+      return hasCopied && inSync(target) >= Math.min(needed, target.length)
+    })
+    const countBefore = commandCount
+    const done = run()
+    check(() =>
+      holds(!isDue || commandCount > countBefore, 'REASSIGNMENT', () => 'one that is ready does not complete')
+    )
+    return done
   })
 }
 
@@ -114,7 +153,7 @@ function checkResults(command: Command, changes: ReadonlyMap<string, Change>, re
 
 /** KIP-497 and KIP-903. */
 function checkProposal(
-  { before, after, brokers, isLive, rule }: Change,
+  { before, after, brokers, isLive, comparesLogs, rule }: Change,
   proposal: IsrChange,
   result?: ErrorName
 ): void {
@@ -127,7 +166,9 @@ function checkProposal(
   if (!members.includes(nodeId)) {
     const isOut = !completeReplicas(after).includes(nodeId) && after.partitionEpoch > partitionEpoch
     const isWanted = members.length > 0 && members.join() === before.isr.filter(id => id !== nodeId).join()
-    return rule(result === 'NONE' ? isOut : !isWanted, 'ISR_CHANGE', `a resignation gets ${result}`)
+    // Without a comparison of logs, an eligible replica may replace the last ISR member.
+    const hasSuccessor = members.length > 0 || (!comparesLogs && before.eligible?.some(isLive) === true)
+    return rule(result === 'NONE' ? isOut && hasSuccessor : !isWanted, 'ISR_CHANGE', `a resignation gets ${result}`)
   }
   if (nodeId !== before.leader || members.some(id => !before.replicas.includes(id)))
     return rule(result === 'INVALID_REQUEST', 'ISR_CHANGE', `an invalid proposal gets ${result}`)

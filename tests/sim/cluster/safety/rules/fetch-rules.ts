@@ -3,15 +3,29 @@ import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import { errorName } from '../../../../safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
-import { intercept, type WatchedBroker } from './watched-broker.ts'
+import type { FollowedPartition, PartitionName } from '../../parts.ts'
+import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 type Response = Input<FetchResponse>
+
+/** How often a request is preceded by copies with a wrong session or registration. */
+const FORGERY_CHANCE = 0.01
+
+/** A partition's latest request, and what the leader has sent for it since. */
+export interface SessionPartition {
+  readonly requested: FollowedPartition
+  readonly requestNumber: number
+  /** The follower had been sent the records at this offset before, and has not appended them. */
+  readonly isRepeated: boolean
+  hasRecords: boolean
+  highWatermark: number
+  logStartOffset: number
+}
 
 interface FetchSession {
   readonly brokerEpoch: number
   readonly connectionId: number
-  /** By partition, its latest request. */
-  readonly partitions: Map<string, FetchRequest['topics'][number]['partitions'][number]>
+  readonly partitions: Map<string, SessionPartition>
   requestedMs: number
 }
 
@@ -19,14 +33,19 @@ export class FetchRules {
   readonly #broker: WatchedBroker
   /** By follower. */
   readonly #sessions = new Map<number, FetchSession>()
+  #requestCount = 0
 
   constructor(broker: WatchedBroker) {
-    const { replication, plan, check } = broker
+    const { replication, plan, cluster, check } = broker
+    const random = cluster.random.fork(`forgeries ${broker.machine.id} ${cluster.nowMs}`)
     this.#broker = broker
     intercept(replication, 'answer', (respond, sent, context) => {
       // The broker's own limit is far above what a seed writes.
       const request = { ...sent, maxBytes: plan.fetchBytesMax ?? sent.maxBytes }
       const { replicaId } = request.replicaState
+      const number = ++this.#requestCount
+      if (request.sessionId !== 0 && random.chance(FORGERY_CHANCE))
+        for (const forged of forgeriesOf(request)) check(() => this.#checkRefused(replicaId, respond(forged, context)))
       const response = respond(request, context)
       if (response === null) return response
       const isDelayed = response instanceof Promise
@@ -34,16 +53,25 @@ export class FetchRules {
         if (isDelayed || response.errorCode === 0) this.#accepted(request, context.session?.connectionId ?? 0)
         if (!isDelayed) this.#checkRanges(replicaId, response)
       })
-      void Promise.resolve(response).then(own => check(() => this.#responded(request, own)))
+      void Promise.resolve(response).then(own => check(() => this.#responded(request, own, number)))
       return response
     })
   }
 
   /** The time of the follower's last accepted request; with `partition`, only if its session has that partition. */
-  requestedMs(followerId: number, partition?: { readonly topicId: string; readonly index: number }): number {
+  requestedMs(followerId: number, partition?: PartitionName): number {
     const session = this.#sessions.get(followerId)
-    const isFollowed = partition === undefined || session?.partitions.has(`${partition.topicId}/${partition.index}`)
+    const isFollowed = partition === undefined || session?.partitions.has(keyOf(partition))
     return session !== undefined && isFollowed === true ? session.requestedMs : Number.NEGATIVE_INFINITY
+  }
+
+  partitionOf(followerId: number, partition: PartitionName): SessionPartition | undefined {
+    return this.#sessions.get(followerId)?.partitions.get(keyOf(partition))
+  }
+
+  #checkRefused(followerId: number, response: Response | Promise<Response> | null): void {
+    const isRefused = !(response instanceof Promise) && response?.errorCode !== 0
+    this.#rule(isRefused, 'STALE_REQUEST', followerId, 'accepts a fetch with a wrong session or broker epoch')
   }
 
   #accepted({ replicaState, sessionId, topics, forgottenTopicsData }: FetchRequest, connectionId: number): void {
@@ -59,13 +87,26 @@ export class FetchRules {
     const session = sessionId === 0 ? fresh : known
     this.#sessions.set(replicaId, session)
     session.requestedMs = this.#broker.replication.clock.monotonicMs()
-    for (const { topicId, partitions } of topics)
-      for (const each of partitions) session.partitions.set(`${topicId}/${each.partition}`, each)
+    for (const { topicId, partitions } of topics) {
+      for (const requested of partitions) {
+        const { partition: index, fetchOffset, currentLeaderEpoch, highWatermark, logStartOffset } = requested
+        const { hasRecords = false, requested: last } = this.partitionOf(replicaId, { topicId, index }) ?? {}
+        const isRepeated =
+          hasRecords && last?.fetchOffset === fetchOffset && last.currentLeaderEpoch === currentLeaderEpoch
+        const sent = { hasRecords: false, highWatermark, logStartOffset }
+        session.partitions.set(keyOf({ topicId, index }), {
+          requested,
+          requestNumber: this.#requestCount,
+          isRepeated,
+          ...sent
+        })
+      }
+    }
     for (const { topicId, partitions } of forgottenTopicsData) {
       const named = topics.find(each => each.topicId === topicId)?.partitions ?? []
       const isBoth = named.some(({ partition }) => partitions.includes(partition))
       this.#rule(!isBoth, 'FETCH', replicaId, 'gets a request that both names and forgets a partition')
-      for (const index of partitions) session.partitions.delete(`${topicId}/${index}`)
+      for (const index of partitions) session.partitions.delete(keyOf({ topicId, index }))
     }
   }
 
@@ -73,7 +114,7 @@ export class FetchRules {
   #checkRanges(followerId: number, { responses }: Response): void {
     for (const { topicId = '', partitions } of responses) {
       for (const { partitionIndex, errorCode } of partitions) {
-        const requested = this.#sessions.get(followerId)?.partitions.get(`${topicId}/${partitionIndex}`)
+        const { requested } = this.partitionOf(followerId, { topicId, index: partitionIndex }) ?? {}
         this.#rule(requested !== undefined, 'FETCH', followerId, 'responds for a partition outside the session')
         const leadership = this.#broker.machine.running?.partitions.leaderById(topicId, partitionIndex)
         if (errorName(errorCode) !== 'OFFSET_OUT_OF_RANGE' || typeof leadership !== 'object') continue
@@ -87,7 +128,11 @@ export class FetchRules {
     }
   }
 
-  #responded({ replicaState, sessionId, maxBytes }: FetchRequest, { responses, errorCode }: Response): void {
+  #responded(
+    { replicaState, sessionId, maxBytes }: FetchRequest,
+    { responses, errorCode }: Response,
+    number: number
+  ): void {
     const { traffic } = this.#broker.oracle
     const partitions = responses.flatMap(topic => topic.partitions)
     traffic.fetches++
@@ -95,6 +140,22 @@ export class FetchRules {
     const sizes = partitions.map(({ records }) => records?.length ?? 0).filter(bytes => bytes > 0)
     const isWithin = sizes.length <= 1 || sizes.reduce((sum, bytes) => sum + bytes) <= maxBytes
     this.#rule(isWithin, 'FETCH', replicaState.replicaId, `exceeds the limit of ${maxBytes} bytes`)
+    this.#checkNews(replicaState.replicaId, responses, number)
+  }
+
+  /** KIP-227: a response has only the partitions with something that the follower does not know. */
+  #checkNews(followerId: number, responses: Response['responses'], number: number): void {
+    for (const { topicId = '', partitions } of responses) {
+      for (const { partitionIndex: index, highWatermark, logStartOffset = -1, ...rest } of partitions) {
+        const known = this.partitionOf(followerId, { topicId, index })
+        if (known === undefined || known.requestNumber > number) continue
+        const hasRecords = (rest.records?.length ?? 0) > 0
+        const hasMoved = highWatermark > known.highWatermark || logStartOffset > known.logStartOffset
+        const hasNews = hasRecords || hasMoved || rest.errorCode !== 0 || rest.divergingEpoch !== undefined
+        this.#rule(hasNews && !known.hasRecords, 'FETCH', followerId, 'responds for a partition without news')
+        Object.assign(known, { hasRecords, highWatermark, logStartOffset })
+      }
+    }
   }
 
   #rule(condition: boolean, invariant: string, followerId: number, what: string): void {
@@ -104,4 +165,16 @@ export class FetchRules {
       () => `as the leader of ${nameOf(followerId)}, ${nameOf(this.#broker.machine.id)} ${what}`
     )
   }
+}
+
+function forgeriesOf(request: FetchRequest): FetchRequest[] {
+  const { sessionId, sessionEpoch, replicaState } = request
+  return [
+    { ...request, sessionId: -sessionId },
+    { ...request, sessionEpoch: sessionEpoch + 1_000 },
+    ...[-1, 1].map(by => ({
+      ...request,
+      replicaState: { ...replicaState, replicaEpoch: replicaState.replicaEpoch + by }
+    }))
+  ]
 }

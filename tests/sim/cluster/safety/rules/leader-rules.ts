@@ -1,17 +1,14 @@
-// The rules for a leader in one epoch: what its followers have reported must justify each ISR proposal and each yield.
+// The rules for a leader in one epoch: what its followers have reported must justify each ISR proposal.
 import type { IsrProposal, IsrResponse, IsrTracker, Leadership } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
-import type { Replica } from '../../parts.ts'
 import type { FetchRules } from './fetch-rules.ts'
-import { intercept, type WatchedBroker } from './watched-broker.ts'
+import { StuckRules } from './stuck-rules.ts'
+import { intercept, isLive, SLACK_MS, type WatchedBroker } from './watched-broker.ts'
 
-/** The broker and these rules read the clock at different moments. */
-const SLACK_MS = 100
 /** The bounds of the backoff after a proposal that has changed nothing. */
 const BACKOFF_MS = { min: 100, max: 500 }
 /** See "Failover and leader election" in docs/CLUSTER.md. */
-const YIELD_MS = 2_000
 const JOIN_WAIT_MS = 1_000
 
 /** A follower's last accepted fetch. */
@@ -28,9 +25,6 @@ interface Report {
   readonly closeUntilMs: number
 }
 
-/** The high watermark at each replica's last yield. */
-const yielded = new WeakMap<Replica, number>()
-
 export class LeaderRules {
   readonly leadership: Leadership
   readonly #broker: WatchedBroker
@@ -42,7 +36,7 @@ export class LeaderRules {
   readonly #behind = new Map<number, { readonly offset: number; readonly sinceMs: number }>()
   /** The last proposal. `failedMs` is Infinity while it is in flight, and after it has been applied or superseded. */
   #last = { partitionEpoch: -1, failedMs: 0 }
-  #yieldedMs: number
+  readonly #stuck: StuckRules
   /** By follower, whether it was live at its last fetch or review. */
   readonly #wasLive = new Map<number, boolean>()
 
@@ -51,7 +45,8 @@ export class LeaderRules {
     this.#broker = broker
     this.#fetches = fetches
     this.#startOffset = leadership.replica.log.logEndOffset
-    this.#startMs = this.#yieldedMs = this.#nowMs
+    this.#startMs = this.#nowMs
+    this.#stuck = new StuckRules(broker, leadership, fetches)
     intercept(leadership, 'fetched', (fetched, contact, offset, logStartOffset = 0) => {
       const [known, nowMs] = [this.#reports.get(contact.brokerId), this.#nowMs]
       const advancedMs = known?.offset === offset ? known.advancedMs : nowMs
@@ -68,7 +63,8 @@ export class LeaderRules {
         closeUntilMs
       })
       if (offset >= (this.#behind.get(contact.brokerId)?.offset ?? 0)) this.#behind.delete(contact.brokerId)
-      this.#wasLive.set(contact.brokerId, this.#isLive(contact.brokerId))
+      this.#wasLive.set(contact.brokerId, isLive(broker, contact.brokerId))
+      this.#stuck.fetched(contact.brokerId, offset)
       const isCounted = fetched(contact, offset, logStartOffset)
       const { inSync } = leadership
       const isReplica = inSync?.followerIds.includes(contact.brokerId) || inSync?.isAdding(contact.brokerId) || false
@@ -77,14 +73,14 @@ export class LeaderRules {
       return isCounted
     })
     intercept(leadership, 'reviewFollowers', review => {
-      for (const id of this.#wasLive.keys()) this.#wasLive.set(id, this.#isLive(id))
-      review()
+      for (const id of this.#wasLive.keys()) this.#wasLive.set(id, isLive(broker, id))
+      this.#stuck.review(review, id => this.#reports.get(id)?.offset ?? -1)
       broker.check(() => this.#checkFollowers())
     })
   }
 
   proposed(proposal: IsrProposal, response: Promise<IsrResponse>): void {
-    if (proposal.isYielding === true) return this.#checkYield()
+    if (proposal.isYielding === true) return this.#stuck.checkYield()
     const { partitionEpoch, isRetry } = proposal
     const isDue = partitionEpoch > this.#last.partitionEpoch || this.#nowMs >= this.#last.failedMs + BACKOFF_MS.min
     this.#rule(
@@ -128,11 +124,6 @@ export class LeaderRules {
     }
     for (const id of members.filter(each => !proposed.includes(each)))
       this.#rule(!this.#isHealthy(id), 'PROPOSAL', `removes ${nameOf(id)} from the ISR, which keeps up`)
-  }
-
-  #isLive(id: number): boolean {
-    const { isFenced = true, isStopping } = this.#broker.local.store.image.brokers.get(id) ?? {}
-    return !isFenced && !isStopping
   }
 
   /** This leader has confirmed that it knows that the follower is about to reset its log. */
@@ -184,33 +175,14 @@ export class LeaderRules {
       const { logEndOffset } = replica.log
       if (offset < logEndOffset && !this.#behind.has(id)) this.#behind.set(id, { offset: logEndOffset, sinceMs: nowMs })
       const lagMs = nowMs - (this.#behind.get(id)?.sinceMs ?? nowMs)
-      const isOut = lagMs > replication.lagMsMax(id) + SLACK_MS || (offset >= 0 && offset < replica.highWatermark)
+      const isLate = lagMs > replication.lagMsMax(id) + SLACK_MS || this.#stuck.isOverdue(id)
+      const isOut = isLate || (offset >= 0 && offset < replica.highWatermark)
       this.#rule(!isFree || !isOut || !inSync.members.includes(id), 'PROPOSAL', `keeps ${nameOf(id)} in the ISR`)
       const isLongGone = nowMs + SLACK_MS - advancedMs > replication.purgeWaitMsMax() && !replica.isDamaged
       const isAwaited = !isLongGone || inSync.electableFollowers.includes(id)
       const isHeld = !isAwaited || replica.replicatedOffset <= Math.max(0, offset)
       this.#rule(isHeld, 'PURGE_LIMIT', `may remove tombstones that ${nameOf(id)} lacks`)
     }
-  }
-
-  #checkYield(): void {
-    const { inSync, replica, minInSync } = this.leadership
-    const { machine, replication } = this.#broker
-    const nowMs = this.#nowMs + SLACK_MS
-    const live = (inSync?.followerIds ?? []).filter(id => this.#isLive(id))
-    const fetching = live.filter(id => nowMs - this.#fetches.requestedMs(id) < replication.sessionTimeoutMs())
-    const isUnable = replica.isDamaged || machine.hasDiskErrors || fetching.length + 1 < minInSync
-    this.#rule(isUnable, 'YIELD', 'yields although it can serve')
-    this.#rule(
-      live.length >= (replica.isDamaged ? 1 : minInSync),
-      'YIELD',
-      'yields although no other leader could commit'
-    )
-    const waitMs =
-      yielded.get(replica) === replica.highWatermark ? 2 * YIELD_MS : replica.directory.isStalled ? 0 : YIELD_MS
-    this.#rule(nowMs - this.#yieldedMs >= waitMs, 'YIELD', `yields within ${waitMs} ms`)
-    yielded.set(replica, replica.highWatermark)
-    this.#yieldedMs = nowMs - SLACK_MS
   }
 
   #rule(condition: boolean, invariant: string, what: string): void {

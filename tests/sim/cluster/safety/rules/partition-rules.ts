@@ -89,11 +89,11 @@ function checkEligible({ command, before, after, comparesLogs, rule }: Change): 
   const isConsistent = unverified.every(id => eligible.includes(id)) && eligible.every(id => !after.isr.includes(id))
   rule(isConsistent, 'ELR', 'the ISR, the ELR and its unverified members contradict each other')
   const { state } = command
-  if (!comparesLogs || state === undefined) return
+  if (state === undefined || (!comparesLogs && after.isr.length > 0)) return
   // After a crash of all brokers, the remaining ISR members are dead too, and one of their disks may be lost.
   const mayRelease = state.isOnlyFailure === true ? after.isr.length > 1 : state.isStopping && !state.isFenced
   const isKept = completeReplicas(before).every(id => completeReplicas(after).includes(id))
-  rule(isKept || mayRelease, 'ELR', 'a failed replica is released without its leader')
+  rule(isKept || (mayRelease && after.isr.length > 0), 'ELR', 'a failed replica is released without its leader')
 }
 
 function checkRestart({ command: { registration }, before, after, comparesLogs, mayForget, rule }: Change): void {

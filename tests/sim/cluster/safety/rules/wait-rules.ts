@@ -1,8 +1,12 @@
-// The rule for requests that wait at a leader: each one gets its response by its timeout.
+// The rules for requests that wait at a leader: each one gets its response by its timeout, or when the epoch ends.
+
+import { inspect } from 'node:util'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
 import type { Leadership } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { CommitWaiter } from '../../parts.ts'
+import { PRODUCE_VERSION } from '../workload.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
 /** The broker looks for expired requests a few times a second. */
@@ -35,4 +39,32 @@ export function watchWaits({ replication: { clock }, machine, check }: WatchedBr
   intercept(leadership, 'whenLogStartReplicated', (wait, deadlineMs, waiter) =>
     wait(deadlineMs, within(Math.max(0, deadlineMs - clock.monotonicMs()) + LATE_MS_MAX, 'a deletion', waiter))
   )
+  intercept(leadership, 'end', (end, error) => {
+    const results = requestsAround(leadership, () => end(error))
+    const expect = (result: unknown): void =>
+      check(() => holds(result === error, 'DEPOSED', () => `${nameOf(machine.id)} responds with ${inspect(result)}`))
+    for (const result of results) result.then(expect, expect)
+  })
+}
+
+/** A large batch whose validation outlasts the epoch, and requests whose handlers resume only after its `end`. */
+function requestsAround(leadership: Leadership, end: () => void): Promise<unknown>[] {
+  const { clock, log } = leadership.replica
+  const builder = new RecordBatchBuilder()
+  builder.append({ key: Buffer.from('late'), value: null, timestamp: clock.wallMs() })
+  const append = leadership.appendLarge(builder.build(), PRODUCE_VERSION)
+  end()
+  const waiting = (wait: (waiter: CommitWaiter) => void): Promise<unknown> =>
+    new Promise(resolve => {
+      wait({ committed: () => resolve('NONE'), failed: resolve })
+      resolve('nothing')
+    })
+  const lastOffset = log.logEndOffset
+  const appended = { isDuplicate: false, baseOffset: lastOffset, lastOffset, logAppendTimeMs: -1 }
+  return [
+    append,
+    waiting(waiter => leadership.whenCommitted(appended, 0, waiter)),
+    waiting(waiter => leadership.whenAllCommitted(0, waiter)),
+    waiting(waiter => leadership.whenLogStartReplicated(0, waiter))
+  ]
 }

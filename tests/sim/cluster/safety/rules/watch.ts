@@ -1,22 +1,30 @@
-// Applies the protocol rules to every broker process of a seed. A rule judges one decision of a controller or a leader,
+// Applies the protocol rules to every broker process of a seed. A rule judges one decision of one broker,
 // so it finds a wrong decision without the further faults that would turn it into a lost record.
-import { Leadership } from '../../../broker-parts.ts'
-import { NetworkPeers } from '../../parts.ts'
+import { Fetcher, type Following, Leadership } from '../../../broker-parts.ts'
+import { NetworkPeers, TcpLeaderLink } from '../../parts.ts'
 import type { Context } from '../context.ts'
 import { watchController } from './controller-rules.ts'
 import { watchReports } from './election-rules.ts'
 import { FetchRules } from './fetch-rules.ts'
+import { FetcherRules } from './fetcher-rules.ts'
+import { FollowerRules } from './follower-rules.ts'
 import { LeaderRules } from './leader-rules.ts'
+import { watchLostRanges } from './read-rules.ts'
 import { watchWaits } from './wait-rules.ts'
-import { intercept, type WatchedBroker } from './watched-broker.ts'
+import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 let seed: Context | null = null
 /** By the Replication of each process. */
 const onLeadership = new WeakMap<object, (leadership: Leadership) => void>()
+/** By broker id, for its latest process. */
+const fetchers = new Map<number, FetcherRules>()
+/** Set while a broker begins to follow a leader. */
+let onFollowing: ((following: Following) => void) | null = null
 
 /** For the processes that start from now on; null: they are not watched. */
 export function applyRules(context: Context | null): void {
   seed = context
+  fetchers.clear()
 }
 
 function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['local']): void {
@@ -35,10 +43,12 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   const broker = { ...context, machine, peers, replication, local, check }
   watchController(broker)
   watchReports(broker)
+  watchLostRanges(broker)
+  watchFollowers(broker)
   const fetches = new FetchRules(broker)
   const leaders = new Map<string, LeaderRules>()
   onLeadership.set(replication, leadership => {
-    const key = `${leadership.replica.topicId}/${leadership.replica.index}`
+    const key = keyOf(leadership.replica)
     if (leaders.get(key)?.leadership === leadership) return
     leaders.set(key, new LeaderRules(broker, leadership, fetches))
     watchWaits(broker, leadership)
@@ -46,8 +56,25 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   intercept(replication, 'alterIsr', (alterIsr, proposal) => {
     const response = alterIsr(proposal)
     oracle.proposed(proposal, response)
-    check(() => leaders.get(`${proposal.topicId}/${proposal.index}`)?.proposed(proposal, response))
+    check(() => leaders.get(keyOf(proposal))?.proposed(proposal, response))
     return response
+  })
+}
+
+function watchFollowers(broker: WatchedBroker): void {
+  const fetcher = new FetcherRules(broker)
+  fetchers.set(broker.machine.id, fetcher)
+  intercept(broker.replication, 'follow', (follow, replica, ...leader) => {
+    const { truncationCount } = replica
+    onFollowing = following => {
+      void new FollowerRules(broker, following, truncationCount)
+      fetcher.added(following)
+    }
+    try {
+      follow(replica, ...leader)
+    } finally {
+      onFollowing = null
+    }
   })
 }
 
@@ -60,4 +87,15 @@ NetworkPeers.prototype.connect = function (this: NetworkPeers, local) {
 Leadership.prototype.update = function (this: Leadership, roles, host) {
   onLeadership.get(host)?.(this)
   update.call(this, roles, host)
+}
+// oxlint-disable-next-line unbound-method -- each is applied to its object below
+const [{ add }, { fetch }] = [Fetcher.prototype, TcpLeaderLink.prototype]
+Fetcher.prototype.add = function (this: Fetcher, following) {
+  onFollowing?.(following)
+  add.call(this, following)
+}
+TcpLeaderLink.prototype.fetch = function (this: TcpLeaderLink, request) {
+  const response = fetch.call(this, request)
+  fetchers.get(request.replicaState?.replicaId ?? -1)?.sent(this, request, response)
+  return response
 }

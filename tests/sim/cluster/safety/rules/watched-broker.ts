@@ -1,8 +1,11 @@
 // What the protocol rules know of one broker process, and how they intercept its calls.
 import type { Replication } from '../../../broker-parts.ts'
 import type { Machine } from '../../machine.ts'
-import type { LocalMetadata, NetworkPeers } from '../../parts.ts'
+import type { LocalMetadata, NetworkPeers, PartitionName } from '../../parts.ts'
 import type { Context } from '../context.ts'
+
+/** The broker and the rules read the clock at different moments. */
+export const SLACK_MS = 100
 
 export interface WatchedBroker extends Context {
   readonly machine: Machine
@@ -11,6 +14,16 @@ export interface WatchedBroker extends Context {
   readonly local: LocalMetadata
   /** Runs checks inside a call of the broker. A violation fails the seed, so the broker cannot catch it. */
   readonly check: (run: () => void) => void
+}
+
+export function keyOf({ topicId, index }: PartitionName): string {
+  return `${topicId}/${index}`
+}
+
+/** By the metadata that this broker has. */
+export function isLive({ local }: WatchedBroker, id: number): boolean {
+  const { isFenced = true, isStopping } = local.store.image.brokers.get(id) ?? {}
+  return !isFenced && !isStopping
 }
 
 type Method = (...args: never[]) => unknown

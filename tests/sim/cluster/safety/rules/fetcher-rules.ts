@@ -1,0 +1,132 @@
+// The rules for a broker's connections to its leaders: their sessions, their timeouts, and the pace of new replicas.
+import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
+import type { Following, LeaderLink } from '../../../broker-parts.ts'
+import { holds } from '../../../kit/violation.ts'
+import { nameOf } from '../../machine.ts'
+import { THROTTLED_BYTES_PER_SECOND } from '../plan.ts'
+import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
+
+/** Silence is counted in ticks, so that a pause of the process counts as one. */
+const TICK_MS = 500
+/** The fetcher gives up after 2 s, and notices a part of a response up to 2 s late. */
+const SILENT_TICKS_MAX = { afterResponse: 6, afterPart: 11 }
+/** The first fetch size of a new replica that shares its connection with an ISR member. */
+const CATCH_UP_BYTES = 16 * 1024
+
+interface LinkState {
+  /** The partitions of its fetch session, with their leaders. */
+  readonly session: Map<string, number>
+  inFlight: number
+  receivedBytes: number | undefined
+  ticksLeft: number
+}
+
+export class FetcherRules {
+  readonly #broker: WatchedBroker
+  readonly #followed = new Map<string, Following>()
+  readonly #links = new Map<LeaderLink, LinkState>()
+  /** When the throttle allows the next request of a new replica. */
+  readonly #dueMs = new WeakMap<Following, number>()
+  /** By leader, the responses that have measured the connection, because they left a new replica behind. */
+  readonly #measurements = new Map<number, number>()
+
+  constructor(broker: WatchedBroker) {
+    this.#broker = broker
+    this.#tick()
+  }
+
+  added(following: Following): void {
+    const { replica, leader } = following
+    this.#followed.set(keyOf(replica), following)
+    intercept(following, 'end', end => {
+      if (this.#followed.get(keyOf(replica)) === following) this.#followed.delete(keyOf(replica))
+      end()
+    })
+    intercept(following, 'accept', (accept, response) => {
+      const bytes = response.records?.length ?? 0
+      const step = accept(response)
+      if (bytes === 0 || !isNew(following)) return step
+      if (this.#broker.has('throttle'))
+        this.#dueMs.set(following, this.#nowMs + Math.floor((1_000 * bytes) / THROTTLED_BYTES_PER_SECOND) - 10)
+      if (replica.log.logEndOffset < response.highWatermark)
+        this.#measurements.set(leader, (this.#measurements.get(leader) ?? 0) + 1)
+      return step
+    })
+  }
+
+  sent(link: LeaderLink, request: Input<FetchRequest>, response: Promise<FetchResponse>): void {
+    const state = this.#links.get(link) ?? this.#watch(link)
+    const noteContact = (): void => {
+      state.receivedBytes = link.receivedBytes
+      state.ticksLeft = SILENT_TICKS_MAX.afterResponse
+    }
+    if (state.inFlight++ === 0 || request.sessionId === 0) noteContact()
+    const settled = (): void => {
+      state.inFlight--
+      noteContact()
+    }
+    response.then(settled, settled)
+    this.#broker.check(() => this.#checkRequest(state.session, request))
+  }
+
+  get #nowMs(): number {
+    return this.#broker.cluster.nowMs
+  }
+
+  #watch(link: LeaderLink): LinkState {
+    const state = { session: new Map(), inFlight: 0, receivedBytes: 0, ticksLeft: 0 }
+    this.#links.set(link, state)
+    intercept(link, 'close', close => {
+      this.#links.delete(link)
+      close()
+    })
+    return state
+  }
+
+  #tick(): void {
+    const { replication, check } = this.#broker
+    for (const [{ receivedBytes }, state] of this.#links) {
+      if (receivedBytes !== state.receivedBytes) state.ticksLeft = SILENT_TICKS_MAX.afterPart
+      state.receivedBytes = receivedBytes
+      check(() => this.#rule(state.inFlight === 0 || --state.ticksLeft > 0, 'keeps waiting on a silent connection'))
+    }
+    replication.clock.after(TICK_MS, () => this.#tick())
+  }
+
+  #checkRequest(session: LinkState['session'], request: Input<FetchRequest>): void {
+    const { sessionId, topics, forgottenTopicsData = [] } = request
+    if (sessionId === 0) session.clear()
+    for (const { topicId = '', partitions } of forgottenTopicsData)
+      for (const index of partitions) session.delete(keyOf({ topicId, index }))
+    for (const { topicId = '', partitions } of topics) {
+      for (const { partition: index, partitionMaxBytes } of partitions) {
+        const following = this.#followed.get(keyOf({ topicId, index }))
+        session.set(keyOf({ topicId, index }), following?.leader ?? -1)
+        if (following === undefined) continue
+        // A new session lists every partition at once.
+        if (sessionId === 0 || !isNew(following)) this.#dueMs.delete(following)
+        if (!following.isWithdrawn) this.#checkPace(following, partitionMaxBytes)
+      }
+    }
+    for (const [key, leader] of session)
+      this.#rule(this.#followed.get(key)?.leader === leader, 'keeps a partition in a session that it does not follow')
+  }
+
+  #checkPace(following: Following, bytesMax: number): void {
+    const { leader } = following
+    this.#rule(this.#nowMs >= (this.#dueMs.get(following) ?? 0), 'exceeds the throttle')
+    const delaysWrites =
+      isNew(following) && [...this.#followed.values()].some(each => each.leader === leader && each.replica.isInIsr)
+    if (!delaysWrites) return this.#rule(bytesMax > CATCH_UP_BYTES, 'limits a fetch that delays no write')
+    const measuredBytes = CATCH_UP_BYTES * 2 ** (this.#measurements.get(leader) ?? 0)
+    this.#rule(bytesMax <= measuredBytes, `requests ${bytesMax} bytes for a new replica on an unmeasured connection`)
+  }
+
+  #rule(condition: boolean, what: string): void {
+    holds(condition, 'FETCHER', () => `${nameOf(this.#broker.machine.id)} ${what}`)
+  }
+}
+
+function isNew({ replica }: Following): boolean {
+  return replica.isMoving && !replica.isInIsr
+}

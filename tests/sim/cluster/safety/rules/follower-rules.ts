@@ -1,0 +1,83 @@
+// The rules for a follower in one leader epoch: what it requests, and what a response may do to its log.
+import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
+import type { Following } from '../../../broker-parts.ts'
+import { holds } from '../../../kit/violation.ts'
+import { nameOf } from '../../machine.ts'
+import type { FollowedPartition, FollowStep, LeaderResponse, Replica } from '../../parts.ts'
+import { intercept, type WatchedBroker } from './watched-broker.ts'
+
+interface LogState {
+  readonly startOffset: number
+  readonly endOffset: number
+  readonly truncationCount: number
+}
+
+function stateOf({ log, truncationCount }: Replica): LogState {
+  return { startOffset: log.logStartOffset, endOffset: log.logEndOffset, truncationCount }
+}
+
+export class FollowerRules {
+  readonly #broker: WatchedBroker
+  readonly #replica: Replica
+  #requested: FollowedPartition | null = null
+
+  /** `truncationCount`: the replica's, before it began to follow. */
+  constructor(broker: WatchedBroker, following: Following, truncationCount: number) {
+    const { replica, isWithdrawn } = following
+    this.#broker = broker
+    this.#replica = replica
+    broker.check(() => this.#checkStart(replica.truncationCount > truncationCount))
+    intercept(following, 'request', (request, bytesMax) => (this.#requested = request(bytesMax)))
+    intercept(following, 'accept', (accept, response) => {
+      const before = stateOf(replica)
+      const step = accept(response)
+      broker.check(() => {
+        const isUnchanged = JSON.stringify(before) === JSON.stringify(stateOf(replica))
+        if (isWithdrawn) return this.#rule(isUnchanged, 'changes its log after it has withdrawn')
+        if (response.errorCode !== 0 || response.divergingEpoch.epoch >= 0) return
+        if (replica.truncationCount > before.truncationCount) this.#checkReset(before, response)
+        else this.#checkStep(before, response, step)
+      })
+      return step
+    })
+  }
+
+  /** An empty log joins the ISR without a comparison of epochs, so nothing in it may be from lost records. */
+  #checkStart(isReset: boolean): void {
+    const { log, uncleanEpoch, isInIsr } = this.#replica
+    const isInDoubt = uncleanEpoch >= 0 && !isInIsr && log.logStartOffset === log.logEndOffset
+    if (!isInDoubt) return this.#rule(!isReset, 'resets its log before its first fetch')
+    const isStale = log.latestEpoch < uncleanEpoch && [...log.activeProducers()].length > 0
+    this.#rule(!isStale, 'keeps the producer state from before an unclean election')
+  }
+
+  /** The response has neither an error nor a divergence. */
+  #checkReset({ endOffset }: LogState, { records, logStartOffset, compaction }: LeaderResponse): void {
+    const { fetchOffset, logStartOffset: reportedStart = -1, lastFetchedEpoch = -1 } = this.#requested ?? {}
+    const isInsideBatch = records !== null && records.length >= HEADER_BYTES && readBaseOffset(records, 0) < endOffset
+    const isUnprovable = endOffset === logStartOffset && lastFetchedEpoch >= 0
+    const hasCause = isInsideBatch || isUnprovable || endOffset < compaction.purgedOffset
+    // Without a log start in the request, the leader does not add the follower to the ISR.
+    const isAnnounced = reportedStart < 0 || fetchOffset !== endOffset
+    this.#rule(hasCause || isAnnounced, `resets its log, which it has just reported up to ${endOffset}`)
+  }
+
+  #checkStep(before: LogState, response: LeaderResponse, step: FollowStep): void {
+    const { log, settings } = this.#replica
+    const { logStartOffset, logEndOffset, durableEndOffset } = log
+    this.#rule(logStartOffset <= Math.max(before.startOffset, response.logStartOffset), 'deletes more than its leader')
+    if (step === 'later') return
+    if (logEndOffset > before.endOffset) {
+      const needsSync = settings.flushPolicy !== 'os' && durableEndOffset < logEndOffset
+      this.#rule(step === (needsSync ? 'sync' : 'fetch'), `takes the step "${step}" after an append`)
+    } else if ((response.records?.length ?? 0) === 0) {
+      const hasNews = logStartOffset > before.startOffset
+      this.#rule(step === (hasNews ? 'fetch' : 'wait'), `takes the step "${step}" after a response without records`)
+    }
+  }
+
+  #rule(condition: boolean, what: string): void {
+    const { topic, index } = this.#replica
+    holds(condition, 'FOLLOWER', () => `as a follower of ${topic}-${index}, ${nameOf(this.#broker.machine.id)} ${what}`)
+  }
+}
