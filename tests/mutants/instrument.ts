@@ -36,7 +36,8 @@ function wrapperOf({ id, change }: Mutant): readonly [before: string, after: str
  * would have changed a value. Any other mutant would repeat the baseline run exactly.
  */
 export class MutantSwitch {
-  readonly infected = new Set<string>()
+  /** How often each mutant would have changed a value. A replaced expression counts once. */
+  readonly infected = new Map<string, number>()
   /** Called once per run for each infected mutant. */
   onInfected: ((id: string) => void) | null = null
   #active: string | null = null
@@ -73,11 +74,11 @@ export class MutantSwitch {
 
   /** Called where the mutant makes a difference. True: it is active. */
   reach(id: string): boolean {
-    if (this.#active === null && !this.infected.has(id)) {
-      this.infected.add(id)
-      this.onInfected?.(id)
-    }
-    return id === this.#active
+    if (this.#active !== null) return id === this.#active
+    const count = this.infected.get(id) ?? 0
+    this.infected.set(id, count + 1)
+    if (count === 0) this.onInfected?.(id)
+    return false
   }
 }
 

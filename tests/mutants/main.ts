@@ -1,6 +1,7 @@
 // `npm run test:long mutants`: measures how many mutants of the safety and liveness conditions the tests kill.
 import { availableParallelism } from 'node:os'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
+import { stopOnExit } from '../sim/kit/seed-process.ts'
 import { allMutants, sampleOf } from './catalog.ts'
 import { describeMutant, type Mutant } from './mutant.ts'
 import { Scoreboard } from './scoreboard.ts'
@@ -100,9 +101,7 @@ function stopSimulators(): void {
 
 const mutants = select()
 const simulators = Array.from({ length: integer('jobs', availableParallelism()) }, () => new SimulatorProcess())
-// A child in an endless loop would not notice that this process has exited.
-process.on('exit', stopSimulators)
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130))
+stopOnExit(simulators)
 
 if (values.list) {
   for (const mutant of mutants) console.log(`${mutant.id.padEnd(8)} ${describeMutant(mutant)}`)

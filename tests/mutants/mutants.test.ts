@@ -73,7 +73,7 @@ describe('instrumented code', () => {
     const f = runInNewContext(code, { [SWITCH_NAME]: mutantSwitch }) as (...args: unknown[]) => unknown
     return (id: string | null, ...args: unknown[]) => {
       mutantSwitch.select(id)
-      return { value: f(...args), infected: [...mutantSwitch.infected] }
+      return { value: f(...args), infected: [...mutantSwitch.infected.keys()] }
     }
   }
 

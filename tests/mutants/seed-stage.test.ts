@@ -21,10 +21,14 @@ function mutant(id: string, named: Pick<Mutant, 'name' | 'equivalent'> = {}): Mu
   }
 }
 
+/** `infected` has a mutant once for each value that it changes. */
+type Response = { failure?: string | null; infected: string[] }
+
 async function measure(
   ids: readonly string[],
-  respond: (request: SeedRequest) => Partial<SeedResult>,
-  stop = () => {}
+  respond: (request: SeedRequest) => Response,
+  stop = () => {},
+  triesMax = 4
 ) {
   const lines: string[] = []
   const requests: SeedRequest[] = []
@@ -34,14 +38,16 @@ async function measure(
   )
   const run = (request: SeedRequest): Promise<SeedResult> => {
     requests.push(request)
-    return Promise.resolve({ failure: null, infected: [], lines: [], ...respond(request) })
+    const { failure = null, infected } = respond(request)
+    const counts = new Map(infected.map(id => [id, infected.filter(each => each === id).length]))
+    return Promise.resolve({ failure, infected: counts, lines: [] })
   }
   await runSeeds(board, {
     catalog: [mutant('rare')],
     simulators: [{ run, stop }],
     firstSeed: 1,
     seedCount: 20,
-    triesMax: 4,
+    triesMax,
     onProgress() {}
   })
   const hasPassed = board.finish(false)
@@ -68,6 +74,12 @@ test('the seeds that take a rare branch are tried first', async () => {
   expect(seedsOf('a')).toEqual([1, 7, 14, 2])
 })
 
+test('a share of the tries goes to the seeds in which the mutant changes a value most often', async () => {
+  const respond = ({ seed }: SeedRequest): Response => ({ infected: seed === 19 ? ['a', 'a'] : ['a', 'rare'] })
+  const { seedsOf } = await measure(['a'], respond, undefined, 8)
+  expect(seedsOf('a')).toEqual([1, 2, 3, 4, 5, 6, 19, 7])
+})
+
 test('a seed that fails without a mutant kills none, and fails the run', async () => {
   const { lines, seedsOf, hasPassed } = await measure(['a'], ({ seed, mutantId }) => ({
     infected: ['a'],
@@ -79,7 +91,7 @@ test('a seed that fails without a mutant kills none, and fails the run', async (
 
 test('a mutant is not killed by the state that another one has left in the process', async () => {
   let isCorrupt = false
-  const respond = ({ mutantId }: SeedRequest): Partial<SeedResult> => {
+  const respond = ({ mutantId }: SeedRequest): Response => {
     const failure = isCorrupt ? 'CRASH' : null
     isCorrupt ||= mutantId === 'corrupting'
     return { infected: ['corrupting', 'harmless'], failure }

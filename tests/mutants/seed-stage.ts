@@ -1,6 +1,7 @@
 // The first stage: runs each mutant on the random seeds that infect it, until one of them fails.
+
+import { distribute } from '../sim/kit/seed-process.ts'
 import type { Mutant } from './mutant.ts'
-import { distribute } from './parallel.ts'
 import type { Scoreboard } from './scoreboard.ts'
 import type { Simulator } from './simulator.ts'
 
@@ -10,6 +11,8 @@ const FIRST_ROUND_SEEDS = 4
 const NAMED_TRIES_FACTOR = 4
 /** How much a branch counts towards the choice of a seed, by its distance from the mutant. */
 const WEIGHTS = { function: 100, file: 15, other: 1 }
+/** This share of the tries goes to the seeds in which the mutant changes a value most often. */
+const FREQUENT_SHARE = 1 / 3
 
 export interface SeedStageOptions {
   /** All mutants, also those that are not measured. */
@@ -53,29 +56,36 @@ export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Pr
 /** The mutants that each seed infects, which show the branches that it takes. */
 class Baselines {
   readonly #catalog: readonly Mutant[]
-  readonly #seedsOf = new Map<string, number[]>()
+  /** By mutant and seed, how often the mutant changes a value. */
+  readonly #seedsOf = new Map<string, Map<number, number>>()
   readonly #taken = new Set<string>()
 
   constructor(catalog: readonly Mutant[]) {
     this.#catalog = catalog
   }
 
-  add(seed: number, infected: readonly string[]): void {
-    for (const id of infected) if (this.#seedsOf.get(id)?.push(seed) === undefined) this.#seedsOf.set(id, [seed])
+  add(seed: number, infected: ReadonlyMap<string, number>): void {
+    for (const [id, count] of infected) this.#seedsOf.set(id, (this.#seedsOf.get(id) ?? new Map()).set(seed, count))
   }
 
-  /** Up to `count` further seeds that infect `mutant`. Those that take rare branches near it come first. */
+  /** Up to `count` further seeds that infect `mutant`: those that do so most often, or take rare branches near it. */
   take(mutant: Mutant, count: number): number[] {
-    const scores = new Map<number, number>()
+    const rarities = new Map<number, number>()
     for (const { id, file, within } of this.#catalog) {
-      const seeds = this.#seedsOf.get(id) ?? []
+      const seeds = this.#seedsOf.get(id) ?? new Map<number, number>()
       const weight = file !== mutant.file ? WEIGHTS.other : within === mutant.within ? WEIGHTS.function : WEIGHTS.file
-      for (const seed of seeds) scores.set(seed, (scores.get(seed) ?? 0) + weight / seeds.length)
+      for (const seed of seeds.keys()) rarities.set(seed, (rarities.get(seed) ?? 0) + weight / seeds.size)
     }
-    const best = (this.#seedsOf.get(mutant.id) ?? [])
-      .filter(seed => !this.#taken.has(`${mutant.id} ${seed}`))
-      .toSorted((a, b) => (scores.get(b) ?? 0) - (scores.get(a) ?? 0) || a - b)
-      .slice(0, count)
+    const counts = this.#seedsOf.get(mutant.id) ?? new Map<number, number>()
+    const by = (scores: ReadonlyMap<number, number>, seeds: readonly number[]): number[] =>
+      seeds.toSorted((a, b) => (scores.get(b) ?? 0) - (scores.get(a) ?? 0))
+    const untried = [...counts.keys()].filter(seed => !this.#taken.has(`${mutant.id} ${seed}`))
+    const rare = by(
+      rarities,
+      untried.toSorted((a, b) => a - b)
+    )
+    const frequent = by(counts, rare).slice(0, Math.round(count * FREQUENT_SHARE))
+    const best = [...new Set([...frequent, ...rare])].slice(0, count)
     for (const seed of best) this.#taken.add(`${mutant.id} ${seed}`)
     return best
   }

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { distribute } from './parallel.ts'
+import { distribute } from '../sim/kit/seed-process.ts'
 import type { Scoreboard } from './scoreboard.ts'
 import type { LogEntry } from './test-preload.ts'
 

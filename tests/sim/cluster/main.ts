@@ -1,28 +1,14 @@
 // Simulates a cluster of whole brokers with many seeds, or replays one (`npm run test:long cluster-sim` and others).
 
+import { availableParallelism } from 'node:os'
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
-import { declaredPoints, loadPoints } from './load-points.ts'
-import type { ClusterOutcome } from './outcome.ts'
+import { distribute, SeedProcess, stopOnExit } from '../kit/seed-process.ts'
+import { declaredPoints } from './load-points.ts'
 import type { Feature } from './safety/plan.ts'
+import { runSeed, SCENARIOS, type SeedRequest, type SeedResult } from './scenarios.ts'
 
-loadPoints()
+// A static import would load the base package before its marks are enabled.
 const { FEATURES, TRIPLES } = await import('./safety/plan.ts')
-
-const loadCluster = async () => (await import('./safety/simulate-safety.ts')).simulateSafety
-const SCENARIOS = {
-  safety: { script: 'cluster-sim', seeds: 20_000, load: loadCluster },
-  remote: { script: 'remote-sim', seeds: 1_000, load: loadCluster },
-  registry: {
-    script: 'registry-sim',
-    seeds: 100,
-    load: async () => (await import('./registry/simulate-registry.ts')).simulateRegistry
-  },
-  queues: {
-    script: 'queues-sim',
-    seeds: 2_000,
-    load: async () => (await import('./queues/simulate-queues.ts')).simulateQueues
-  }
-}
 
 const USAGE = `usage: npm run test:long cluster-sim|safety-sim|remote-sim|registry-sim|queues-sim -- [options]
 
@@ -31,6 +17,7 @@ const USAGE = `usage: npm run test:long cluster-sim|safety-sim|remote-sim|regist
   --trace          prints every event; without it, only the last events of each failing seed
   --quiet          prints one line per failing seed
   --bail           stops at the first failing seed
+  --jobs N         child processes (default: one per core for more than 200 seeds, otherwise none)
   --only A,B       for cluster-sim and remote-sim, replaces the features of each seed
   --with A,B       adds features to each seed
   --without A,B    removes features from each seed
@@ -45,6 +32,9 @@ const LINES_SHOWN = 60
 const SEEDS_SHOWN = 12
 /** A campaign of at least this many seeds fails unless it reaches every mark. */
 const SEEDS_FOR_MARKS = 10_000
+/** A new process is slow until its code is optimized. */
+const SEEDS_IN_PROCESS_MAX = 200
+const SEEDS_PER_PROGRESS_LINE = 1_000
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const
 const { values } = parseOptions(USAGE, {
@@ -52,6 +42,7 @@ const { values } = parseOptions(USAGE, {
     scenario: text,
     seeds: text,
     seed: text,
+    jobs: text,
     only: text,
     with: text,
     without: text,
@@ -60,11 +51,13 @@ const { values } = parseOptions(USAGE, {
     bail: flag
   }
 })
-const scenario = Object.entries(SCENARIOS).find(([name]) => name === (values.scenario ?? 'safety'))?.[1]
-if (scenario === undefined) exitWithUsage(USAGE)
+const scenarioName = (values.scenario ?? 'safety') as SeedRequest['scenario']
+if (!Object.hasOwn(SCENARIOS, scenarioName)) exitWithUsage(USAGE)
+const scenario = SCENARIOS[scenarioName]
 const listed = (values.seed ?? '1').split(',').map(Number)
 const count = Number(values.seeds ?? (values.seed === undefined ? scenario.seeds : 1))
-if (![...listed, count].every(Number.isSafeInteger) || count < 1) exitWithUsage(USAGE)
+const jobs = Number(values.jobs ?? (count > SEEDS_IN_PROCESS_MAX ? availableParallelism() : 0))
+if (![...listed, count, jobs].every(Number.isSafeInteger) || count < 1 || jobs < 0) exitWithUsage(USAGE)
 const [only, added = [], without] = [values.only, values.with, values.without].map(featuresOf)
 const choice = { only, with: scenario === SCENARIOS.remote ? [...added, 'restore' as const] : added, without }
 const chosen = (['only', 'with', 'without'] as const).flatMap(name =>
@@ -72,8 +65,17 @@ const chosen = (['only', 'with', 'without'] as const).flatMap(name =>
 )
 const replay = (seed: number): string =>
   `npm run test:long ${scenario.script} -- --seed ${seed}${chosen.join('')} --trace`
-const simulate = await scenario.load()
+const children = Array.from({ length: jobs }, newChild)
+if (jobs > 0) stopOnExit(children)
 process.exitCode = await run(listed.flatMap(first => Array.from({ length: count }, (_, i) => first + i)))
+for (const child of children) child.stop()
+
+function newChild(): SeedProcess<SeedRequest, SeedResult> {
+  return new SeedProcess(new URL('./scenarios.ts', import.meta.url), (invariant, stderr): SeedResult => {
+    const message = `${invariant}: ${stderr}`
+    return { events: 0, counts: new Map(), lines: [message], violation: { invariant, message } }
+  })
+}
 
 function featuresOf(list: string | undefined): Feature[] | undefined {
   const features = list?.split(',') as Feature[] | undefined
@@ -82,29 +84,30 @@ function featuresOf(list: string | undefined): Feature[] | undefined {
 }
 
 async function run(seeds: readonly number[]): Promise<number> {
-  let events = 0
+  let [events, done] = [0, 0]
   const totals = new Map<string, number>()
   const reached = new Map<string, number>()
   const failed = new Map<string, number[]>()
   const linesMax = values.trace ? Number.MAX_SAFE_INTEGER : LINES_SHOWN
-  for (const seed of seeds) {
-    const outcome = await simulate({ seed, linesMax, ...choice })
+  await distribute(jobs > 0 ? children : [{ run: runSeed }], seeds, async (seed, worker) => {
+    if (values.bail && failed.size > 0) return
+    const outcome = await worker.run({ scenario: scenarioName, seed, linesMax, ...choice })
     for (const [what, times] of outcome.counts) totals.set(what, (totals.get(what) ?? 0) + times)
     for (const name of outcome.marks ?? []) reached.set(name, (reached.get(name) ?? 0) + 1)
     events += outcome.events
     const kind = outcome.violation?.invariant
-    if (kind !== undefined || values.trace) print(outcome)
+    if (kind !== undefined || values.trace) print(seed, outcome)
     if (kind !== undefined) failed.set(kind, [...(failed.get(kind) ?? []), seed])
-    if (kind !== undefined && values.bail) return 1
-  }
+    if (++done % SEEDS_PER_PROGRESS_LINE === 0) console.log(`${done} seeds in ${Math.round(process.uptime())} s`)
+  })
+  if (values.bail && failed.size > 0) return 1
   const failedCount = [...failed.values()].flat().length
   const what = [...totals].toSorted(([a], [b]) => a.localeCompare(b)).map(([name, times]) => `${times} ${name}`)
   console.log(`${seeds.length} seeds, ${events} events, ${failedCount} with a violation (${what.join(', ')})`)
   for (const [kind, its] of failed) console.log(`${kind}: ${its.length}, seeds ${its.slice(0, SEEDS_SHOWN).join()}`)
   const isCampaign = scenario === SCENARIOS.safety && chosen.length === 0 && seeds.length > 1
   const isCovered = !isCampaign || printMarks(reached) || seeds.length < SEEDS_FOR_MARKS
-  const { user, system } = process.cpuUsage()
-  console.log(`${Math.round((user + system) / 1_000 / seeds.length)} ms of CPU time for each seed`)
+  console.log(`${Math.round((1_000 * process.uptime()) / seeds.length)} ms for each seed`)
   return failedCount === 0 && isCovered ? 0 : 1
 }
 
@@ -119,7 +122,7 @@ function printMarks(reached: ReadonlyMap<string, number>): boolean {
   return missed.length === 0
 }
 
-function print({ seed, lines, violation }: ClusterOutcome): void {
+function print(seed: number, { lines, violation }: SeedResult): void {
   if (values.quiet) return console.log(`seed ${seed}: ${violation?.message.split('\n', 2).join(' ') ?? 'passes'}`)
   console.log(`seed ${seed}, by milliseconds:\n${lines.join('\n')}`)
   if (violation !== null) console.log(`the whole trace: ${replay(seed)}\n`)

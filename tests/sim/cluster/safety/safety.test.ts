@@ -21,7 +21,7 @@ test('the first seeds with an object store violate nothing, and are restored fro
   expect(summary).toMatch(/restored remote segments.*verified cuts/)
 })
 
-test('a seed is the same run, whatever went before', () => {
+test('a seed is the same run, whatever went before, and in a child process', () => {
   const alone = safety('--seed', '4', '--trace')
-  expect(safety('--seed', '3,4', '--trace')).toContain(alone.slice(0, alone.lastIndexOf('\n1 seeds')))
+  expect(safety('--seed', '3,4', '--trace', '--jobs', '1')).toContain(alone.slice(0, alone.lastIndexOf('\n1 seeds')))
 })

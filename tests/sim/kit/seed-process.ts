@@ -1,0 +1,103 @@
+// Runs seeds in warm child processes, and replaces a process when a seed hangs or crashes it.
+import { type ChildProcess, fork } from 'node:child_process'
+import { setImmediate } from 'node:timers/promises'
+
+/** A seed takes well under a second. The margin is for a cold process on a busy machine. */
+const WATCHDOG_MS = 60_000
+/** A small heap would be collected after every few seeds. The limit ends an endless loop that allocates. */
+const HEAP_FLAGS = ['--initial-old-space-size=800', '--max-old-space-size=3072']
+
+/** The result of a seed that has taken its process with it. */
+type Failed<Result> = (failure: 'HANG' | 'PROCESS_EXIT', stderr: string) => Result
+
+/** For the script of a SeedProcess. */
+export function serveSeeds(simulate: (request: never) => Promise<object>): void {
+  const respond = async (request: never): Promise<void> => {
+    const result = await simulate(request)
+    // An unhandled rejection must crash the process during the run that caused it.
+    await setImmediate()
+    process.send?.(result)
+  }
+  process.on('message', request => void respond(request as never))
+  process.on('disconnect', () => process.exit())
+  process.send?.('ready')
+}
+
+/** A child in an endless loop would not notice that this process has exited. */
+export function stopOnExit(children: readonly { stop(): void }[]): void {
+  process.on('exit', () => children.forEach(child => child.stop()))
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130))
+}
+
+/** Each worker takes the next item when it is free. */
+export async function distribute<Worker, Item>(
+  workers: readonly Worker[],
+  items: readonly Item[],
+  work: (item: Item, worker: Worker) => Promise<void>
+): Promise<void> {
+  const queue = items.values()
+  await Promise.all(
+    workers.map(async worker => {
+      for (const item of queue) await work(item, worker)
+    })
+  )
+}
+
+export class SeedProcess<Request extends object, Result> {
+  readonly #script: URL
+  readonly #failed: Failed<Result>
+  readonly #watchdogMs: number
+  #child: ChildProcess | null = null
+  #stderr = ''
+
+  constructor(script: URL, failed: Failed<Result>, watchdogMs = WATCHDOG_MS) {
+    this.#script = script
+    this.#failed = failed
+    this.#watchdogMs = watchdogMs
+  }
+
+  /** One run at a time. */
+  async run(request: Request): Promise<Result> {
+    const child = this.#child ?? (await this.#start())
+    this.#stderr = ''
+    child.send(request)
+    return this.#nextMessage(child, this.#watchdogMs)
+  }
+
+  /** Ends the process. The next run starts a new one. */
+  stop(): void {
+    this.#child?.kill('SIGKILL')
+    this.#child = null
+  }
+
+  /** Throws if the simulator does not load, because that is no evidence against a seed. */
+  async #start(): Promise<ChildProcess> {
+    const child = fork(this.#script, {
+      execArgv: HEAP_FLAGS,
+      serialization: 'advanced',
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc']
+    })
+    this.#child = child
+    child.stderr?.on('data', chunk => (this.#stderr += chunk))
+    await this.#nextMessage(child, WATCHDOG_MS)
+    if (this.#child === null) throw new Error(`the simulator does not start:\n${this.#stderr}`)
+    return child
+  }
+
+  #nextMessage(child: ChildProcess, timeoutMs: number): Promise<Result> {
+    return new Promise(resolve => {
+      const finish = (result: Result): void => {
+        clearTimeout(watchdog)
+        child.off('message', finish).off('close', onClose)
+        resolve(result)
+      }
+      const fail = (failure: 'HANG' | 'PROCESS_EXIT'): void => {
+        this.stop()
+        finish(this.#failed(failure, this.#stderr))
+      }
+      const onClose = (): void => fail('PROCESS_EXIT')
+      const watchdog = setTimeout(() => fail('HANG'), timeoutMs)
+      child.on('message', finish).on('close', onClose)
+    })
+  }
+}
