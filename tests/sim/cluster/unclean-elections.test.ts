@@ -2,7 +2,7 @@
 import { Errors, electLeadersApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import type { PartitionRef } from '../../safety/session.ts'
-import { createPartition, holdMetadata, logged, startServing, valuesOf } from './partition-script.ts'
+import { createPartition, holdMetadata, logged, shortenLog, startServing, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -188,3 +188,26 @@ test.each(['delete', 'compact'])('records of several leader epochs are all saved
     expect(['first on 2', 'second on 2'].filter(value => !isSaved(cluster, 2, value))).toEqual([])
   })
 )
+
+test('without a write since the election, a rejoined replica wins against an eligible log that has lost its tail', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [2, 3])
+    await cluster.produce(orders, ['first'])
+    const sizeBytes = cluster.machine(3).readFile(`${PATH}/${'0'.repeat(20)}.log`).length
+    await cluster.produce(orders, ['second'])
+    await cluster.stop('graceful', 3)
+    await cluster.produce(orders, ['lost'])
+    await cluster.stop('graceful', 2)
+    await startServing(cluster, 3)
+    expect(await cluster.admin.elect(orders, 'unclean')).toBe('NONE')
+    cluster.start(2)
+    await cluster.healed()
+    await cluster.stop('graceful', 2)
+    await cluster.sleep(2_000)
+    await cluster.stop('graceful', 3)
+    expect(cluster.partition(orders)?.eligible).toEqual([3])
+    shortenLog(cluster, orders, 3, sizeBytes)
+    cluster.start(2, 3)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, 3)).toEqual(['first', 'second'])
+  }))

@@ -34,7 +34,7 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   const next = changed(partition, { leader: winner.nodeId, isr: [winner.nodeId], eligible: complete ? others : [] })
   // An unclean epoch lets followers discard their logs, and they may have what a damaged leader lacks.
   const isClean = complete !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
-  if (!isClean) return { ...next, uncleanEpoch: next.leaderEpoch }
+  if (!isClean) return withUncleanElection(next, winner)
   // A winner from outside the ISR may have missed an acknowledged DeleteRecords. So may an eligible one that crashed
   // before it applied the log start of its previous election.
   const limit = winner.isEligible ? (partition.logStart?.offset ?? 0) : Number.POSITIVE_INFINITY
@@ -42,6 +42,14 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   const offset = Math.min(limit, Math.max(...starts))
   const isBehind = offset > (winner.logStartOffset ?? offset) && offset <= winner.endOffset
   return isBehind ? { ...next, logStart: { leaderEpoch: next.leaderEpoch, offset } } : next
+}
+
+/** Records that the current leader epoch began with an unclean election, and where the winner's log ended. */
+function withUncleanElection(partition: PartitionImage, winner: LogReport): PartitionImage {
+  const { leaderEpoch } = partition
+  const { lastEpoch, endOffset } = winner
+  const end = isIntact(winner) && lastEpoch >= 0 && { uncleanEnd: { leaderEpoch, lastEpoch, endOffset } }
+  return { ...partition, uncleanEpoch: leaderEpoch, ...end }
 }
 
 /** In the order of preferred leadership. */
@@ -154,10 +162,27 @@ function haveAllReported(partition: PartitionImage, { reports, isRemoved }: LogE
  * `log` has everything that `other` has, and more. A later epoch alone does not show that: a deposed leader's
  * uncommitted records may have a later epoch than records that were committed after them.
  */
-function extendsLog(log: LogReport, other: LogReport, { uncleanEpoch = -1 }: PartitionImage): boolean {
+function extendsLog(log: LogReport, other: LogReport, partition: PartitionImage): boolean {
   if (log.endOffset <= other.endOffset) return false
-  if ((log.deletedEpoch ?? log.lastEpoch) < uncleanEpoch) return false
+  if ((log.deletedEpoch ?? log.lastEpoch) < (partition.uncleanEpoch ?? -1)) {
+    // The high watermark of `log` may be from before the unclean election, so it proves nothing about `other`.
+    return isPrefixOfUncleanWinner(log, partition) && (other.endOffset === 0 || hasLastRecordOf(log, other))
+  }
   if (log.highWatermark >= other.endOffset) return true
+  return hasLastRecordOf(log, other)
+}
+
+/**
+ * The last unclean election has kept every record of `log`. Having rejoined the ISR would not show that, because the
+ * replica's disk may have been rolled back since.
+ */
+function isPrefixOfUncleanWinner(log: LogReport, { uncleanEpoch, uncleanEnd }: PartitionImage): boolean {
+  if (uncleanEnd === undefined || uncleanEnd.leaderEpoch !== uncleanEpoch) return false
+  return log.lastEpoch === uncleanEnd.lastEpoch && log.endOffset <= uncleanEnd.endOffset
+}
+
+/** The longer `log` has the same leader epoch as `other` at the last offset of `other`. */
+function hasLastRecordOf(log: LogReport, other: LogReport): boolean {
   const sharedEpoch = other.deletedEpoch ?? other.lastEpoch
   return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === sharedEpoch
 }

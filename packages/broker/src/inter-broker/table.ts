@@ -64,6 +64,7 @@ const partition = {
   eligible: optional(ids),
   unverified: since(1, ids),
   uncleanEpoch: optional(number),
+  uncleanEnd: optional(struct({ leaderEpoch: number, lastEpoch: number, endOffset: number })),
   logStart: optional(struct({ leaderEpoch: number, offset: number })),
   adding: optional(ids),
   removing: optional(ids),

@@ -30,6 +30,11 @@ export interface PartitionImage {
   readonly unverified?: readonly number[]
   /** The last leader epoch that began with an unclean election. Undefined: none. */
   readonly uncleanEpoch?: number
+  /**
+   * Where the winner's log ended at the unclean election of `leaderEpoch`. Valid only if that equals `uncleanEpoch`:
+   * an election that does not record the end, as by an older controller, leaves the previous value in place.
+   */
+  readonly uncleanEnd?: { readonly leaderEpoch: number; readonly lastEpoch: number; readonly endOffset: number }
   /** The leader of this epoch missed a deletion, and moves its log start here before it serves clients. */
   readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
   /** During a reassignment, the replicas being added and removed. Undefined: none. */

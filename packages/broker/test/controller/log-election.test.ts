@@ -219,3 +219,42 @@ test('the successor of a leader that has yielded is an unverified replica only i
   const yielded = reportOf([0, 0, 1], 'verified')
   expect([FULL, SHORT].map(other => run(ALL, { 1: yielded, 2: other }, { avoided: 1 }).leader)).toEqual([2, 1])
 })
+
+describe('a log outside the ELR whose records all precede an unclean election', () => {
+  const elected = run({ eligible: [3] }, { 1: reportOf([0, 1, 1, 1]) }, { isUncleanAllowed: true })
+  const offline = { ...elected, leader: -1, leaderEpoch: 9, isr: [], eligible: [1] }
+  const committed = (log: Log): LogReport => ({ ...reportOf(log), highWatermark: log.length })
+  const emptyAt = (endOffset: number): LogReport => ({ ...reportOf([]), logStartOffset: endOffset, endOffset })
+  const leaderOf = (eligible: LogReport, other: LogReport, partition: PartitionImage = offline): number =>
+    run(partition, { 1: eligible, 2: other, 3: reportOf([]) }).leader
+  const KEPT = committed([0, 1, 1, 1])
+
+  test('wins against a shortened eligible log if the election has kept its records', () => {
+    for (const log of [[], [0], [0, 1, 1]]) expect(leaderOf(reportOf(log), KEPT)).toBe(2)
+    expect(leaderOf(SHORT, reportOf([0, 1]))).toBe(2)
+  })
+
+  test('loses if it has a record that the election has given up, as after a disk rollback', () => {
+    expect(leaderOf(KEPT, committed([0, 1, 1, 1, 1]))).toBe(1)
+    for (const epoch of [0, 2]) expect(leaderOf(SHORT, committed([0, epoch]))).toBe(1)
+  })
+
+  test('loses if the eligible log may have other records at its offsets', () => {
+    for (const log of [reportOf([0, 6]), emptyAt(2), { ...emptyAt(2), deletedEpoch: 6 }])
+      expect(leaderOf(log, KEPT)).toBe(1)
+  })
+
+  test('loses after a further unclean election by a controller that does not record the log end', () => {
+    expect(leaderOf(SHORT, KEPT, { ...offline, uncleanEpoch: 8 })).toBe(1)
+  })
+
+  test('loses to later records even after its replica has rejoined, because its disk may be rolled back', () => {
+    const electorate = { isAvailable: () => true, minInSync: 1 }
+    const healed = alterInSync(elected, { ...elected, nodeId: 1, isr: [1, 2, 3] }, electorate) as PartitionImage
+    expect(healed.isr).toEqual([1, 2, 3])
+    const partition = { ...healed, leader: -1, isr: [], eligible: [1] }
+    const current = committed([0, 1, 1, 1, 6])
+    expect(leaderOf(current, committed([0, 1, 1, 1, 1, 1]), partition)).toBe(1)
+    expect(run(partition, { 2: emptyAt(6), 3: current }, { isUncleanAllowed: true }).leader).toBe(3)
+  })
+})

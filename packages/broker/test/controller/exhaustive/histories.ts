@@ -16,6 +16,8 @@ export interface History {
   readonly logs: readonly ModelLog[]
   /** The epoch of the only unclean election; −1: none. */
   readonly uncleanEpoch: number
+  /** The records that the winner of that election had. Undefined: its log was empty. */
+  readonly kept?: string
 }
 
 /** The first log is the leader's. */
@@ -43,7 +45,7 @@ export function histories(): History[] {
   for (const state of states.values()) {
     for (const next of [...leaderSteps(state), ...followerSteps(state, 1), ...followerSteps(state, 2)]) {
       const [leader, ...followers] = next.logs.map(keyOf)
-      const key = `${next.epoch} ${next.uncleanEpoch} ${leader} ${followers.toSorted().join()}`
+      const key = `${next.epoch} ${next.uncleanEpoch} ${next.kept} ${leader} ${followers.toSorted().join()}`
       if (!states.has(key)) states.set(key, next)
     }
   }
@@ -55,14 +57,14 @@ export function histories(): History[] {
  * `visible`, or in epochs that were skipped.
  */
 export function viewOf(history: History, visible: readonly number[]): string {
-  const { logs, uncleanEpoch } = history
+  const { logs, uncleanEpoch, kept = '' } = history
   const shown = logs.map((log, at) => (visible.includes(at) ? log : { ...log, records: '?' }))
   const used = [
     ...new Set(`${uncleanEpoch < 0 ? '' : uncleanEpoch}${logs.map(log => log.records).join('')}`)
   ].toSorted()
   const renumber = (epochs: string): string => epochs.replace(/\d/g, epoch => String(used.indexOf(epoch)))
   const keys = shown.map(log => keyOf({ ...log, records: renumber(log.records) })).toSorted()
-  return `${used.indexOf(String(uncleanEpoch))} ${renumber(committedOf(history))} ${keys.join()}`
+  return `${used.indexOf(String(uncleanEpoch))} ${renumber(kept)} ${renumber(committedOf(history))} ${keys.join()}`
 }
 
 function keyOf({ records, start, isComplete }: ModelLog): string {
@@ -100,6 +102,12 @@ function* followerSteps(state: State, at: number): Generator<State> {
   const logs = state.logs.with(0, log).with(at, leader)
   if (log.isComplete) yield { ...state, epoch, logs }
   else if (state.uncleanEpoch < 0) {
-    yield { epoch, uncleanEpoch: epoch, logs: logs.map((each, index) => ({ ...each, isComplete: index === 0 })) }
+    const kept = log.start < log.records.length && { kept: log.records }
+    yield {
+      epoch,
+      uncleanEpoch: epoch,
+      ...kept,
+      logs: logs.map((each, index) => ({ ...each, isComplete: index === 0 }))
+    }
   }
 }

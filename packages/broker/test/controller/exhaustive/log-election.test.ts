@@ -84,7 +84,7 @@ function reportOf({ records, start, disk, isComplete }: Survivor, committed: str
   }
 }
 
-function partitionOf(replicas: readonly Survivor[], { uncleanEpoch }: History): PartitionImage {
+function partitionOf(replicas: readonly Survivor[], { uncleanEpoch, kept }: History): PartitionImage {
   const eligible = replicas.filter(({ isComplete }) => isComplete)
   return {
     index: 0,
@@ -95,7 +95,10 @@ function partitionOf(replicas: readonly Survivor[], { uncleanEpoch }: History): 
     isr: [],
     eligible: eligible.map(({ nodeId }) => nodeId),
     unverified: eligible.filter(({ disk }) => disk === 'shortened').map(({ nodeId }) => nodeId),
-    ...(uncleanEpoch >= 0 && { uncleanEpoch })
+    ...(uncleanEpoch >= 0 && { uncleanEpoch }),
+    ...(kept !== undefined && {
+      uncleanEnd: { leaderEpoch: uncleanEpoch, lastEpoch: Number(kept.at(-1)), endOffset: kept.length }
+    })
   }
 }
 
@@ -186,6 +189,14 @@ describe('electByLogs', () => {
     },
     'if only an ineligible replica has all committed records, a clean winner has them too': {
       when: each => isCleanWithIneligibleCopy(each) && !each.mode.mayForget,
+      holds: keepsCommitted
+    },
+    'without a write since an unclean election, a whole copy wins against the only eligible log if that is short': {
+      when: each =>
+        isClean(each) &&
+        each.committed.length === each.before.uncleanEnd?.endOffset &&
+        eligibleAmong(each.replicas).every(({ disk }) => disk === 'shortened') &&
+        each.replicas.some(({ records, start }) => records === each.committed && start === 0),
       holds: keepsCommitted
     },
     'with flush.policy=os too, one crashed replica is not elected cleanly by itself': {

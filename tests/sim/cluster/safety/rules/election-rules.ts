@@ -88,6 +88,18 @@ function checkWinner(
     rule(isVouchedFor, 'the shortest log wins although it is not verified')
     const hasMore = ({ highWatermark, lastEpoch }: LogReport): boolean =>
       highWatermark > winner.endOffset && lastEpoch >= (before.uncleanEpoch ?? -1)
+    const { uncleanEnd: end, uncleanEpoch } = before
+    const hasMoreKept = ({ lastEpoch, endOffset }: LogReport): boolean =>
+      end !== undefined &&
+      end.leaderEpoch === uncleanEpoch &&
+      lastEpoch === end.lastEpoch &&
+      (winner.endOffset === 0 || winner.lastEpoch === lastEpoch) &&
+      winner.endOffset < endOffset &&
+      endOffset <= end.endOffset
+    rule(
+      intact.length > 1 || !others.map(logOf).some(hasMoreKept),
+      'another log has more of what an unclean election kept'
+    )
     return rule(intact.length > 1 || !others.map(logOf).some(hasMore), 'another log has more committed records')
   }
   const logs = intact.map(logOf)
