@@ -91,8 +91,11 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
       const fields = { event: 'replica_damaged', ...about(replica), ...(replica.damage && { err: replica.damage }) }
       const wayOut = isBackedUp
         ? 'its files are quarantined and it resyncs from another replica; check the disk'
-        : 'no other replica is in the ISR, so it is left unchanged; check the disk and restart the other replicas'
-      log.error(`a replica is corrupt: ${wayOut}`, fields)
+        : 'no other replica is in the ISR, so it is left unchanged; check the disk and start any stopped replica'
+      // Also if `isBackedUp`: the other ISR member may be corrupt too, and leave the ISR first.
+      const lastResort =
+        'If no replica is intact, keep all -stray directories and follow "Repairing a batch by hand" in docs/CLUSTER.md'
+      log.error(`a replica is corrupt: ${wayOut}. ${lastResort}`, fields)
     }
   }
 }
