@@ -163,21 +163,25 @@ export class LogLayout {
   }
 
   /**
-   * Throws LogCorrupt if `cutAt(offset)` would begin at a batch that overlaps its successor. Its base offset is corrupt
-   * then, and the cut would leave a gap in the place of earlier records.
+   * Throws LogCorrupt if the batches around `offset` overlap, which shows a corrupt base offset. If it is too high,
+   * `cutAt(offset)` would remove earlier records; if it is too low, it would keep a batch that must be removed.
    */
   checkCut(offset: number): void {
     const index = this.segments.floorIndex(offset - 1)
     const segment = this.segments.all[index] as Segment
-    const position = segment.positionOf(offset)
+    const position = segment.positionOf(offset - 1)
     if (position < 0) return
     const scanner = segment.scanNear(position)
-    if (!segment.advance(scanner)) return
-    const { lastOffset } = scanner.batch
     const segmentEnd = this.segments.all[index + 1]?.baseOffset ?? segment.endOffset
-    if (lastOffset < (scanner.next() === 'batch' ? scanner.batch.baseOffset : segmentEnd)) return
-    const reason = 'the offsets of two batches overlap'
-    throw new LogCorrupt({ path: segment.path, position, reason, quarantined: null })
+    for (let hasBatch = segment.advance(scanner); hasBatch; ) {
+      const { lastOffset } = scanner.batch
+      hasBatch = scanner.next() === 'batch'
+      if (lastOffset >= (hasBatch ? scanner.batch.baseOffset : segmentEnd)) {
+        const reason = 'the offsets of two batches overlap'
+        throw new LogCorrupt({ path: segment.path, position, reason, quarantined: null })
+      }
+      if (lastOffset >= offset) return
+    }
   }
 
   /** Cuts everything from the batch that contains `offset`, which is above the first segment's base. */

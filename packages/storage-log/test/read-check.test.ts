@@ -135,3 +135,13 @@ test.each([
   expect(() => log.truncateTo(1)).toThrow('overlap')
   expect([log.sizeBytes, heard.length]).toEqual([sizeBytes, 1])
 })
+
+test.each([4, 6])('a truncation does not keep a batch whose corrupt base offset is too low (%d batches)', count => {
+  const disk = newDisk()
+  const { log } = openLog(disk)
+  for (let i = 0; i < count; i++) append(log)
+  // Offset 3 becomes 2.
+  disk.flipBit(FIRST, (3 * log.sizeBytes) / count + 7, 0)
+  expect(() => log.truncateTo(3)).toThrow('overlap')
+  expect(log.logEndOffset).toBe(count)
+})
