@@ -43,6 +43,12 @@ export class CompactionGaps {
     return this.#extents.filter(extent => extent.baseOffset === baseOffset)
   }
 
+  /** Whether the latest entry for this segment's base offset describes another file. */
+  isReplaced({ baseOffset, sizeBytes }: SegmentExtent): boolean {
+    const latest = this.#extents.findLast(extent => extent.baseOffset <= baseOffset && baseOffset < extent.endOffset)
+    return latest !== undefined && (latest.baseOffset !== baseOffset || latest.sizeBytes !== sizeBytes)
+  }
+
   /** Adds entries and drops those that match none of `segments`. Durable when it returns. */
   record(added: readonly SegmentExtent[], segments: readonly SegmentExtent[]): void {
     const current = new Set(segments.map(rowOf))

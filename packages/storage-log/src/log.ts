@@ -42,6 +42,8 @@ export class Log {
    * its tail in an earlier crash and was then opened and closed cleanly is verified.
    */
   readonly isEndVerified: boolean
+  /** At open, a segment was not the file that compaction had written, or records had been lost before. */
+  readonly mayHaveRestoredSegments: boolean
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly #layout: LogLayout
@@ -107,6 +109,7 @@ export class Log {
     const isAfterCleanStop = options.cleanStart && options.checkedMs === undefined
     const endsAtCheckpoint = recovered.segments.at(-1)?.endOffset === options.recoveryPoint
     this.isEndVerified = previous?.isEndVerified ?? (isAfterCleanStop && endsAtCheckpoint && recovered.isTailUntouched)
+    this.mayHaveRestoredSegments = recovered.mayHaveRestoredSegments ?? false
     this.#clock = options.clock
     this.#probe = probe
     this.#onTruncationFailed = options.onTruncationFailed

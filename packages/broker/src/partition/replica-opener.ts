@@ -268,9 +268,11 @@ export class ReplicaOpener {
 
 /**
  * The cleaner never compacts the active segment, so a checkpoint above its base offset describes files that were lost
- * or replaced. With it, the cleaner would drop tombstones and keep the values that they delete. Throws DiskError.
+ * or replaced. A segment that an operator has restored may not be compacted either. With the checkpoint, the cleaner
+ * would drop tombstones and keep the values that they delete. Throws DiskError.
  */
 function dropStaleCleanerCheckpoint(home: LogDirectory, topic: string, index: number, log: Log): void {
-  if (home.firstDirtyOffsetOf(topic, index) <= log.activeSegment.baseOffset) return
+  const compactedOffsetMax = log.mayHaveRestoredSegments ? 0 : log.activeSegment.baseOffset
+  if (home.firstDirtyOffsetOf(topic, index) <= compactedOffsetMax) return
   home.saveFirstDirtyOffset(topic, index, null)
 }

@@ -59,6 +59,8 @@ export interface RecoveredLog {
   readonly lost: LostRanges
   /** The active segment was there, and was accepted without a scan. */
   readonly isTailUntouched: boolean
+  /** See Log. Default: false. */
+  readonly mayHaveRestoredSegments?: boolean
 }
 
 /** The small files of a log that recovery reads and updates. */
@@ -112,6 +114,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const replay = { segments, snapshots, nowMs, expirationMs: options.producerIdExpirationMs }
   const producers = loadProducerState(replay, endOffset)
   if (active?.aborted === null) active.setAborted(findAborted(replay, active))
+  const mayHaveRestoredSegments = lost.all.length > 0 || segments.some(segment => files.gaps.isReplaced(segment))
   recordHoles({ ...options, ...files }, segments, floor)
   for (const segment of segments.slice(0, -1)) segment.release()
   const logStartOffset = Math.max(floor, segments[0]?.baseOffset ?? 0)
@@ -119,7 +122,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   // Said once, not at every start.
   if (start.problem !== null) writeLogStart(disk, directory, floor)
   const durableEndOffset = isSynced ? endOffset : Math.min(plan.recoveryPoint, endOffset)
-  return { ...files, segments, durableEndOffset, producers, logStartOffset, isTailUntouched }
+  return { ...files, segments, durableEndOffset, producers, logStartOffset, isTailUntouched, mayHaveRestoredSegments }
 }
 
 interface FoundLogStart {
