@@ -3,6 +3,7 @@ import type { BufferPool, Clock, Prng } from '@streambus/base'
 import { fillerFor, LogCorrupt, type LostRange } from '@streambus/storage-log'
 import { SegmentObjectBuilder, StoreError, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
 import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
+import { reconcileEpochs } from '../partition/batch-epochs.ts'
 import type { Leadership } from '../partition/leadership.ts'
 import type { Replica } from '../partition/replica.ts'
 import { slicedResult } from '../scheduling/time-slices.ts'
@@ -114,6 +115,7 @@ function* readObject(
     try {
       const { buffer: batches } = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool })
       if (batches === null || (builder.sizeBytes > 0 && batches.length > room())) break
+      reconcileEpochs(replica, batches)
       // As in local reads, a sole replica passes a corrupt batch on, and consumers detect it by its CRC.
       builder.add(batches, replica.isAlone)
       if (builder.endOffset > untilOffset) throw new StoreError('corrupt', 'a local batch ends after its segment')

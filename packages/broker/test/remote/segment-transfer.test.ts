@@ -75,3 +75,14 @@ test.for([
   expect(segment?.endOffset).toBe(count)
   verifySegmentObject(objects[0] as Buffer, replica, segment as NonNullable<typeof segment>)
 })
+
+test('a corrupt leader epoch is not uploaded: a sole replica corrects it, and any other resyncs', async () => {
+  const { replica, objects, upload } = leaderWith(1, 10)
+  const intact = await upload()
+  const { disk, path } = replica.log.lookUp(segments => segments.use(0))
+  disk.open(path).write([Buffer.of(4)], 15)
+  expect([(await upload())?.lastEpoch, objects[1]]).toEqual([intact?.lastEpoch, objects[0]])
+  replica.isAlone = false
+  await expect(upload()).rejects.toThrow('leader epoch')
+  expect([objects.length, replica.isDamaged]).toEqual([2, true])
+})
