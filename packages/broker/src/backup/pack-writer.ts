@@ -7,13 +7,13 @@ import {
   readBaseOffset,
   readCrc,
   readLastOffset,
-  readLeaderEpoch,
   readMagic,
   readRecordCount,
   walkBatches
 } from '@streambus/protocol/records'
 import { fillerFor, isUnreadable } from '@streambus/storage-log'
 import type { Extent, ObjectStore } from '@streambus/tiered-storage'
+import { reconcileEpochs } from '../partition/batch-epochs.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
 import { deletionRemedy, type Replica } from '../partition/replica.ts'
 import { turnKeeper } from '../scheduling/time-slices.ts'
@@ -133,19 +133,25 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
   read.release()
   let nextOffset = untilOffset
   let end = 0
-  let before = { endOffset: 0, epoch: -1 }
-  const { logEndOffset, latestEpoch } = replica.log
+  let before = { endOffset: 0, gapOffset: -1 }
+  const segmentEnd = segmentEndAt(replica, fromOffset)
+  reconcileEpochs(replica, all)
   walkBatches(all, (at, sizeBytes) => {
     const baseOffset = readBaseOffset(all, at)
     const endOffset = readLastOffset(all, at) + 1
     if (computeCrc(all, at, at + sizeBytes) !== readCrc(all, at))
       throw corruptBatch(replica, 'a CRC mismatch', baseOffset, endOffset)
     // The CRC does not cover these fields, and a restore would reject the whole cut for them.
-    const epoch = readLeaderEpoch(all, at)
-    const isInOrder = baseOffset >= before.endOffset && epoch >= before.epoch
-    if (!isInOrder || endOffset > logEndOffset || epoch > latestEpoch || readMagic(all, at) !== MAGIC)
-      throw corruptBatch(replica, 'an invalid header', Math.max(fromOffset, before.endOffset), untilOffset)
-    before = { endOffset, epoch }
+    const expectedOffset = Math.max(fromOffset, before.endOffset)
+    // A search by offset cannot pass such a batch, so the rest of its segment has to be deleted too.
+    if (baseOffset < 0 || endOffset > segmentEnd || readMagic(all, at) !== MAGIC)
+      throw corruptBatch(replica, 'an invalid header', expectedOffset, segmentEnd)
+    if (baseOffset < before.endOffset) {
+      // After a gap, the previous base offset is presumably too high. Otherwise this one is too low.
+      if (before.gapOffset >= 0) throw corruptBatch(replica, 'an invalid header', before.gapOffset, before.endOffset)
+      throw corruptBatch(replica, 'an invalid header', expectedOffset, expectedOffset + endOffset - baseOffset)
+    }
+    before = { endOffset, gapOffset: baseOffset > expectedOffset ? expectedOffset : -1 }
     // One empty batch may have replaced records on both sides of an extent's boundary.
     const isCrossing = readRecordCount(all, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
     if (!isCrossing || at === 0) nextOffset = isCrossing ? Math.min(endOffset, untilOffset) : endOffset
@@ -155,6 +161,15 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
   if (end > 0) return { batches: all.subarray(0, end), nextOffset }
   const filler = fillerFor(fromOffset, nextOffset, Math.max(0, replica.log.epochOf(nextOffset - 1)))
   return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
+}
+
+/** The end of the segment that a read from `offset` uses. Compaction may have left nothing in the first ones. */
+function segmentEndAt({ log }: Replica, offset: number): number {
+  return log.lookUp(segments => {
+    let index = segments.floorIndex(offset)
+    while (index + 1 < segments.count && segments.use(index).positionOf(offset) < 0) index++
+    return segments.all[index + 1]?.baseOffset ?? log.logEndOffset
+  })
 }
 
 /** Starts the repair from another replica, if there is one. */

@@ -1,0 +1,47 @@
+// What the continuous backup does with corrupt header fields that no CRC covers.
+import { ManualClock } from '@streambus/testkit'
+import { expect, test } from 'vitest'
+import { type PackOptions, writePacks } from '../../src/backup/pack-writer.ts'
+import { Pin } from '../../src/backup/pin.ts'
+import { Leadership } from '../../src/partition/leadership.ts'
+import { batchOf, newReplica, TOPIC_ID } from '../replication/replicas.ts'
+
+/** A sole replica with 30 batches of one record, ten in each segment. */
+function soleReplica() {
+  const clock = new ManualClock()
+  const { replica } = newReplica(clock, { flushPolicy: 'os' })
+  const leadership = new Leadership(replica, 0)
+  const batch = batchOf('value')
+  replica.log.updateConfig({ ...replica.log.config, segmentBytes: 10 * batch.length })
+  for (let count = 0; count < 30; count++) leadership.appendOwn(batch)
+  replica.pin = new Pin('attempt', replica, 0)
+  const partitions = { leaderById: () => leadership }
+  const options = { clock, partitions, store: { put: async () => {} }, attemptId: 'attempt', keys: ['pack'] }
+  const range = { topicId: TOPIC_ID, index: 0, leaderEpoch: 0, untilOffset: 30, purgeLimit: 0 }
+  const { disk, path } = replica.log.lookUp(segments => segments.use(0))
+  return {
+    corruptOffset2: (at: number, byte: number) => disk.open(path).write([Buffer.of(byte)], 2 * batch.length + at),
+    packFrom: async (fromOffset: number) =>
+      (await writePacks(options as unknown as PackOptions, [{ ...range, fromOffset }]))[0]
+  }
+}
+
+test.each([
+  ['a lower base offset', 7, 0, 3],
+  ['a higher base offset', 7, 6, 7],
+  ['a base offset in a later segment', 7, 18, 10],
+  ['a base offset beyond the log end', 4, 1, 10],
+  ['another magic byte', 16, 3, 10]
+])('the remedy for a batch with %s names an offset from which the backup continues', async (_, at, byte, offset) => {
+  const { corruptOffset2, packFrom } = soleReplica()
+  corruptOffset2(at, byte)
+  expect((await packFrom(0))?.problem?.message).toContain(`before offset ${offset},`)
+  expect((await packFrom(offset))?.extent).toMatchObject({ baseOffset: offset, endOffset: 30 })
+})
+
+test('a corrupt leader epoch is corrected in the pack', async () => {
+  const { corruptOffset2, packFrom } = soleReplica()
+  const intact = await packFrom(0)
+  corruptOffset2(15, 4)
+  expect(await packFrom(0)).toEqual(intact)
+})
