@@ -95,7 +95,7 @@ function bindDamage(
       corruptions.hole.add(1)
       const fields = { event: 'log_hole', path, from_offset: fromOffset, until_offset: untilOffset }
       const message =
-        'records are missing: a segment file is truncated or deleted; without another replica, restore it from a backup'
+        'records are missing: a segment file is truncated, deleted or corrupt; without another replica, restore it from a backup'
       log.error(message, fields)
     },
     rangeOffline(path, fromOffset, untilOffset, cause) {

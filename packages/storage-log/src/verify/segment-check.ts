@@ -175,6 +175,10 @@ class SegmentCheck {
       const before = isFirst ? `${endOffset}, the file's name` : `${endOffset}, where the batch before ends`
       this.#say('damage', 'offset-order', position, `base offset ${baseOffset} is below ${before}`)
       this.#job.replay.loseTrack()
+    } else if (baseOffset > endOffset && this.#overlapsNext(position)) {
+      const message = `base offset ${baseOffset}, expected ${endOffset}: the batch overlaps the next one`
+      this.#say('damage', 'offset-order', position, message)
+      this.#job.replay.loseTrack()
     } else if (baseOffset > endOffset) {
       const gap = { from: endOffset, to: baseOffset, position }
       this.#gap(gap, this.#gapSeverity(endOffset))
@@ -186,6 +190,16 @@ class SegmentCheck {
       this.#say('damage', 'epoch-order', position + 12, `leader epoch ${leaderEpoch} after ${this.#walk.leaderEpoch}`)
     }
     this.#walk.isAfterDamage = false
+  }
+
+  /** Reads the file directly, because the window must keep the current batch. */
+  #overlapsNext(position: number): boolean {
+    const { lastOffset, sizeBytes } = this.#batch
+    const header = Buffer.allocUnsafe(HEADER_BYTES)
+    if (this.#file.read(header, position + sizeBytes) < HEADER_BYTES) return false
+    const next = new StoredBatch()
+    next.read(header, 0)
+    return next.isPlausible && lastOffset >= next.baseOffset
   }
 
   #gap(gap: { from: number; to: number; position: number }, severity: 'damage' | 'warning' | 'info'): void {

@@ -114,3 +114,11 @@ test('verify calls a middle segment that is gone, or shorter, damage; also of a 
     }
   }
 })
+
+test('verify-log reports a base offset that is too high as corrupt, and not as missing records', async () => {
+  const { disk, batchBytes } = stored()
+  disk.flipBit(file(0), 2 * batchBytes + 7, 0)
+  const messages = (await verify(disk)).findings.map(({ message }) => message)
+  expect(messages).not.toContain('offsets 2 … 2 are missing')
+  expect(messages).toContain('base offset 3, expected 2: the batch overlaps the next one')
+})
