@@ -15,6 +15,8 @@ import { throwIfAborted } from './start-cancelled.ts'
 
 /** A broker with data checks that its seeds belong to its cluster, but does not wait longer for seeds that are down. */
 const HANDSHAKE_TIMEOUT_MS = 500
+/** The only voter needs no peer to start, so a missed response would let it serve beside the cluster of its seeds. */
+const ONLY_VOTER_HANDSHAKE_TIMEOUT_MS = 3_000
 
 export interface IdentityOptions {
   readonly disk: Disk
@@ -48,7 +50,9 @@ export async function identified(config: Config, options: IdentityOptions): Prom
   if (own === null || !hasBegun(disk, values['log.dirs'])) return joinOrCreate(config, search)
   const { seeds, seedSetting = 'cluster.join' } = cluster
   const { sockets = await peerSockets(config, options) } = options
-  await refuseOthers(own, { seeds, seedSetting }, { ...options, sockets })
+  const isAlone = own.joins === undefined && isOnlyVoter(disk, values['log.dirs'])
+  const timeoutMs = isAlone ? ONLY_VOTER_HANDSHAKE_TIMEOUT_MS : HANDSHAKE_TIMEOUT_MS
+  await refuseOthers(own, { seeds, seedSetting, timeoutMs }, { ...options, sockets })
   return withIdentity(config, { nodeId, isJoining: !hasFormerMetadata(disk, values['log.dirs']) })
 }
 
@@ -150,8 +154,21 @@ function hasBegun(disk: Disk, directories: readonly string[]): boolean {
   return hasLog || hasFormerMetadata(disk, directories)
 }
 
+/** Raft keeps `log.copy` only while the quorum has one voter. */
+function isOnlyVoter(disk: Disk, directories: readonly string[]): boolean {
+  const hasCopy = directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}/log.copy`))
+  return hasCopy || hasFormerMetadata(disk, directories)
+}
+
 function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean {
   return directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}-0`))
+}
+
+interface SeedCheck {
+  readonly seeds: readonly string[]
+  readonly seedSetting: string
+  /** Startup continues after this time, and a mismatch in a later response is only logged. */
+  readonly timeoutMs: number
 }
 
 /**
@@ -160,22 +177,25 @@ function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean 
  */
 async function refuseOthers(
   { clusterId, joins }: MetaProperties,
-  { seeds, seedSetting }: { readonly seeds: readonly string[]; readonly seedSetting: string },
+  { seeds, seedSetting, timeoutMs }: SeedCheck,
   { clock, sockets, log }: IdentityOptions & { readonly sockets: Sockets }
 ): Promise<void> {
   const { whoIsAt } = await import('@streambus/raft/network')
-  const requests = seeds.map(async seed => ({ seed, ...(await whoIsAt(seed, sockets)) }))
-  const late = new Promise<[]>(resolve => void clock.after(HANDSHAKE_TIMEOUT_MS, () => resolve([])))
-  const responses = await Promise.race([Promise.allSettled(requests), late])
-  for (const response of responses) {
-    if (response.status === 'rejected' || ['', clusterId].includes(response.value.cluster)) continue
-    const { seed, cluster } = response.value
+  let isWaiting = true
+  const check = async (seed: string): Promise<void> => {
+    const { cluster } = await whoIsAt(seed, sockets).catch(() => ({ cluster: '' }))
+    if (['', clusterId].includes(cluster)) return
     const remedy = `to join it, start on an empty log.dirs; to keep this data, remove ${seedSetting}`
     const mismatch = `log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}`
-    if (joins === undefined) throw new Error(`${mismatch}: ${remedy}`)
+    if (joins === undefined && isWaiting) throw new Error(`${mismatch}: ${remedy}`)
     const advice = `this broker stays in its cluster; check ${seedSetting}, and whether that broker has lost its disk`
     log().warn(`${mismatch}: ${advice}`, { event: 'foreign_cluster' })
   }
+  const timeout = Promise.withResolvers<void>()
+  const timer = clock.after(timeoutMs, timeout.resolve)
+  // After a rejection `isWaiting` stays true, so that a broker that exits logs no advice to stay.
+  await Promise.race([Promise.all(seeds.map(check)), timeout.promise]).finally(() => timer.cancel())
+  isWaiting = false
 }
 
 /** `host:port`, with an empty host for all interfaces. */
