@@ -22,6 +22,7 @@ export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFai
     return { logDir, message: `${exiting}: free space on its disk or raise the file descriptor limit, and restart` }
   }
   const others =
-    '. To serve the other log directories meanwhile, remove this one from log.dirs, unless it has the metadata'
+    '. Unless it has the metadata, the restarted broker serves the other log directories; if it exits again, ' +
+    'remove this one from log.dirs'
   return { logDir, message: `${exiting}: check its disk (dmesg) and restart${logDirs.length > 1 ? others : ''}` }
 }

@@ -1,7 +1,7 @@
 // Opens and locks the broker's log directories. The broker starts without a failed one if the others suffice.
 import { resolve } from 'node:path'
 import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
-import { LogDirectory } from '@streambus/storage-log'
+import { isShortage, LogDirectory } from '@streambus/storage-log'
 import type { ClusterConfig } from '../config/cluster-settings.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import { claimDirectories, noteJournal, readMetaProperties, requireData } from '../controller/meta-properties.ts'
@@ -169,6 +169,7 @@ function openDirectories(
       directory.ballast.drop()
       // An I/O error here would otherwise fail the whole start.
       readMetaProperties(disk, path)
+      if (paths.length > 1) checkWritable(disk, path)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code === 'ELOCKED') throw error
       if (opened.at(-1)?.path === path) opened.pop()?.release()
@@ -180,4 +181,22 @@ function openDirectories(
   }
   if (firstError !== null && !opened.some(directory => holdsMetadata(disk, directory))) throw firstError
   return failed
+}
+
+/**
+ * A disk that can be read, but fails every write or fsync, would exit the broker again after each restart. Uses the
+ * file of the storage health check. Throws DiskError, but not for a full disk, on which a broker has to start.
+ */
+function checkWritable(disk: Disk, path: string): void {
+  try {
+    const file = disk.open(`${path}/.health`, { create: true })
+    try {
+      file.write([Buffer.from('\n')], 0)
+      file.syncNow()
+    } finally {
+      file.close()
+    }
+  } catch (error) {
+    if (!isShortage(error)) throw error
+  }
 }

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path'
 import { DiskError } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
-import { ManualClock, MemoryDisk, SeededPrng } from '@streambus/testkit'
-import { expect, test } from 'vitest'
+import { ManualClock, MemoryDisk, SeededPrng, startBroker } from '@streambus/testkit'
+import { expect, onTestFinished, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
 import { diskFailure } from '../../src/log-dirs/disk-failure.ts'
 import { SILENT_LOG } from '../../src/observability/log.ts'
@@ -23,7 +23,7 @@ test('a fatal disk error names its log directory and the remedy', () => {
   expect([diskFailure(errorAt('/etc/x'), logDirs), diskFailure(new Error('a bug'), logDirs)]).toEqual([null, null])
 })
 
-test.each(['open', 'read'] as const)(
+test.each(['open', 'read', 'write', 'sync'] as const)(
   'a restart with a disk that fails every %s uses the other one',
   async operation => {
     const disk = new MemoryDisk()
@@ -43,3 +43,13 @@ test.each(['open', 'read'] as const)(
     expect(failedDirectories).toEqual([{ path: '/bad', error: expect.stringMatching(/\/bad cannot be used.*repair/) }])
   }
 )
+
+test.each(['write', 'sync'] as const)('after a crash, a broker runs without a disk that fails every %s', async kind => {
+  const options = { disk: new MemoryDisk(), config: { 'log.dirs': '/good,/bad' } }
+  await (await startBroker(options)).kill()
+  options.disk.failAlways(kind, { code: 'EIO', path: '/bad' })
+  const broker = await startBroker(options)
+  onTestFinished(() => broker.kill())
+  const health = await fetch(`${broker.adminUrl}/health?verbose=1`)
+  expect([health.status, await health.text()]).toEqual([200, expect.stringContaining('/bad cannot be used')])
+})
