@@ -4,7 +4,7 @@ import { describeFeatures } from '../features.ts'
 import type { BrokerState } from './cluster-state.ts'
 
 /** From this level on, the controller compares the replicas' logs before it elects one after a restart. */
-const LOG_COMPARISON_LEVEL = 26
+export const LOG_COMPARISON_LEVEL = 26
 
 export interface PendingUpgrade {
   readonly level: number

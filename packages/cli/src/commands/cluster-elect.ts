@@ -4,6 +4,7 @@ import { check } from '@streambus/client'
 import { type ElectLeadersResponse, Errors, electLeadersApi, errorByCode } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { nameOf, type PartitionState, readClusterState } from '../brokers/cluster-state.ts'
+import { findEmptyCandidates } from '../brokers/empty-candidates.ts'
 import { counted, lastOnes, listed, wayOutOf } from '../brokers/judge-cluster.ts'
 import { readLedCluster } from '../brokers/led-cluster.ts'
 import { withCluster } from '../cluster.ts'
@@ -38,14 +39,19 @@ export async function clusterElect(call: Call<ElectOptions>): Promise<number> {
     // These partitions have a live leader, so an election does not apply to them.
     const unreadable = options.unclean ? lastOnes(state).filter(isChosen) : []
     const names = new Set(unreadable.map(nameOf))
-    const due = state.partitions
+    const selected = state.partitions
       .filter(partition => isChosen(partition) && !names.has(nameOf(partition)))
       .filter(({ leader, replicas }) => (options.unclean ? leader < 0 : leader !== replicas[0]))
+    const isChecked = options.unclean === true && selected.length > 0
+    const problems = isChecked ? await findEmptyCandidates(cluster, state.brokers, selected) : new Map<string, string>()
+    const refused = [...problems].map(([partition, problem]): Elected => ({ partition, leader: -1, problem }))
+    const due = selected.filter(partition => !problems.has(nameOf(partition)))
     if (due.length > 0 && options.unclean && !(await isWanted(call, due))) {
       io.stderr.line('nothing was changed')
       return ExitCode.failure
     }
-    const elected = due.length === 0 ? [] : await elect(cluster, due, options.unclean ? UNCLEAN : PREFERRED)
+    const results = due.length === 0 ? [] : await elect(cluster, due, options.unclean ? UNCLEAN : PREFERRED)
+    const elected = [...results, ...refused]
     if (elected.length > 0 || unreadable.length === 0) report(call, elected)
     for (const replica of unreadable) {
       io.stderr.line(`the leader of ${nameOf(replica)} cannot read its log: ${wayOutOf(replica.broker)}`)
