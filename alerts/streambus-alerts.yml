@@ -1048,6 +1048,22 @@ groups:
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MetadataLagHigh"
           dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
+      # The cluster health check is 0.5 for three reasons: no known controller, a fenced broker, or this one.
+      - alert: MetadataVersionUnsafe
+        expr: >-
+          max by (job, cluster, namespace) (streambus_health_check_status{check="cluster"}) == 0.5
+          and min by (job, cluster, namespace) (streambus_raft_leader_id) >= 0
+          and max by (job, cluster, namespace) (streambus_brokers{state="fenced"}) == 0
+        for: 1h
+        labels:
+          severity: warning
+          component: metadata
+        annotations:
+          summary: "An unfinished upgrade can lose records"
+          description: "All brokers are upgraded, but metadata.version has stayed below 26 for an hour, so an election after a crash can lose acknowledged records. First step: run streambus cluster status, which prints the command that finalizes the upgrade."
+          runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MetadataVersionUnsafe"
+          dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
   # These alerts need the feature in question: SASL, ACLs, TLS, the audit log or the schema registry.
   - name: streambus-security
     interval: 30s

@@ -423,3 +423,47 @@ tests:
               description: "Broker b1:8080 has been behind for 5 minutes, now by 4 metadata records. First step: check its event loop delay and its connection to the controller."
               runbook_url: "http://localhost:8080/runbooks/MetadataLagHigh"
               dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
+
+  # MetadataVersionUnsafe: the other jobs are finalized, have no controller, or have a fenced broker
+  - interval: 1m
+    input_series:
+      - series: 'streambus_health_check_status{job="streambus",instance="b1:8080",check="cluster"}'
+        values: '0.5+0x70'
+      - series: 'streambus_raft_leader_id{job="streambus",instance="b1:8080",group="metadata"}'
+        values: '1+0x70'
+      - series: 'streambus_brokers{job="streambus",instance="b1:8080",state="fenced"}'
+        values: '0+0x70'
+      - series: 'streambus_health_check_status{job="finalized",instance="b1:8080",check="cluster"}'
+        values: '1+0x70'
+      - series: 'streambus_raft_leader_id{job="finalized",instance="b1:8080",group="metadata"}'
+        values: '1+0x70'
+      - series: 'streambus_brokers{job="finalized",instance="b1:8080",state="fenced"}'
+        values: '0+0x70'
+      - series: 'streambus_health_check_status{job="leaderless",instance="b1:8080",check="cluster"}'
+        values: '0.5+0x70'
+      - series: 'streambus_raft_leader_id{job="leaderless",instance="b1:8080",group="metadata"}'
+        values: '-1+0x70'
+      - series: 'streambus_brokers{job="leaderless",instance="b1:8080",state="fenced"}'
+        values: '0+0x70'
+      - series: 'streambus_health_check_status{job="fenced",instance="b1:8080",check="cluster"}'
+        values: '0.5+0x70'
+      - series: 'streambus_raft_leader_id{job="fenced",instance="b1:8080",group="metadata"}'
+        values: '1+0x70'
+      - series: 'streambus_brokers{job="fenced",instance="b1:8080",state="fenced"}'
+        values: '1+0x70'
+    alert_rule_test:
+      - eval_time: 59m
+        alertname: MetadataVersionUnsafe
+        exp_alerts: []
+      - eval_time: 61m
+        alertname: MetadataVersionUnsafe
+        exp_alerts:
+          - exp_labels:
+              job: streambus
+              severity: warning
+              component: metadata
+            exp_annotations:
+              summary: "An unfinished upgrade can lose records"
+              description: "All brokers are upgraded, but metadata.version has stayed below 26 for an hour, so an election after a crash can lose acknowledged records. First step: run streambus cluster status, which prints the command that finalizes the upgrade."
+              runbook_url: "http://localhost:8080/runbooks/MetadataVersionUnsafe"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace="

@@ -243,6 +243,9 @@ tests:
         alertname: MetadataLagHigh
         exp_alerts: []
       - eval_time: 2h
+        alertname: MetadataVersionUnsafe
+        exp_alerts: []
+      - eval_time: 2h
         alertname: AuthFailureBurst
         exp_alerts: []
       - eval_time: 2h

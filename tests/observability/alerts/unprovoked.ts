@@ -8,6 +8,7 @@ const REASONS: Readonly<Record<string, string>> = {
   RequestHandlerFailed: 'only a fault in the broker does that',
   MetadataErrors: 'the broker ends at such an error',
   MetadataLagHigh: 'a single broker has applied its metadata in the same moment',
+  MetadataVersionUnsafe: 'it needs a cluster that an earlier release has created',
   PreferredLeaderImbalance: 'brokers lead again what they should as soon as they have caught up',
   ConsumerLagUnknown: NO_ACT,
   QueueBacklogUnknown: NO_ACT,
