@@ -272,6 +272,11 @@ export class Log {
     this.#reader.watch(onDamage)
   }
 
+  /** Throws LogCorrupt if the first batch that reaches `offset` overlaps its successor. Throws DiskError. */
+  checkOrder(offset: number): void {
+    this.#layout.checkCut(offset + 1)
+  }
+
   /** The next read of each batch compares its checksum, however recently it was written or checked. */
   distrust(): void {
     this.#reader.distrust()

@@ -11,7 +11,7 @@ import {
   readRecordCount,
   walkBatches
 } from '@streambus/protocol/records'
-import { fillerFor, isUnreadable } from '@streambus/storage-log'
+import { fillerFor, isUnreadable, LogCorrupt } from '@streambus/storage-log'
 import type { Extent, ObjectStore } from '@streambus/tiered-storage'
 import { reconcileEpochs } from '../partition/batch-epochs.ts'
 import type { PartitionSet } from '../partition/partition-set.ts'
@@ -158,9 +158,23 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
     if (!isCrossing) end = at + sizeBytes
     return !isCrossing
   })
+  const gapOffset = all.length === 0 ? fromOffset : before.gapOffset
+  if (gapOffset >= 0 && !isGap(replica, gapOffset))
+    throw corruptBatch(replica, 'an invalid header', gapOffset, segmentEnd)
   if (end > 0) return { batches: all.subarray(0, end), nextOffset }
   const filler = fillerFor(fromOffset, nextOffset, Math.max(0, replica.log.epochOf(nextOffset - 1)))
   return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
+}
+
+/** False: the batch that seems to follow a gap at `offset` overlaps its successor, so its base offset is too high. */
+function isGap({ log }: Replica, offset: number): boolean {
+  try {
+    log.checkOrder(offset)
+    return true
+  } catch (error) {
+    if (error instanceof LogCorrupt) return false
+    throw error
+  }
 }
 
 /** The end of the segment that a read from `offset` uses. Compaction may have left nothing in the first ones. */

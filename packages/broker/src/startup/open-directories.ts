@@ -197,6 +197,6 @@ function checkWritable(disk: Disk, path: string): void {
       file.close()
     }
   } catch (error) {
-    if (!isShortage(error)) throw error
+    if (!(error instanceof DiskError) || !isShortage(error)) throw error
   }
 }

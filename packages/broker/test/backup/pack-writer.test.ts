@@ -17,12 +17,12 @@ function soleReplica() {
   replica.pin = new Pin('attempt', replica, 0)
   const partitions = { leaderById: () => leadership }
   const options = { clock, partitions, store: { put: async () => {} }, attemptId: 'attempt', keys: ['pack'] }
-  const range = { topicId: TOPIC_ID, index: 0, leaderEpoch: 0, untilOffset: 30, purgeLimit: 0 }
+  const range = { topicId: TOPIC_ID, index: 0, leaderEpoch: 0, purgeLimit: 0 }
   const { disk, path } = replica.log.lookUp(segments => segments.use(0))
   return {
     corruptOffset2: (at: number, byte: number) => disk.open(path).write([Buffer.of(byte)], 2 * batch.length + at),
-    packFrom: async (fromOffset: number) =>
-      (await writePacks(options as unknown as PackOptions, [{ ...range, fromOffset }]))[0]
+    packFrom: async (fromOffset: number, untilOffset = 30) =>
+      (await writePacks(options as unknown as PackOptions, [{ ...range, fromOffset, untilOffset }]))[0]
   }
 }
 
@@ -44,4 +44,10 @@ test('a corrupt leader epoch is corrected in the pack', async () => {
   const intact = await packFrom(0)
   corruptOffset2(15, 4)
   expect(await packFrom(0)).toEqual(intact)
+})
+
+test('a base offset that has moved beyond the end of the cut is not taken for a gap', async () => {
+  const { corruptOffset2, packFrom } = soleReplica()
+  corruptOffset2(7, 6)
+  expect((await packFrom(0, 5))?.problem?.message).toContain('the batch at offset 2 has an invalid header')
 })
