@@ -109,8 +109,7 @@ export class LogTail {
     if (marker !== null) this.#layout.producers.checkMarker(marker)
     const nowMs = this.#clock.wallMs()
     const baseOffset = this.#endOffset
-    const isRollDue = this.#rollPolicy.isDueBefore(this.#layout.active, batch, end - start, nowMs)
-    if (isRollDue) this.#beforeAppend(() => this.roll(nowMs), origin)
+    if (this.#isRollDue(batch, end - start, nowMs)) this.#beforeAppend(() => this.roll(nowMs), origin)
     const { leaderEpoch } = options
     this.#layout.epochs.follow(leaderEpoch, baseOffset)
     stampOffsetAndEpoch(bytes, start, baseOffset, options.leaderEpoch)
@@ -161,8 +160,7 @@ export class LogTail {
     const nowMs = this.#clock.wallMs()
     const batch = new StoredBatch()
     batch.read(bytes, start)
-    const isRollDue = this.#rollPolicy.isDueBefore(this.#layout.active, batch, end - start, nowMs)
-    if (isRollDue) this.#beforeAppend(() => this.roll(nowMs), 'client')
+    if (this.#isRollDue(batch, end - start, nowMs)) this.#beforeAppend(() => this.roll(nowMs), 'client')
     const startedMs = this.#clock.monotonicMs()
     this.#write(bytes, start, end, 'client')
     this.#layout.active.lastAppendMs = -1
@@ -295,6 +293,15 @@ export class LogTail {
     // A file that could not be opened has nothing to cut off, and nobody could.
     else if (error.operation !== 'open') this.guarded(() => active.cutBack())
     return this.#storageError(error)
+  }
+
+  /** The first check after a restart reads the segment. */
+  #isRollDue(batch: { lastOffsetDelta: number; maxTimestamp: number }, sizeBytes: number, nowMs: number): boolean {
+    try {
+      return this.#rollPolicy.isDueBefore(this.#layout.active, batch, sizeBytes, nowMs)
+    } catch (error) {
+      throw error instanceof DiskError ? this.#storageError(error) : error
+    }
   }
 
   #storageError(error: DiskError): AppendRefused {
