@@ -1,5 +1,7 @@
 // A broker whose fsyncs hang cannot apply metadata changes, so its clients must use other brokers.
+import { deleteTopicsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
+import { errorName } from '../../safety/session.ts'
 import { createPartition, untilIsr, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -86,3 +88,30 @@ test.each([{ replicas: [3] }, { replicas: [3, 1, 2] }])(
       await cluster.healed()
     })
 )
+
+test('a leader is fenced if its fsyncs hang before it has acknowledged a new controller', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
+    await cluster.healed()
+    cluster.pause(1)
+    const resumeSyncs = cluster.machine(1).disk.stallSyncs()
+    await cluster.sleep(1_100)
+    expect([2, 3]).toContain(cluster.controllerId)
+    cluster.start(1)
+    void cluster.admin.setConfig(orders.topic, 'retention.ms', '86400000')
+    await cluster.until(() => (cluster.image.brokers.get(1)?.isFenced ? null : 'broker 1 is not fenced'), 5_000)
+    resumeSyncs()
+    await cluster.healed()
+  }))
+
+test('a broker that has missed the creation of a topic does not deny that it exists', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const connection = await cluster.session().client.node(3)
+    const resumeSyncs = cluster.machine(3).disk.stallSyncs()
+    await cluster.admin.createTopic({ name: 'orders', assignment: [[1]] })
+    const request = { topics: [{ name: 'orders' }], topicNames: [], timeoutMs: 5_000 }
+    const remove = async () => errorName((await connection.send(deleteTopicsApi, request)).responses[0]?.errorCode)
+    expect(await remove()).toBe('NOT_CONTROLLER')
+    void cluster.sleep(100).then(resumeSyncs)
+    expect([await remove(), await remove()]).toEqual(['NONE', 'UNKNOWN_TOPIC_OR_PARTITION'])
+  }))

@@ -31,6 +31,7 @@ export class BrokerLifecycle {
   /** The member that accepted this broker's join request. */
   #seed: PeerId | null = null
   #hasLeft = false
+  #isRegistered = false
 
   constructor(options: BrokerLifecycleOptions) {
     this.#options = options
@@ -97,6 +98,7 @@ export class BrokerLifecycle {
   /** Unfences this broker, and from then on watches its registration. */
   async ready(): Promise<void> {
     const { store, nodeId } = this.#options
+    this.#isRegistered = true
     await this.#unfence()
     const checkRegistration = (): null => {
       const broker = store.image.brokers.get(nodeId)
@@ -127,8 +129,10 @@ export class BrokerLifecycle {
   fence(): void {
     const { nodeId, store, routed } = this.#options
     const { isStopping = false, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
+    // A starting broker may not know the registration of its previous process, which its connections keep alive.
+    const registration = this.#isRegistered && { brokerEpoch }
     // Without a controller, there are no elections either.
-    routed.changeBroker({ nodeId, isFenced: true, isStopping, brokerEpoch }).catch(() => {})
+    routed.changeBroker({ nodeId, isFenced: true, isStopping, ...registration }).catch(() => {})
   }
 
   stop(): void {

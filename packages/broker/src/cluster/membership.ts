@@ -10,6 +10,7 @@ import { LeaderRecovery } from './leader-recovery.ts'
 import { peerIdOf } from './peer-id.ts'
 import { QuorumLossDetector } from './quorum-loss-detector.ts'
 import { nextVoter } from './quorum-size.ts'
+import { sendRpc } from './rpc.ts'
 
 const TICK_MS = 100
 /**
@@ -37,6 +38,7 @@ export class Membership {
   readonly #quorumLoss: QuorumLossDetector
   #timer: Timer | null = null
   #stallTimer: Timer | null = null
+  #controllerIndex = -1
   #isPromoting = false
   #isStopped = false
 
@@ -93,13 +95,32 @@ export class Membership {
     const { clock, quorum, onMetadataStalled } = this.#options
     this.#stallTimer = clock.after(STALL.checkMs, () => {
       const { role, appliedIndex, commitIndex } = quorum.status
-      const isStalled = appliedIndex < commitIndex && appliedIndex === lastAppliedIndex
+      const isStalled =
+        appliedIndex < Math.max(commitIndex, this.#pollControllerIndex()) && appliedIndex === lastAppliedIndex
       const checks = isStalled ? stalledChecks + 1 : 0
       this.#watchStall(appliedIndex, checks)
       if (isStalled && role === 'leader' && checks % STALL.transferChecks === 0) void quorum.handOver()
       if (checks === STALL.refuseChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
       else if (!isStalled && stalledChecks >= STALL.refuseChecks) onMetadataStalled(false)
     })
+  }
+
+  /**
+   * The index that the controller last reported while an fsync of the metadata log hangs; otherwise −1. Raft tells a
+   * follower of no commit until it has acknowledged its first entry from that leader.
+   */
+  #pollControllerIndex(): number {
+    const { clock, quorum, network, liveness } = this.#options
+    if ((quorum.files?.syncRunningMs(clock.monotonicMs()) ?? 0) < STALL.checkMs) return -1
+    const leader = liveness.remoteLeader()
+    if (leader !== null) {
+      sendRpc(network.calls, leader, { name: 'catchUp', args: [] }, STALL.checkMs).then(
+        ({ index }) => (this.#controllerIndex = index),
+        // The next check repeats the request.
+        () => {}
+      )
+    }
+    return this.#controllerIndex
   }
 
   /** A full disk can still be read, and the consumers of a partition with one replica have no other broker. */

@@ -22,6 +22,10 @@ const IDS_SINCE = 6
 const DISABLED_SINCE = 3
 /** Older clients do not know the error for too many changes. */
 const THROTTLED_SINCE = 5
+const NOT_CONFIRMED = {
+  errorCode: Errors.NOT_CONTROLLER.code,
+  errorMessage: 'this broker does not know the topic, and no active controller confirms that its metadata is current'
+}
 
 type TopicAnswer = Input<DeleteTopicsResponse>['responses'][number]
 
@@ -35,6 +39,8 @@ export interface DeleteTopicsDependencies {
   readonly controller: Commands
   /** `delete.topic.enable`. */
   readonly isEnabled: () => boolean
+  /** See Peers.isUpToDate. Default: there is no other broker. */
+  readonly isUpToDate?: (() => Promise<boolean>) | undefined
 }
 
 export function deleteTopicsHandler(
@@ -49,15 +55,18 @@ export function deleteTopicsHandler(
           : request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))
       if (!dependencies.isEnabled()) return { responses: wishes.map(wish => ({ ...wish, ...disabled(context) })) }
       const { image } = dependencies.controller
-      const found = wishes.map(wish =>
-        wish.name === null ? image.topicById(wish.topicId) : image.topicByName(wish.name)
-      )
+      const find = ({ name, topicId }: Wish): TopicImage | undefined =>
+        name === null ? image.topicById(topicId) : image.topicByName(name)
+      // Clients take an unknown topic for a deleted one, and this broker may have missed its creation.
+      const isCertain = wishes.every(find) || (await dependencies.isUpToDate?.()) !== false
+      const found = wishes.map(find)
       const repeated = repeats(wishes, found)
       const answer = ([i, wish]: readonly [number, Wish]): TopicAnswer | Promise<TopicAnswer> => {
         const refusal = repeated.has(i) ? invalid('the topic appears twice in the request') : malformed(wish)
         if (refusal !== null) return { ...wish, ...refusal }
         const denied = notAllowed(context.access, wish, found[i])
         if (denied !== null) return denied
+        if (found[i] === undefined && !isCertain) return { ...wish, ...NOT_CONFIRMED }
         const count = found[i]?.partitions.length ?? 0
         const mayGo = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
         return mayGo ? remove(dependencies.controller, wish, found[i]) : { ...wish, ...THROTTLED }

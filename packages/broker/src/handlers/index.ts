@@ -248,7 +248,7 @@ function adminHandlers(dependencies: HandlerDependencies): AnyHandler[] {
       clock,
       partitionCountDefault: () => settings()['num.partitions']
     }),
-    deleteTopicsHandler({ controller, clock, isEnabled: () => settings()['delete.topic.enable'] }),
+    deleteTopicsHandler({ ...dependencies, isEnabled: () => settings()['delete.topic.enable'] }),
     deleteRecordsHandler({
       controller,
       partitions,
