@@ -89,7 +89,8 @@ async function run(seeds: readonly number[]): Promise<number> {
   const reached = new Map<string, number>()
   const failed = new Map<string, number[]>()
   const linesMax = values.trace ? Number.MAX_SAFE_INTEGER : LINES_SHOWN
-  await distribute(jobs > 0 ? children : [{ run: runSeed }], seeds, async (seed, worker) => {
+  const workers: readonly { run: typeof runSeed }[] = jobs > 0 ? children : [{ run: runSeed }]
+  await distribute(workers, seeds, async (seed, worker) => {
     if (values.bail && failed.size > 0) return
     const outcome = await worker.run({ scenario: scenarioName, seed, linesMax, ...choice })
     for (const [what, times] of outcome.counts) totals.set(what, (totals.get(what) ?? 0) + times)

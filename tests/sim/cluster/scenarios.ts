@@ -24,6 +24,7 @@ export const SCENARIOS = {
 
 export interface SeedRequest extends SafetyOptions {
   readonly scenario: keyof typeof SCENARIOS
+  readonly linesMax: number
 }
 
 /** An error would lose its fields between processes. */

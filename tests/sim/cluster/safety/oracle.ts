@@ -2,6 +2,7 @@
 import type { Target } from '../../../safety/damage.ts'
 import { labelOf, type PartitionRef } from '../../../safety/session.ts'
 import type { IsrProposal, IsrResponse, PartitionImage, TopicImage } from '../../broker-parts.ts'
+import { Violation } from '../../kit/violation.ts'
 import type { Machine } from '../machine.ts'
 import type { Replica, Running } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
@@ -30,6 +31,7 @@ export class Oracle {
   readonly #openCounts = new Map<Running, number>()
   readonly #changed = new Set<PartitionHistory>()
   #metadataIndex = -1
+  #hasHadFault = false
   /** The one bad disk since the cluster last healed. */
   fault: DiskFault | null = null
   /** Called after a history's metadata or replicas have changed, before its electable replicas are checked. */
@@ -59,6 +61,7 @@ export class Oracle {
 
   diskFailed(id: number, fault: Omit<DiskFault, 'id'>): void {
     this.fault = { id, ...fault }
+    this.#hasHadFault = true
     for (const history of this.#histories.values()) this.onChange(history, true)
   }
 
@@ -168,6 +171,9 @@ export class Oracle {
   #observeReplica(replica: Replica, { id, running, history }: Watched): void {
     const state = history.stateOf(id)
     const machine = this.#cluster.machines.get(id)
+    // A resync would hide a check that takes an intact log for a corrupt one.
+    if (replica.damage !== null && !this.#hasHadFault && machine?.running === running && !machine.hasDiskErrors)
+      throw new Violation('FALSE_DAMAGE', `${history.label} on broker ${id}: ${replica.damage.message}`)
     const isClosed = replica.isGone || machine?.running !== running
     // The only replica of a partition has recovered its log, and serves it once that is fsynced.
     const isRecovering =

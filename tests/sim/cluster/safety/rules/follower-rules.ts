@@ -12,6 +12,12 @@ interface LogState {
   readonly truncationCount: number
 }
 
+/** The replica before it began to follow. */
+interface InitialState {
+  readonly truncationCount: number
+  readonly latestEpoch: number
+}
+
 function stateOf({ log, truncationCount }: Replica): LogState {
   return { startOffset: log.logStartOffset, endOffset: log.logEndOffset, truncationCount }
 }
@@ -21,13 +27,17 @@ export class FollowerRules {
   readonly #replica: Replica
   #requested: FollowedPartition | null = null
 
-  /** `truncationCount`: the replica's, before it began to follow. */
-  constructor(broker: WatchedBroker, following: Following, truncationCount: number) {
+  constructor(broker: WatchedBroker, following: Following, initial: InitialState) {
     const { replica, isWithdrawn } = following
     this.#broker = broker
     this.#replica = replica
-    broker.check(() => this.#checkStart(replica.truncationCount > truncationCount))
-    intercept(following, 'request', (request, bytesMax) => (this.#requested = request(bytesMax)))
+    broker.check(() => this.#checkStart(initial))
+    intercept(following, 'request', (request, bytesMax) => {
+      const requested = request(bytesMax)
+      if (this.#requested === null) broker.check(() => this.#checkFirstRequest(requested))
+      this.#requested = requested
+      return requested
+    })
     intercept(following, 'accept', (accept, response) => {
       const before = stateOf(replica)
       const step = accept(response)
@@ -43,12 +53,20 @@ export class FollowerRules {
   }
 
   /** An empty log joins the ISR without a comparison of epochs, so nothing in it may be from lost records. */
-  #checkStart(isReset: boolean): void {
+  #checkStart({ truncationCount, latestEpoch }: InitialState): void {
+    const isReset = this.#replica.truncationCount > truncationCount
     const { log, uncleanEpoch, isInIsr } = this.#replica
     const isInDoubt = uncleanEpoch >= 0 && !isInIsr && log.logStartOffset === log.logEndOffset
     if (!isInDoubt) return this.#rule(!isReset, 'resets its log before its first fetch')
-    const isStale = log.latestEpoch < uncleanEpoch && [...log.activeProducers()].length > 0
+    const isStale = latestEpoch < uncleanEpoch && [...log.activeProducers()].length > 0
     this.#rule(!isStale, 'keeps the producer state from before an unclean election')
+  }
+
+  /** An unfinished copy of a compacted log starts over, so it must not join the ISR before the response. */
+  #checkFirstRequest({ fetchOffset, lastFetchedEpoch, logStartOffset }: FollowedPartition): void {
+    if (lastFetchedEpoch < 0 || this.#broker.machine.hasDiskErrors) return
+    const isUnfinished = fetchOffset < this.#replica.purgedOffset
+    this.#rule(isUnfinished === logStartOffset < 0, `reports the log start ${logStartOffset}`)
   }
 
   /** The response has neither an error nor a divergence. */
@@ -63,14 +81,16 @@ export class FollowerRules {
   }
 
   #checkStep(before: LogState, response: LeaderResponse, step: FollowStep): void {
-    const { log, settings } = this.#replica
+    const { log, settings, uncleanEpoch } = this.#replica
     const { logStartOffset, logEndOffset, durableEndOffset } = log
     this.#rule(logStartOffset <= Math.max(before.startOffset, response.logStartOffset), 'deletes more than its leader')
     if (step === 'later') return
+    // Before a reset, each response saves a part of the records that an unclean election may have given up.
+    const isSaving = uncleanEpoch >= 0 && logEndOffset === response.logStartOffset && logStartOffset < logEndOffset
     if (logEndOffset > before.endOffset) {
       const needsSync = settings.flushPolicy !== 'os' && durableEndOffset < logEndOffset
       this.#rule(step === (needsSync ? 'sync' : 'fetch'), `takes the step "${step}" after an append`)
-    } else if ((response.records?.length ?? 0) === 0) {
+    } else if ((response.records?.length ?? 0) === 0 && !isSaving) {
       const hasNews = logStartOffset > before.startOffset
       this.#rule(step === (hasNews ? 'fetch' : 'wait'), `takes the step "${step}" after a response without records`)
     }

@@ -65,9 +65,9 @@ function watchFollowers(broker: WatchedBroker): void {
   const fetcher = new FetcherRules(broker)
   fetchers.set(broker.machine.id, fetcher)
   intercept(broker.replication, 'follow', (follow, replica, ...leader) => {
-    const { truncationCount } = replica
+    const before = { truncationCount: replica.truncationCount, latestEpoch: replica.log.latestEpoch }
     onFollowing = following => {
-      void new FollowerRules(broker, following, truncationCount)
+      void new FollowerRules(broker, following, before)
       fetcher.added(following)
     }
     try {
