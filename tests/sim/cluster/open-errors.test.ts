@@ -1,6 +1,5 @@
 // Replicas on a broker that cannot open files, as when it has run out of file descriptors.
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { AppendRefused } from '@streambus/storage-log'
 import { expect, test } from 'vitest'
 import { produce } from '../../safety/producers.ts'
 import { createPartition, logged, replicaOn, startServing, untilIsr, valuesOf } from './partition-script.ts'
@@ -133,20 +132,4 @@ test('a replica that opens late reports its log directory without a further meta
     expect(cluster.partition(orders)?.directories).toEqual([''])
     cluster.machine(3).failOpen(null)
     await cluster.healed()
-  }))
-
-test('the first append after a restart is refused while the segment cannot be opened', () =>
-  withSimCluster({ brokers: 1 }, async cluster => {
-    const orders = await createPartition(cluster, 'orders', [1])
-    await cluster.produce(orders, ['a'])
-    await cluster.stop('graceful', 1)
-    cluster.start(1)
-    await cluster.healed()
-    const endFault = cluster.machine(1).disk.failAlways('open', { code: 'EMFILE', path: 'orders-0/' })
-    const leadership = cluster.machine(1).running.partitions.leaderById(orders.topic.id, 0)
-    const builder = new RecordBatchBuilder()
-    builder.append({ key: null, value: null, timestamp: 0 })
-    expect(() => leadership.appendOwn(builder.build())).toThrow(AppendRefused)
-    endFault()
-    expect(await cluster.produce(orders, ['b'])).toBe(1)
   }))

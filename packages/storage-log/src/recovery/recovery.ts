@@ -98,7 +98,8 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
     if (recoveryPoint > start.offset) loseTail({ ...options, lost }, start.offset, recoveryPoint)
     segments.push(createSegment(context, start.offset, nowMs))
   } else active.isActive = true
-  const isTailUntouched = active !== undefined && plan.activeMode === 'trust' && looksWhole(active, plan, recoveryPoint)
+  const isTailUntouched =
+    active !== undefined && plan.activeMode === 'trust' && looksWhole(active, plan, options.recoveryPoint)
   const isSynced = active === undefined || isTailUntouched || recoverActive(active, plan, { ...options, ...files })
 
   const endOffset = (segments.at(-1) as Segment).endOffset
@@ -243,7 +244,9 @@ function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOpti
 function looksWhole(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
   try {
     active.load()
-    return checkpoint === 0 ? active.endOffset >= plan.recoveryPoint : active.endOffset === plan.recoveryPoint
+    if (checkpoint === 0) return active.endOffset >= plan.recoveryPoint
+    // The plan has dropped a checkpoint that lies among deleted records.
+    return active.endOffset === Math.max(plan.recoveryPoint, checkpoint)
   } catch (error) {
     if (error instanceof LogCorrupt) return false
     throw error

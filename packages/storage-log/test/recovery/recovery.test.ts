@@ -2,7 +2,7 @@ import { readWhole } from '@streambus/base'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { type KeptTail, LogCorrupt, SILENT_LOG_PROBE } from '../../src/index.ts'
+import { AppendRefused, type KeptTail, LogCorrupt, SILENT_LOG_PROBE } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, repeat, SMALL, settle } from '../helpers.ts'
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
@@ -350,4 +350,26 @@ test('a tail of zeros is cut without a copy', () => {
   const { log: again } = openLog(disk)
   expect([again.logEndOffset, again.sizeBytes]).toEqual([1, sizeBytes])
   expect(disk.list(DIRECTORY).filter(({ name }) => name.endsWith('.torn'))).toEqual([])
+})
+
+test('a corrupt base offset does not move the end of a log whose records are all deleted', () => {
+  const disk = newDisk()
+  const { log } = openLog(disk)
+  append(log)
+  log.deleteRecordsBefore(1)
+  log.closeClean()
+  overwrite(disk, FIRST_LOG, all => all.fill(1, 6, 7))
+  expect(openLog(disk, { cleanStart: true, recoveryPoint: 1 }).log.logEndOffset).toBe(1)
+})
+
+test('the first append after a clean start is refused while the segment cannot be read', () => {
+  const disk = newDisk()
+  const first = openLog(disk).log
+  append(first)
+  first.closeClean()
+  const { log } = openLog(disk, { cleanStart: true, recoveryPoint: 1 })
+  const endFault = disk.failAlways('read', { code: 'EIO' })
+  expect(() => append(log)).toThrow(AppendRefused)
+  endFault()
+  expect(append(log).baseOffset).toBe(1)
 })
