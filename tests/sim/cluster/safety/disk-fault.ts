@@ -52,8 +52,9 @@ export class DiskFaults {
 
   endPressure(): void {
     for (const [id, end] of this.#pressures) {
-      end()
+      // First, or the killed process would still run what follows its fsyncs.
       this.#stopForRepair(id)
+      end()
     }
     this.#pressures.clear()
   }
