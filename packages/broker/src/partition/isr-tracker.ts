@@ -328,10 +328,15 @@ export class IsrTracker {
     return this.#roles.adding?.includes(brokerId) === true
   }
 
-  /** The follower cannot be elected, and this leader has not accepted a fetch offset from it yet. */
-  isUnconfirmed(brokerId: number): boolean {
-    if (this.#roles.isr.includes(brokerId) || this.#maybeEligible.includes(brokerId)) return false
-    return this.#followers.some(follower => follower.brokerId === brokerId && follower.endOffset < 0)
+  /**
+   * Nothing shows that the follower's log is a prefix of the leader's. An accepted fetch counts only until the follower
+   * restarts, and being electable only if it is not below the high watermark: its disk may have been rolled back.
+   */
+  isUnconfirmed(brokerId: number, brokerEpoch = -1, isBelowHighWatermark = false): boolean {
+    const isElectable = this.#roles.isr.includes(brokerId) || this.#maybeEligible.includes(brokerId)
+    if (isElectable && !isBelowHighWatermark) return false
+    const follower = this.#followers.find(each => each.brokerId === brokerId)
+    return follower !== undefined && (follower.contact === null || follower.contact.brokerEpoch < brokerEpoch)
   }
 
   /** The log end offset of an in-sync follower, or −1. Used to select a preferred read replica. */

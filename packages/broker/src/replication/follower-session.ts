@@ -423,7 +423,8 @@ class SentPartition implements TailWatcher {
   #skipsReusedOffsets({ replica, inSync }: Leadership, { fetchOffset, lastFetchedEpoch }: FollowedPartition): boolean {
     if (lastFetchedEpoch >= 0 || replica.uncleanEpoch < 0 || fetchOffset <= replica.sharedLogStart) return false
     mark('an empty follower fetches after an unclean election')
-    return inSync?.isUnconfirmed(this.#session.brokerId) === true
+    const { brokerId, brokerEpoch } = this.#session
+    return inSync?.isUnconfirmed(brokerId, brokerEpoch, fetchOffset < replica.highWatermark) === true
   }
 
   /**

@@ -119,9 +119,10 @@ export class FetchRules {
         const leadership = this.#broker.machine.running?.partitions.leaderById(topicId, partitionIndex)
         if (errorName(errorCode) !== 'OFFSET_OUT_OF_RANGE' || typeof leadership !== 'object') continue
         const { fetchOffset = 0, lastFetchedEpoch = -1 } = requested ?? {}
-        const { sharedLogStart, log, uncleanEpoch } = leadership.replica
-        const isElectable = leadership.inSync?.electableFollowers.includes(followerId) === true
-        const mayBeReused = uncleanEpoch >= 0 && lastFetchedEpoch < 0 && fetchOffset > sharedLogStart && !isElectable
+        const { sharedLogStart, log, uncleanEpoch, highWatermark } = leadership.replica
+        const isComplete =
+          fetchOffset >= highWatermark && leadership.inSync?.electableFollowers.includes(followerId) === true
+        const mayBeReused = uncleanEpoch >= 0 && lastFetchedEpoch < 0 && fetchOffset > sharedLogStart && !isComplete
         const isOutside = fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset
         this.#rule(isOutside || mayBeReused, 'OUT_OF_RANGE', followerId, `rejects the valid offset ${fetchOffset}`)
       }
