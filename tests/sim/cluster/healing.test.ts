@@ -101,3 +101,20 @@ test.each([0, 125, 250])('`cluster leave` unregisters a broker that registers ag
     expect([...cluster.image.brokers.keys()].toSorted((a, b) => a - b)).toEqual([1, 2])
   })
 )
+
+test('a pause during the restart after a power loss does not count as time in which another process ran', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    await cluster.stop('power', 3)
+    cluster.start(3)
+    // Broker 2 still has its connection to the previous process, and rejects this one.
+    const rejectedMs = () => cluster.machine(3).running?.peers.network.duplicateDetectedMs() ?? null
+    await cluster.until(() => (rejectedMs() === null ? 'broker 3 is not rejected' : null), 500)
+    cluster.network.cut('n2', 'n3')
+    await cluster.sleep(300)
+    cluster.pause(3)
+    cluster.reconnect()
+    await cluster.sleep(6_000)
+    cluster.loop.afterEach(() => expect(rejectedMs() ?? 0).toBeLessThan(3_000))
+    cluster.start(3)
+    await cluster.healed()
+  }))

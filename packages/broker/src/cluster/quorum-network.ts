@@ -119,7 +119,10 @@ export class QuorumNetwork {
       },
       refusedAsCopy: id => {
         const lastMs = clock.monotonicMs()
-        this.#refused.set(id, { sinceMs: this.#refused.get(id)?.sinceMs ?? lastMs, lastMs })
+        const earlier = this.#refused.get(id)
+        // A rejection that is read after a pause of this process does not show that the other process still runs.
+        const isContinued = earlier !== undefined && lastMs - earlier.lastMs < REFUSED_MS
+        this.#refused.set(id, { sinceMs: isContinued ? earlier.sinceMs : lastMs, lastMs })
       },
       isLost: id =>
         isLost(options.lostVoters, id) && this.#members.length > 0 && !this.#members.some(each => each.id === id),
