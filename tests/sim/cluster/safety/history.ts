@@ -97,7 +97,9 @@ export class PartitionHistory implements PartitionRef {
     }
     if (this.isAbandoned || this.uncleanEpoch <= (before.uncleanEpoch ?? -1)) return
     const what = `${this.label} has an unclean election in epoch ${this.uncleanEpoch}, which was not allowed`
-    holds(this.isUncleanAllowed, 'UNCLEAN_ELECTION', () => what)
+    // A broker that crashed before it created a new partition's directory cannot tell that from having lost it.
+    const isUnwritten = this.endOffset === 0 && completeReplicas(before).every(id => !this.stateOf(id).wasOpened)
+    holds(this.isUncleanAllowed || isUnwritten, 'UNCLEAN_ELECTION', () => what)
     this.#isUnknown = true
     this.deletedBefore = 0
   }

@@ -40,6 +40,7 @@ export class ReplicaState {
   records: Records = []
   /** Null: the broker is down, or the log is not open. */
   replica: Replica | null = null
+  wasOpened = false
   startOffset = 0
   endOffset = 0
   durableEndOffset = 0
@@ -88,6 +89,7 @@ export class ReplicaState {
     // Recovery fsyncs again what was durable before, and reports it only then.
     this.durableEndOffset = Math.max(durableEndOffset, Math.min(this.durableEndOffset, kept))
     this.#truncationCount = truncationCount
+    this.wasOpened = true
     this.formerHighWatermark = this.highWatermark
     Object.assign(this, { replica, highWatermark, leaderEpoch, startOffset: logStartOffset, endOffset: logEndOffset })
     return true

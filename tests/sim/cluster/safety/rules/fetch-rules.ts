@@ -58,11 +58,9 @@ export class FetchRules {
     })
   }
 
-  /** The time of the follower's last accepted request; with `partition`, only if its session has that partition. */
-  requestedMs(followerId: number, partition?: PartitionName): number {
-    const session = this.#sessions.get(followerId)
-    const isFollowed = partition === undefined || session?.partitions.has(keyOf(partition))
-    return session !== undefined && isFollowed === true ? session.requestedMs : Number.NEGATIVE_INFINITY
+  /** The time of the follower's last accepted request. */
+  requestedMs(followerId: number): number {
+    return this.#sessions.get(followerId)?.requestedMs ?? Number.NEGATIVE_INFINITY
   }
 
   partitionOf(followerId: number, partition: PartitionName): SessionPartition | undefined {

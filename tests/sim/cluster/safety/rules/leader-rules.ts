@@ -152,9 +152,9 @@ export class LeaderRules {
     const report = this.#reports.get(id)
     const { offset = replica.highWatermark, advancedMs = this.#startMs, caughtUpMs = this.#startMs } = report ?? {}
     const isIdle = report !== undefined && offset >= replica.log.logEndOffset
-    const activeMs = isIdle
-      ? Math.min(report.contact.lastContactMs, this.#fetches.requestedMs(id, replica))
-      : advancedMs
+    if (isIdle && this.#fetches.partitionOf(id, replica)?.requested.currentLeaderEpoch !== this.leadership.epoch)
+      return false
+    const activeMs = isIdle ? Math.min(report.contact.lastContactMs, this.#fetches.requestedMs(id)) : advancedMs
     const nowMs = this.#nowMs + SLACK_MS
     const isRecent = nowMs - activeMs < replication.sessionTimeoutMs() && nowMs - caughtUpMs < replication.lagMsMax(id)
     return isRecent && offset >= replica.highWatermark
