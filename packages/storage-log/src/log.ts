@@ -272,8 +272,12 @@ export class Log {
     this.#reader.watch(onDamage)
   }
 
-  /** Throws LogCorrupt if the first batch that reaches `offset` overlaps its successor. Throws DiskError. */
+  /** Throws LogCorrupt if the batches around `offset` overlap, which shows a corrupt base offset. Throws DiskError. */
   checkOrder(offset: number): void {
+    const { segments } = this.#layout
+    const { baseOffset } = segments.all[segments.floorIndex(offset)] as Segment
+    // A search for `offset` skips a batch whose base offset is too low, so the check starts one offset earlier.
+    if (offset > baseOffset) this.#layout.checkCut(offset)
     this.#layout.checkCut(offset + 1)
   }
 

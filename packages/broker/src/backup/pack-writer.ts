@@ -146,11 +146,14 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
     // A search by offset cannot pass such a batch, so the rest of its segment has to be deleted too.
     if (baseOffset < 0 || endOffset > segmentEnd || readMagic(all, at) !== MAGIC)
       throw corruptBatch(replica, 'an invalid header', expectedOffset, segmentEnd)
-    if (baseOffset < before.endOffset) {
+    if (baseOffset < before.endOffset || endOffset <= fromOffset) {
       // After a gap, the previous base offset is presumably too high. Otherwise this one is too low.
       if (before.gapOffset >= 0) throw corruptBatch(replica, 'an invalid header', before.gapOffset, before.endOffset)
       throw corruptBatch(replica, 'an invalid header', expectedOffset, expectedOffset + endOffset - baseOffset)
     }
+    // The search for the first batch may have skipped one.
+    if (at === 0 && baseOffset > fromOffset && !isGap(replica, fromOffset))
+      throw corruptBatch(replica, 'an invalid header', fromOffset, endOffset)
     before = { endOffset, gapOffset: baseOffset > expectedOffset ? expectedOffset : -1 }
     // One empty batch may have replaced records on both sides of an extent's boundary.
     const isCrossing = readRecordCount(all, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
@@ -166,7 +169,7 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
   return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
 }
 
-/** False: the batch that seems to follow a gap at `offset` overlaps its successor, so its base offset is too high. */
+/** False: the batches around the apparent gap at `offset` overlap, so one of them has a corrupt base offset. */
 function isGap({ log }: Replica, offset: number): boolean {
   try {
     log.checkOrder(offset)

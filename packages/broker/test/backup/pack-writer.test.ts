@@ -21,6 +21,10 @@ function soleReplica() {
   const { disk, path } = replica.log.lookUp(segments => segments.use(0))
   return {
     corruptOffset2: (at: number, byte: number) => disk.open(path).write([Buffer.of(byte)], 2 * batch.length + at),
+    zeroBaseOffset(offset: number) {
+      const segment = replica.log.lookUp(segments => segments.use(Math.floor(offset / 10)))
+      disk.open(segment.path).write([Buffer.alloc(8)], (offset % 10) * batch.length)
+    },
     packFrom: async (fromOffset: number, untilOffset = 30) =>
       (await writePacks(options as unknown as PackOptions, [{ ...range, fromOffset, untilOffset }]))[0]
   }
@@ -51,3 +55,17 @@ test('a base offset that has moved beyond the end of the cut is not taken for a 
   corruptOffset2(7, 6)
   expect((await packFrom(0, 5))?.problem?.message).toContain('the batch at offset 2 has an invalid header')
 })
+
+test.each([2, 9, 10, 29])(
+  'a range that starts at offset %i, whose base offset is too low, is refused',
+  async offset => {
+    const { zeroBaseOffset, packFrom } = soleReplica()
+    zeroBaseOffset(offset)
+    const packed = await packFrom(offset)
+    expect(packed?.extent).toBeNull()
+    expect(packed?.problem?.message).toContain(`the batch at offset ${offset} has an invalid header`)
+    const remedyOffset = Number(packed?.problem?.message.match(/before offset (\d+)/)?.[1])
+    expect(remedyOffset).toBeLessThanOrEqual(offset + 2)
+    if (remedyOffset < 30) expect((await packFrom(remedyOffset))?.problem).toBeNull()
+  }
+)
