@@ -123,8 +123,12 @@ async function readDamaged(
   return (await Promise.all(there.map(broker => read(broker).catch(() => [])))).flat()
 }
 
-/** A replica's size on disk in bytes; 0 if unknown. */
-export type ReplicaSizes = (partition: { readonly topic: string; readonly index: number }, broker: number) => number
+/** A replica's size on disk in bytes; `ifUnknown`, by default 0, if its broker has not reported it. */
+export type ReplicaSizes = (
+  partition: { readonly topic: string; readonly index: number },
+  broker: number,
+  ifUnknown?: number
+) => number
 
 /** Unresponsive brokers are skipped. */
 export async function readSizes(cluster: ClusterClient, brokers: readonly BrokerState[]): Promise<ReplicaSizes> {
@@ -141,7 +145,7 @@ export async function readSizes(cluster: ClusterClient, brokers: readonly Broker
     }
   }
   await Promise.all(there.map(broker => read(broker).catch(() => {})))
-  return (partition, broker) => sizes.get(`${nameOf(partition)} ${broker}`) ?? 0
+  return (partition, broker, ifUnknown = 0) => sizes.get(`${nameOf(partition)} ${broker}`) ?? ifUnknown
 }
 
 function compare(a: string, b: string): number {

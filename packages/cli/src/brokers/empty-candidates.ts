@@ -35,7 +35,7 @@ function problemOf(partition: PartitionState, brokers: readonly BrokerState[], s
     const raise = `run \`streambus feature set metadata.version=${LOG_COMPARISON_LEVEL}\`, which rules out a rollback`
     return `${risk}, and broker ${holder.id} has some: ${raise}, or stop broker ${candidate.id} if the metadata quorum keeps its majority; then retry`
   }
-  const down = registered.filter(({ isThere }) => !isThere).map(({ id }) => id)
-  if (down.length === 0) return null
-  return `${risk}: start broker ${down.join(' or ')}, or remove each permanently lost broker with \`streambus cluster leave ID --unclean\``
+  const silent = registered.filter(({ id }) => id !== candidate.id && sizeOf(partition, id, -1) < 0).map(({ id }) => id)
+  if (silent.length === 0) return null
+  return `${risk}, and broker ${silent.join(', ')} has not reported its replica: start or repair it, check your DESCRIBE permission on the cluster, or remove each permanently lost broker with \`streambus cluster leave ID --unclean\``
 }
