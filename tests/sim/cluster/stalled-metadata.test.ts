@@ -1,5 +1,5 @@
 // A broker whose fsyncs hang cannot apply metadata changes, so its clients must use other brokers.
-import { deleteTopicsApi } from '@streambus/protocol'
+import { deleteTopicsApi, ZERO_UUID } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { errorName } from '../../safety/session.ts'
 import { createPartition, untilIsr, valuesOf } from './partition-script.ts'
@@ -109,9 +109,26 @@ test('a broker that has missed the creation of a topic does not deny that it exi
     const connection = await cluster.session().client.node(3)
     const resumeSyncs = cluster.machine(3).disk.stallSyncs()
     await cluster.admin.createTopic({ name: 'orders', assignment: [[1]] })
-    const request = { topics: [{ name: 'orders' }], topicNames: [], timeoutMs: 5_000 }
+    const request = { topics: [{ name: 'orders', topicId: ZERO_UUID }], topicNames: [], timeoutMs: 5_000 }
     const remove = async () => errorName((await connection.send(deleteTopicsApi, request)).responses[0]?.errorCode)
     expect(await remove()).toBe('NOT_CONTROLLER')
     void cluster.sleep(100).then(resumeSyncs)
     expect([await remove(), await remove()]).toEqual(['NONE', 'UNKNOWN_TOPIC_OR_PARTITION'])
+  }))
+
+test('a broker that has missed the re-creation of a topic deletes the new one by its name', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const { topic } = await createPartition(cluster, 'orders', [1])
+    await cluster.healed()
+    const connection = await cluster.session().client.node(3)
+    const resumeSyncs = cluster.machine(3).disk.stallSyncs()
+    await cluster.admin.deleteTopic(topic)
+    await cluster.admin.createTopic({ name: 'orders', assignment: [[1]] })
+    void cluster.sleep(100).then(resumeSyncs)
+    await connection.send(deleteTopicsApi, {
+      topics: [{ name: 'orders', topicId: ZERO_UUID }],
+      topicNames: [],
+      timeoutMs: 5_000
+    })
+    expect(cluster.image.topicByName('orders')).toBeUndefined()
   }))

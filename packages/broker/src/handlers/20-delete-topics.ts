@@ -57,8 +57,10 @@ export function deleteTopicsHandler(
       const { image } = dependencies.controller
       const find = ({ name, topicId }: Wish): TopicImage | undefined =>
         name === null ? image.topicById(topicId) : image.topicByName(name)
-      // Clients take an unknown topic for a deleted one, and this broker may have missed its creation.
-      const isCertain = wishes.every(find) || (await dependencies.isUpToDate?.()) !== false
+      // Clients take an unknown topic for a deleted one, and this broker may have missed its creation. A name
+      // may also belong to a newer topic by now.
+      const isResolved = wishes.every(wish => wish.name === null && find(wish) !== undefined)
+      const isCertain = isResolved || (await dependencies.isUpToDate?.()) !== false
       const found = wishes.map(find)
       const repeated = repeats(wishes, found)
       const answer = ([i, wish]: readonly [number, Wish]): TopicAnswer | Promise<TopicAnswer> => {
@@ -66,10 +68,9 @@ export function deleteTopicsHandler(
         if (refusal !== null) return { ...wish, ...refusal }
         const denied = notAllowed(context.access, wish, found[i])
         if (denied !== null) return denied
-        if (found[i] === undefined && !isCertain) return { ...wish, ...NOT_CONFIRMED }
         const count = found[i]?.partitions.length ?? 0
         const mayGo = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
-        return mayGo ? remove(dependencies.controller, wish, found[i]) : { ...wish, ...THROTTLED }
+        return mayGo ? remove(dependencies.controller, wish, found[i], isCertain) : { ...wish, ...THROTTLED }
       }
       return { responses: await oneByOne(dependencies.clock, wishes.entries(), answer) }
     }
@@ -109,13 +110,19 @@ function notAllowed(access: Access, wish: Wish, topic: TopicImage | undefined): 
   return { name: isSeen ? name : null, topicId: wish.topicId, ...refusal }
 }
 
-async function remove(controller: Commands, wish: Wish, topic: TopicImage | undefined): Promise<TopicAnswer> {
+async function remove(
+  controller: Commands,
+  wish: Wish,
+  topic: TopicImage | undefined,
+  isCertain: boolean
+): Promise<TopicAnswer> {
   const answer = topic === undefined ? null : await controller.deleteTopic(topic.id)
   if (topic !== undefined && answer?.errorCode === Errors.NONE.code) {
     return { name: topic.name, topicId: topic.id, errorCode: Errors.NONE.code }
   }
   // Nobody may be able to delete it now: clients that take it for gone would leave it.
   if (answer !== null && answer.errorCode !== Errors.UNKNOWN_TOPIC_ID.code) return { ...wish, ...answer }
+  if (!isCertain) return { ...wish, ...NOT_CONFIRMED }
   const error = wish.name === null ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION
   const errorMessage = wish.name === null ? `no topic has the id ${wish.topicId}` : `topic ${wish.name} does not exist`
   return { ...wish, errorCode: error.code, errorMessage }
