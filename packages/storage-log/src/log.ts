@@ -226,7 +226,7 @@ export class Log {
   /**
    * Appends the validated batch in `bytes[start, end)`; base offset and leader epoch are set in place. Not durable yet:
    * see `requestSync`. Throws AppendRefused, and then nothing has changed; KAFKA_STORAGE_ERROR means that the disk is
-   * full (reads go on, a later append may succeed) or has failed (`onFatal` was called).
+   * full or unreadable (a later append may succeed), or that a write has failed (`onFatal` was called).
    */
   // oxlint-disable-next-line max-params -- once per produced batch: an options object more is an allocation more
   append(bytes: Buffer, start: number, end: number, batch: BatchSummary, options: AppendOptions): AppendResult {

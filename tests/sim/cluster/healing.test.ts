@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import type { Configs } from '../../safety/admin.ts'
 import type { PartitionRef } from '../../safety/session.ts'
+import type { NetworkPeers } from './parts.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -107,7 +108,8 @@ test('a pause during the restart after a power loss does not count as time in wh
     await cluster.stop('power', 3)
     cluster.start(3)
     // Broker 2 still has its connection to the previous process, and rejects this one.
-    const rejectedMs = () => cluster.machine(3).running?.peers.network.duplicateDetectedMs() ?? null
+    const rejectedMs = () =>
+      (cluster.machine(3).running?.peers as NetworkPeers | undefined)?.network.duplicateDetectedMs() ?? null
     await cluster.until(() => (rejectedMs() === null ? 'broker 3 is not rejected' : null), 500)
     cluster.network.cut('n2', 'n3')
     await cluster.sleep(300)

@@ -95,7 +95,7 @@ async function appendRange(
   try {
     while (endOffset < range.untilOffset && pack.sizeBytes + length < PACK_BYTES) {
       await pause()
-      const { batches, nextOffset } = readBatches(pinnedReplica(options, range), endOffset, range.untilOffset)
+      const { batches, nextOffset } = readBatches(pinnedReplica(options, range), endOffset, range)
       parts.push(batches)
       length += batches.length
       crc = crc32(batches, crc)
@@ -127,7 +127,7 @@ function pinnedReplica({ partitions, attemptId }: PackOptions, range: PackRange)
 }
 
 /** At least one batch, with verified CRCs. Where compaction has left none, an empty one stands for the gap. */
-function readBatches(replica: Replica, fromOffset: number, untilOffset: number) {
+function readBatches(replica: Replica, fromOffset: number, { untilOffset, leaderEpoch }: PackRange) {
   const read = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
   const all = Buffer.from(read.buffer ?? [])
   read.release()
@@ -135,7 +135,7 @@ function readBatches(replica: Replica, fromOffset: number, untilOffset: number) 
   let end = 0
   let before = { endOffset: 0, gapOffset: -1 }
   const segmentEnd = segmentEndAt(replica, fromOffset)
-  reconcileEpochs(replica, all)
+  reconcileEpochs(replica, all, leaderEpoch)
   walkBatches(all, (at, sizeBytes) => {
     const baseOffset = readBaseOffset(all, at)
     const endOffset = readLastOffset(all, at) + 1

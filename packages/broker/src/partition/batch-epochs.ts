@@ -7,11 +7,12 @@ import type { Replica } from './replica.ts'
  * Compares each batch with the log's leader epoch cache, whose file has a checksum. A sole replica cannot be repaired,
  * so it corrects the epoch in `batches`. Any other starts its repair and throws LogCorrupt.
  */
-export function reconcileEpochs(replica: Replica, batches: Buffer): void {
+export function reconcileEpochs(replica: Replica, batches: Buffer, leaderEpoch: number): void {
   const { log } = replica
   walkBatches(batches, at => {
     const baseOffset = readBaseOffset(batches, at)
-    const expected = log.epochOf(Math.max(baseOffset, log.logStartOffset))
+    // Crash recovery copies a corrupt epoch into the cache.
+    const expected = Math.min(leaderEpoch, log.epochOf(Math.max(baseOffset, log.logStartOffset)))
     const found = readLeaderEpoch(batches, at)
     if (expected < 0 || found === expected) return
     if (!replica.isAlone) {

@@ -115,7 +115,7 @@ function* readObject(
     try {
       const { buffer: batches } = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool })
       if (batches === null || (builder.sizeBytes > 0 && batches.length > room())) break
-      reconcileEpochs(replica, batches)
+      reconcileEpochs(replica, batches, leadership.epoch)
       // As in local reads, a sole replica passes a corrupt batch on, and consumers detect it by its CRC.
       builder.add(batches, replica.isAlone)
       if (builder.endOffset > untilOffset) throw new StoreError('corrupt', 'a local batch ends after its segment')

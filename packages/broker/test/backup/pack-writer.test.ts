@@ -7,10 +7,10 @@ import { Leadership } from '../../src/partition/leadership.ts'
 import { batchOf, newReplica, TOPIC_ID } from '../replication/replicas.ts'
 
 /** A sole replica with 30 batches of one record, ten in each segment. */
-function soleReplica() {
+function soleReplica(storedEpoch = 0) {
   const clock = new ManualClock()
   const { replica } = newReplica(clock, { flushPolicy: 'os' })
-  const leadership = new Leadership(replica, 0)
+  const leadership = new Leadership(replica, storedEpoch)
   const batch = batchOf('value')
   replica.log.updateConfig({ ...replica.log.config, segmentBytes: 10 * batch.length })
   for (let count = 0; count < 30; count++) leadership.appendOwn(batch)
@@ -69,3 +69,7 @@ test.each([2, 9, 10, 29])(
     if (remedyOffset < 30) expect((await packFrom(remedyOffset))?.problem).toBeNull()
   }
 )
+
+test("an epoch above the leader's is corrected although the epoch cache has it too", async () => {
+  expect(await soleReplica(64).packFrom(0)).toEqual(await soleReplica().packFrom(0))
+})
