@@ -8,6 +8,8 @@ import type { Scene } from './scene.ts'
 
 /** The longest chain of timeouts: a silent connection, a Raft election, a broker's session, and a fetch. */
 const COMMIT_MS_MAX = 10_000
+/** Fault sites also delay the core's brokers. This is their longest delay, that of an overdue ISR proposal. */
+const INJECTED_MS_MAX = 3_500
 const POLL_MS = 50
 /** A new leader needs a write of its own. */
 const RETRY_MS = 500
@@ -78,7 +80,7 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
   const { isr = [] } = cluster.partition(ledger) ?? {}
   // An ISR member that still fetches, but slowly, may hold up commits for `replica.lag.time.max.ms`.
   const mayLag = isr.some(id => cluster.tcp.slowLinks.has(nameOf(id)))
-  const limitMs = COMMIT_MS_MAX + (mayLag ? plan.lagMsMax : 0)
+  const limitMs = COMMIT_MS_MAX + (mayLag ? plan.lagMsMax : 0) + (plan.hasFaultSites ? INJECTED_MS_MAX : 0)
   // Several batches make the replicas roll a segment.
   const batchesMax = scene.random.pick([1, 6])
   let writtenEpoch: number | undefined
