@@ -2,6 +2,7 @@
 import { ShareConsumer } from '@streambus/client'
 import { incrementalAlterConfigsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
+import { applyDamage } from '../../safety/damage.ts'
 import { localOffset, type Replica } from './parts.ts'
 import { clientOf } from './queues/workers.ts'
 import { logged, nextCut } from './remote/backup-script.ts'
@@ -57,6 +58,31 @@ test.for([
 
 const KEPT_LOCALLY = { 'min.insync.replicas': '1', 'local.retention.bytes': '-1' }
 
+/** Broker 4 is down with the records `lost`, and the remote log has others at their offsets. */
+async function diverge(cluster: SimCluster, lost: string): Promise<TieredPartition> {
+  const orders = await TieredPartition.create(cluster, [4, 5], KEPT_LOCALLY)
+  await orders.write('abc')
+  await orders.uploaded('0-2')
+  await cluster.stop('graceful', 5)
+  cluster.store.faultOf = () => 'unavailable'
+  await orders.write(lost)
+  await electUnclean(cluster, orders, 5)
+  cluster.store.faultOf = () => null
+  await orders.write('wxyz')
+  await orders.until(() => orders.storedLetters(), 'abcwxy')
+  return orders
+}
+
+test('a diverged unclean leader whose log is too corrupt to truncate continues after the remote end', () =>
+  withTiering(async cluster => {
+    const orders = await diverge(cluster, 'defgh')
+    const damage = { kind: 'flip', path: segment(4), position: 9, bit: 7 } as const
+    await electUnclean(cluster, orders, 4, () => applyDamage(cluster.machine(4).disk, damage))
+    await orders.write('k')
+    expect(await orders.readLetters()).toBe('abcwxyk')
+    expect(savedLetters(cluster, 4)).toMatch(/d+e+f+g+h/)
+  }))
+
 test.for([
   { lost: 'defgh', failing: null },
   { lost: 'd', failing: null },
@@ -64,16 +90,7 @@ test.for([
   { lost: 'defgh', failing: 'orders-0/log-start' }
 ])('a diverged unclean leader saves $lost and keeps the remote records (ENOSPC: $failing)', ({ lost, failing }) =>
   withTiering(async cluster => {
-    const orders = await TieredPartition.create(cluster, [4, 5], KEPT_LOCALLY)
-    await orders.write('abc')
-    await orders.uploaded('0-2')
-    await cluster.stop('graceful', 5)
-    cluster.store.faultOf = () => 'unavailable'
-    await orders.write(lost)
-    await electUnclean(cluster, orders, 5)
-    cluster.store.faultOf = () => null
-    await orders.write('wxyz')
-    await orders.until(() => orders.storedLetters(), 'abcwxy')
+    const orders = await diverge(cluster, lost)
     await electUnclean(cluster, orders, 4, () => {
       if (failing !== null) cluster.machine(4).disk.failNext('open', { code: 'ENOSPC', path: failing })
     })

@@ -38,8 +38,8 @@ export interface RoleHost {
 }
 
 /**
- * Makes the replica leader or follower, as the metadata says. `awaited`: see Leadership. Throws DiskError if a leader
- * cannot continue its remote log; the replica must be closed then.
+ * Makes the replica leader or follower, as the metadata says. `awaited`: see Leadership. Throws DiskError or
+ * LogCorrupt if a leader cannot continue its remote log; the replica must be closed then.
  */
 export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awaited: Set<Leadership>): void {
   const { nodeId, replication } = host

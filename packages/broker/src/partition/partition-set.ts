@@ -390,8 +390,7 @@ export class PartitionSet {
       // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
       if (error instanceof DiskError) this.#waiting.add(entry.id)
-      if (error instanceof LogCorrupt || error instanceof ReplicaLost)
-        this.#damaged.set(keyOf(entry, image), { topicId: entry.id, index, unreadableEpoch: image.leaderEpoch })
+      if (error instanceof LogCorrupt || error instanceof ReplicaLost) this.#markUnreadable(entry, image)
       mark('a replica cannot be opened')
       this.#options.onOffline(entry.name, index, error)
       return null
@@ -404,11 +403,16 @@ export class PartitionSet {
       applyRole(held, image, this.#options, this.#awaited)
       return held
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error
+      if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
+      if (error instanceof LogCorrupt) this.#markUnreadable(entry, image)
       // A failed truncation may have closed it already.
       if (!held.replica.isGone) this.#closeForRecovery(entry, held, error)
       return null
     }
+  }
+
+  #markUnreadable(entry: TopicEntry, { index, leaderEpoch }: PartitionImage): void {
+    this.#damaged.set(keyOf(entry, { index }), { topicId: entry.id, index, unreadableEpoch: leaderEpoch })
   }
 
   #takeOffline(topic: string, index: number, error: Error): void {
