@@ -1,5 +1,6 @@
 // Reads records from the segments of one log, and takes segments that cannot be read out of service for a while.
 import { type Clock, DiskError } from '@streambus/base'
+import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@streambus/protocol/records'
 import { LogCorrupt } from './errors.ts'
 import type { ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
@@ -36,7 +37,7 @@ export class LogReader implements ReadHost {
   /** From the first segment that has something at or after `fromOffset`. Throws as `attempt`. */
   read(options: ReadOptions): ReadResult {
     const found = this.attempt(() => this.#read(options))
-    if (this.#check !== null && found.buffer !== null) this.#checkLast(found)
+    if (this.#check !== null && found.buffer !== null) this.#checkLast(found, found.buffer)
     return found
   }
 
@@ -89,7 +90,9 @@ export class LogReader implements ReadHost {
   }
 
   /** Only what is damaged is withheld: the rest of its segment can be read. */
-  #checkLast(found: ReadResult): void {
+  #checkLast(found: ReadResult, batches: Buffer): void {
+    // Recent batches are not verified, and a consumer's own CRC check would not notice a corrupt base offset.
+    if (!isInOrder(batches, this.#lastIn as Segment)) this.distrust()
     const position = this.#lastPosition
     const check = (): LogCorrupt | null =>
       this.#check?.of.damageIn(this.#lastIn as Segment, position, position + found.bytes) ?? null
@@ -136,6 +139,15 @@ export class LogReader implements ReadHost {
     }
     return bytes
   }
+}
+
+function isInOrder(batches: Buffer, { baseOffset, endOffset }: Segment): boolean {
+  let nextOffset = baseOffset
+  for (let at = 0; at + HEADER_BYTES <= batches.length; at += Math.max(HEADER_BYTES, readSizeInBytes(batches, at))) {
+    if (readBaseOffset(batches, at) < nextOffset) return false
+    nextOffset = readLastOffset(batches, at) + 1
+  }
+  return nextOffset <= endOffset
 }
 
 /** Not a want of descriptors, which passes. */

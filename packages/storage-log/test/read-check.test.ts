@@ -145,3 +145,12 @@ test.each([4, 6])('a truncation does not keep a batch whose corrupt base offset 
   expect(() => log.truncateTo(3)).toThrow('overlap')
   expect(log.logEndOffset).toBe(count)
 })
+
+test.each([1, 3])('a corrupt base offset is withheld although the %i batches were just written', count => {
+  const disk = newDisk()
+  const { log } = openLog(disk)
+  watch(log, [], true)
+  for (let i = 0; i < count; i++) append(log)
+  disk.flipBit(FIRST, 5, 5)
+  expect(read(log, 0)).toBe('LogCorrupt')
+})
