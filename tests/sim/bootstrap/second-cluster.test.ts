@@ -65,6 +65,44 @@ test.for<readonly [string, readonly string[], RegExp | null]>([
   })
 )
 
+test.for([0, 0.1, 0.25, 1])('a voter without its durable mark, and with %d of its log, waits for the others', share =>
+  withRecords(3, async (cluster, settings, at) => {
+    await cluster.stop('kill', 1, 2, 3)
+    const path = `${METADATA}/log/${'1'.padStart(20, '0')}.log`
+    const usedBytes = cluster
+      .machine(1)
+      .readFile(path)
+      .findLastIndex(byte => byte !== 0)
+    if (share < 1) cluster.damage(1, { kind: 'truncate', path, sizeBytes: Math.floor(share * usedBytes) })
+    cluster.damage(1, { kind: 'delete', path: `${METADATA}/log.durable` })
+    settings['cluster.join'] = ''
+    // The second start finds a new mark.
+    for (let starts = 0; starts < 2; starts++) {
+      await cluster.stop('kill', 1)
+      cluster.start(1)
+      await cluster.sleep(3_000)
+      expect(cluster.machine(1).isServing).toBe(false)
+    }
+    cluster.start(2, 3)
+    await expectRejoined(cluster, at)
+  })
+)
+
+test('a voter that has lost its log and its durable mark does not elect one that lacks committed entries', () =>
+  withRecords(3, async cluster => {
+    await cluster.stop('graceful', 3)
+    await cluster.admin.createTopic({ name: 'late', assignment: [[2]] })
+    await cluster.stop('kill', 1, 2)
+    cluster.damage(1, { kind: 'delete', path: `${METADATA}/log` })
+    cluster.damage(1, { kind: 'empty', path: `${METADATA}/log.durable` })
+    cluster.start(1, 3)
+    await cluster.sleep(5_000)
+    expect(cluster.controllerId).toBeNull()
+    cluster.start(2)
+    await cluster.healed()
+    expect(cluster.image.topicByName('late')).toBeDefined()
+  }))
+
 /** Broker 1 loses its disk and creates a cluster while the other members are down. */
 async function createSecondCluster(cluster: SimCluster, settings: Settings): Promise<void> {
   await cluster.stop('kill', 1, 2, 3)

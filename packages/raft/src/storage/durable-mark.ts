@@ -19,10 +19,14 @@ export class DurableMark {
   #syncTimer: Timer | null = null
   #isClosed = false
   readonly offset: number
+  /** The file is new, or both slots are corrupt. */
+  readonly isBlank: boolean
 
   constructor(disk: Disk, path: string) {
     this.#file = disk.open(path, { create: true })
-    this.offset = Math.max(0, ...Array.from({ length: SLOTS }, (_, slot) => this.#read(slot)))
+    const offset = Math.max(...Array.from({ length: SLOTS }, (_, slot) => this.#read(slot)))
+    this.offset = Math.max(0, offset)
+    this.isBlank = offset < 0
   }
 
   /** Everything below `offset` is durable. */
@@ -63,6 +67,6 @@ export class DurableMark {
     const bytes = Buffer.alloc(VALUE_BYTES + 4)
     const count = this.#file.read(bytes, slot * SLOT_BYTES)
     const isValid = count === bytes.length && bytes.readUInt32BE(VALUE_BYTES) === crc32c(bytes.subarray(0, VALUE_BYTES))
-    return isValid ? Number(bytes.readBigUInt64BE()) : 0
+    return isValid ? Number(bytes.readBigUInt64BE()) : -1
   }
 }

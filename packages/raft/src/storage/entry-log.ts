@@ -84,8 +84,9 @@ export class EntryLog {
       })
       isOpen = true
       this.#checkReach()
-      // What recovery accepts it has synced.
-      this.#mark.write(this.#log.logEndOffset)
+      // What recovery accepts it has synced. A new mark is fsynced, so that a blank one always means corruption.
+      if (this.#mark.isBlank) this.#mark.reset(this.#log.logEndOffset)
+      else this.#mark.write(this.#log.logEndOffset)
     } catch (error) {
       this.#mark.close()
       throw error
@@ -98,6 +99,13 @@ export class EntryLog {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
     return mark.offset - 1
+  }
+
+  /** Nothing shows whether the log has lost entries. */
+  static lacksMark(disk: Disk, directory: string): boolean {
+    const mark = new DurableMark(disk, markPath(directory))
+    mark.close()
+    return mark.isBlank
   }
 
   /** Whether the log or its durable mark exists. */

@@ -59,8 +59,12 @@ export class Opening {
   /** Throws LogCorrupt when the only voter has lost something; DiskError. */
   open(): OpenedLog {
     const { vote, isSnapshotDamaged } = this.#known
+    // A log that has lost its tail may even show this node as the only voter.
+    const isUnproven = !vote.isAlone && vote.term > 0 && EntryLog.lacksMark(this.#options.disk, this.#directory)
+    const recoverTo = isUnproven ? this.#suspendVoting() : vote.recoverTo
+    if (isUnproven) this.#options.onDamage?.(`${this.#directory}.durable is missing or corrupt`)
     try {
-      const whole = this.#openWhole()
+      const whole = { ...this.#openWhole(), recoverTo }
       const opened = vote.isAlone ? this.#withCopied(whole) : whole
       if (isSnapshotDamaged) this.#options.onDamage?.(`${this.#snapshotsPath}: ${REPLACED}`)
       return opened
@@ -168,14 +172,9 @@ export class Opening {
 
   #startOver(error: LogCorrupt): OpenedLog {
     const { disk, onDamage } = this.#options
-    const { vote, voteFile, isSnapshotDamaged } = this.#known
+    const { isSnapshotDamaged } = this.#known
     const snapshot = this.#snapshot
-    // After a power cut the mark may be behind, and it may be damaged itself.
-    const lastStored = (findLastBatch(disk, this.#directory)?.endOffset ?? 0) - 1
-    const reach = Math.max(EntryLog.reachOf(disk, this.#directory), lastStored)
-    const recoverTo = { index: Math.max(reach, vote.recoverTo?.index ?? 0, snapshot.index), term: vote.term }
-    // Before anything moves: a crash in between must not leave a voter that has forgotten.
-    voteFile.write({ ...vote, recoverTo })
+    const recoverTo = this.#suspendVoting()
     const aside = this.#setAside()
     disk.syncDirectory(this.#options.directory)
     EntryLog.forget(disk, this.#directory)
@@ -185,6 +184,20 @@ export class Opening {
     const log = this.#openLog(this.#directory)
     log.restartAfter(snapshot)
     return { log, entries: [], snapshot, recoverTo }
+  }
+
+  /** Stores and returns the position that a leader has to confirm before this node votes again. */
+  #suspendVoting(): Position {
+    const { disk } = this.#options
+    const { vote, voteFile } = this.#known
+    // After a power cut the mark may be behind, and it may be damaged itself.
+    const lastBatch = disk.exists(this.#directory) ? findLastBatch(disk, this.#directory) : null
+    const lastStored = (lastBatch?.endOffset ?? 0) - 1
+    const reach = Math.max(EntryLog.reachOf(disk, this.#directory), lastStored)
+    const recoverTo = { index: Math.max(reach, vote.recoverTo?.index ?? 0, this.#snapshot.index), term: vote.term }
+    // Before anything moves: a crash in between must not leave a voter that has forgotten.
+    voteFile.write({ ...vote, recoverTo })
+    return recoverTo
   }
 
   #setAside(): string {
