@@ -88,21 +88,6 @@ test.for([0, 0.1, 0.25, 1])('a voter without its durable mark, and with %d of it
   })
 )
 
-test('a voter that has lost its log and its durable mark does not elect one that lacks committed entries', () =>
-  withRecords(3, async cluster => {
-    await cluster.stop('graceful', 3)
-    await cluster.admin.createTopic({ name: 'late', assignment: [[2]] })
-    await cluster.stop('kill', 1, 2)
-    cluster.damage(1, { kind: 'delete', path: `${METADATA}/log` })
-    cluster.damage(1, { kind: 'empty', path: `${METADATA}/log.durable` })
-    cluster.start(1, 3)
-    await cluster.sleep(5_000)
-    expect(cluster.controllerId).toBeNull()
-    cluster.start(2)
-    await cluster.healed()
-    expect(cluster.image.topicByName('late')).toBeDefined()
-  }))
-
 /** Broker 1 loses its disk and creates a cluster while the other members are down. */
 async function createSecondCluster(cluster: SimCluster, settings: Settings): Promise<void> {
   await cluster.stop('kill', 1, 2, 3)

@@ -358,3 +358,16 @@ test('planted: the durable mark is never fsynced', async () => {
   zero(place.disk, place.lastAt, place.end - place.lastAt)
   expect((await open(place)).stored.recoverTo?.index).toBe(3)
 })
+
+test.each([true, false])('a node without its durable mark does not vote (it has its log: %s)', async hasLog => {
+  const place = newPlace()
+  const opened = await open(place)
+  await opened.storage.found(THREE, [Buffer.from('state')])
+  await write(place, opened, [command(2, 1), command(3, 1)], 5)
+  place.disk.kill()
+  place.disk.unlink('/raft/log.durable')
+  if (!hasLog) place.disk.removeDirectory('/raft/log')
+  const again = await open(place)
+  expect(again.stored.recoverTo).toEqual({ index: hasLog ? 3 : 1, term: 5 })
+  expect(positions(again)).toEqual(hasLog ? ['2@1', '3@1'] : [])
+})
