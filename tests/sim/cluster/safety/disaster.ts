@@ -97,7 +97,12 @@ export class Disaster {
   async #verify(bucket: Bucket): Promise<void> {
     const { cluster, count } = this.#context
     await this.#open(bucket)
-    for (const { sequence, term } of await listCuts(cluster.store.open(STORE_URL))) {
+    const cuts = await listCuts(cluster.store.open(STORE_URL))
+    const paths = [...bucket.keys()]
+    const arrivalOf = (key: string): number => paths.indexOf(`${STORE_URL}/${key}`)
+    for (const { key, sequence, term } of cuts) {
+      // A deposed controller's PUT has arrived after its successor's cut. The next collection deletes it.
+      if (cuts.some(other => other.key > key && other.term > term && arrivalOf(other.key) < arrivalOf(key))) continue
       const saved = await this.#open(bucket, `cut-${sequence}-${term}`)
       const plan = planOf(saved, { brokerIds: saved.brokerIds, restoreId: '' })
       const remote = await saved.cut?.checkRemote({ plan, isDeep: true, onBytes() {} })
