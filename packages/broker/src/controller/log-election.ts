@@ -169,7 +169,9 @@ function extendsLog(log: LogReport, other: LogReport, partition: PartitionImage)
     return isPrefixOfUncleanWinner(log, partition) && (other.endOffset === 0 || hasLastRecordOf(log, other))
   }
   if (log.highWatermark >= other.endOffset) return true
-  return hasLastRecordOf(log, other)
+  // An empty log may not know its epoch. Its offsets were committed, so the last leader's log continues them.
+  const isWithoutEpoch = (other.deletedEpoch ?? other.lastEpoch) < 0
+  return (isWithoutEpoch && log.lastEpoch === partition.leaderEpoch - 1) || hasLastRecordOf(log, other)
 }
 
 /**

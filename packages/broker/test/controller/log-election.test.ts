@@ -55,6 +55,12 @@ describe('after a full stop', () => {
     expect(run(ALL, { 1: reportOf([0, 77]), 2: FULL })).toMatchObject({ leader: 2, eligible: [3] })
   })
 
+  test("an empty log without an epoch loses only to a longer one of the last leader's epoch", () => {
+    const leaderWith = (log: Log) =>
+      run({ replicas: [1, 2], eligible: [1] }, { 1: { ...reportOf([]), endOffset: 2 }, 2: reportOf(log) }).leader
+    expect([leaderWith([0, 4, 4]), leaderWith([0, 3, 3])]).toEqual([2, 1])
+  })
+
   test('with flush.policy=os every eligible log is compared', () => {
     expect(run(ALL, { 1: SHORT, 2: SHORT }, { mayForget: true }).leader).toBe(-1)
     expect(run(ALL, { 1: SHORT, 2: SHORT, 3: FULL }, { mayForget: true }).leader).toBe(3)
