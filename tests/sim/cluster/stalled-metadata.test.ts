@@ -132,3 +132,12 @@ test('a broker that has missed the re-creation of a topic deletes the new one by
     })
     expect(cluster.image.topicByName('orders')).toBeUndefined()
   }))
+
+test('a controller whose fsyncs hang, and that reaches only one of two other voters, transfers its leadership', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    cluster.network.cut('n1', 'n3')
+    cluster.machine(1).disk.stallSyncs()
+    void cluster.admin.createTopic({ name: 'orders', assignment: [[2]] })
+    await cluster.sleep(4_000)
+    expect(cluster.controllerId).toBe(2)
+  }))

@@ -99,7 +99,10 @@ export class Membership {
         appliedIndex < Math.max(commitIndex, this.#pollControllerIndex()) && appliedIndex === lastAppliedIndex
       const checks = isStalled ? stalledChecks + 1 : 0
       this.#watchStall(appliedIndex, checks)
-      if (isStalled && role === 'leader' && checks % STALL.transferChecks === 0) void quorum.handOver()
+      // A leader that reaches only a bare majority needs its own fsync, so nothing is committed that it could apply.
+      const syncChecks = Math.floor(this.#syncRunningMs / STALL.checkMs)
+      const blockedChecks = isStalled ? checks : syncChecks
+      if (role === 'leader' && blockedChecks > 0 && blockedChecks % STALL.transferChecks === 0) void quorum.handOver()
       if (checks === STALL.refuseChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
       else if (!isStalled && stalledChecks >= STALL.refuseChecks) onMetadataStalled(false)
     })
@@ -110,8 +113,8 @@ export class Membership {
    * follower of no commit until it has acknowledged its first entry from that leader.
    */
   #pollControllerIndex(): number {
-    const { clock, quorum, network, liveness } = this.#options
-    if ((quorum.files?.syncRunningMs(clock.monotonicMs()) ?? 0) < STALL.checkMs) return -1
+    const { network, liveness } = this.#options
+    if (this.#syncRunningMs < STALL.checkMs) return -1
     const leader = liveness.remoteLeader()
     if (leader !== null) {
       sendRpc(network.calls, leader, { name: 'catchUp', args: [] }, STALL.checkMs).then(
@@ -121,6 +124,11 @@ export class Membership {
       )
     }
     return this.#controllerIndex
+  }
+
+  get #syncRunningMs(): number {
+    const { clock, quorum } = this.#options
+    return quorum.files?.syncRunningMs(clock.monotonicMs()) ?? 0
   }
 
   /** A full disk can still be read, and the consumers of a partition with one replica have no other broker. */
