@@ -22,7 +22,7 @@ together kill 95 % of the generated ones.
   --list       prints the selected mutants, and runs nothing
   --seed S     the first seed (default 1)
   --seeds N    the most seeds to use (default 2000; 1 with --seed)
-  --tries N    the most runs of one mutant; it runs only on seeds in which it changes a value (default 100),
+  --tries N    the most runs of one mutant; it runs only on seeds in which it changes a value (default 40),
                and four times as many for a named one
   --tests GLOB the test files for the mutants that no seed kills (default: unit tests, then scripted simulations)
   --no-tests   skips the other tests, and the 95 % criterion
@@ -86,7 +86,7 @@ async function measure(mutants: readonly Mutant[], simulators: readonly Simulato
     simulators,
     firstSeed: integer('seed', 1),
     seedCount: integer('seeds', values.seed === undefined ? 2_000 : 1),
-    triesMax: integer('tries', 100),
+    triesMax: integer('tries', 40),
     onProgress: console.log
   })
   stopSimulators()

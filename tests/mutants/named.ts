@@ -243,7 +243,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'a controller whose fsync hangs stays the controller',
     file: 'cluster/membership.ts',
     within: '#watchStall',
-    text: 'checks % STALL.transferChecks === 0',
+    text: 'blockedChecks % STALL.transferChecks === 0',
     replacement: 'false'
   },
   {
