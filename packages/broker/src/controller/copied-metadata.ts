@@ -114,7 +114,13 @@ async function read(options: CopiedMetadataOptions, { path, properties }: Home) 
   const { nodeId, clusterId, directoryId } = properties
   const directory = `${path}/${METADATA_DIRECTORY}`
   const identity = { cluster: clusterId, id: `${nodeId}-${directoryId}` }
-  const { storage, stored, pieces } = await DiskStorage.open({ ...options, directory, identity, onFatal })
+  const { storage, stored, pieces } = await DiskStorage.open({
+    ...options,
+    directory,
+    identity,
+    onFatal,
+    isBackup: true
+  })
   storage.closeUnclean()
   if (stored.recoverTo !== null) throw new Error(`${directory} lacks entries that only other brokers have`)
   const codec = new RecordCodec()

@@ -32,6 +32,8 @@ export interface DiskStorageOptions {
   readonly makeRoom?: () => boolean
   /** Something that was durable is damaged; the node fetches it again, and does not vote until then. */
   readonly onDamage?: (what: string) => void
+  /** The files are from a backup, which has no durable mark. The caller must not run a node on them. */
+  readonly isBackup?: boolean
   /** The probe for the entry log. */
   readonly probe?: LogProbe
   readonly snapshotProbe?: SnapshotProbe

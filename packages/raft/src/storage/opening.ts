@@ -23,6 +23,7 @@ export interface OpeningOptions {
   readonly makeRoom?: () => boolean
   readonly onDamage?: (what: string) => void
   readonly probe?: LogProbe
+  readonly isBackup?: boolean
 }
 
 export interface Known {
@@ -60,7 +61,8 @@ export class Opening {
   open(): OpenedLog {
     const { vote, isSnapshotDamaged } = this.#known
     // A log that has lost its tail may even show this node as the only voter.
-    const isUnproven = !vote.isAlone && vote.term > 0 && EntryLog.lacksMark(this.#options.disk, this.#directory)
+    const needsMark = !vote.isAlone && vote.term > 0 && this.#options.isBackup !== true
+    const isUnproven = needsMark && EntryLog.lacksMark(this.#options.disk, this.#directory)
     const recoverTo = isUnproven ? this.#suspendVoting() : vote.recoverTo
     if (isUnproven) this.#options.onDamage?.(`${this.#directory}.durable is missing or corrupt`)
     try {
