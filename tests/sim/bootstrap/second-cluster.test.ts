@@ -169,6 +169,12 @@ async function declareOthersLost(cluster: SimCluster, settings: Settings, surviv
   }
 }
 
+test('a survivor whose vote was suspended also serves after its next restart', () =>
+  withRecords(2, async (cluster, settings) => {
+    cluster.machine(2).disk.unlink(`${METADATA}/log.durable`)
+    await declareOthersLost(cluster, settings, 2)
+  }))
+
 test.for([2, 3])('the lost voters of %i brokers do not start on their old data', LIMIT, async brokers => {
   const run = withRecords(brokers, async (cluster, settings) => {
     await declareOthersLost(cluster, settings, brokers)

@@ -9,7 +9,7 @@ export interface LostVotersOptions {
   readonly disk: Disk
   /** The metadata directory. */
   readonly directory: string
-  readonly storage: Pick<DiskStorage, 'write'>
+  readonly storage: Pick<DiskStorage, 'write' | 'recovered'>
   readonly stored: OpenedStorage['stored']
   /** This broker's member id and advertised address. */
   readonly own: { readonly id: NodeId; readonly address: string }
@@ -49,6 +49,8 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
   // next start completes the removal from the file.
   const removed = new Set([...recorded, ...others.map(({ id }) => directoryIdOf(id))])
   replaceWhole(disk, `${directory}/${FILE}`, Buffer.from([...removed].join('\n')))
+  // No leader is left that could end a suspension of this broker's vote.
+  if (stored.recoverTo !== null) storage.recovered()
   const last = entries.at(-1) ?? snapshot
   // No other member has used this term.
   const term = Math.max(vote.term, last.term) + 1

@@ -11,6 +11,7 @@ async function goOn(lost: string[], voters = ['1-a']) {
   const stored: LostVotersOptions['stored'] = { vote: { term: 6, vote: '1-a' }, snapshot, entries, recoverTo: null }
   const written: unknown[] = []
   const storage = {
+    recovered() {},
     write(write: unknown, durable: () => void) {
       written.push(write)
       queueMicrotask(durable)
@@ -52,10 +53,14 @@ test('a crash during the membership write keeps the lost voters, and the next st
   const stored = { vote: { term: 6, vote: null }, snapshot, entries: [], recoverTo: null }
   const options = { disk, directory: '/metadata', stored, own: member('2-b') }
   // The process crashes before the write completes.
-  void withoutLostVoters({ ...options, storage: { write() {} }, lost: new Set(['a']) })
+  void withoutLostVoters({ ...options, storage: { recovered() {}, write() {} }, lost: new Set(['a']) })
   expect(removedVoters(disk, '/metadata')).toEqual(['a'])
 
-  const next = await withoutLostVoters({ ...options, storage: { write: (_, durable) => durable() }, lost: new Set() })
+  const next = await withoutLostVoters({
+    ...options,
+    storage: { recovered() {}, write: (_, durable) => durable() },
+    lost: new Set()
+  })
   expect(next.entries).toMatchObject([{ membership: { voters: [member('2-b')] } }])
   expect(removedVoters(disk, '/metadata')).toEqual(['a'])
 })
