@@ -141,3 +141,16 @@ test('a controller whose fsyncs hang, and that reaches only one of two other vot
     await cluster.sleep(4_000)
     expect(cluster.controllerId).toBe(2)
   }))
+
+test('a controller keeps its leadership while the fsyncs of all voters are equally slow', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const termOf = () => cluster.machine(1).running?.quorum.status.term
+    const term = termOf()
+    const resumes = cluster.ids.map(id => cluster.machine(id).disk.stallSyncs())
+    const created = cluster.admin.createTopic({ name: 'orders', assignment: [[2]] })
+    await cluster.sleep(2_600)
+    for (const resume of resumes) resume()
+    await created
+    await cluster.sleep(1_000)
+    expect(termOf()).toBe(term)
+  }))

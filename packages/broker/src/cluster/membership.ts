@@ -91,16 +91,15 @@ export class Membership {
    * stale metadata, and on the controller all further commands wait. A single broker commits only what it has fsynced.
    * This has its own timer because `reconcile` waits for commands, too.
    */
-  #watchStall(lastAppliedIndex: number, stalledChecks: number): void {
+  #watchStall(lastAppliedIndex: number, stalledChecks: number, lastSyncChecks = 0): void {
     const { clock, quorum, onMetadataStalled } = this.#options
     this.#stallTimer = clock.after(STALL.checkMs, () => {
       const { role, appliedIndex, commitIndex } = quorum.status
       const isStalled =
         appliedIndex < Math.max(commitIndex, this.#pollControllerIndex()) && appliedIndex === lastAppliedIndex
       const checks = isStalled ? stalledChecks + 1 : 0
-      this.#watchStall(appliedIndex, checks)
-      // A leader that reaches only a bare majority needs its own fsync, so nothing is committed that it could apply.
-      const syncChecks = Math.floor(this.#syncRunningMs / STALL.checkMs)
+      const syncChecks = this.#blocksCommit() ? (appliedIndex === lastAppliedIndex ? lastSyncChecks : 0) + 1 : 0
+      this.#watchStall(appliedIndex, checks, syncChecks)
       const blockedChecks = isStalled ? checks : syncChecks
       if (role === 'leader' && blockedChecks > 0 && blockedChecks % STALL.transferChecks === 0) void quorum.handOver()
       if (checks === STALL.refuseChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
@@ -124,6 +123,18 @@ export class Membership {
       )
     }
     return this.#controllerIndex
+  }
+
+  /**
+   * The next commit lacks only this leader's own fsync, as when it reaches a bare majority. If the followers' disks are
+   * just as slow, a leadership transfer would not help, and each successor would repeat it.
+   */
+  #blocksCommit(): boolean {
+    if (this.#syncRunningMs < STALL.checkMs) return false
+    const { quorum } = this.#options
+    const { voters, commitIndex } = quorum.status
+    // The leader's own index includes the entries that it has not fsynced.
+    return voters.filter(voter => quorum.lastIndexOf(voter) > commitIndex).length > voters.length / 2
   }
 
   get #syncRunningMs(): number {
