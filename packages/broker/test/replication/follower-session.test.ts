@@ -311,8 +311,8 @@ test('a session that closes reports no partition as a success', async () => {
 })
 
 test.each([
-  { batch: 'last', index: 2, byte: 3, bytesMax: 1_000 },
-  { batch: 'only', index: 0, byte: 7, bytesMax: 1 }
+  { batch: 'last', index: 1, bytesMax: 2 * batchOf('a').length },
+  { batch: 'only', index: 0, bytesMax: 1 }
 ])('a flipped bit in the base offset of the $batch batch of a response is not taken for a gap', async each => {
   const clock = new ManualClock()
   const { disk, replica } = newReplica(clock)
@@ -320,8 +320,9 @@ test.each([
   replica.watchDamage()
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
-  for (const value of ['a', 'b', 'c']) leadership.appendOwn(batchOf(value))
-  disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, each.index * batchOf('a').length + each.byte, 0)
+  for (const value of 'abcde') leadership.appendOwn(batchOf(value))
+  // The offset stays within the segment, or the leader would reject the first request already.
+  disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, each.index * batchOf('a').length + 7, 1)
   const { following, follower } = setup()
   const sessions = served(clock, leadership)
   const response = await ask(sessions, [following.request(each.bytesMax)])
