@@ -153,7 +153,7 @@ test.each([
   ['keeps its log start in the ISR, where it can be elected', 1, rolesOf([1, 2]), 2],
   ['keeps its log start in the ELR, where it can be elected', 1, { ...rolesOf([1]), eligible: [2] }, 2]
 ])('an empty follower %s', async (_, uncleanEpoch, roles, logStartOffset) => {
-  const [leader, follower] = [replicaWith(0, 3, 3), replicaWith(2, 2, 2)]
+  const [leader, follower] = [replicaWith(0, 2, 3), replicaWith(2, 2, 2)]
   leader.uncleanEpoch = uncleanEpoch
   await follow(leader, follower, roles)
   expect([follower.log.logStartOffset, follower.log.logEndOffset]).toEqual([logStartOffset, 3])
