@@ -9,6 +9,7 @@ import type { Config } from '../config/load.ts'
 import { identityIn, type MetaProperties } from '../controller/meta-properties.ts'
 import { knowsItsQuorum } from '../controller/metadata-home.ts'
 import type { Log } from '../observability/log.ts'
+import { atMost } from '../scheduling/sleep.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkLogDirs } from './open-directories.ts'
 import { throwIfAborted } from './start-cancelled.ts'
@@ -191,10 +192,8 @@ async function refuseOthers(
     const advice = `this broker stays in its cluster; check ${seedSetting}, and whether that broker has lost its disk`
     log().warn(`${mismatch}: ${advice}`, { event: 'foreign_cluster' })
   }
-  const timeout = Promise.withResolvers<void>()
-  const timer = clock.after(timeoutMs, timeout.resolve)
   // After a rejection `isWaiting` stays true, so that a broker that exits logs no advice to stay.
-  await Promise.race([Promise.all(seeds.map(check)), timeout.promise]).finally(() => timer.cancel())
+  await atMost(clock, timeoutMs, Promise.all(seeds.map(check)))
   isWaiting = false
 }
 
