@@ -79,7 +79,12 @@ function watchFollowers(broker: WatchedBroker): void {
 }
 
 // oxlint-disable-next-line unbound-method -- each is applied to its object below
-const [{ connect }, { update }] = [NetworkPeers.prototype, Leadership.prototype]
+const [{ connect }, { update }, { add }, { fetch }] = [
+  NetworkPeers.prototype,
+  Leadership.prototype,
+  Fetcher.prototype,
+  TcpLeaderLink.prototype
+]
 NetworkPeers.prototype.connect = function (this: NetworkPeers, local) {
   if (seed !== null) watch(seed, this, local)
   return connect.call(this, local)
@@ -88,8 +93,6 @@ Leadership.prototype.update = function (this: Leadership, roles, host) {
   onLeadership.get(host)?.(this)
   update.call(this, roles, host)
 }
-// oxlint-disable-next-line unbound-method -- each is applied to its object below
-const [{ add }, { fetch }] = [Fetcher.prototype, TcpLeaderLink.prototype]
 Fetcher.prototype.add = function (this: Fetcher, following) {
   onFollowing?.(following)
   add.call(this, following)
