@@ -65,16 +65,21 @@ test.for<readonly [string, readonly string[], RegExp | null]>([
   })
 )
 
+/** Broker 1 keeps `share` of its Raft log, and loses its durable mark. */
+function loseMetadataTail(cluster: SimCluster, share: number): void {
+  const path = `${METADATA}/log/${'1'.padStart(20, '0')}.log`
+  const usedBytes = cluster
+    .machine(1)
+    .readFile(path)
+    .findLastIndex(byte => byte !== 0)
+  if (share < 1) cluster.damage(1, { kind: 'truncate', path, sizeBytes: Math.floor(share * usedBytes) })
+  cluster.damage(1, { kind: 'delete', path: `${METADATA}/log.durable` })
+}
+
 test.for([0, 0.1, 0.25, 1])('a voter without its durable mark, and with %d of its log, waits for the others', share =>
   withRecords(3, async (cluster, settings, at) => {
     await cluster.stop('kill', 1, 2, 3)
-    const path = `${METADATA}/log/${'1'.padStart(20, '0')}.log`
-    const usedBytes = cluster
-      .machine(1)
-      .readFile(path)
-      .findLastIndex(byte => byte !== 0)
-    if (share < 1) cluster.damage(1, { kind: 'truncate', path, sizeBytes: Math.floor(share * usedBytes) })
-    cluster.damage(1, { kind: 'delete', path: `${METADATA}/log.durable` })
+    loseMetadataTail(cluster, share)
     settings['cluster.join'] = ''
     // The second start finds a new mark.
     for (let starts = 0; starts < 2; starts++) {
@@ -174,6 +179,18 @@ test('a survivor whose vote was suspended also serves after its next restart', (
     cluster.machine(2).disk.unlink(`${METADATA}/log.durable`)
     await declareOthersLost(cluster, settings, 2)
   }))
+
+test('a survivor whose log ends before the other voters joined refuses to continue alone', async () => {
+  const run = withRecords(3, async (cluster, settings) => {
+    const voters = cluster.machine(1).running?.quorum.status.voters ?? []
+    await cluster.stop('kill', 1, 2, 3)
+    loseMetadataTail(cluster, 0.1)
+    settings['cluster.voters.lost'] = voters.map(({ directoryId }) => directoryId).join()
+    cluster.start(1)
+    await cluster.sleep(3_000)
+  })
+  await expect(run).rejects.toThrow(/cannot be used on this broker: .* another surviving broker or restore a backup/)
+})
 
 test.for([2, 3])('the lost voters of %i brokers do not start on their old data', LIMIT, async brokers => {
   const run = withRecords(brokers, async (cluster, settings) => {

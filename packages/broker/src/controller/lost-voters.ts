@@ -9,7 +9,7 @@ export interface LostVotersOptions {
   readonly disk: Disk
   /** The metadata directory. */
   readonly directory: string
-  readonly storage: Pick<DiskStorage, 'write' | 'recovered'>
+  readonly storage: Pick<DiskStorage, 'write' | 'recovered' | 'closeUnclean'>
   readonly stored: OpenedStorage['stored']
   /** This broker's member id and advertised address. */
   readonly own: { readonly id: NodeId; readonly address: string }
@@ -34,7 +34,7 @@ export function removedVoters(disk: Disk, directory: string): readonly string[] 
 
 /**
  * Durably makes this broker the only voter if the operator has declared all other voters lost. Otherwise returns the
- * stored state unchanged.
+ * stored state unchanged. Throws if too little of the log is left.
  */
 export async function withoutLostVoters(options: LostVotersOptions): Promise<OpenedStorage['stored']> {
   const { disk, directory, storage, stored, own } = options
@@ -44,6 +44,14 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
   const { voters }: Membership =
     entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
   const others = voters.filter(({ id }) => id !== own.id)
+  // A log that names no other voter ends before they joined. Continuing from it would forget the topics.
+  if (others.length === 0 && stored.recoverTo !== null && options.lost.size > 0) {
+    storage.closeUnclean()
+    throw new Error(
+      `cluster.voters.lost cannot be used on this broker: ${directory} has lost its newest entries, and names no other ` +
+        'voter. Remove the setting here, and use it on another surviving broker or restore a backup'
+    )
+  }
   if (others.length === 0 || !others.every(({ id }) => isLost(lost, id))) return stored
   // The file is written first, because the new membership no longer names these voters. After a crash in between, the
   // next start completes the removal from the file.

@@ -11,6 +11,7 @@ async function goOn(lost: string[], voters = ['1-a']) {
   const stored: LostVotersOptions['stored'] = { vote: { term: 6, vote: '1-a' }, snapshot, entries, recoverTo: null }
   const written: unknown[] = []
   const storage = {
+    closeUnclean() {},
     recovered() {},
     write(write: unknown, durable: () => void) {
       written.push(write)
@@ -53,12 +54,16 @@ test('a crash during the membership write keeps the lost voters, and the next st
   const stored = { vote: { term: 6, vote: null }, snapshot, entries: [], recoverTo: null }
   const options = { disk, directory: '/metadata', stored, own: member('2-b') }
   // The process crashes before the write completes.
-  void withoutLostVoters({ ...options, storage: { recovered() {}, write() {} }, lost: new Set(['a']) })
+  void withoutLostVoters({
+    ...options,
+    storage: { closeUnclean() {}, recovered() {}, write() {} },
+    lost: new Set(['a'])
+  })
   expect(removedVoters(disk, '/metadata')).toEqual(['a'])
 
   const next = await withoutLostVoters({
     ...options,
-    storage: { recovered() {}, write: (_, durable) => durable() },
+    storage: { closeUnclean() {}, recovered() {}, write: (_, durable) => durable() },
     lost: new Set()
   })
   expect(next.entries).toMatchObject([{ membership: { voters: [member('2-b')] } }])
