@@ -27,7 +27,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'an empty follower skips reused offsets',
     file: 'replication/follower-session.ts',
     within: '#evaluate',
-    text: 'this.#skipsReusedOffsets(leader, requested)',
+    text: 'this.#maySkipReusedOffsets(leader, requested)',
     replacement: 'false'
   },
   {

@@ -49,7 +49,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
     name: 'an empty follower skips the offsets that an unclean leader has reused',
     file: 'packages/broker/src/replication/follower-session.ts',
     test: 'tests/sim/cluster/emptied-replicas.test.ts',
-    edits: [["if (this.#skipsReusedOffsets(leader, requested)) return 'OFFSET_OUT_OF_RANGE'", '']]
+    edits: [['this.#maySkipReusedOffsets(leader, requested)', 'false']]
   },
   {
     id: 'e7',

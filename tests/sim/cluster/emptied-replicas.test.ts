@@ -133,21 +133,29 @@ test('planted: an empty follower skips the offsets that an unclean leader has re
     expect(await lettersOn(cluster, orders, 3)).toBe('klmnopqrstuv')
   }))
 
-test.each(['1', '2'])(
-  'a follower that is rolled back to an empty log copies reused offsets, with min.insync.replicas=%s',
-  minIsr =>
-    withSimCluster({ brokers: 5 }, async cluster => {
-      const orders = await reuseDeletedOffsets(cluster, [3, 4])
-      await write(cluster, orders, 'qrstuv')
-      const copy = cluster.machine(3).copyDisk()
-      cluster.start(3)
-      await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', minIsr)
-      await cluster.healed()
-      cluster.machine(3).restoreDisk(copy)
-      cluster.start(3)
-      await cluster.healed()
-      expect(await lettersOn(cluster, orders, 3)).toBe('klmnopqrstuv')
-    })
+// After 'qrst' the empty log ends at the high watermark.
+test.each([
+  { minIsr: '1', letters: 'qrstuv', isLeaderStale: false },
+  { minIsr: '2', letters: 'qrstuv', isLeaderStale: false },
+  { minIsr: '2', letters: 'qrst', isLeaderStale: false },
+  { minIsr: '1', letters: 'qrst', isLeaderStale: true },
+  { minIsr: '2', letters: 'qrst', isLeaderStale: true }
+])('a follower that is rolled back to an empty log copies reused offsets: %j', ({ minIsr, letters, isLeaderStale }) =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await reuseDeletedOffsets(cluster, [3, 4])
+    await write(cluster, orders, letters)
+    const copy = cluster.machine(3).copyDisk()
+    cluster.start(3)
+    await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', minIsr)
+    await cluster.healed()
+    if (isLeaderStale) cluster.network.cuts.add(`n${cluster.controllerId}>n4`)
+    cluster.machine(3).restoreDisk(copy)
+    cluster.start(3)
+    await cluster.sleep(1_000)
+    cluster.reconnect()
+    await cluster.healed()
+    expect(await lettersOn(cluster, orders, 3)).toBe(`klmnop${letters}`)
+  })
 )
 
 test('an empty follower copies reused offsets after a second unclean election too', () =>

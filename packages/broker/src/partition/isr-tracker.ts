@@ -14,6 +14,8 @@ export interface ReplicaRoles {
   readonly isr: readonly number[]
   /** Eligible leader replicas (KIP-966): nothing is committed until the controller has released them. */
   readonly eligible?: readonly number[]
+  /** The eligible replicas whose brokers have restarted without proof that their disks are unchanged. */
+  readonly unverified?: readonly number[]
   /** The replicas that a reassignment is adding. */
   readonly adding?: readonly number[]
 }
@@ -330,13 +332,18 @@ export class IsrTracker {
 
   /**
    * Nothing shows that the follower's log is a prefix of the leader's. An accepted fetch counts only until the follower
-   * restarts, and being electable only if it is not below the high watermark: its disk may have been rolled back.
+   * restarts. Being electable does not count below the high watermark or if unverified: the disk may be rolled back.
    */
   isUnconfirmed(brokerId: number, brokerEpoch = -1, isBelowHighWatermark = false): boolean {
     const isElectable = this.#roles.isr.includes(brokerId) || this.#maybeEligible.includes(brokerId)
-    if (isElectable && !isBelowHighWatermark) return false
+    if (isElectable && !isBelowHighWatermark && !this.#roles.unverified?.includes(brokerId)) return false
     const follower = this.#followers.find(each => each.brokerId === brokerId)
     return follower !== undefined && (follower.contact === null || follower.contact.brokerEpoch < brokerEpoch)
+  }
+
+  /** False while the metadata may lack the follower's latest restart. */
+  isRegistered({ brokerId, brokerEpoch }: FollowerContact): boolean {
+    return this.#host.isEligible(brokerId, brokerEpoch)
   }
 
   /** The log end offset of an in-sync follower, or −1. Used to select a preferred read replica. */

@@ -101,6 +101,8 @@ export class Replica {
   isAlone = true
   isLeader = true
   isInIsr = true
+  /** In the ELR, and its broker has restarted without proof that its disk is unchanged. */
+  isUnverified = false
   /** A reassignment is adding this replica. */
   isMoving = false
   /** Another replica is in the ISR, so a corrupt log can resync from it. */
@@ -255,6 +257,7 @@ export class Replica {
     this.isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
     this.uncleanEpoch = roles.uncleanEpoch ?? -1
     this.isInIsr = roles.isr.includes(nodeId)
+    this.isUnverified = roles.unverified?.includes(nodeId) === true
     this.wasInIsr ||= this.isInIsr
     if (this.isAlone) return
     this.watchDamage()

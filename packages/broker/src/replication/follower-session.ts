@@ -405,9 +405,14 @@ class SentPartition implements TailWatcher {
   #evaluate(leader: Leadership, requested: FollowedPartition): ErrorName {
     const { fetchOffset } = requested
     if (this.#divergence() !== null) return 'NONE'
-    const { sharedLogStart, log } = leader.replica
+    const { sharedLogStart, highWatermark, log } = leader.replica
     if (fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset) return 'OFFSET_OUT_OF_RANGE'
-    if (this.#skipsReusedOffsets(leader, requested)) return 'OFFSET_OUT_OF_RANGE'
+    if (this.#maySkipReusedOffsets(leader, requested)) {
+      mark('an empty follower fetches after an unclean election')
+      if (leader.inSync?.isRegistered(this.#session) === false) return 'OFFSET_NOT_AVAILABLE'
+      const { brokerId, brokerEpoch } = this.#session
+      if (leader.inSync?.isUnconfirmed(brokerId, brokerEpoch, fetchOffset < highWatermark)) return 'OFFSET_OUT_OF_RANGE'
+    }
     if (!leader.fetched(this.#session, fetchOffset, requested.logStartOffset)) return 'UNKNOWN_TOPIC_OR_PARTITION'
     if (this.#grownMs >= 0 && fetchOffset >= this.#grownOffset) {
       this.#session.replicated(this.#grownMs)
@@ -420,11 +425,8 @@ class SentPartition implements TailWatcher {
    * An empty log has no epoch that could show a divergence. After an unclean election, the offsets that it has deleted
    * may hold new records, so it must restart at the leader's log start.
    */
-  #skipsReusedOffsets({ replica, inSync }: Leadership, { fetchOffset, lastFetchedEpoch }: FollowedPartition): boolean {
-    if (lastFetchedEpoch >= 0 || replica.uncleanEpoch < 0 || fetchOffset <= replica.sharedLogStart) return false
-    mark('an empty follower fetches after an unclean election')
-    const { brokerId, brokerEpoch } = this.#session
-    return inSync?.isUnconfirmed(brokerId, brokerEpoch, fetchOffset < replica.highWatermark) === true
+  #maySkipReusedOffsets({ replica }: Leadership, { fetchOffset, lastFetchedEpoch }: FollowedPartition): boolean {
+    return lastFetchedEpoch < 0 && replica.uncleanEpoch >= 0 && fetchOffset > replica.sharedLogStart
   }
 
   /**

@@ -183,11 +183,16 @@ export class Following {
    * The leader has deleted everything that this log holds; or this log is empty and begins at an offset that the
    * leader lacks or has reused. Neither reset discards a record that is still valid.
    */
-  #outOfRange({ logStartOffset: leaderStart }: LeaderResponse): FollowStep {
+  #outOfRange({ logStartOffset: leaderStart, highWatermark }: LeaderResponse): FollowStep {
     const { logStartOffset, logEndOffset } = this.replica.log
     const isEmpty = logStartOffset === logEndOffset
     if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
     mark('a follower is out of range')
+    // Retention may have emptied a complete log. A reset would shorten it, so the replica first leaves the ELR.
+    if (this.replica.isUnverified && leaderStart < logEndOffset && logEndOffset >= highWatermark) {
+      this.replica.damaged(new Error('its log is empty, and may predate an unclean election'), logEndOffset + 1)
+      return 'later'
+    }
     return this.#restart(leaderStart)
   }
 

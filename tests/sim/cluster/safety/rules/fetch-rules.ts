@@ -118,8 +118,9 @@ export class FetchRules {
         if (errorName(errorCode) !== 'OFFSET_OUT_OF_RANGE' || typeof leadership !== 'object') continue
         const { fetchOffset = 0, lastFetchedEpoch = -1 } = requested ?? {}
         const { sharedLogStart, log, uncleanEpoch, highWatermark } = leadership.replica
-        const isComplete =
-          fetchOffset >= highWatermark && leadership.inSync?.electableFollowers.includes(followerId) === true
+        const { unverified = [] } = this.#broker.local.store.image.topicById(topicId)?.partitions[partitionIndex] ?? {}
+        const isElectable = leadership.inSync?.electableFollowers.includes(followerId) === true
+        const isComplete = fetchOffset >= highWatermark && isElectable && !unverified.includes(followerId)
         const mayBeReused = uncleanEpoch >= 0 && lastFetchedEpoch < 0 && fetchOffset > sharedLogStart && !isComplete
         const isOutside = fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset
         this.#rule(isOutside || mayBeReused, 'OUT_OF_RANGE', followerId, `rejects the valid offset ${fetchOffset}`)
