@@ -79,9 +79,9 @@ async function measure(side: Side, { client, share }: Options, figures: Figures)
     ['fetch 1 KiB', () => client.fetch(on('large'), large)],
     ['fetch 100 B', () => client.fetch(on('small'), small)]
   ]
-  for (const [name, run] of rates) {
+  for (const [name, measureRate] of rates) {
     await tried(`${system}: ${name}`, async () => {
-      record(figures, { name, system, unit: 'thousand/s' }, (await run()) / 1000)
+      record(figures, { name, system, unit: 'thousand/s' }, (await measureRate()) / 1000)
     })
   }
   for (const perSecond of [1_000, 10_000]) {
@@ -98,9 +98,9 @@ async function measure(side: Side, { client, share }: Options, figures: Figures)
 }
 
 /** One figure that cannot be had, such as that of a broker that does not keep up, must not cost the others. */
-async function tried(what: string, run: () => Promise<void>): Promise<void> {
+async function tried(what: string, attempt: () => Promise<void>): Promise<void> {
   try {
-    await run()
+    await attempt()
   } catch (error) {
     console.error(`FAILED ${what}: ${(error as Error).message.split('\n', 1)[0]}`)
   }
@@ -138,11 +138,11 @@ async function measureBare(own: Address, { share, repeats }: Options, figures: F
 }
 
 async function measureStarts(main: string, { repeats }: Options, figures: Figures): Promise<void> {
-  for (let run = 0; run <= repeats; run++) {
+  for (let round = 0; round <= repeats; round++) {
     const broker = await BrokerProcess.start({ main })
     await sleep(IDLE_MS)
     // The first one fills the compile cache.
-    if (run > 0) {
+    if (round > 0) {
       record(figures, { name: 'ready', system: OWN, unit: 'ms' }, broker.readyMs)
       record(figures, { name: 'resident memory, idle', system: OWN, unit: 'MiB' }, broker.rssMib())
     }

@@ -94,8 +94,8 @@ const delayedFigure = (jobs: number): string => `memory for ${jobs.toLocaleStrin
 async function plan(options: Options, own: Address, main: string): Promise<Measurement[]> {
   const { passes, kafka, bullmq, share } = options
   const brokers = [{ system: OWN, address: own }, ...(kafka === null ? [] : [{ system: KAFKA, address: kafka }])]
-  const onBrokers = (name: string, unit: string, run: (address: Address) => Promise<number>): Measurement[] =>
-    brokers.map(({ system, address }) => ({ name, system, unit, run: () => run(address) }))
+  const onBrokers = (name: string, unit: string, measure: (address: Address) => Promise<number>): Measurement[] =>
+    brokers.map(({ system, address }) => ({ name, system, unit, run: () => measure(address) }))
   const measurements: Measurement[] = []
   for (const concurrency of passes.includes('no-op') ? options.concurrencies : []) {
     const load = { concurrency, jobs: NO_OP.jobs * share, durationMs: NO_OP.durationMs * share }

@@ -27,7 +27,7 @@ for (const scenario of SCENARIOS) {
   if (values.only !== undefined && values.only !== name) continue
   const samples = await measure(scenario, repeats)
   const wall = sorted(samples.map(({ wallMs }) => wallMs))
-  const cpuMs = median(sorted(samples.map(({ cpuMs }) => cpuMs)))
+  const cpuMs = median(sorted(samples.map(({ cpuMs: ms }) => ms)))
   const range = `${text(median(wall))} (${text(wall[0])}–${text(wall.at(-1))})`
   const target = targetMs === null ? '' : `${targetMs}: ${median(wall) < targetMs ? 'met' : 'missed'}`
   console.log(`| ${name} | ${range} | ${text(samples[0]?.wallMs)} | ${text(cpuMs)} | ${target} |`)

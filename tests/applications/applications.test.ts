@@ -6,7 +6,7 @@ import { type Bug, SCENARIOS, tryApplication } from './scenarios.ts'
 
 test.each(Object.keys(SCENARIOS) as Bug[])('chaos finds "%s", and passes the correction', async bug => {
   const error = await tryApplication(bug, { hasBug: true, seed: 1, runs: 50, shrinkMs: 0 }).catch(
-    (error: unknown) => error
+    (thrown: unknown) => thrown
   )
   expect(error).toBeInstanceOf(ChaosError)
   const { seed, schedule, cause } = error as ChaosError

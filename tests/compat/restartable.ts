@@ -22,7 +22,7 @@ export async function openRestartable(): Promise<Restartable | string> {
   if (given !== undefined) {
     if (command === undefined)
       return 'the broker is another one’s: STREAMBUS_COMPAT_RESTART must name a command that restarts it'
-    const shell = (given: string) => async (): Promise<void> => void (await runOk('sh', ['-c', given]))
+    const shell = (script: string) => async (): Promise<void> => void (await runOk('sh', ['-c', script]))
     return {
       bootstrap: given,
       killAndStart: shell(command),

@@ -78,12 +78,12 @@ describe('what the pages say of the admin port is what a broker says', () => {
       ? Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, shape(inner)]))
       : typeof value
   const documented = (start: string): unknown => {
-    const block = blocks.find(({ language, text }) => language === 'json' && text.includes(start))
+    const block = blocks.find(({ language, text: content }) => language === 'json' && content.includes(start))
     return block === undefined ? null : JSON.parse(block.text)
   }
   /** A check has a message when there is something to say. */
-  const withoutMessages = (text: unknown): unknown =>
-    JSON.parse(JSON.stringify(text, (key, value: unknown) => (key === 'message' ? undefined : value)))
+  const withoutMessages = (json: unknown): unknown =>
+    JSON.parse(JSON.stringify(json, (key, value: unknown) => (key === 'message' ? undefined : value)))
 
   beforeAll(async () => {
     broker = await startBroker({ memory: true })

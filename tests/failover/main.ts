@@ -164,17 +164,17 @@ async function countedPartitions({ client, writers }: Run, nodeId: number): Prom
 }
 
 async function isAllThere({ client, writers }: Run): Promise<boolean> {
-  let isRight = true
+  let hasPassed = true
   for (const [name, writer] of writers) {
     const acknowledged = await writer.end()
     const { lost, doubled, outOfOrder } = await judge(client, { topic: name, partitions: PARTITIONS }, acknowledged)
     const isExact = doubled + outOfOrder === 0 || WRITERS[name]?.isIdempotent === false
-    if (lost > 0 || !isExact || writer.failures.length > 0) isRight = false
+    if (lost > 0 || !isExact || writer.failures.length > 0) hasPassed = false
     const found = `${lost} lost, ${doubled} doubled, ${outOfOrder} out of order`
     const failed = writer.failures.length === 0 ? '' : `, ${writer.failures.length} given up: ${writer.failures[0]}`
     console.log(`${name}: ${acknowledged.length} acknowledged, ${found}${failed}`)
   }
-  return isRight
+  return hasPassed
 }
 
 async function nextToEnd(

@@ -88,7 +88,11 @@ export async function createGroup(
     'share.retry.backoff.max.ms': BACKOFF_MS_MAX,
     ...(topic && { 'errors.deadletterqueue.topic.name': name, 'errors.deadletterqueue.copy.record.enable': true })
   }
-  const configs = Object.entries(settings).map(([name, value]) => ({ name, configOperation: 0, value: String(value) }))
+  const configs = Object.entries(settings).map(([key, value]) => ({
+    name: key,
+    configOperation: 0,
+    value: String(value)
+  }))
   const request = {
     resources: [{ resourceType: GROUP_RESOURCE, resourceName: group.id, configs }],
     validateOnly: false

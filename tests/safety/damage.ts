@@ -38,18 +38,18 @@ export function targetsIn(disk: Disk, root: string, below = root): Target[] {
   return disk
     .list(below)
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap(({ name, isDirectory }) => {
+    .flatMap(({ name, isDirectory: isFolder }) => {
       const path = `${below}/${name}`
-      const directory = below === root && !isDirectory ? null : (path.slice(root.length + 1).split('/')[0] ?? null)
-      const target = { path, class: classOf(name, directory, isDirectory), isDirectory, directory }
-      return isDirectory ? [target, ...targetsIn(disk, root, path)] : [target]
+      const directory = below === root && !isFolder ? null : (path.slice(root.length + 1).split('/')[0] ?? null)
+      const target = { path, class: classOf(name, directory, isFolder), isDirectory: isFolder, directory }
+      return isFolder ? [target, ...targetsIn(disk, root, path)] : [target]
     })
 }
 
-function classOf(name: string, directory: string | null, isDirectory: boolean): FileClass {
+function classOf(name: string, directory: string | null, isFolder: boolean): FileClass {
   if (directory === METADATA) return 'metadata'
   if (directory === '.history') return 'other'
-  if (isDirectory) return 'partition'
+  if (isFolder) return 'partition'
   if (name.startsWith('.journal')) return 'journal'
   if (name.startsWith('meta.properties')) return 'identity'
   if (name === 'partition.metadata') return 'partition-id'
@@ -69,9 +69,9 @@ export function drawTarget(random: Random, all: readonly Target[], earlier: read
   return random.pick(targets.filter(target => target.class === drawn))
 }
 
-export function drawDamage(random: Random, disk: Disk, { path, isDirectory }: Target): Damage {
+export function drawDamage(random: Random, disk: Disk, { path, isDirectory: isFolder }: Target): Damage {
   // Preallocated files end with zeros, where damage would change nothing.
-  const usedBytes = isDirectory ? 0 : readWhole(disk, path).findLastIndex(byte => byte !== 0) + 1
+  const usedBytes = isFolder ? 0 : readWhole(disk, path).findLastIndex(byte => byte !== 0) + 1
   const kind = usedBytes === 0 ? 'delete' : random.pick(['flip', 'flip', 'truncate', 'empty', 'delete'] as const)
   if (kind === 'flip') return { kind, path, position: random.below(usedBytes), bit: random.below(8) }
   return kind === 'truncate' ? { kind, path, sizeBytes: random.below(usedBytes) } : { kind, path }

@@ -31,7 +31,7 @@ export function labelOf({ topic, index }: PartitionRef): string {
 }
 
 export function errorName(errorCode = -1): ErrorName {
-  return errorByCode(errorCode).name as ErrorName
+  return errorByCode(errorCode).name
 }
 
 /** Runs `attempt` until it resolves, with fresh metadata after each failure. Only a Violation ends it otherwise. */

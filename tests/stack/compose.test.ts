@@ -102,9 +102,9 @@ describe('docker/compose.yaml', () => {
 
   test('scrapes every service, by the name and port that it has', () => {
     const { scrape_configs: jobs, alerting } = readPrometheus('docker/prometheus/prometheus.yml')
-    const targets = jobs.flatMap(({ static_configs: fixed = [], dns_sd_configs: named = [] }) => [
+    const targets = jobs.flatMap(({ static_configs: fixed = [], dns_sd_configs: byDns = [] }) => [
       ...fixed.flatMap(each => each.targets),
-      ...named.flatMap(({ names, port }) => names.map(name => `${name}:${port}`))
+      ...byDns.flatMap(({ names, port }) => names.map(name => `${name}:${port}`))
     ])
     const scraped = targets.map(target => target.replace('localhost:9090', 'prometheus:9090'))
     for (const target of scraped) expect([...containerPorts], target).toContain(target)

@@ -40,7 +40,7 @@ export async function cliPage(help: Help): Promise<string> {
   for (const command of await leaves(help, [])) {
     parts.push(`## streambus ${command.join(' ')}\n\n${block(ownPart(await help(command)))}`)
   }
-  return `${parts.join('\n')}`
+  return parts.join('\n')
 }
 
 /** Commands that have no commands of their own, in the order in which help has them. */

@@ -73,8 +73,8 @@ function defaultOf({ name, default: text }: ReferenceRow): string {
   if (text === null) return 'not set'
   if (text === '') return 'empty'
   if (isWithoutLimit(text)) return 'no limit'
-  const spoken = spokenTime(name, Number(text)) ?? spokenSize(name, Number(text))
-  return spoken === null ? `\`${text}\`` : `\`${text}\` (${spoken})`
+  const readable = spokenTime(name, Number(text)) ?? spokenSize(name, Number(text))
+  return readable === null ? `\`${text}\`` : `\`${text}\` (${readable})`
 }
 
 /** The greatest number of each type. */

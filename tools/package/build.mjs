@@ -66,9 +66,9 @@ export async function bundleConsole() {
   const { rolldown } = await import('rolldown')
   const home = path.join(ROOT, 'packages/console/browser')
   const pages = path.join(DIST, 'console/browser')
-  const bundle = await rolldown({ input: path.join(home, 'main.ts'), platform: 'browser' })
+  const browserBundle = await rolldown({ input: path.join(home, 'main.ts'), platform: 'browser' })
   // What only some pages need. The broker serves names of small letters.
-  const { output } = await bundle.write({ dir: pages, minify: true, chunkFileNames: 'part.js' })
+  const { output } = await browserBundle.write({ dir: pages, minify: true, chunkFileNames: 'part.js' })
   for (const file of globSync('*.{html,css,svg}', { cwd: home })) {
     copyFileSync(path.join(home, file), path.join(pages, file))
   }

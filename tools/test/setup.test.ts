@@ -27,8 +27,8 @@ beforeEach(() => {
 afterEach(() => fs.rmSync(root, { recursive: true }))
 
 test('installed is what has all that the lock file names, whoever ran npm', () => {
-  const write = (file: string, versions: Readonly<Record<string, object>>): void =>
-    fs.writeFileSync(path.join(root, file), JSON.stringify({ packages: versions }))
+  const write = (target: string, versions: Readonly<Record<string, object>>): void =>
+    fs.writeFileSync(path.join(root, target), JSON.stringify({ packages: versions }))
   const installed = { 'node_modules/a': { version: '1.0.0' }, 'node_modules/@streambus/b': { link: true } }
   const forOthers = { 'node_modules/win': { version: '1.0.0', optional: true } }
   const locked = { '': { version: '9' }, 'packages/b': { version: '0.1.0' }, ...installed, ...forOthers }

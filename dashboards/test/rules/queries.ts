@@ -106,6 +106,6 @@ function legendProblems({ title, type, targets, transformations = [] }: Panel, k
   if (type !== 'table') return unknown.map(text => `${title}: ${text}`)
   const values = results.map(({ refId }) => (results.length > 1 ? `Value #${refId}` : 'Value'))
   const columns = new Set([...values, ...results.flatMap(({ labels }) => [...labels]), ...TARGET_LABELS])
-  const renamed = transformations.flatMap(({ options }) => Object.keys((options['renameByName'] ?? {}) as object))
+  const renamed = transformations.flatMap(({ options }) => Object.keys(options['renameByName'] ?? {}))
   return renamed.filter(name => !columns.has(name)).map(name => `${title}: there is no column ${name}`)
 }

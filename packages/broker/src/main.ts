@@ -65,7 +65,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
   )
   let log: Log | null = null
   try {
-    const readFile = (path: string): Buffer => fs.readFileSync(path)
+    const readFile = (file: string): Buffer => fs.readFileSync(file)
     const given = withPlaces(await startConfig({ ...options, environment: process.env, readFile }))
     const stopRequested = stopSignals(process, nodeClock, () => endProcess(ExitCode.failed))
     const config = await identified(given, {
@@ -77,7 +77,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
     }).catch((error: unknown) => notStarted(error, given, errors))
     if (typeof config === 'number') return config
     if (config.values['remote.storage.url'] !== '') collectDownloadGarbage()
-    const created = createBroker(config, errors, options.createBroker ?? (given => new Broker(given)))
+    const created = createBroker(config, errors, options.createBroker ?? (brokerOptions => new Broker(brokerOptions)))
     log = created.log
     return await serve(created, { ...options, stopRequested, output, errors })
   } catch (error) {
@@ -195,7 +195,7 @@ function logOptions({ values }: Config, errors: LineOutput): Omit<PinoLogOptions
 
 /** People sit at terminals; everything else reads JSON. */
 function logFormat(setting: 'auto' | 'json' | 'text'): LogFormat {
-  const isTerminal = process.stderr.isTTY === true
+  const isTerminal = process.stderr.isTTY ?? false
   if (setting === 'json' || (setting === 'auto' && !isTerminal)) return 'json'
   return isTerminal && !process.env['NO_COLOR'] ? 'coloured text' : 'text'
 }
@@ -206,7 +206,7 @@ function withPlaces(config: Config): Config {
 }
 
 function warnOfNames({ logDirs }: Addresses, log: Log): void {
-  for (const { path: directory } of logDirs.filter(({ path }) => !keepsNames(path))) {
+  for (const { path: directory } of logDirs.filter(({ path: each }) => !keepsNames(each))) {
     const message =
       'the file system of a log directory cannot fsync directories: a power loss may lose new files and their records'
     log.warn(message, { event: 'no_directory_sync', log_dir: path.resolve(directory) })

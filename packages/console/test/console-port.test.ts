@@ -189,7 +189,7 @@ describe('moving the offsets of a group', () => {
   })
 
   test('says first what would change, and changes nothing', async () => {
-    const to = async (target: object): Promise<unknown> => ((await plan(target)) as Move[]).map(move => move.to)
+    const to = async (target: object): Promise<unknown> => ((await plan(target)) as Move[]).map(each => each.to)
     expect(await to({ kind: 'oldest' })).toEqual([0])
     expect(await to({ kind: 'newest' })).toEqual([4])
     expect(await to({ kind: 'skip' })).toEqual([2])

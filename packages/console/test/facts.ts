@@ -10,10 +10,10 @@ export function clusterWith(facts: Partial<BrokerFacts>): ClusterSource {
 
 export const NOW_MS = 1_000_000_000
 
-export function partition(partition: number, changes: Partial<PartitionLagFacts> = {}): PartitionLagFacts {
+export function partition(index: number, changes: Partial<PartitionLagFacts> = {}): PartitionLagFacts {
   return {
     topic: 'orders',
-    partition,
+    partition: index,
     committedOffset: 100,
     commitMs: NOW_MS - 5_000,
     logStartOffset: 0,

@@ -45,7 +45,7 @@ async function fill(topic: keyof typeof TOPICS, each: number): Promise<void> {
   const producer = kafka().producer()
   await producer.connect()
   const messages = TOPICS[topic].flatMap((_, partition) =>
-    Array.from({ length: each }, (_, n) => ({ partition, key: `k${n}`, value: `${topic} ${partition}/${n}` }))
+    Array.from({ length: each }, (_item, n) => ({ partition, key: `k${n}`, value: `${topic} ${partition}/${n}` }))
   )
   await producer.send({ topic, messages })
   await producer.disconnect()

@@ -116,7 +116,7 @@ describe('render', () => {
     clearImmediate(timer)
     expect(turns).toBeGreaterThanOrEqual(4)
     const name = 'streambus_consumer_group_partition_lag'
-    const lines = text.split('\n').filter(line => line.includes(`${name}`))
+    const lines = text.split('\n').filter(line => line.includes(name))
     expect(lines.slice(2)).toEqual(
       Array.from({ length: 25_000 }, (_, i) => `${name}{group="g",topic="t",partition="${i}"} ${i}`)
     )

@@ -206,8 +206,8 @@ describe('what is no such thing is refused with a DecodeError and nothing else',
   })
 
   test('counts that are each legal but too many together', () => {
-    const partitions = Array.from({ length: 600_000 }, (_, index) => index)
-    const bytes = encodeAssignment({ partitions: ['a', 'b'].map(topic => ({ topic, partitions })) })
+    const indexes = Array.from({ length: 600_000 }, (_, index) => index)
+    const bytes = encodeAssignment({ partitions: ['a', 'b'].map(topic => ({ topic, partitions: indexes })) })
     expect(() => decodeAssignment(bytes)).toThrow(/object limit/)
   })
 

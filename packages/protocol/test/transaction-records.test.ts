@@ -30,7 +30,7 @@ test('whatever a transactional id has come to, it comes back', () => {
 test('what Kafka 3 wrote, without tagged fields, is understood', () => {
   // Id "tx", producer 7 in epoch 1, timeout 60,000 ms, ongoing with t-0, both times 9.
   const key = Buffer.from('000000027478', 'hex')
-  const stored = `0000${'0000000000000007'}${'0001'}${'0000ea60'}${'01'}00000001000174${'00000001'}${'00000000'}`
+  const stored = '0000 0000000000000007 0001 0000ea60 01 00000001 0001 74 00000001 00000000'.replaceAll(' ', '')
   const times = '00000000000000090000000000000009'
   expect(decodeTransactionRecord(key, Buffer.from(stored + times, 'hex'))?.value).toMatchObject({
     producerId: 7,

@@ -137,7 +137,7 @@ export class MemoryDisk implements Disk {
   record<Mark>(): DiskTrace<Mark> {
     if (this.#tree.pending().length > 0) throw new Error('a recording begins on a disk with nothing unsynced')
     const trace = new DiskTrace<Mark>(this.#tree)
-    this.#trace = trace as DiskTrace
+    this.#trace = trace
     return trace
   }
 

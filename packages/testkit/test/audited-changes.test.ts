@@ -124,5 +124,5 @@ test('each says what was changed, or asked for', async () => {
   const lines = readWhole(disk, '/audit.log').toString().trim().split('\n')
   const events = lines.map(line => JSON.parse(line) as { event: string; api: string; changes: string[] })
   const changes = events.filter(({ event }) => event === 'change')
-  expect(changes.map(({ api, changes }) => `${api}: ${changes.join('; ')}`)).toEqual(TOLD)
+  expect(changes.map(({ api, changes: details }) => `${api}: ${details.join('; ')}`)).toEqual(TOLD)
 }, 120_000)

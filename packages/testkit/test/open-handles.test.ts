@@ -33,7 +33,7 @@ test('a start that fails leaves no socket, timer, file or metric behind', async 
   await expect(startBroker({ registry, topics: ['orders', 'not a name'] })).rejects.toThrow('topic not a name')
   await expect(startBroker({ registry, config: { 'num.partitions': 'many' } })).rejects.toThrow('num.partitions')
   expect(registry.getMetricsAsArray()).toEqual([])
-  new Gauge({ name: 'streambus_broker_uptime_seconds', help: 'taken', registers: [registry] })
+  void new Gauge({ name: 'streambus_broker_uptime_seconds', help: 'taken', registers: [registry] })
   await expect(startBroker({ registry })).rejects.toThrow('streambus_broker_uptime_seconds has already been registered')
   expect(registry.getMetricsAsArray()).toHaveLength(1)
   expect(await leftOpen(before)).toEqual([])

@@ -63,8 +63,8 @@ function attributesOf(fields: Fields, number: number): Record<string, string | n
     const [text] = messages(value, 1)
     const double = value.get(4)?.[0] as bigint | undefined
     const whole = Number(BigInt.asIntN(64, (value.get(3)?.[0] as bigint | undefined) ?? 0n))
-    const number = double === undefined ? whole : new Float64Array(new BigUint64Array([double]).buffer)[0]
-    return [message(pair, 1).toString(), text?.toString() ?? number]
+    const decoded = double === undefined ? whole : new Float64Array(new BigUint64Array([double]).buffer)[0]
+    return [message(pair, 1).toString(), text?.toString() ?? decoded]
   })
   return Object.fromEntries(pairs) as Record<string, string | number>
 }

@@ -52,8 +52,8 @@ function start(cwd: string, words: readonly string[], stdout: 'pipe' | number = 
   const says = async (pattern: RegExp): Promise<void> => {
     while (!pattern.test(said.stdout + said.stderr)) {
       const more = once(child.stderr as NodeJS.ReadableStream, 'data')
-      const words = child.stdout === null ? more : Promise.race([more, once(child.stdout, 'data')])
-      if ((await Promise.race([words, ended.then(() => 'ended')])) === 'ended') return
+      const output = child.stdout === null ? more : Promise.race([more, once(child.stdout, 'data')])
+      if ((await Promise.race([output, ended.then(() => 'ended')])) === 'ended') return
     }
   }
   return { child, said, ended, says }

@@ -37,7 +37,7 @@ describe.skipIf(reason !== null)(`groups, request by request${reason === null ? 
   })
 
   afterAll(async () => {
-    for (const connection of connections) await connection.close()
+    for (const each of connections) await each.close()
   })
 
   function connection(index: number): Connection {

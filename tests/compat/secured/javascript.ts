@@ -27,7 +27,7 @@ function forKafkaJs(login: Login): SASLOptions {
   }
   const { username, password } = login
   const mechanisms = { PLAIN: 'plain', 'SCRAM-SHA-256': 'scram-sha-256', 'SCRAM-SHA-512': 'scram-sha-512' } as const
-  return { mechanism: mechanisms[login.mechanism], username, password } as SASLOptions
+  return { mechanism: mechanisms[login.mechanism], username, password }
 }
 
 export const withPlatformatic: EnterWith = async ({ bootstrap, ca, login, topic, value }) => {
@@ -45,7 +45,7 @@ export const withPlatformatic: EnterWith = async ({ bootstrap, ca, login, topic,
   const stream = await consumer.consume({ topics: [topic], mode: MessagesStreamModes.EARLIEST })
   const found: string[] = []
   for await (const message of stream) {
-    found.push(String(message.value))
+    found.push(message.value)
     break
   }
   await consumer.close(true)

@@ -40,7 +40,7 @@ export const EXTENSION_SCENARIOS: readonly Scenario[] = [
       await stage.produce(jobs(90))
       await Promise.all(members.map(member => member.workUntil(() => all().length >= count + 90)))
       expect(describeAcquired(all())).toBe(`0-${count + 89}#1`)
-      const shares = members.flatMap(({ batches }) => batches).map(batch => batch.filter(job => job.offset >= count))
+      const shares = members.flatMap(({ batches }) => batches).map(batch => batch.filter(each => each.offset >= count))
       expect(Math.max(...shares.map(({ length }) => length))).toBeLessThan(90)
     }
   },
@@ -50,7 +50,7 @@ export const EXTENSION_SCENARIOS: readonly Scenario[] = [
     async run({ stage, join }) {
       await stage.produce(jobs(1))
       const member = await join()
-      expect(await member.work(4, job => (job.deliveryCount < 4 ? release : accept))).toBe('0#1 0#2 0#3 0#4')
+      expect(await member.work(4, each => (each.deliveryCount < 4 ? release : accept))).toBe('0#1 0#2 0#3 0#4')
       const times = member.deliveries.map(({ atMs }) => atMs)
       for (const [i, minimumMs] of [500, 1_000, 2_000].entries())
         expect((times[i + 1] ?? 0) - (times[i] ?? 0)).toBeGreaterThanOrEqual(minimumMs)
@@ -101,10 +101,10 @@ export const EXTENSION_SCENARIOS: readonly Scenario[] = [
       expect(await (await join()).work(4, decide)).toBe('0-2#1 2#2')
       await reaches(stage, 3)
       const letters = await readPartition(stage.client, { topic, partition: 0, offset: 0, isCommitted: false })
-      const fields = letters.map(({ key, value, headers }) => ({
+      const fields = letters.map(({ key, value, headers: letterHeaders }) => ({
         key: String(key),
         value: String(value),
-        ...Object.fromEntries(headers.map(header => [header.key, String(header.value)]))
+        ...Object.fromEntries(letterHeaders.map(header => [header.key, String(header.value)]))
       }))
       const common = { key: 'k', trace: 'abc', '__dlq.errors.topic': stage.name, '__dlq.errors.group': stage.name }
       expect(fields).toMatchObject([

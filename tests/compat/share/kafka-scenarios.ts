@@ -184,7 +184,7 @@ const LOGS: readonly Scenario[] = [
     async run({ stage, join }) {
       for (const [i, codec] of CODEC_NAMES.entries()) await stage.produce(jobs(10, 10 * i), { codec })
       const member = await join()
-      const decide: Decide = job => (job.offset % 10 === 5 && job.deliveryCount === 1 ? release : accept)
+      const decide: Decide = each => (each.offset % 10 === 5 && each.deliveryCount === 1 ? release : accept)
       expect(await member.work(55, decide)).toBe('0-49#1 5#2 15#2 25#2 35#2 45#2')
       for (const { offset, value } of member.deliveries) expect(value).toBe(`job ${offset}`)
     }

@@ -87,7 +87,7 @@ export class RawMember {
     const { errorCode, responses } = await this.connection.send(shareAcknowledgeApi, request)
     if (errorCode !== 0) return errorName(errorCode)
     this.epoch = request.shareSessionEpoch + 1
-    const failed = responses.flatMap(({ partitions }) => partitions).find(({ errorCode }) => errorCode !== 0)
+    const failed = responses.flatMap(({ partitions }) => partitions).find(({ errorCode: code }) => code !== 0)
     return failed === undefined ? 'ok' : `partition: ${errorName(failed.errorCode)}`
   }
 

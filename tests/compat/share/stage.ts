@@ -67,7 +67,7 @@ export class ShareStage {
 
   /** Resolves with the topic id. */
   async createTopic(name: string, configs: Settings = {}): Promise<string> {
-    const entries = Object.entries(configs).map(([name, value]) => ({ name, value }))
+    const entries = Object.entries(configs).map(([key, value]) => ({ name: key, value }))
     await createTopic(this.client, { name, partitions: 1, configs: entries })
     await eventually(async () => void (await this.client.leader(name, 0)), PATIENCE_MS)
     return (await this.client.topic(name)).topicId

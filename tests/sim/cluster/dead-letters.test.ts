@@ -64,7 +64,8 @@ async function redrive(cluster: SimCluster, onAppend = async (): Promise<void> =
   const store = new KafkaStore(client)
   const { append } = store
   Object.assign(store, {
-    append: (request => Promise.all([append(request), onAppend()]).then(([result]) => result)) as typeof append
+    append: (request: Parameters<typeof append>[0]) =>
+      Promise.all([append(request), onAppend()]).then(([result]) => result)
   })
   const query = { topic: 'dlq.jobs', partition: null, start: { kind: 'oldest' }, find: '', place: 'anywhere' } as const
   const all = { until: null, ends: null, group: null, sourceTopic: null, includesUnverified: false, isDryRun: false }

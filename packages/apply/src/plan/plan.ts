@@ -101,7 +101,7 @@ export class Plan {
         const [error] = await this.#send(batch, send, false)
         if (error !== undefined) throw new Error(`${error.at}: ${error.message}`)
       }
-      this.steps.push({ changes: batch.flatMap(({ change }) => change ?? []), run })
+      this.steps.push({ changes: batch.flatMap(({ change: planned }) => planned ?? []), run })
     }
   }
 

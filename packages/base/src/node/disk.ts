@@ -122,7 +122,7 @@ class NodeFile implements DiskFile {
   #writeMany(parts: readonly Uint8Array[], position: number): void {
     let total = 0
     for (const part of parts) total += part.length
-    let done = fs.writevSync(this.#fd, parts as Uint8Array[], position)
+    let done = fs.writevSync(this.#fd, parts, position)
     if (done === total) return
     for (const part of parts) {
       if (done >= part.length) done -= part.length

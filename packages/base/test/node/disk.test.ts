@@ -102,6 +102,6 @@ test.runIf(process.platform === 'linux')('a file system that cannot sync a direc
   nodeDisk.syncDirectory('/proc/self')
   expect([keepsNames('/proc/self'), keepsNames(directory)]).toEqual([false, true])
   expect(() => nodeDisk.syncDirectory(`${directory}/missing`)).toThrow(/fsync .*ENOENT/)
-  for (const path of ['/proc/self', directory]) await syncedDirectory(nodeDisk, path)
+  for (const each of ['/proc/self', directory]) await syncedDirectory(nodeDisk, each)
   await expect(syncedDirectory(nodeDisk, `${directory}/missing`)).rejects.toThrow(/open .*ENOENT/)
 })

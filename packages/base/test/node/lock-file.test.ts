@@ -39,7 +39,7 @@ function taker(command: readonly string[] = NODE): { child: ChildProcess; say(li
     child,
     async say(line) {
       child.stdin?.write(`${line}\n`)
-      const [answer] = (await once(child.stdout as NonNullable<typeof child.stdout>, 'data')) as [Buffer]
+      const [answer] = (await once(child.stdout, 'data')) as [Buffer]
       return answer.toString().trim()
     }
   }

@@ -308,7 +308,7 @@ export class AdminServer {
       return answerMounted(found.api, { request, path, query, ...identity, signal: untilOver(response) }, entry)
     }
     if (found.kind === 'unknown') {
-      const paths = [...new Set(this.#router.routes.map(({ path }) => path))]
+      const paths = [...new Set(this.#router.routes.map(({ path: pattern }) => pattern))]
       return failure(404, 'not_found', 'nothing is served at this path', { paths })
     }
     if (found.kind === 'wrong-method') {
@@ -395,9 +395,9 @@ export class AdminServer {
     this.#reportRefused(visit)
   }
 
-  #reportRefused({ caller, method, path, status, correlationId }: AdminVisit): void {
+  #reportRefused({ caller, method, path, status, correlationId: id }: AdminVisit): void {
     const { log, repeated } = this.#options
-    const fields = { event: 'admin_refused', ...caller, method, path, status, correlation_id: correlationId }
+    const fields = { event: 'admin_refused', ...caller, method, path, status, correlation_id: id }
     const line = { log, level: 'warn', message: `${this.#title}: a request was denied`, fields } as const
     repeated.remind(`admin-refused ${caller.client_host} ${status} ${caller.user ?? ''}`, line)
   }

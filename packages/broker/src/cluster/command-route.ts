@@ -44,7 +44,7 @@ export class CommandRoute {
   /** Wraps the named commands of `target`. They run locally on the active controller, and are RPCs on other brokers. */
   through<Name extends RpcName, T extends RpcHandlers<Name>>(target: T, names: readonly Name[]): Pick<T, Name> {
     const routed = names.map(name => {
-      const command = target[name] as Command
+      const command: Command = target[name]
       const run = (...args: never[]): Promise<unknown> => this.#execute(name, args, () => command.apply(target, args))
       return [name, run]
     })

@@ -120,6 +120,7 @@ export class ControllerClient {
       assignDirectories: (...args) => {
         const assign = async (): Promise<boolean> => {
           // Brokers of earlier releases respond with undefined.
+          // oxlint-disable-next-line typescript/no-unnecessary-boolean-literal-compare
           if ((await remote.assignDirectories(...args)) !== false) return true
           throw new ProposalRefused('NOT_CONTROLLER', 'another broker is the active controller now')
         }
@@ -174,7 +175,7 @@ export class ControllerClient {
 }
 
 function errorsFor(partitions: readonly unknown[], { errorCode }: Refusal): ErrorName[] {
-  return partitions.map(() => errorByCode(errorCode).name as ErrorName)
+  return partitions.map(() => errorByCode(errorCode).name)
 }
 
 /** A rejection handler that maps ProposalRefused to a result and rethrows other errors. */

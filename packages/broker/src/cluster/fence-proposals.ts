@@ -21,6 +21,6 @@ export function fenceProposals(controller: Commands, proposals: readonly IsrChan
       }
       return { records: [...records.values()], respond: () => proposals.map(() => 'NONE') }
     },
-    ({ errorCode }) => proposals.map(() => errorByCode(errorCode).name as ErrorName)
+    ({ errorCode }) => proposals.map(() => errorByCode(errorCode).name)
   )
 }

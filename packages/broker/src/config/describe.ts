@@ -156,9 +156,9 @@ export function describeGroup(
   return OWN_GROUP_SETTING_NAMES.map(name => {
     const { setting, ancestor }: GroupSetting = OWN_GROUP_SETTINGS[name]
     const value = setting.format(groupValue(name, own, broker))
-    const inherited = ancestor === undefined ? [defaultLayer(name, setting)] : layersOf(ancestor, config, dynamic)
+    const parentLayers = ancestor === undefined ? [defaultLayer(name, setting)] : layersOf(ancestor, config, dynamic)
     const isOwn = normalised(setting, own.get(name)) !== null
-    const synonyms = isOwn ? [{ name, value, source: ConfigSource.group }, ...inherited] : inherited
+    const synonyms = isOwn ? [{ name, value, source: ConfigSource.group }, ...parentLayers] : parentLayers
     return describe(name, setting, { value, isReadOnly: false, synonyms })
   })
 }
@@ -202,7 +202,7 @@ function describe(
 function inheritedLayers(name: TopicSettingName, config: Config, dynamic: DynamicLayers): readonly Layer[] {
   const { setting, ancestors } = TOPIC_SETTINGS[name]
   if (ancestors.length > 0) return ancestors.flatMap(ancestor => layersOf(ancestor.name, config, dynamic))
-  return [defaultLayer(name, setting as Setting<unknown>)]
+  return [defaultLayer(name, setting)]
 }
 
 function defaultLayer(name: string, setting: Setting<unknown>): Layer {

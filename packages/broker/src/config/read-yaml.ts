@@ -68,7 +68,7 @@ class Reader {
 
   read(): readonly Entry[] {
     const { document, path, problems } = this.#source
-    const root = this.#resolved(document.contents as Node)
+    const root = this.#resolved(document.contents)
     if (this.#yaml.isMap(root)) this.#map(root, '', 0)
     else problems.push(`${path}: must contain settings, one "name: value" per line`)
     return this.#entries

@@ -60,7 +60,7 @@ export function settingsReference(): SettingsReference {
     topic: TOPIC_SETTING_NAMES.map(name => {
       const { setting, ancestors } = TOPIC_SETTINGS[name]
       const names = ancestors.map(ancestor => ancestor.name)
-      return { ...row(name, setting as Setting<unknown>, names), isDynamic: true }
+      return { ...row(name, setting, names), isDynamic: true }
     }),
     group: OWN_GROUP_SETTING_NAMES.map(name => {
       const { setting, ancestor }: GroupSetting = OWN_GROUP_SETTINGS[name]

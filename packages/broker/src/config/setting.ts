@@ -87,10 +87,10 @@ export function string(
     readonly redact?: (text: string) => string
   }
 ): Setting<string> {
-  const { pattern, allowed = 'text', redact } = options
+  const { pattern: format, allowed = 'text', redact } = options
   const base = setting('string', options, {
     allowed,
-    read: text => (pattern === undefined || pattern.test(text) ? text : null),
+    read: text => (format === undefined || format.test(text) ? text : null),
     format: value => value
   })
   return redact === undefined ? base : { ...base, redact }

@@ -13,7 +13,7 @@ export function storedText(resource: 'topic' | 'broker' | 'group', name: string,
 }
 
 function settingOf(resource: 'topic' | 'broker' | 'group', name: string): Setting<unknown> | null {
-  if (resource === 'broker') return isSettingName(name) ? (SETTINGS[name] as Setting<unknown>) : null
+  if (resource === 'broker') return isSettingName(name) ? SETTINGS[name] : null
   if (resource === 'group') return isOwnGroupSettingName(name) ? OWN_GROUP_SETTINGS[name].setting : null
-  return isTopicSettingName(name) ? (TOPIC_SETTINGS[name].setting as Setting<unknown>) : null
+  return isTopicSettingName(name) ? TOPIC_SETTINGS[name].setting : null
 }

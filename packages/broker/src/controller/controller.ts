@@ -434,7 +434,7 @@ export class Controller {
   ): MetadataRecord {
     const { index, nodes, place } = plan
     const isr = nodes.filter(id => this.#isAlive(id))
-    const leader = isr.find(id => this.#state.brokers.get(id)?.isFull !== true) ?? (isr[0] as number)
+    const leader = isr.find(id => this.#state.brokers.get(id)?.isFull !== true) ?? isr[0] ?? -1
     const epochs = { leader, leaderEpoch: 0, partitionEpoch: 0 }
     return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(place) }
   }

@@ -127,15 +127,15 @@ function answerAll(dependencies: Parts, call: Call): MetadataAnswer | Promise<Me
 function answerWith<T>(
   dependencies: Parts,
   call: Call,
-  { topics, describe }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicAnswer }
+  { topics, describe: describeTopic }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicAnswer }
 ): MetadataAnswer | Promise<MetadataAnswer> {
   const { clock, controller } = dependencies
   const rest = frame(dependencies, call)
   if (controller.image.partitionCount <= PARTITIONS_AT_ONCE && topics.length <= PARTITIONS_AT_ONCE) {
-    return { ...rest, topics: topics.map(describe) }
+    return { ...rest, topics: topics.map(describeTopic) }
   }
   const target = { response: metadataApi.response, version: call.context.apiVersion }
-  return oneByOne(clock, topics, describe).then(all => encodedInTurns(clock, target, { ...rest, topics: all }))
+  return oneByOne(clock, topics, describeTopic).then(all => encodedInTurns(clock, target, { ...rest, topics: all }))
 }
 
 /** Each topic once, however often it is asked for. An id decides: Java sends the empty name with it. */

@@ -36,7 +36,7 @@ export function askedCommits(asked: readonly TopicRequest[], options: AskedOptio
   const topics = asked.map(({ name, topicId, partitions }): TopicAnswer => {
     const topic = options.refusal ?? find({ name, topicId }, options)
     const answers = partitions.map(partition => {
-      const answer = { partitionIndex: partition.partitionIndex, errorCode: Errors.NONE.code as number }
+      const answer = { partitionIndex: partition.partitionIndex, errorCode: Errors.NONE.code }
       if (typeof topic === 'string') answer.errorCode = Errors[topic].code
       else if (topic.partitions[partition.partitionIndex] === undefined) {
         answer.errorCode = Errors.UNKNOWN_TOPIC_OR_PARTITION.code

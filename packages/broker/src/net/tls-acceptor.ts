@@ -87,7 +87,7 @@ export class TlsAcceptor implements Door {
       const problem = own === undefined ? null : verifyProblem(socket)
       if (problem !== null) return end(`the client's certificate is rejected: ${problem}`)
       if (own === undefined && rejectUnauthorized) return end('the client has no certificate, but one is required')
-      const principal = own === undefined ? null : principalOf(own as X509Certificate)
+      const principal = own === undefined ? null : principalOf(own)
       if (own !== undefined && principal === null) {
         return end("the client's certificate is rejected: its subject matches no rule of ssl.principal.mapping.rules")
       }

@@ -142,8 +142,8 @@ class ApiCells {
     this.walk = compileErrorWalk(response.fields)
     this.level = isFollower ? null : levelOf(cells, name)
     const shared = HOT.has(name) ? label : 'other'
-    const phase = (name: Phase) =>
-      new PhaseCells(cells.requestPhaseTime.child(label, name), cells.requestPhase.child(shared, name))
+    const phase = (phaseName: Phase) =>
+      new PhaseCells(cells.requestPhaseTime.child(label, phaseName), cells.requestPhase.child(shared, phaseName))
     this.phases = {
       queue: phase('queue'),
       local: phase('local'),

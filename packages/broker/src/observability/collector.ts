@@ -38,6 +38,7 @@ export async function openCollector(endpoint: string, begin: (count: number) => 
     deserializeResponse(bytes) {
       const answer = ProtobufTraceSerializer.deserializeResponse(bytes)
       const { rejectedSpans, errorMessage } = answer.partialSuccess ?? {}
+      // oxlint-disable-next-line typescript/no-unnecessary-type-conversion -- an int64 is a string in OTLP JSON
       const count = Number(rejectedSpans ?? 0)
       refusal = count === 0 ? null : { count, message: errorMessage || 'the collector gave no reason' }
       return answer
@@ -58,7 +59,8 @@ export async function openCollector(endpoint: string, begin: (count: number) => 
       const sent = begin(spans.length)
       const attempt = (index: number): void => {
         exporters[index]?.export(spans, result => {
-          const isElsewhere = (result.error as OTLPExporterError | undefined)?.code === NOT_FOUND
+          const failure: OTLPExporterError | undefined = result.error
+          const isElsewhere = failure?.code === NOT_FOUND
           if (isElsewhere && index + 1 < exporters.length) {
             current = index + 1
             attempt(current)
@@ -66,6 +68,7 @@ export async function openCollector(endpoint: string, begin: (count: number) => 
           }
           const { count, message } = refusal ?? { count: 0, message: '' }
           refusal = null
+          // oxlint-disable-next-line typescript/no-unsafe-enum-comparison -- the enum is in an optional dependency
           if (result.code !== 0) sent(0, result.error ?? null)
           else sent(spans.length - count, count === 0 ? null : new Error(message))
           done(result)

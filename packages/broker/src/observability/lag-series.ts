@@ -137,13 +137,13 @@ export class LagSeries {
 
   #renew<Labels extends readonly string[]>(family: Family<Gauge, Labels>): Family<Gauge, Labels> {
     const blank = family.blank(Number.POSITIVE_INFINITY)
-    this.#blanks.set(family as unknown as Family<Gauge>, blank as unknown as Family<Gauge>)
+    this.#blanks.set(family, blank)
     return blank
   }
 
   #add<View>(gauges: readonly LagGauge<View>[], view: View): void {
     for (const { key, of } of gauges) {
-      const blank = this.#blanks.get(this.#cells[key] as unknown as Family<Gauge>)
+      const blank = this.#blanks.get(this.#cells[key])
       for (const [labels, value] of of(view)) blank?.child(...labels).set(value)
     }
   }

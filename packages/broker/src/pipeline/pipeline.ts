@@ -89,8 +89,8 @@ export class Pipeline {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       this.#options.probe.refused('malformed')
-      const request = header === null ? undefined : nameOf(header, handler?.api.name ?? `key ${header.apiKey}`)
-      return exchange.close('malformed', error.message, request)
+      const requestName = header === null ? undefined : nameOf(header, handler?.api.name ?? `key ${header.apiKey}`)
+      return exchange.close('malformed', error.message, requestName)
     }
     const context = new PipelineContext({
       apiKey: header.apiKey,

@@ -55,8 +55,11 @@ function readText(disk: Disk, path: string): string {
   try {
     return decodeText(readWhole(disk, path))
   } catch (error) {
-    if (error instanceof TextError) throw new Error(`scram.users.file ${path} is not valid UTF-8: save it as UTF-8`)
+    if (error instanceof TextError)
+      throw new Error(`scram.users.file ${path} is not valid UTF-8: save it as UTF-8`, { cause: error })
     if (!(error instanceof DiskError)) throw error
-    throw new Error(`scram.users.file ${path} cannot be read (${error.code}): check path and permissions`)
+    throw new Error(`scram.users.file ${path} cannot be read (${error.code}): check path and permissions`, {
+      cause: error
+    })
   }
 }

@@ -201,7 +201,7 @@ export class GatheringView implements ClusterView {
     const live = this.#liveBrokers()
     const responses = await Promise.all(ids.map(async id => (live.includes(id) ? request(id) : null)))
     return {
-      value: responses.filter(response => response !== null) as T[],
+      value: responses.filter(response => response !== null),
       missingBrokers: ids.filter((_, at) => responses[at] === null)
     }
   }

@@ -106,7 +106,7 @@ describe('Health', () => {
       const running = health.run()
       for (let ms = 0; ms <= 4_000; ms += 100) {
         clock.advance(100)
-        for (let turn = 0; turn < 3; turn++) await Promise.resolve()
+        for (let i = 0; i < 3; i++) await Promise.resolve()
       }
       const { isHealthy, checks } = await running
       // The limit's timer is set before the check's own, so at the very limit it is too late.

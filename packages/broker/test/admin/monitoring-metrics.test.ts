@@ -22,7 +22,7 @@ function setup() {
   const view = new FakeBrokerView()
   const clock = new ManualClock()
   bindState(metrics, view, clock)
-  new RuntimeMonitor(metrics, { clock, openDescriptors: () => 7, maxDescriptors: 100 })
+  void new RuntimeMonitor(metrics, { clock, openDescriptors: () => 7, maxDescriptors: 100 })
   const route = monitoringMetricsRoute(metrics, view)
   const read = async (): Promise<Record<string, unknown>> => JSON.parse((await route.handle(REQUEST)).text)
   return { metrics, view, cells: metrics.cells, read }

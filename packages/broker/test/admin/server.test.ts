@@ -161,10 +161,10 @@ describe('AdminServer', () => {
       fetch(`${admin.url}/api/v1/log-level`, { method: 'PUT', headers: { 'Content-Type': type }, body })
     expect((await put('{"level":"info"}', 'text/plain')).status).toBe(415)
     expect((await put('{"level":')).status).toBe(400)
-    const long = await exchange(
+    const tooLong = await exchange(
       `PUT /api/v1/log-level HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 70000\r\n\r\n${'x'.repeat(70_000)}`
     )
-    expect(long).toMatch(/^HTTP\/1\.1 413 /)
+    expect(tooLong).toMatch(/^HTTP\/1\.1 413 /)
   })
 
   it('logs of a request what is served here, and of its query the names only', async () => {
@@ -318,7 +318,7 @@ describe('streamed answers', () => {
 
 describe('too many requests', () => {
   it('are refused with a hint when to try again, also when one client sends them without waiting', async () => {
-    const { held, release } = heldRoute()
+    const { held, release: releaseHeld } = heldRoute()
     const flooded = await startServer([held])
     const { httpRequestsInFlight } = flooded.metrics.cells
     const sockets = Array.from({ length: 6 }, () => net.connect(flooded.port, '127.0.0.1'))
@@ -336,7 +336,7 @@ describe('too many requests', () => {
     expect((await fetch(`${flooded.url}/health`)).status).toBe(503)
     // Else a flood of this port would make Kubernetes restart the broker.
     expect((await fetch(`${flooded.url}/health/live`)).status).toBe(200)
-    release()
+    releaseHeld()
     await Promise.all(closed)
     expect(received.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(512)
     expect(received.match(/HTTP\/1\.1 503 Service Unavailable/g)).toHaveLength(88)

@@ -22,7 +22,7 @@ test('answers come whole however the bytes arrive, stay as they are until the ne
     minLength: 1
   })
   fc.assert(
-    fc.property(lengths, cuts, (lengths, cuts) => {
+    fc.property(lengths, cuts, (drawnLengths, drawnCuts) => {
       const pool = new BufferPool(2 ** 24)
       const reader = new FetchResponseReader(pool, BYTES_MAX)
       const handedOut: Buffer[] = []
@@ -31,11 +31,11 @@ test('answers come whole however the bytes arrive, stay as they are until the ne
         frame => void handedOut.push(frame),
         error => expect.unreachable(error.message)
       )
-      const bytes = Buffer.concat(lengths.map((length, i) => framed(length, i + 1)))
+      const bytes = Buffer.concat(drawnLengths.map((length, i) => framed(length, i + 1)))
       for (let at = 0, cut = 0; at < bytes.length; cut++) {
         // As Node does it: the next buffer is asked for before anybody has used what has just come.
         const target = reader.buffer()
-        const count = bytes.copy(target, 0, at, at + Math.min(target.length, cuts[cut % cuts.length] ?? 1))
+        const count = bytes.copy(target, 0, at, at + Math.min(target.length, drawnCuts[cut % drawnCuts.length] ?? 1))
         at += count
         reader.callback(count)
         reader.buffer().fill(0xff)
@@ -44,7 +44,7 @@ test('answers come whole however the bytes arrive, stay as they are until the ne
           answers.push(frame.length)
         }
       }
-      expect(answers).toEqual(lengths)
+      expect(answers).toEqual(drawnLengths)
       reader.close()
       expect(pool.takenBytes).toBe(0)
     }),

@@ -30,7 +30,7 @@ async function clusterOf(broker: TestBroker): Promise<{ id: string; brokers: rea
     cluster_id: string
     brokers: { id: number }[]
   }
-  return { id, brokers: brokers.map(broker => broker.id).toSorted((a, b) => a - b) }
+  return { id, brokers: brokers.map(each => each.id).toSorted((a, b) => a - b) }
 }
 
 async function votersOf({ bootstrap }: TestBroker): Promise<readonly { readonly replicaId: number }[]> {

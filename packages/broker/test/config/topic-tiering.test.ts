@@ -10,7 +10,7 @@ const HOUR_MS = 3_600_000
 const BROKER: ConfigValues = { ...BROKER_DEFAULTS, 'remote.storage.url': 'file:///store' }
 
 function tiered(configs: Record<string, string | number> = {}): ReadonlyMap<string, string> {
-  return new Map(Object.entries({ 'remote.storage.enable': 'TRUE', ...configs }).map(([k, v]) => [k, String(v)]))
+  return new Map(Object.entries({ 'remote.storage.enable': 'TRUE', ...configs }))
 }
 
 function policy(broker: Partial<ConfigValues> = {}, protocolVersion = 3): TieringPolicy {

@@ -155,9 +155,9 @@ class World {
   async #alter(
     resource: 'topic' | 'broker',
     target: string,
-    { key, value }: { readonly key: string; readonly value: string | null }
+    { key: configKey, value: configValue }: { readonly key: string; readonly value: string | null }
   ): Promise<number> {
-    const asked = change(key, value)
+    const asked = change(configKey, configValue)
     const answer = await this.#controller.alterConfigs({ resource, name: target, validateOnly: false, ...asked })
     return answer.errorCode
   }

@@ -173,7 +173,7 @@ test('any sequence of changes matches a model of offsets, also after a snapshot'
         const offset = Math.max(0, endOffset + shift)
         const results = await (kind === 'append'
           ? rig.append(offset, offset + length, isFaulty ? sequence - 1 : sequence, 'old')
-          : rig.change({ kind, offset, storeId } as LeaderChange))
+          : rig.change({ kind, offset, storeId }))
         expect(results).toEqual([model.apply(each, offset, sequence) ? 'NONE' : 'INVALID_REQUEST'])
         expectEqual(rig, model)
         // The collector relies on this: an upload for an earlier end can never be committed.

@@ -107,6 +107,6 @@ test('a topic of the broker that somebody has shrunk, as for a broker that leave
     rack: null,
     isClean: true,
     clusterId: image.clusterId
-  } as never)
+  })
   expect(await replicas()).toBe(2)
 })

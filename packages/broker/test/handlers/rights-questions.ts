@@ -203,7 +203,7 @@ export const FILTERED: ReadonlySet<ServedApi> = new Set(['ListGroups', 'ListTran
 export const APIS = new Map(
   Object.values(protocol).flatMap((each): [string, AnyApi][] => {
     const isApi = typeof each === 'object' && each !== null && 'key' in each && 'request' in each && 'name' in each
-    return isApi ? [[(each as unknown as AnyApi).name, each as unknown as AnyApi]] : []
+    return isApi ? [[(each as unknown as AnyApi).name, each]] : []
   })
 )
 

@@ -100,8 +100,8 @@ test('replicas are in different racks as far as there are any, and what one brok
 test('brokers that are away follow where there is nobody else, or nobody else in another rack', () => {
   const at = (nodeId: number, rack: string | null = null) => ({ nodeId, rack })
   const place = (brokers: Candidate[], away: Candidate[]) =>
-    placeReplicas({ brokers, away, start: 0, count: 4, replicationFactor: 3 }).map(nodes =>
-      nodes.toSorted((a, b) => a - b).join('')
+    placeReplicas({ brokers, away, start: 0, count: 4, replicationFactor: 3 }).map(replicas =>
+      replicas.toSorted((a, b) => a - b).join('')
     )
   expect(new Set(place([at(1), at(2), at(3)], [at(4)]))).toEqual(new Set(['123']))
   expect(new Set(place([at(1), at(2)], [at(3), at(4)]))).toEqual(new Set(['123', '124']))

@@ -47,7 +47,7 @@ function setup(handle: () => unknown = () => Promise.reject(new Error('planted')
     respond() {},
     close: (reason, _detail, request) => void closed.push({ reason, request })
   }
-  const execute = (frame: Buffer): void => pipeline.execute(frame, PEER, exchange)
+  const execute = (bytes: Buffer): void => pipeline.execute(bytes, PEER, exchange)
   return { execute, closed, bugs, failed, finished, surplus }
 }
 

@@ -229,7 +229,7 @@ test('stop wakes the waiting readers and leaves no timer', async () => {
 
 test('what was read ahead for a reader that has stopped does not keep the next one from reading ahead', async () => {
   const bench = new Bench(16 * MIB)
-  const [stopped, next] = [0, 1].map(index => bench.partition({ segments: 1, batches: 128 }, index)) as RemoteRange[]
+  const [stopped, next] = [0, 1].map(index => bench.partition({ segments: 1, batches: 128 }, index))
   for (let startOffset = 0; startOffset < 16; startOffset += 4)
     await bench.loaded(() => bench.reader.read({ ...(stopped as RemoteRange), startOffset }, LIMITS))
   await bench.pass(2_000)

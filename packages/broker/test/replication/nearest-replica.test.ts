@@ -65,7 +65,7 @@ async function fetched(
     unpark() {},
     afterWrite() {}
   }
-  const answer = (await handler.handle(request, context as never as RequestContext)) as Input<FetchResponse>
+  const answer = (await handler.handle(request, context as never)) as Input<FetchResponse>
   return answer.responses[0]?.partitions[0]
 }
 

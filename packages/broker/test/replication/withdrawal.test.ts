@@ -67,7 +67,7 @@ function withdraw(replica: Replica): Replica {
 /** Every log with offsets up to 3. */
 const LOGS = [0, 1, 2, 3].flatMap(end =>
   Array.from({ length: end + 1 }, (_, committed) =>
-    Array.from({ length: committed + 1 }, (_, start) => [start, committed, end] as const)
+    Array.from({ length: committed + 1 }, (_item, start) => [start, committed, end] as const)
   ).flat()
 )
 

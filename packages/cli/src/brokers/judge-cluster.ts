@@ -103,8 +103,8 @@ function votes({ quorum, brokers, unreachable = [] }: ClusterState): readonly Cl
   if (quorum === null) return []
   if (quorum.leaderId < 0) return [missingQuorum(quorum, unreachable)]
   // A voter that has left the cluster is removed from the quorum automatically.
-  const away = new Set(brokers.filter(({ isThere }) => !isThere).map(({ id }) => id))
-  const missing = quorum.voters.filter(({ id }) => away.has(id))
+  const absentIds = new Set(brokers.filter(({ isThere }) => !isThere).map(({ id }) => id))
+  const missing = quorum.voters.filter(({ id }) => absentIds.has(id))
   const [only] = quorum.voters
   if (quorum.voters.length === 1 && only !== undefined && brokers.length > 1) {
     const problem = `broker ${only.id} is the only voter in the metadata quorum, so the controller cannot fail over, and losing its disk can lose acknowledged writes`

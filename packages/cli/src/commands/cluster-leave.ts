@@ -156,7 +156,7 @@ async function move(
     cluster,
     ours.filter(each => !pending.has(nameOf(each)))
   )
-  const count = (await readMoves(cluster)).filter(move => pending.has(nameOf(move))).length
+  const count = (await readMoves(cluster)).filter(each => pending.has(nameOf(each))).length
   if (count === 0) return
   const what = `${counted(count, 'reassignment')} may not complete until the other brokers that are down return or leave`
   call.io.stderr.line(`${what}; see \`streambus cluster status\``)

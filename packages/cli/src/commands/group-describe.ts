@@ -68,8 +68,8 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
 }
 
 function toJson({ group, partitions, totalLag }: GroupLag, isBrief: boolean) {
-  const { groupId, members, ...facts } = group
-  const description = { group: groupId, ...facts, members }
+  const { groupId, members, ...details } = group
+  const description = { group: groupId, ...details, members }
   if (isBrief) return description
   return {
     ...description,

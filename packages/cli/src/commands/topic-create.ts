@@ -34,12 +34,12 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
       if (each !== null) found.set(name, each)
     }
     // Without DESCRIBE_CONFIGS the response has −1 for both counts.
-    const topics = results.map(topic =>
+    const outcomes = results.map(topic =>
       topic.errorCode !== 0 || topic.numPartitions >= 0
         ? topic
         : { ...topic, numPartitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 }
     )
-    return { topics, kept: found }
+    return { topics: outcomes, kept: found }
   })
   const done = topics.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))
   report(call, done, { kept, settings: configs.map(settingText) })

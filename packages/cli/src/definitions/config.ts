@@ -1,9 +1,8 @@
 // Arguments and help of the `streambus config` commands.
 import { type Definition, examples, lazy, SETTINGS_HELP } from './define.ts'
 
-const NOUNS =
-  `KIND is 'topic', 'group' or 'broker'. NAME is a topic, a consumer group or a broker id; 'broker default'
-` + 'means all brokers. Group settings apply to share groups and to the consumer protocol (KIP-848).'
+const NOUNS = `KIND is 'topic', 'group' or 'broker'. NAME is a topic, a consumer group or a broker id; 'broker default'
+means all brokers. Group settings apply to share groups and to the consumer protocol (KIP-848).`
 
 /** `config describe|set|delete` */
 export function defineConfig(definition: Definition): void {

@@ -26,9 +26,9 @@ export function dumpCheckpoint({ path, kind }: DumpFile, report: Report): void {
   report.begin(path)
   const row = { numbers: shape.numbers.length, isNamed: shape.name !== null, needsChecksum: false }
   const text = readCheckpointText(bytes, row)
-  for (const [i, row] of text.rows.entries()) {
+  for (const [i, fields] of text.rows.entries()) {
     const facts: Record<string, Fact> = shape.name === null ? {} : { [shape.name]: text.names[i] ?? '' }
-    for (const [column, name] of shape.numbers.entries()) facts[name] = row[column] ?? 0
+    for (const [column, name] of shape.numbers.entries()) facts[name] = fields[column] ?? 0
     report.item(shape.item, facts)
   }
   if (text.problem !== null) report.problem(text.problem.at, text.problem.message)

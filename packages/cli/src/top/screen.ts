@@ -50,12 +50,12 @@ interface List {
 
 /** Distributes `room` lines round-robin among the lists that need more; each gets at least one. */
 function sharesOf(wanted: readonly number[], room: number): number[] {
-  const shares = wanted.map(count => Math.min(count, 1))
-  const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0)
+  const shares = wanted.map(lines => Math.min(lines, 1))
+  const sum = (counts: readonly number[]): number => counts.reduce((total, lines) => total + lines, 0)
   let left = Math.min(room, sum(wanted)) - sum(shares)
   while (left > 0) {
-    for (const [at, count] of wanted.entries()) {
-      if (left <= 0 || (shares[at] ?? 0) >= count) continue
+    for (const [at, lines] of wanted.entries()) {
+      if (left <= 0 || (shares[at] ?? 0) >= lines) continue
       shares[at] = (shares[at] ?? 0) + 1
       left--
     }

@@ -52,7 +52,7 @@ test.skipIf(process.platform === 'win32')('restored brokers that start one by on
       )
     }
     const backup = await run(['-b', brokers[1]?.bootstrap ?? '', 'backup', '--cluster', `${path}/backup`])
-    expect(backup, String(backup.stderr)).toMatchObject({ exitCode: 0 })
+    expect(backup, backup.stderr).toMatchObject({ exitCode: 0 })
     mkdirSync(`${path}/backup/.secure`)
     writeFileSync(`${path}/backup/.secure/ca.key`, 'secret', { mode: 0o600 })
     const { stdout } = await run(['restore', `${path}/backup`, '--log-dirs', `${path}/restored`])

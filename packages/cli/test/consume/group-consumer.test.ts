@@ -8,9 +8,9 @@ beforeAll(async () => {
 })
 afterAll(() => rig.stop())
 
-async function produce(topic: string, partition: number, ...values: string[]): Promise<void> {
+async function produce(topicName: string, partition: number, ...values: string[]): Promise<void> {
   const stdin = Buffer.from(values.join('\n'))
-  expect((await rig.cli(['produce', topic, '-p', String(partition)], { stdin })).exitCode).toBe(0)
+  expect((await rig.cli(['produce', topicName, '-p', String(partition)], { stdin })).exitCode).toBe(0)
 }
 
 async function topic(name: string): Promise<void> {

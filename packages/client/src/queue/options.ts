@@ -45,7 +45,7 @@ export function headersOf(headers: AddOptions['headers']): { key: string; value:
   if (!isMap && Object.prototype.toString.call(headers) !== '[object Object]') {
     throw invalid('headers', headers, 'an object or a Map')
   }
-  const entries: [string, string][] = isMap ? [...(headers as ReadonlyMap<string, string>)] : Object.entries(headers)
+  const entries: [string, string][] = isMap ? [...headers] : Object.entries(headers)
   return entries
     .filter(([name]) => name !== DELAY_HEADER && name !== ORIGIN_HEADER)
     .map(([name, text]) => ({ key: textOf('a header name', name), value: Buffer.from(textOf(`header ${name}`, text)) }))

@@ -71,7 +71,7 @@ export function Choice({ partitions, starts, hasKinds = false }: ChoiceProps): V
     ${
       hasKinds
         ? html`<select aria-label="Records of transactions" value=${query.get('show') ?? ''} onChange=${set('show')}>
-            ${KINDS.map(([kind, label]) => html`<option value=${kind}>${label}</option>`)}
+            ${KINDS.map(([each, label]) => html`<option value=${each}>${label}</option>`)}
           </select>`
         : null
     }

@@ -13,7 +13,7 @@ export async function rangesOf(
 ): Promise<Range[]> {
   const named = start.kind === 'cursor' ? start.others : start
   const isFromOldest = named.kind === 'newest' || (named.kind === 'end' && start.kind !== 'cursor')
-  const position: Position = isFromOldest ? { kind: 'oldest' } : (named as Position)
+  const position: Position = isFromOldest ? { kind: 'oldest' } : named
   const found = await store.offsets(topic, partitions, { timeMs: timeOf(position) })
   throwIfUnavailable(topic, partitions, found)
   return partitions.flatMap((partition, at): Range[] => {

@@ -131,21 +131,21 @@ test('a batch that cannot be decoded is named and skipped', async () => {
 })
 
 test('a live tail shows new records, skips a flood, and follows partitions that return or are added', async () => {
-  const record = (timeMs: number): TestRecord => ({ timeMs, key: null, value: 'v' })
-  const data = [[record(1)], [record(1)]]
+  const recordAt = (timeMs: number): TestRecord => ({ timeMs, key: null, value: 'v' })
+  const data = [[recordAt(1)], [recordAt(1)]]
   let isDown = true
   const store = withOutages(memoryLogs(data, 10), partition => isDown && partition === 1)
   const query = readQuery(new URLSearchParams({ topic: 'orders', from: 'end', live: '1' })) as RecordQuery
   const lines = scan(query, store, host, (each, partition) => `${partition}@${each.offset}`)
   const next = async (): Promise<unknown> => (await lines.next()).value
   expect(await next()).toMatchObject({ records: [], unavailable: [{ partition: 1 }] })
-  data[0]?.push(record(2))
+  data[0]?.push(recordAt(2))
   expect(await next()).toMatchObject({ records: ['0@1'], skipped: 0 })
-  data[1]?.push(record(2))
-  data.push([record(3)])
+  data[1]?.push(recordAt(2))
+  data.push([recordAt(3)])
   isDown = false
   expect(await next()).toMatchObject({ records: ['1@1', '2@0'], unavailable: [] })
-  for (let index = 0; index < 1000; index++) data[0]?.push(record(3))
+  for (let index = 0; index < 1000; index++) data[0]?.push(recordAt(3))
   expect(await next()).toMatchObject({ skipped: 800 })
   await lines.return()
 })

@@ -109,10 +109,10 @@ export function decodeGroupRecord(key: Buffer, value: Buffer | null): GroupRecor
   const keyReader = new WireReader(key)
   const kind = KINDS.get(keyReader.int16())
   if (kind === undefined) return null
-  const format = FORMATS[kind]
-  const fields: object = format.key.decode(keyReader, 0)
+  const recordFormat = FORMATS[kind]
+  const fields: object = recordFormat.key.decode(keyReader, 0)
   keyReader.finish()
-  return { kind, ...fields, value: value === null ? null : decodeValue(format.value, value) } as GroupRecord
+  return { kind, ...fields, value: value === null ? null : decodeValue(recordFormat.value, value) } as GroupRecord
 }
 
 function decodeValue(codec: MessageCodec<never>, bytes: Buffer): object {

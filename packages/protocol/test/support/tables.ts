@@ -8,9 +8,7 @@ export interface AnyTable extends MessageCodec<unknown> {
 }
 
 /** Both messages of every API. */
-export const tables: readonly AnyTable[] = Object.values(apis).flatMap(
-  schema => [schema.request, schema.response] as unknown as AnyTable[]
-)
+export const tables: readonly AnyTable[] = Object.values(apis).flatMap(schema => [schema.request, schema.response])
 
 /** Every message at every version: `[name, version, table]`. */
 export const shapes: readonly (readonly [string, number, AnyTable])[] = tables.flatMap(table => {

@@ -99,7 +99,7 @@ export class SimProcess {
         send: message => this.#send(message)
       })
     })
-    if (isAlive) this.#tick(this.#driver as Driver<number> | null)
+    if (isAlive) this.#tick(this.#driver)
   }
 
   /** An event of this process. Nothing when it does not run; later when it is paused. */

@@ -190,13 +190,13 @@ test('what finds no room is written when there is some, in its order', async () 
   const end = place.disk.failAlways('write', { code: 'ENOSPC', path: '/raft' })
   const durable: number[] = []
   for (const index of [1, 2]) {
-    const write = {
+    const pending = {
       sequence: index,
       vote: { term: index, vote: null },
       restart: null,
       entries: [command(index, index)]
     }
-    storage.write(write, () => void durable.push(index))
+    storage.write(pending, () => void durable.push(index))
   }
   expect(storage.reserve(1)).toBe(false)
   place.clock.advance(1_000)

@@ -35,7 +35,7 @@ export class AvroWriter {
     try {
       this.#value(type, value)
     } catch (error) {
-      throw new Error(this.#placed((error as Error).message))
+      throw new Error(this.#placed((error as Error).message), { cause: error })
     }
     return Buffer.concat(this.#chunks)
   }

@@ -28,7 +28,7 @@ export function subjectRoutes(context: RouteContext): readonly RegistryRoute[] {
     {
       method: 'GET',
       path: '/subjects/:subject/versions/:version/schema',
-      handle: async call => ({ plain: String((await routes.version(call))['schema'] as string) })
+      handle: async call => ({ plain: (await routes.version(call))['schema'] as string })
     },
     {
       method: 'GET',

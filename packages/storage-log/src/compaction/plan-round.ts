@@ -48,8 +48,10 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   const { config, durableEndOffset } = log
   const dirtyFrom = firstDirtyOffset(options.checkpointed, log)
   const { indexIntervalBytes } = config
-  const factsFrom = (firstDirtyOffset: number): SegmentFacts[] =>
-    segments.map(segment => backdated(segmentFacts(segment, { firstDirtyOffset, indexIntervalBytes }), segment, skips))
+  const factsFrom = (dirtyOffset: number): SegmentFacts[] =>
+    segments.map(segment =>
+      backdated(segmentFacts(segment, { firstDirtyOffset: dirtyOffset, indexIntervalBytes }), segment, skips)
+    )
   const facts = factsFrom(dirtyFrom)
   const plan = planCompaction({
     segments: facts,

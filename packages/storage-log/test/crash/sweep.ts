@@ -61,7 +61,7 @@ export interface SweepOptions {
 
 /** How many images a sweep with share 1 would look at, second cuts aside. */
 export function countImages({ trace }: Recording, randoms = 20): number {
-  const replay = new TraceReplay(trace as DiskTrace)
+  const replay = new TraceReplay(trace)
   let images = 0
   for (let at = 0; at <= trace.operations.length; at++) {
     replay.advanceTo(at)
@@ -80,7 +80,7 @@ export function sweep(recording: Recording, options: SweepOptions): number {
     options.onFailure(failure)
   }
   const prng = new SeededPrng(options.seed)
-  const replay = new TraceReplay(trace as DiskTrace)
+  const replay = new TraceReplay(trace)
   let images = 0
   for (let at = 0; at <= trace.operations.length; at++) {
     replay.advanceTo(at)
@@ -106,7 +106,7 @@ export function replayCuts(recording: Recording, cuts: readonly Cut[]): Failure 
   const [first, second] = cuts as [Cut, Cut | undefined]
   const expectation = expectationAt(recording.trace, first.at)
   if (expectation === null) throw new Error(`nothing had been promised after ${first.at} operations`)
-  let image = crashImage(recording.trace as DiskTrace, first.at, first.choice, { syncs: 'manual' })
+  let image = crashImage(recording.trace, first.at, first.choice, { syncs: 'manual' })
   if (second !== undefined) {
     image = crashImage(traceOfRecovery(image, recording, expectation), second.at, second.choice, { syncs: 'manual' })
   }

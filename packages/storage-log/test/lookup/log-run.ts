@@ -190,9 +190,7 @@ export const LOG_STEPS: fc.Arbitrary<LogStep> = fc.oneof(
   { weight: 4, arbitrary: fc.record({ do: of('pass'), ms: fc.nat(3000) }) },
   {
     weight: 6,
-    arbitrary: fc
-      .constantFrom('retain', 'roll', 'roll', 'compact', 'compact', 'restart')
-      .map(name => ({ do: name }) as LogStep)
+    arbitrary: fc.constantFrom('retain', 'roll', 'roll', 'compact', 'compact', 'restart').map(name => ({ do: name }))
   }
 )
 

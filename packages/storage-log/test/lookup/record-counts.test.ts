@@ -31,9 +31,9 @@ test('what is left to read is what a search of everything finds, at once and in 
           expect(count).toEqual({ records: wanted, isDone: true })
           // A look that began when the log was shorter, and ended after this one.
           const ends = run.world.batches.map(({ baseOffset }) => baseOffset).filter(at => at <= lastStableOffset)
-          const end = Math.max(search.fromOffset, ends[ends.length >> 1] ?? 0)
-          const behind = counts.count(log, { ...search, fromOffset: end }).records
-          const before = counts.count(log, { ...search, untilOffset: end, lastStableOffset: end }).records
+          const middle = Math.max(search.fromOffset, ends[ends.length >> 1] ?? 0)
+          const behind = counts.count(log, { ...search, fromOffset: middle }).records
+          const before = counts.count(log, { ...search, untilOffset: middle, lastStableOffset: middle }).records
           expect(before + behind).toBe(wanted)
         }
       }

@@ -99,7 +99,7 @@ test('aborted transactions are found whatever happens to the index files', () =>
           const isClean = each.kind !== 'kill'
           if (isClean) log.closeClean()
           else disk.kill()
-          if ('seed' in each) damage(disk, each.kind as 'delete' | 'flip' | 'cut', each.seed)
+          if ('seed' in each) damage(disk, each.kind, each.seed)
           log = openLog(disk, { cleanStart: isClean, recoveryPoint: isClean ? log.recoveryPoint : 0 }).log
         }
       }

@@ -21,7 +21,7 @@ export function findFailure({ runs, seed, steps, path }: ModelOptions): { report
     parameters
   )
   if (!details.failed || details.counterexample === null) return null
-  const [failing] = details.counterexample as [Run]
+  const [failing] = details.counterexample
   const cause = details.errorInstance instanceof Error ? details.errorInstance.message : String(details.errorInstance)
   const lines = [
     cause,

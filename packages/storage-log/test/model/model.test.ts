@@ -11,4 +11,4 @@ test('whatever happens to a log in any order, it holds what a dumb list says and
   expect(findFailure({ runs: 400, seed: SEED, steps: 80 })?.report ?? null).toBeNull()
 })
 
-for (const [name, once] of Object.entries(REGRESSIONS)) test(`never again: ${name}`, () => run(once as Run))
+for (const [name, once] of Object.entries(REGRESSIONS)) test(`never again: ${name}`, () => run(once))

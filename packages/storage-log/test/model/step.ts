@@ -166,7 +166,7 @@ const bare = fc
     'save caches',
     'checkpoint'
   )
-  .map(name => ({ do: name }) as Step)
+  .map(name => ({ do: name }))
 
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 9, arbitrary: append },

@@ -330,14 +330,14 @@ test('a last batch with one flipped bit that no sync had covered is cut, reporte
   const { sizeBytes } = log
   disk.kill()
   disk.flipBit(FIRST_LOG, sizeBytes - 5, 3)
-  const damaged = readWhole(disk, FIRST_LOG).subarray((sizeBytes / 3) * 2)
+  const lastThird = readWhole(disk, FIRST_LOG).subarray((sizeBytes / 3) * 2)
   const kept: KeptTail[] = []
   const { log: again } = openLog(disk, { probe: { ...SILENT_LOG_PROBE, tailSetAside: tail => kept.push(tail) } })
   expect(again.logEndOffset).toBe(2)
   const path = `${FIRST_LOG}.${(sizeBytes / 3) * 2}.torn`
   expect(kept).toEqual([{ path, bytes: sizeBytes / 3, fromOffset: 2, hasBatches: false }])
   disk.crash()
-  expect(readWhole(disk, path).equals(damaged)).toBe(true)
+  expect(readWhole(disk, path).equals(lastThird)).toBe(true)
 })
 
 test('a tail of zeros is cut without a copy', () => {

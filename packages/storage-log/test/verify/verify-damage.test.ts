@@ -108,8 +108,8 @@ type Change = (disk: Disk) => void
 const sealed = (text: string): Buffer => Buffer.from(withChecksumLine(text))
 const rowsOf = (bytes: Buffer): string => splitChecksumLine(bytes).text
 
-function change(name: string, edit: (bytes: Buffer) => Buffer): Change {
-  return disk => overwrite(disk, `${DIRECTORY}/${name}`, edit(contents(disk, name)))
+function change(name: string, transform: (bytes: Buffer) => Buffer): Change {
+  return disk => overwrite(disk, `${DIRECTORY}/${name}`, transform(contents(disk, name)))
 }
 
 function nth(disk: Disk, kind: string, index: number): string {

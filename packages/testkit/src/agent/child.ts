@@ -56,7 +56,8 @@ type Prepared = Pick<RunOptions, 'disk' | 'onStarted'>
 /** STREAMBUS_APPLY works as it does for `streambus start`. */
 async function prepare(isMemory: boolean): Promise<Prepared> {
   const file = process.env['STREAMBUS_APPLY']?.trim() ?? ''
-  const config = (): Promise<Config> => startConfig({ environment: process.env, readFile: file => readFileSync(file) })
+  const config = (): Promise<Config> =>
+    startConfig({ environment: process.env, readFile: configFile => readFileSync(configFile) })
   const storage = isMemory ? { disk: memoryStorage((await config()).values['log.dirs']) } : {}
   if (file === '') return storage
   const { loadSpec, startupHook } = await import('@streambus/apply')

@@ -139,7 +139,9 @@ async function appendToPartition(
       const { errorName = 'UNKNOWN_SERVER_ERROR', message } = error as Error & { readonly errorName?: string }
       // Like a producer, split a batch that exceeds max.message.bytes.
       if (errorName !== 'MESSAGE_TOO_LARGE' || builder.recordCount === 1)
-        throw new Error(`partition ${place.partition} of ${place.topic} cannot be written: ${message} (${errorName})`)
+        throw new Error(`partition ${place.partition} of ${place.topic} cannot be written: ${message} (${errorName})`, {
+          cause: error
+        })
       recordsMax = builder.recordCount >> 1
     }
   }

@@ -63,7 +63,7 @@ export async function chaos<Target extends ChaosTarget = TestBroker>(
     schedule,
     shrinkMs: integer('shrinkMs', options.shrinkMs ?? 30_000, 0, INTEGER_MAX),
     clock: nodeClock,
-    run: (seed, schedule) => runOnce({ seed, schedule, timeoutMs, signal, start, test })
+    run: (runSeed, runSchedule) => runOnce({ seed: runSeed, schedule: runSchedule, timeoutMs, signal, start, test })
   })
   if (injected.length === 0 && schedule?.length !== 0) {
     throw new Error(

@@ -68,7 +68,7 @@ async function encodeAll(
     try {
       return isRaw(value) ? value : encode(value)
     } catch (error) {
-      throw new TypeError(`produce: the ${field} of record ${at} ${(error as Error).message}`)
+      throw new TypeError(`produce: the ${field} of record ${at} ${(error as Error).message}`, { cause: error })
     }
   })
 }

@@ -71,9 +71,9 @@ class TopicReader<Value> {
     const { partition, isolation } = this.#options
     const agent = await currentAgent(this.#rig)
     const read = { topic: this.#topic, partition, isReadCommitted: isolation !== 'read_uncommitted', timeoutMs }
-    const { records, ...position } = await agent.readRecords({ ...read, after: this.#last })
+    const { records: page, ...position } = await agent.readRecords({ ...read, after: this.#last })
     const all = position.topicId === this.#last?.topicId ? [...this.#records] : []
-    for (const record of records) {
+    for (const record of page) {
       const key = await this.#decode(agent, record, 'key')
       const value = (await this.#decode(agent, record, 'value')) as Value
       all.push({ ...record, key, value, headers: this.#decodeHeaders(record.headers) })

@@ -24,7 +24,7 @@ export async function schemaEncoder(registry: Registry, subject: string): Promis
       return Buffer.concat([prefix, codec.encode(toJson(value, found.schemaType ?? 'AVRO'))])
     } catch (error) {
       const problem = `does not match version ${found.version} of ${subject}: ${(error as Error).message}`
-      throw new TypeError(`${problem}; a Buffer is written without a schema`)
+      throw new TypeError(`${problem}; a Buffer is written without a schema`, { cause: error })
     }
   }
 }

@@ -34,11 +34,11 @@ export function survivors(choice: CrashChoice, pending: readonly PendingChange[]
 }
 
 function randomSurvivors(prng: SeededPrng, pending: readonly PendingChange[]): boolean[] {
-  const isJournalled = prng.chance(0.5)
+  const keepsOrder = prng.chance(0.5)
   const share = prng.pick([0.1, 0.3, 0.5, 0.7, 0.9])
   const lost = new Set<unknown>()
   return pending.map(({ directory }) => {
-    const survives = prng.chance(share) && !(isJournalled && lost.has(directory))
+    const survives = prng.chance(share) && !(keepsOrder && lost.has(directory))
     if (directory !== null && !survives) lost.add(directory)
     return survives
   })

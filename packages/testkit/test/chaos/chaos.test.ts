@@ -138,7 +138,7 @@ test('a hanging run and a hanging cleanup time out, and a late cleanup runs at o
     runs.push({ broker, run })
     run.defer(never)
     return never()
-  }).catch((error: unknown) => error)
+  }).catch((thrown: unknown) => thrown)
   expect(error).toBeInstanceOf(ChaosError)
   expect(String(error)).toMatch(/fails without any fault \(seed \d+\): the run timed out after 20 ms/)
   expect(runs.map(({ broker, run }) => [broker.agent, run.signal.aborted])).toEqual([[null, true]])

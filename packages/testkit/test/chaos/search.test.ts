@@ -27,7 +27,7 @@ function searchModel(model: Model, options: Partial<Search> = {}): Promise<Chaos
 }
 
 async function failureOf(model: Model, options: Partial<Search> = {}): Promise<ChaosError> {
-  const error = await searchModel(model, options).catch((error: unknown) => error)
+  const error = await searchModel(model, options).catch((thrown: unknown) => thrown)
   expect(error).toBeInstanceOf(ChaosError)
   return error as ChaosError
 }

@@ -77,8 +77,8 @@ async function produce(kafka: Kafka, tally: Tally): Promise<void> {
   for (const acks of [-1, 1, 0]) {
     const producer = kafka.producer({ idempotent: acks === -1, maxInFlightRequests: 1 })
     await producer.connect()
-    for (let batch = 0; batch < 10; batch++) {
-      const messages = Array.from({ length: 20 }, (_, i) => ({ value: `order ${acks} ${batch} ${i}`.repeat(10) }))
+    for (let round = 0; round < 10; round++) {
+      const messages = Array.from({ length: 20 }, (_, i) => ({ value: `order ${acks} ${round} ${i}`.repeat(10) }))
       await producer.send({ topic: TOPIC, acks, messages })
       tally.records += messages.length
     }
@@ -137,8 +137,8 @@ async function transact({ bootstrap }: TestBroker, tally: Tally): Promise<void> 
 async function compact(kafka: Kafka, tally: Tally): Promise<void> {
   const producer = kafka.producer()
   await producer.connect()
-  for (let batch = 0; batch < 20; batch++) {
-    const messages = Array.from({ length: 10 }, (_, i) => ({ key: `key ${i}`, value: `price ${batch}`.repeat(5) }))
+  for (let round = 0; round < 20; round++) {
+    const messages = Array.from({ length: 10 }, (_, i) => ({ key: `key ${i}`, value: `price ${round}`.repeat(5) }))
     await producer.send({ topic: COMPACTED, messages })
     tally.records += messages.length
   }

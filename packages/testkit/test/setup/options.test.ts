@@ -25,9 +25,9 @@ const STARTERS: readonly (readonly [name: string, start: Starter, brokers: numbe
 const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
 
 function directory(): string {
-  const { path, remove } = tempDir('options')
+  const { path: tempPath, remove } = tempDir('options')
   onTestFinished(remove)
-  return path
+  return tempPath
 }
 
 async function layoutOf({ clients }: TestSetup): Promise<Record<string, string>> {

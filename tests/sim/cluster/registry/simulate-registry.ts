@@ -71,7 +71,8 @@ class RegistryRun {
     if (leader < 0) return
     if (fault === 'pause') cluster.pause(leader)
     else if (fault === 'isolate') cluster.isolate(leader)
-    else if (fault === 'pause followers') for (const id of cluster.ids.filter(id => id !== leader)) cluster.pause(id)
+    else if (fault === 'pause followers')
+      for (const id of cluster.ids.filter(each => each !== leader)) cluster.pause(id)
     else if (fault === 'power all') await cluster.stop('power', ...cluster.ids)
     else await cluster.stop(fault, leader)
     this.#isBusy = false

@@ -48,7 +48,7 @@ export function translateJavaRegex(pattern: string): JavaRegex {
     quoted === undefined ? whole : Array.from(quoted, each => `\\x{${each.codePointAt(0)?.toString(16)}}`).join('')
   )
   const translated = new Translator(unquoted).run()
-  new RegExp(translated.source, 'v')
+  void new RegExp(translated.source, 'v')
   return translated
 }
 

@@ -41,7 +41,8 @@ function parseRule(text: string): Rule {
     regex = translateJavaRegex(pattern)
   } catch (error) {
     throw new Error(
-      `"${pattern}" is not a valid regular expression: ${(error as Error).message.replace(/^.*\/v: /s, '')}`
+      `"${pattern}" is not a valid regular expression: ${(error as Error).message.replace(/^.*\/v: /s, '')}`,
+      { cause: error }
     )
   }
   const whole = new RegExp(`^(?:${regex.source})$`, 'v')

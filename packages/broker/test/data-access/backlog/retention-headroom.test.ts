@@ -22,9 +22,9 @@ function opened(config: Partial<LogConfig>) {
   }
   const pass = (ms: number) => run.take({ do: 'pass', ms })
   const headroom = (committedOffset: number, bytesPerSecond: number): number => {
-    const { logStartOffset, config } = log
+    const { logStartOffset, config: logConfig } = log
     const unreadOffset = run.oldestUnread(committedOffset)?.offset ?? null
-    const rest = { config, logStartOffset, committedOffset, unreadOffset, bytesPerSecond, nowMs: run.nowMs }
+    const rest = { config: logConfig, logStartOffset, committedOffset, unreadOffset, bytesPerSecond, nowMs: run.nowMs }
     return log.lookUp(({ all: segments }) => retentionHeadroomSeconds({ segments, ...rest }))
   }
   return { run, log, pass, write, retain, headroom }

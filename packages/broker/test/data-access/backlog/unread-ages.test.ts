@@ -129,9 +129,9 @@ test('what is known is looked up only once, whatever is written meanwhile', () =
   sync()
   const ask = (committedOffset: number) =>
     ages.secondsOf({ group: 'g', partition, committedOffset, nowMs: run.nowMs, times: UNKNOWN })
-  const reads = (ask: () => unknown) => {
+  const reads = (query: () => unknown) => {
     const before = run.disk.counts.read
-    ask()
+    query()
     return run.disk.counts.read - before
   }
   expect(reads(() => ask(5))).toBeGreaterThan(0)

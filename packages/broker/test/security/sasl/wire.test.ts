@@ -68,15 +68,15 @@ function withLength(bytes: Buffer): Buffer {
 
 test('tokens without requests around them, as of clients before Kafka 1.0', async () => {
   const { socket, next } = await dial()
-  socket.write(request(saslHandshakeApi as never, 0, { mechanism: 'PLAIN' }))
+  socket.write(request(saslHandshakeApi, 0, { mechanism: 'PLAIN' }))
   expect((await next())?.readInt16BE(4)).toBe(0)
   socket.write(withLength(Buffer.from('\0ann\0secret')))
   expect(await next()).toHaveLength(0)
-  socket.write(request(metadataApi as never, 1, { topics: [] }))
+  socket.write(request(metadataApi, 1, { topics: [] }))
   expect((await next())?.readInt32BE(0)).toBe(7)
   socket.destroy()
   const other = await dial()
-  other.socket.write(request(saslHandshakeApi as never, 0, { mechanism: 'PLAIN' }))
+  other.socket.write(request(saslHandshakeApi, 0, { mechanism: 'PLAIN' }))
   await other.next()
   other.socket.write(withLength(Buffer.from('\0ann\0wrong')))
   expect(await other.next()).toBeNull()
@@ -103,7 +103,7 @@ test('whatever else comes before the name ends the connection, and the broker go
     { numRuns: 300 }
   )
   const { socket, next } = await dial()
-  socket.write(request(apiVersionsApi as never, 0, {}))
+  socket.write(request(apiVersionsApi, 0, {}))
   expect((await next())?.readInt32BE(0)).toBe(7)
   socket.destroy()
 })

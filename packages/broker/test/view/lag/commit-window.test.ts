@@ -36,9 +36,9 @@ test('a full window of the default is a minute wide, however often a group commi
       for (let i = 0; i * everyMs < 400_000; i++) {
         window.add({ offset: i, timeMs: i * everyMs + (i % 3 === 0 ? jitterMs : 0), lag: 1 })
       }
-      const commits = window.commits()
-      expect(commits).toHaveLength(10)
-      expect((commits.at(-1)?.timeMs ?? 0) - (commits[0]?.timeMs ?? 0)).toBeGreaterThanOrEqual(WINDOW_WIDTH_MS)
+      const kept = window.commits()
+      expect(kept).toHaveLength(10)
+      expect((kept.at(-1)?.timeMs ?? 0) - (kept[0]?.timeMs ?? 0)).toBeGreaterThanOrEqual(WINDOW_WIDTH_MS)
     }),
     { numRuns: 60 }
   )

@@ -83,11 +83,11 @@ async function download(store: ObjectStore, extents: readonly Extent[]): Promise
 }
 
 /** A large extent takes several requests, which run in parallel. */
-function partsOf(download: Download): Part[] {
-  const { extent, bytes } = download
+function partsOf(planned: Download): Part[] {
+  const { extent, bytes } = planned
   const parts: Part[] = []
   for (let at = 0; at < bytes.length; at += REQUEST_BYTES)
-    parts.push({ download, position: extent.position + at, target: bytes.subarray(at, at + REQUEST_BYTES) })
+    parts.push({ download: planned, position: extent.position + at, target: bytes.subarray(at, at + REQUEST_BYTES) })
   return parts
 }
 

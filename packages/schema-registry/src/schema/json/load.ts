@@ -153,7 +153,7 @@ export class Loader {
     return {
       kind: 'array',
       keywords: schema,
-      all: isAboutAll ? this.#child(items as Json, place) : null,
+      all: isAboutAll ? this.#child(items, place) : null,
       first,
       additional: (place.draft >= 2020 && isAboutAll ? null : this.#rest(additional, place)) ?? 'open',
       unevaluated: place.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedItems'), place)

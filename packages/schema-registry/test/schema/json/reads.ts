@@ -53,6 +53,6 @@ function validators(draft: Draft): (schema: Schema) => (item: unknown) => boolea
   const ajv = new (draft === 7 ? Ajv : Ajv2020)({ strict: false, validateSchema: false })
   return schema => {
     const validate = ajv.compile(schema)
-    return item => validate(item) === true
+    return item => validate(item)
   }
 }

@@ -33,7 +33,7 @@ export function checkProtoPairs(numRuns: number): number {
 /** Confluent's rules let a message or a text that was optional become required: null when it is missing then. */
 function decoded(type: protobuf.Type, bytes: Uint8Array): Record<string, unknown> | null {
   try {
-    return type.decode(bytes) as unknown as Record<string, unknown>
+    return type.decode(bytes)
   } catch (error) {
     if ((error as Error).message.startsWith('missing required')) return null
     throw error

@@ -106,8 +106,8 @@ export function advanceMember(
   step: Omit<MemberStep, 'regexes' | 'isMatchChanged'> & Pick<ConsumerHeartbeat, 'isVisible'>
 ): Advanced {
   const { before, after, nowMs } = step
-  const isSame = before.subscribedRegex === after.subscribedRegex
-  if (isSame && options.regexes.isUpToDate(group, after.subscribedRegex, nowMs)) {
+  const isSameRegex = before.subscribedRegex === after.subscribedRegex
+  if (isSameRegex && options.regexes.isUpToDate(group, after.subscribedRegex, nowMs)) {
     return advance(options, group, { ...step, regexes: group.regexes, isMatchChanged: false })
   }
   const { regexes, isChanged, records } = options.regexes.step(group, membersWith(group, step), step)

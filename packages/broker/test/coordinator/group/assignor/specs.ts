@@ -16,10 +16,10 @@ export function member(topics: Iterable<string>, more: Partial<MemberSpec> = {})
 
 /** The members with `assignments` as what they own. */
 export function owning(spec: AssignmentSpec, assignments: Assignments): AssignmentSpec {
-  const members = [...spec.members].map(
+  const nextMembers = [...spec.members].map(
     ([id, each]) => [id, { ...each, owned: assignments.get(id) ?? new Map() }] as const
   )
-  return { ...spec, members: new Map(members) }
+  return { ...spec, members: new Map(nextMembers) }
 }
 
 export function reversed<V>(map: ReadonlyMap<string, V>): Map<string, V> {
@@ -62,18 +62,21 @@ export const equalSpec: fc.Arbitrary<AssignmentSpec> = fc
   .chain(topics => fc.record({ members: members(anyMember(fc.constant(topics))), partitionCounts }))
 
 /** Fails unless each partition of each subscribed topic is exactly one subscriber's, and nothing else is anybody's. */
-export function expectValid({ members, partitionCounts: counts }: AssignmentSpec, assignments: Assignments): void {
-  expect([...assignments.keys()].sort()).toEqual([...members.keys()].sort())
+export function expectValid(
+  { members: groupMembers, partitionCounts: counts }: AssignmentSpec,
+  assignments: Assignments
+): void {
+  expect([...assignments.keys()].sort()).toEqual([...groupMembers.keys()].sort())
   const assigned: string[] = []
   for (const [id, assignment] of assignments) {
     for (const [topic, partitions] of assignment) {
-      expect(members.get(id)?.subscribedTopicIds.has(topic)).toBe(true)
+      expect(groupMembers.get(id)?.subscribedTopicIds.has(topic)).toBe(true)
       expect(partitions).toEqual(partitions.toSorted((a, b) => a - b))
       expect(partitions.length).toBeGreaterThan(0)
       assigned.push(...partitions.map(partition => `${topic}-${partition}`))
     }
   }
-  const wanted = new Set([...members.values()].flatMap(({ subscribedTopicIds }) => [...subscribedTopicIds]))
+  const wanted = new Set([...groupMembers.values()].flatMap(({ subscribedTopicIds }) => [...subscribedTopicIds]))
   const all = [...wanted].flatMap(topic =>
     Array.from({ length: counts.get(topic) ?? 0 }, (_, partition) => `${topic}-${partition}`)
   )
