@@ -5,7 +5,7 @@ import { Consumer, type Message, type MessagesStream, Producer } from '@platform
 const ABORT_EACH = 7
 const TRANSACTION_RECORDS = 500
 
-type Bytes = Message<Buffer, Buffer, Buffer>
+type Bytes = Message
 type Stream = MessagesStream<Buffer, Buffer, Buffer, Buffer>
 
 const [bootstrap = '', from = '', to = '', transactionalId = ''] = process.argv.slice(2)

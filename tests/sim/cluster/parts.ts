@@ -1,6 +1,6 @@
 // What the simulation of a cluster uses of the inside of the broker and the CLI. Modules that brokers load on demand
 // are loaded here: an event must not wait for a file.
-// oxlint-disable import/no-unassigned-import
+// oxlint-disable import/no-unassigned-import -- they are only preloaded
 import '../../../packages/broker/src/wiring/remote.ts'
 import '@streambus/schema-registry'
 

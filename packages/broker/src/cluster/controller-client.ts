@@ -119,8 +119,7 @@ export class ControllerClient {
       // Never rejects: assignments that are not reported before shutdown are reported after the next start.
       assignDirectories: (...args) => {
         const assign = async (): Promise<boolean> => {
-          // Brokers of earlier releases respond with undefined.
-          // oxlint-disable-next-line typescript/no-unnecessary-boolean-literal-compare
+          // oxlint-disable-next-line no-unnecessary-boolean-literal-compare -- older brokers send undefined
           if ((await remote.assignDirectories(...args)) !== false) return true
           throw new ProposalRefused('NOT_CONTROLLER', 'another broker is the active controller now')
         }

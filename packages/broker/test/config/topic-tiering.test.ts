@@ -10,7 +10,9 @@ const HOUR_MS = 3_600_000
 const BROKER: ConfigValues = { ...BROKER_DEFAULTS, 'remote.storage.url': 'file:///store' }
 
 function tiered(configs: Record<string, string | number> = {}): ReadonlyMap<string, string> {
-  return new Map(Object.entries({ 'remote.storage.enable': 'TRUE', ...configs }))
+  return new Map(
+    Object.entries<unknown>({ 'remote.storage.enable': 'TRUE', ...configs }).map(([k, v]) => [k, String(v)])
+  )
 }
 
 function policy(broker: Partial<ConfigValues> = {}, protocolVersion = 3): TieringPolicy {

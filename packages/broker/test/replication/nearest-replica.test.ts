@@ -2,7 +2,6 @@ import { Errors, type FetchRequest, type FetchResponse, type Input } from '@stre
 import { countRecords } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { type FetchDependencies, fetchHandler } from '../../src/handlers/01-fetch.ts'
-import type { RequestContext } from '../../src/handlers/handler.ts'
 import { FollowerReader } from '../../src/partition/follower-reader.ts'
 import { ParkedFetches } from '../../src/partition/parked-fetches.ts'
 import { SILENT_PARTITION_PROBE } from '../../src/partition/partition-probe.ts'

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import { findFailure } from './model-runs.ts'
 import { REGRESSIONS } from './regressions.ts'
 import { run } from './runner.ts'
-import type { Run } from './step.ts'
 
 /** The long form is `npm run test:long model`: as many runs of any seed as one likes. */
 const SEED = 1
