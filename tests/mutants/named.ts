@@ -43,8 +43,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'stale empty logs take part in elections',
     file: 'controller/log-election.ts',
     within: 'candidatesOf',
-    text: 'withoutStale(candidates, partition)',
-    replacement: 'candidates'
+    text: 'withoutStale(ranked, partition)',
+    replacement: 'ranked'
   },
   {
     id: 'r5',

@@ -158,6 +158,46 @@ test.each([
   })
 )
 
+test.each([
+  ['graceful', 'qr'],
+  ['kill', 'qr'],
+  ['kill', 'qrst']
+] as const)('a replica that is rolled back to an empty log loses the election after a %s stop and %s', (how, letters) =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await reuseDeletedOffsets(cluster, [3, 4])
+    await write(cluster, orders, letters)
+    const copy = cluster.machine(3).copyDisk()
+    cluster.start(3)
+    await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', '2')
+    await cluster.healed()
+    cluster.machine(3).restoreDisk(copy)
+    await cluster.sleep(10_000)
+    await cluster.stop(how, 4)
+    await cluster.sleep(10_000)
+    cluster.start(3)
+    await cluster.sleep(3_000)
+    cluster.start(4)
+    await cluster.healed()
+    for (const id of [3, 4]) expect(await lettersOn(cluster, orders, id)).toBe(`klmnop${letters}`)
+  })
+)
+
+test('a leader whose deleted records had a corrupt epoch can replicate new ones', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const orders = await createOrders(cluster, [4, 5], { 'min.insync.replicas': '1' })
+    await write(cluster, orders, 'ab')
+    await cluster.stop('graceful', 5)
+    await cluster.sleep(1_000)
+    replicaOn(cluster, 4)?.log.assignEpoch(1 << 25)
+    await cluster.admin.deleteRecords(orders, -1)
+    await cluster.stop('kill', 4)
+    cluster.start(4, 5)
+    await cluster.healed()
+    await write(cluster, orders, 'cd')
+    await cluster.healed()
+    expect(await lettersOn(cluster, orders, 5)).toBe('cd')
+  }))
+
 test('an empty follower copies reused offsets after a second unclean election too', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
     const orders = await reuseDeletedOffsets(cluster, [3, 4, 5])

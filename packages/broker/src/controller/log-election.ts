@@ -20,6 +20,8 @@ export interface LogElection {
 interface Candidate extends LogReport {
   readonly nodeId: number
   readonly isEligible: boolean
+  /** See `isOutranked`. */
+  readonly isOutranked?: boolean
 }
 
 /** The partition with its new leader; the same object while no election is safe. */
@@ -65,7 +67,21 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
     const isDoubtful = report.condition === 'verified' && unverified.includes(nodeId)
     return [isDoubtful ? { ...candidate, condition: 'intact' } : candidate]
   })
-  return withoutStale(candidates, partition)
+  const ranked = candidates.map(log => ({ ...log, isOutranked: isOutranked(log, candidates, partition) }))
+  return withoutStale(ranked, partition)
+}
+
+/**
+ * An empty eligible log may have been rolled back to before an unclean election, which has reused its offsets. It loses
+ * against an eligible log with records if that is verified, is as long, or shows that the offsets were reused.
+ */
+function isOutranked(log: Candidate, others: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): boolean {
+  const { isEligible, condition, lastEpoch, deletedEpoch = -1, endOffset } = log
+  if (!isEligible || condition !== 'intact' || lastEpoch >= 0 || deletedEpoch >= uncleanEpoch) return false
+  const hasReused = (other: Candidate): boolean => deletedEpoch >= 0 && other.lastEpoch >= uncleanEpoch
+  return others
+    .filter(other => other.isEligible && isIntact(other) && other.lastEpoch >= 0)
+    .some(other => other.condition === 'verified' || other.endOffset >= endOffset || hasReused(other))
 }
 
 /**
@@ -211,7 +227,7 @@ function isReadable(log: LogReport): boolean {
  */
 function furthestOf(logs: readonly Candidate[]): readonly Candidate[] {
   const lastEpoch = Math.max(...logs.map(log => log.lastEpoch))
-  const latest = logs.filter(log => log.lastEpoch === lastEpoch || log.lastEpoch === -1)
+  const latest = logs.filter(log => !log.isOutranked && (log.lastEpoch === lastEpoch || log.lastEpoch === -1))
   const endOffset = Math.max(...latest.map(log => log.endOffset))
   return latest.filter(log => log.endOffset === endOffset)
 }

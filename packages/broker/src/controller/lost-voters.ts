@@ -49,7 +49,7 @@ export async function withoutLostVoters(options: LostVotersOptions): Promise<Ope
     storage.closeUnclean()
     throw new Error(
       `cluster.voters.lost cannot be used on this broker: ${directory} has lost its newest entries, and names no other ` +
-        'voter. Remove the setting here, and use it on another surviving broker or restore a backup'
+        'voter. Remove the setting here. If the quorum is lost, use it on another surviving broker or restore a backup'
     )
   }
   if (others.length === 0 || !others.every(({ id }) => isLost(lost, id))) return stored

@@ -83,6 +83,8 @@ export class Leadership {
     this.#startOffset = replica.log.logEndOffset
     this.#takeoverOffset = this.#startOffset
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
+    // No checksum covers a batch's epoch. A corrupt one outlives its deleted records, and would claim the next ones.
+    if (replica.log.latestEpoch > epoch) replica.log.retractEpoch()
     replica.log.announceEpoch(epoch)
     replica.onDurable = () => this.#acknowledge()
     replica.onLogStart = () => {

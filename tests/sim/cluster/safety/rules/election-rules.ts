@@ -81,8 +81,10 @@ function checkWinner(
   const logOf = (id: number): LogReport => reports.get(id) as LogReport
   const winner = logOf(after.leader)
   if (intact.includes(after.leader)) {
-    const isBehind = ({ lastEpoch, endOffset }: LogReport): boolean =>
-      endOffset <= winner.endOffset || (lastEpoch >= 0 && lastEpoch < winner.lastEpoch)
+    const isBehind = ({ lastEpoch, deletedEpoch = -1, endOffset }: LogReport): boolean => {
+      const epoch = deletedEpoch < (before.uncleanEpoch ?? -1) ? Math.max(lastEpoch, deletedEpoch) : lastEpoch
+      return endOffset <= winner.endOffset || (epoch >= 0 && epoch < winner.lastEpoch)
+    }
     const rivals = intact.filter(id => id !== after.leader).map(logOf)
     const isVouchedFor = proven.includes(after.leader) || rivals.length === 0 || rivals.some(isBehind)
     rule(isVouchedFor, 'the shortest log wins although it is not verified')
