@@ -1,6 +1,9 @@
 // Configures vitest for `npm run test:unit`, which runs all tests except those in tests/compat.
+// `npm test` runs the projects named quick…, and `npm run test:full` all others.
 import { availableParallelism } from 'node:os'
+import { matchesGlob } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { SLOW_TESTS } from './tools/slow-tests.ts'
 import { SlowFilesFirst } from './tools/test-order.ts'
 
 const TESTS = [
@@ -30,12 +33,16 @@ const SLOW_STORAGE = [
   '**/{any-log,swap,lost-ranges,small-files,damaged-files}.test.ts'
 ]
 
+const isSlow = (file: string): boolean => SLOW_TESTS.some(glob => matchesGlob(file, glob))
+
 export default defineConfig({
   test: {
     projects: [
-      { extends: true, test: { name: 'isolated', include: ISOLATED } },
+      { extends: true, test: { name: 'quick-isolated', include: ISOLATED.filter(file => !isSlow(file)) } },
+      { extends: true, test: { name: 'slow-isolated', include: ISOLATED.filter(isSlow) } },
       // Loading the broker's modules takes longer than most test files, so each worker loads them once.
-      { extends: true, test: { name: 'shared', include: TESTS, exclude: ISOLATED, isolate: false } },
+      { extends: true, test: { name: 'quick', include: TESTS, exclude: [...ISOLATED, ...SLOW_TESTS], isolate: false } },
+      { extends: true, test: { name: 'slow', include: [...SLOW_TESTS], exclude: ISOLATED, isolate: false } },
       ...['win32', 'darwin'].map(name => ({
         extends: true as const,
         test: { name, include: STORAGE, exclude: SLOW_STORAGE, isolate: false, env: { DISK_PLATFORM: name } }

@@ -1,9 +1,19 @@
-// `npm test`: runs the tests and, concurrently, the static checks. Every check runs even if another one fails, and the
-// exit code is 1 if any failed. With --minimal-path, the tests find only the programs that they may rely on.
+// `npm test`: runs the quick tests and, concurrently, the static checks. `npm run test:full`: runs all other tests.
+// Every check runs even if another one fails, and the exit code is 1 if any failed.
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { testWithMinimalPath } from './minimal-path.ts'
 import { npmRun } from './npm-run.ts'
+import { parseOptions } from './script-options.ts'
+
+const USAGE = `usage: npm test -- [--minimal-path]
+       npm run test:full -- [--minimal-path]
+
+  --minimal-path  the tests find only the programs that they may rely on
+
+\`npx vitest run FILE\` runs single test files.`
+
+const { values } = parseOptions(USAGE, { options: { full: { type: 'boolean' }, 'minimal-path': { type: 'boolean' } } })
 
 const STATIC_CHECKS = [
   ['types', 'typecheck'],
@@ -31,12 +41,11 @@ async function runTests(): Promise<void> {
   spawnSync(process.execPath, [path.join(import.meta.dirname, 'package/for-clone.mjs'), '--foreground'], {
     stdio: 'inherit'
   })
-  const passed = process.argv.includes('--minimal-path')
-    ? await testWithMinimalPath()
-    : (await npmRun('test:unit')).passed
+  const args = [values.full ? '--project=!quick*' : '--project=quick*']
+  const passed = values['minimal-path'] ? await testWithMinimalPath(args) : (await npmRun('test:unit', { args })).passed
   if (!passed) failed.push('tests')
 }
 
-const [, report] = await Promise.all([runTests(), runStaticChecks()])
+const [, report] = await Promise.all([runTests(), values.full ? '' : runStaticChecks()])
 console.log(`${report}\n${failed.length === 0 ? 'all checks passed' : `FAILED: ${failed.join(', ')}`}`)
 process.exitCode = failed.length === 0 ? 0 : 1

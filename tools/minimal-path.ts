@@ -56,16 +56,16 @@ async function runTests(report: string, PATH: string, args: readonly string[]): 
 }
 
 /** Tests of optional programs skip themselves in the first run, so their files run again with the full PATH. */
-export async function testWithMinimalPath(): Promise<boolean> {
+export async function testWithMinimalPath(args: readonly string[]): Promise<boolean> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'streambus-path-'))
   try {
     linkPrograms(directory, process.env)
-    const first = await runTests(path.join(directory, 'first.json'), directory, [])
+    const first = await runTests(path.join(directory, 'first.json'), directory, args)
     const again = filesWithSkips(first.statuses)
     let second: Run = { passed: true, statuses: new Map() }
     if (again.length > 0) {
       console.log('\n── files with skipped tests, with the full PATH')
-      second = await runTests(path.join(directory, 'second.json'), process.env['PATH'] ?? '', again)
+      second = await runTests(path.join(directory, 'second.json'), process.env['PATH'] ?? '', [...args, ...again])
     }
     console.log(`\n${summaryLine(first.statuses, second.statuses)}`)
     return first.passed && second.passed

@@ -1,4 +1,4 @@
-# Runs `npm test` from a fresh clone on every supported platform. Each job uses the platform's default shell.
+# Runs `npm test` and `npm run test:full` from a fresh clone on every supported platform, in its default shell.
 name: test
 
 on:
@@ -29,3 +29,4 @@ jobs:
           node-version: 22
           cache: npm
       - run: npm test
+      - run: npm run test:full

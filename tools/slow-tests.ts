@@ -1,0 +1,41 @@
+// Lists the test files that `npm run test:full` runs, because they would take `npm test` beyond three minutes.
+// A file belongs here if it takes more than about two seconds of CPU time, or needs a browser.
+
+/** Test files without their extension, by folder. `**` is every file below the folder. */
+const BY_FOLDER: Readonly<Record<string, string>> = {
+  'bench/test': '**',
+  'dashboards/test': 'queries',
+  'packages/base/test/node': 'lock-file',
+  'packages/broker/test/admin': 'diagnostics',
+  'packages/broker/test/cluster': 'clocks-apart copies joining three-brokers',
+  'packages/broker/test/controller/exhaustive': 'log-election reassignment',
+  'packages/broker/test/handlers': 'group-expiry limits repetitions rights',
+  'packages/broker/test/log-dirs/recovery': 'log-checks',
+  'packages/broker/test/partition': 'replica-mover',
+  'packages/broker/test/view/lag': 'lag-rounds',
+  'packages/cli/test': 'cluster-lag',
+  'packages/cli/test/backup': 'backup cluster cluster-cut transactions',
+  'packages/cli/test/commands': 'apply cluster cluster-leave whole-cluster',
+  'packages/cli/test/consume': 'group-consumer',
+  'packages/cli/test/doctor': 'gather',
+  'packages/cli/test/local-cluster': 'run',
+  'packages/client/test/queue': 'cluster worker-faults',
+  'packages/console/test': 'console-port lost-responses pages partial-pages queue-pages remote-storage schemas',
+  'packages/console/test/admin': 'admin-pages equivalent-commands',
+  'packages/protocol/test/compression': 'codec tools',
+  'packages/protocol/test/messages': 'abuse round-trip',
+  'packages/raft/test': 'planted/simulation process/kills sim/simulation storage/single-voter',
+  'packages/storage-log/test': 'crash/* log-model lookup/record-after model/model verify/verify-damage',
+  'packages/storage-log/test/compaction': 'any-log compact-log-crash swap',
+  'packages/testkit/test': 'admin-port advance-time log-directories process start-cluster',
+  'packages/testkit/test/*': 'chaos cluster-faults options reaper reset',
+  'tests/{alerts,applications,chaos,compaction,durability,exactly-once,formats,fuzz,leaks}': '**',
+  'tests/{observability,package,remote,safety,security,sim}': '**',
+  'tests/docs': 'api',
+  'tools/test': 'map scripts'
+}
+
+/** As globs. */
+export const SLOW_TESTS: readonly string[] = Object.entries(BY_FOLDER).flatMap(([folder, names]) =>
+  names.split(' ').map(name => `${folder}/${name === '**' ? '**/*' : name}.test.ts`)
+)
