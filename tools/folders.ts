@@ -172,6 +172,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   tests: 'End-to-end tests, and the long tests behind `npm run test:long`',
   'tests/alerts': "Alerts and runbooks, checked with and without Prometheus' own tools",
   'tests/applications': "KafkaJS applications with planted bugs, which the testkit's chaos must find",
+  'tests/campaigns': 'Runs all long tests within a time budget',
   'tests/chaos': 'Many misbehaving clients at once',
   'tests/compaction': 'Many compaction rounds in one broker process',
   'tests/remote': 'Tiered storage and restore on the file store, or on MinIO',

@@ -20,6 +20,7 @@ function script(name: string, command: string, summary: string): Script {
 }
 
 const LONG_TESTS: readonly Script[] = [
+  script('all', 'tests/campaigns/main.ts', 'all of the following within a time budget, with new seeds'),
   script('compat', 'tests/compat/main.ts', 'real Kafka clients and tools, also with TLS and SASL'),
   script('admin-tools', 'tests/compat/admin-tools/main.ts', "Kafka's admin tools on StreamBus and Apache Kafka"),
   script('security', 'tests/security/main.ts', 'the same security settings on StreamBus and Apache Kafka'),

@@ -1,24 +1,25 @@
 // Runs the chaos scenarios longer and with more data than the unit tests do (`npm run test:long chaos`).
 
 import { quantile } from '../../tools/quantile.ts'
-import { parseOptions } from '../../tools/script-options.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { bigAnnouncements, type Outcome, scarceDescriptors } from './scenarios.ts'
 
-const USAGE = `usage: npm run test:long chaos
+const USAGE = `usage: npm run test:long chaos -- [--seconds N]
 
-Takes no options. Runs three scenarios for 10 s each; the broker must stay alive and respond within 2 s,
+Runs three scenarios for N seconds each (default 10); the broker must stay alive and respond within 2 s,
 with a median under 200 ms.`
 
-parseOptions(USAGE, {})
+const { values } = parseOptions(USAGE, { options: { seconds: { type: 'string', default: '10' } } })
+const watchMs = 1_000 * Number(values.seconds)
+if (!(watchMs > 0)) exitWithUsage(USAGE)
 
 const SLOWEST_MS_MAX = 2000
 const MEDIAN_MS_MAX = 200
 
 const RUNS: Readonly<Record<string, () => Promise<Outcome>>> = {
-  '200 × 90 MB announced, 64 KB sent': () =>
-    bigAnnouncements({ connections: 200, sentBytes: 64 * 1024, watchMs: 10_000 }),
-  '200 × 90 MB announced, 4 MB sent': () => bigAnnouncements({ connections: 200, sentBytes: 4 << 20, watchMs: 10_000 }),
-  '400 connections, 256 descriptors': () => scarceDescriptors({ descriptors: 256, connections: 400, watchMs: 10_000 })
+  '200 × 90 MB announced, 64 KB sent': () => bigAnnouncements({ connections: 200, sentBytes: 64 * 1024, watchMs }),
+  '200 × 90 MB announced, 4 MB sent': () => bigAnnouncements({ connections: 200, sentBytes: 4 << 20, watchMs }),
+  '400 connections, 256 descriptors': () => scarceDescriptors({ descriptors: 256, connections: 400, watchMs })
 }
 
 let failures = 0

@@ -44,7 +44,7 @@ console.log(
 let failures = 0
 for (const name of names) {
   const { verdict, lines } = await runOne(RIGS[name] as Rig)
-  console.log(`${name}: ${verdict}`)
+  console.log(`${name}: ${verdict === 'skipped' ? 'SKIPPED' : verdict}`)
   for (const line of lines) console.log(`  ${line}`)
   if (verdict === 'failed' || verdict === 'invalid') failures++
 }

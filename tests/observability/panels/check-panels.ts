@@ -77,7 +77,7 @@ async function check({ say, folder }: PanelsOptions, cleanup: Cleanup): Promise<
   const ofRenamed = await lasting(() => renamedControl(renamed.url, { question, rules }))
   const ofEmpty = await emptyControl(folder, cleanup, { ruleFile, rules })
   say('negative controls: an empty Prometheus, renamed metrics')
-  for (const line of skipped) say(`skipped: ${line}`)
+  for (const line of skipped) say(`SKIPPED ${line}`)
   return [...problems, ...found, ...ofRenamed, ...ofEmpty]
 }
 

@@ -1,0 +1,46 @@
+# Runs every long campaign with a new seed each night. The table at the end of the log has the replay commands.
+name: long
+
+on:
+  schedule:
+    - cron: '17 1 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  all:
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    steps:
+      # The upgrade campaign takes earlier releases from the history.
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+          cache: npm
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - name: Install the tools that the runner lacks
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y --no-install-recommends kcat nftables prometheus prometheus-alertmanager python3-confluent-kafka
+          "$CONDA/bin/conda" create -y -p "$RUNNER_TEMP/tools" --override-channels -c conda-forge \
+            minio-server etcd kubernetes-server kubernetes-client kubernetes-helm
+          echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"
+          git clone --depth 1 https://github.com/json-schema-org/JSON-Schema-Test-Suite "$RUNNER_TEMP/json-schema"
+          npm run setup
+      # Network, disk and power faults need root.
+      - run: >
+          sudo env "PATH=$PATH" "STREAMBUS_JSON_SCHEMA_SUITE=$RUNNER_TEMP/json-schema"
+          npm run test:long all -- --dir "$RUNNER_TEMP/campaigns"
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: campaigns
+          path: ${{ runner.temp }}/campaigns

@@ -1,0 +1,118 @@
+// The schedule, the report and the child processes of `npm run test:long all`.
+import fs from 'node:fs'
+import net from 'node:net'
+import { tempDir } from '@streambus/testkit'
+import fc from 'fast-check'
+import { expect, onTestFinished, test } from 'vitest'
+import { CATALOGS } from '../../tools/script-catalog.ts'
+import { runProcess } from './campaign-process.ts'
+import { CAMPAIGNS, type Campaign } from './campaigns.ts'
+import { rowOf, summaryOf } from './report.ts'
+import { type Result, runCampaigns, type Schedule, smokeCampaigns } from './schedule.ts'
+
+type Behavior = { seconds?: number; end?: number; output?: string }
+
+const SIM: Campaign = { name: 'sim', args: '--seed SEED --seeds SIZE', seconds: 10, size: [1, 60] }
+const FIXED: Campaign = { name: 'fixed', seconds: 90 }
+
+async function simulate(schedule: Partial<Schedule>, behaviors: Record<string, Behavior> = {}) {
+  const results: Record<string, Result> = { ...schedule.earlier }
+  const commands: string[] = []
+  let now = 0
+  await runCampaigns(
+    { campaigns: [SIM, FIXED], seed: 7, budgetSeconds: 300, earlier: {}, ...schedule },
+    {
+      env: { SUITE: '/a b' },
+      nowSeconds: () => now,
+      has: tool => tool === 'java',
+      onResult: (name, result) => Object.assign(results, { [name]: result }),
+      async run(name, words, secondsMax) {
+        const { seconds = 1, end = 0, output = '' } = behaviors[name] ?? {}
+        commands.push(words.join(' '))
+        now += Math.min(seconds, secondsMax)
+        return { end: seconds > secondsMax ? 'timeout' : end, output }
+      }
+    }
+  )
+  const rows = Object.entries(results).map(entry => rowOf(...entry).replace(/\s+/g, ' '))
+  return { results, commands, rows, now, ...summaryOf(Object.values(results)) }
+}
+
+test('every long test is a campaign', () => {
+  const scripts = CATALOGS['test:long']?.scripts.map(({ name }) => name)
+  expect(new Set(['all', 'safety-sim', ...CAMPAIGNS.map(({ name }) => name.split(' ')[0])])).toEqual(new Set(scripts))
+  expect(CAMPAIGNS.filter(({ args = '', size }) => args.includes('SIZE') !== (size !== undefined))).toEqual([])
+})
+
+test('a campaign with a size gets the time that the others leave', async () => {
+  expect(await simulate({})).toMatchObject({ commands: ['sim --seed 7 --seeds 101', 'fixed'], exitCode: 0 })
+})
+
+test('a failure has the command that replays it, and the other campaigns still run', async () => {
+  const campaigns = [{ name: 'suite', args: '$SUITE --seed SEED', seconds: 1 }, FIXED]
+  expect(await simulate({ campaigns }, { suite: { end: 2 } })).toMatchObject({
+    rows: ["suite failed 1 s exit code 2; replay: npm run test:long suite -- '/a b' --seed 7", 'fixed passed 1 s'],
+    exitCode: 1
+  })
+})
+
+test('missing tools and skipped parts are named', async () => {
+  const campaigns = [{ ...SIM, needs: ['java', 'go|java', 'a|b'] }, FIXED]
+  expect(await simulate({ campaigns }, { fixed: { output: 'ok\nSKIP  no Docker\n' } })).toMatchObject({
+    rows: ['sim not run needs a or b', 'fixed passed 1 s SKIP no Docker'],
+    line: expect.stringContaining('1 passed (1 with skipped parts), 0 failed, 1 not run'),
+    exitCode: 3
+  })
+})
+
+test.each([
+  [100, 'fixed not run out of time'],
+  [1_000, 'fixed failed 660 s timeout; replay: npm run test:long fixed']
+])('with a budget of %i s, an endless campaign is: %s', async (budgetSeconds, row) => {
+  expect((await simulate({ campaigns: [FIXED], budgetSeconds }, { fixed: { seconds: 1e9 } })).rows).toEqual([row])
+})
+
+test('a resumed run repeats only the failure, with its size, and keeps it if there is no time', async () => {
+  const { results: earlier } = await simulate({}, { sim: { end: 1 } })
+  const resumed = await simulate({ earlier, budgetSeconds: 20 })
+  expect(resumed).toMatchObject({ commands: ['sim --seed 7 --seeds 101'], exitCode: 0 })
+  expect(await simulate({ earlier, budgetSeconds: 5 })).toMatchObject({ commands: [], exitCode: 1 })
+})
+
+test('every campaign gets a result within the budget, whatever they take', () =>
+  fc.assert(
+    fc.asyncProperty(fc.nat(5_000), fc.array(fc.nat(2_000)), async (budgetSeconds, durations) => {
+      const campaigns = durations.map((_, at) => ({ ...(at % 2 === 0 ? SIM : FIXED), name: `c${at}` }))
+      const behaviors = Object.fromEntries(durations.map((seconds, at) => [`c${at}`, { seconds }]))
+      const { rows, now } = await simulate({ campaigns, budgetSeconds }, behaviors)
+      expect(rows).toHaveLength(durations.length)
+      expect(Math.round(now)).toBeLessThanOrEqual(budgetSeconds)
+    })
+  ))
+
+test('the smoke run has the shortest form of what needs no tool', async () => {
+  const withTool = { ...FIXED, needs: ['go'] }
+  const campaigns = smokeCampaigns([SIM, withTool, { ...withTool, name: 'clients', smoke: '--client node' }])
+  expect((await simulate({ campaigns })).commands).toEqual(['sim --seed 7 --seeds 1', 'clients --client node'])
+})
+
+test.skipIf(process.platform === 'win32')('a stopped campaign has not passed, and leaves no process', async () => {
+  const { path, remove } = tempDir('campaign')
+  onTestFinished(remove)
+  const limit = new AbortController()
+  const closed = Promise.withResolvers()
+  const server = net.createServer(socket => {
+    socket.resume().on('close', closed.resolve)
+    limit.abort()
+  })
+  onTestFinished(() => void server.close())
+  server.listen(`${path}/socket`)
+  fs.writeFileSync(
+    `${path}/broker.cjs`,
+    `process.on('SIGINT', () => {}); require('net').connect(__dirname + '/socket')`
+  )
+  const campaign = `process.on('SIGINT', () => process.exit(0)); console.log('up'); child_process.spawn(process.execPath, [process.argv[1]])`
+  const exit = await runProcess(['-e', campaign, `${path}/broker.cjs`], `${path}/log`, limit.signal)
+  expect(exit).toEqual({ end: 'timeout', output: 'up\n' })
+  await closed.promise
+})

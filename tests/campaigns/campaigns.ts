@@ -1,0 +1,120 @@
+// How `npm run test:long all` runs each long test: its arguments, its duration and the tools that it needs.
+import path from 'node:path'
+import { jars } from '../client-commands.ts'
+import { installed, step } from '../installed.ts'
+
+export interface Campaign {
+  /** A name from tools/script-catalog.ts, followed by the arguments that tell its variants apart. */
+  readonly name: string
+  /** Further arguments. SEED and SIZE are replaced, and so is `$NAME`, by that environment variable. */
+  readonly args?: string
+  /** About how long the shortest run takes on two cores. */
+  readonly seconds: number
+  /** The SIZE of the shortest run, and how much one more minute adds to it. */
+  readonly size?: readonly [min: number, perMinute: number]
+  /** Programs and `$NAME` variables; of `a|b`, either will do. `root` is the root user on Linux. */
+  readonly needs?: readonly string[]
+  /** The arguments of a few seconds that need only Node. Default: those of the shortest run, if it needs no tool. */
+  readonly smoke?: string
+  /** Installs libraries, and returns the arguments that name them. */
+  readonly install?: () => Promise<readonly string[]>
+}
+
+const JAVA = ['java', 'mvn']
+const CLIENTS = [...JAVA, 'python3']
+const PROMETHEUS = ['prometheus', 'prometheus-alertmanager|alertmanager']
+const SEEDS = '--seed SEED --seeds SIZE'
+const TIMES = '--seed SEED --times SIZE'
+
+const SIMULATIONS: readonly Campaign[] = [
+  { name: 'cluster-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [2, 200] },
+  { name: 'remote-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
+  { name: 'registry-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 60] },
+  { name: 'queues-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
+  { name: 'groups-sim', args: SEEDS, seconds: 3, size: [2, 300] },
+  { name: 'transactions', args: SEEDS, seconds: 3, size: [2, 300] },
+  { name: 'raft', args: '--first SEED --seeds SIZE', seconds: 2, size: [5, 1_000] },
+  { name: 'raft --storage', args: '--first SEED --seeds SIZE', seconds: 2, size: [2, 200] },
+  { name: 'model', args: '--seed SEED --runs SIZE', seconds: 2, size: [10, 1_500] },
+  {
+    name: 'crash',
+    args: '--seed SEED --images SIZE --per-trace 200',
+    seconds: 30,
+    size: [1, 5_000],
+    smoke: '--seed SEED --images 1 --per-trace 2'
+  }
+]
+
+const PROCESSES: readonly Campaign[] = [
+  { name: 'fuzz', args: '--seed SEED --frames SIZE', seconds: 5, size: [500, 30_000] },
+  { name: 'pre-auth', args: '--seed SEED --frames SIZE', seconds: 5, size: [500, 30_000] },
+  { name: 'chaos', seconds: 40, smoke: '--seconds 1' },
+  { name: 'applications', args: SEEDS, seconds: 60, size: [1, 1], smoke: '--seeds 1 --only commits' },
+  { name: 'compaction', args: '--rounds SIZE', seconds: 5, size: [100, 3_000] },
+  { name: 'leaks', args: '--cycles SIZE', seconds: 15, size: [1, 20] },
+  { name: 'raft-kills', args: '--seed SEED --cycles SIZE', seconds: 5, size: [2, 40] },
+  { name: 'durability', args: '--seed SEED --cycles SIZE', seconds: 40, size: [2, 3], smoke: '--only kill --cycles 1' },
+  { name: 'safety', args: '--seed SEED --rounds SIZE', seconds: 10, size: [1, 10] },
+  { name: 'queues', args: '--seed SEED --kills SIZE', seconds: 25, size: [1, 15] },
+  { name: 'disaster', args: '--seed SEED --runs SIZE', seconds: 40, size: [1, 1] },
+  { name: 'failover-many', args: '--times 1', seconds: 90, smoke: '--times 1 --partitions 6' },
+  { name: 'soak', args: '--minutes SIZE', seconds: 270, size: [4, 1], smoke: '--minutes 0.3 --rate 500' },
+  { name: 'planted', seconds: 600, smoke: '--only 23' },
+  // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
+  { name: 'mutants', args: '--named --no-tests', seconds: 420, smoke: '--only m1 --no-tests --jobs 1' }
+]
+
+/** The faults of the failover campaign, and what each needs besides the clients. */
+const FAULTS: Readonly<Record<string, readonly string[]>> = {
+  kill: [],
+  stop: [],
+  pause: [],
+  cut: ['root', 'ip', 'nft'],
+  'cut-one-way': ['root', 'ip', 'nft'],
+  'slow-disk': ['root'],
+  'full-disk': ['root'],
+  clocks: [],
+  power: ['root']
+}
+
+const WITH_TOOLS: readonly Campaign[] = [
+  ...Object.entries(FAULTS).map(([fault, needs]): Campaign => {
+    return { name: `failover --how ${fault}`, args: TIMES, seconds: 40, size: [2, 6], needs: [...CLIENTS, ...needs] }
+  }),
+  { name: 'failover-groups', args: TIMES, seconds: 40, size: [2, 6], needs: CLIENTS },
+  {
+    name: 'exactly-once',
+    args: '--seed SEED --brokers 3 --records 10000 --kills SIZE',
+    seconds: 240,
+    size: [2, 1],
+    needs: [...CLIENTS, 'go'],
+    smoke: '--seed SEED --client kafkajs --records 1000 --kills 1'
+  },
+  { name: 'compat', seconds: 900, needs: [...CLIENTS, 'go', 'kcat'] },
+  { name: 'admin-tools', seconds: 240, needs: JAVA },
+  { name: 'security', seconds: 120, needs: [...JAVA, 'keytool'] },
+  { name: 'migration', seconds: 240, needs: [...JAVA, 'jq'] },
+  { name: 'registry', seconds: 180, needs: ['python3', 'go'] },
+  { name: 'registry-interop', seconds: 60, needs: CLIENTS, install: installCodecs },
+  { name: 'json-schema', args: '$STREAMBUS_JSON_SCHEMA_SUITE', seconds: 5, needs: ['$STREAMBUS_JSON_SCHEMA_SUITE'] },
+  { name: 'minio', seconds: 90, needs: ['minio|$STREAMBUS_MINIO'] },
+  { name: 'observability tally', seconds: 120, needs: PROMETHEUS },
+  { name: 'observability panels', seconds: 300, needs: PROMETHEUS },
+  { name: 'observability alerts', seconds: 600, needs: PROMETHEUS },
+  { name: 'stack', seconds: 120, needs: ['promtool', 'amtool', 'kubectl'] },
+  { name: 'kubernetes', seconds: 480, needs: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'] },
+  // It downloads other package managers and Node versions.
+  { name: 'package', seconds: 300, needs: ['npm'] }
+]
+
+/** In the order in which they run. */
+export const CAMPAIGNS: readonly Campaign[] = [...SIMULATIONS, ...PROCESSES, ...WITH_TOOLS]
+
+async function installCodecs(): Promise<readonly string[]> {
+  const avro = await jars(['org.apache.avro:avro-tools:1.12.0'])
+  const venv = await installed('streambus-protobuf', ['grpcio-tools'], async (home, packages) => {
+    await step('python3', '-m', 'venv', home)
+    await step(path.join(home, 'bin/pip'), 'install', '--quiet', ...packages)
+  })
+  return ['--avro-jar', avro ?? '', '--python', path.join(venv, 'bin/python')]
+}

@@ -1,0 +1,130 @@
+// `npm run test:long all`: runs every campaign within a time budget, and says whether this commit can be released.
+import { spawnSync } from 'node:child_process'
+import { hash, randomInt } from 'node:crypto'
+import fs from 'node:fs'
+import path from 'node:path'
+import { hasProgram } from '../../tests/stack/files.ts'
+import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
+import { runProcess } from './campaign-process.ts'
+import { CAMPAIGNS } from './campaigns.ts'
+import { commandOf, rowOf, summaryOf } from './report.ts'
+import { type Exit, type Result, runCampaigns, smokeCampaigns } from './schedule.ts'
+
+const USAGE = `usage: npm run test:long all -- [options]
+
+Runs every campaign, and prints a table of the results. Campaigns with seeds share the time that the others leave.
+The exit code is 0 if all passed, 1 if one failed, and 3 if one did not run for lack of time or of a tool.
+
+  --minutes N  the time budget (default 240)
+  --seed N     the seed of every campaign (default: a new one; 1 with --smoke)
+  --only A,B   only these campaigns
+  --resume     continues the last run with its seed and a new budget: runs what has not passed yet
+  --smoke      a few seconds of each campaign that needs only Node
+  --dir DIR    where the results and each campaign's log go (default: below node_modules/.cache)`
+
+const ROOT = path.join(import.meta.dirname, '../..')
+const FAILURE_LINES = 25
+
+interface State {
+  /** The commit and its uncommitted changes; null outside a Git checkout. */
+  readonly sources: string | null
+  readonly isSmoke: boolean
+  readonly seed: number
+  readonly results: Record<string, Result>
+}
+
+const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const
+const { values } = parseOptions(USAGE, {
+  options: { minutes: text, seed: text, only: text, dir: text, resume: flag, smoke: flag }
+})
+const minutes = Number(values.minutes ?? 240)
+if (!(minutes > 0 && minutes <= 10_000)) exitWithUsage(USAGE, '--minutes must be above 0 and at most 10000')
+if (!/^\d{1,9}$/.test(values.seed ?? '1')) exitWithUsage(USAGE, '--seed must be an integer of at most 9 digits')
+if (values.resume && values.seed !== undefined) exitWithUsage(USAGE, '--resume keeps the seed of the last run')
+
+const available = values.smoke ? smokeCampaigns(CAMPAIGNS) : CAMPAIGNS
+const chosen = values.only?.split(',').flatMap(wanted => {
+  const found = available.filter(({ name }) => `${name} `.startsWith(`${wanted} `))
+  return found.length > 0
+    ? found
+    : exitWithUsage(USAGE, `no campaign '${wanted}'${values.smoke ? ' with --smoke' : ''}`)
+})
+const campaigns = [...new Set(chosen ?? available)]
+const directory =
+  values.dir ?? path.join(ROOT, 'node_modules/.cache', values.smoke ? 'streambus-smoke' : 'streambus-long')
+const statePath = path.join(directory, 'results.json')
+const state = values.resume ? resumedState() : newState()
+const interrupted = new AbortController()
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupted.abort())
+
+fs.mkdirSync(directory, { recursive: true })
+saveState()
+console.log(`${campaigns.length} campaigns with seed ${state.seed}; logs in ${directory}`)
+await runCampaigns(
+  { campaigns, seed: state.seed, budgetSeconds: 60 * minutes, earlier: { ...state.results } },
+  { env: process.env, nowSeconds: () => performance.now() / 1_000, has, run, onResult }
+)
+finish()
+
+function currentSources(): string | null {
+  const git = (...args: string[]) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8', maxBuffer: 2 ** 30 })
+  const commit = git('rev-parse', '--short=12', 'HEAD')
+  if (commit.status !== 0) return null
+  const changes = git('status', '--porcelain').stdout + git('diff', 'HEAD').stdout
+  return commit.stdout.trim() + (changes === '' ? '' : ` with changes ${hash('sha256', changes).slice(0, 8)}`)
+}
+
+function newState(): State {
+  const seed = Number(values.seed ?? (values.smoke ? 1 : randomInt(1e6, 1e9)))
+  return { sources: currentSources(), isSmoke: values.smoke, seed, results: {} }
+}
+
+function resumedState(): State {
+  if (!fs.existsSync(statePath)) exitWithUsage(USAGE, `there is no run to resume in ${directory}`)
+  const last = JSON.parse(fs.readFileSync(statePath, 'utf8')) as State
+  if (last.isSmoke !== values.smoke) exitWithUsage(USAGE, '--smoke must be as in the last run')
+  if (last.sources === null)
+    exitWithUsage(USAGE, '--resume needs a Git checkout, to see that the sources are unchanged')
+  if (last.sources !== currentSources()) exitWithUsage(USAGE, `the last run tested other sources: ${last.sources}`)
+  return last
+}
+
+function saveState(): void {
+  fs.writeFileSync(`${statePath}.new`, JSON.stringify(state, null, 2))
+  fs.renameSync(`${statePath}.new`, statePath)
+}
+
+function has(tool: string): boolean {
+  if (tool === 'root') return process.platform === 'linux' && process.getuid?.() === 0
+  return tool.startsWith('$') ? Boolean(process.env[tool.slice(1)]) : hasProgram(tool)
+}
+
+async function run(name: string, words: readonly string[], secondsMax: number): Promise<Exit> {
+  console.log(`\n${commandOf(words)}`)
+  const limit = new AbortController()
+  const timer = setTimeout(() => limit.abort(), 1_000 * secondsMax)
+  const args = [path.join(ROOT, 'tools/run-script.ts'), 'test:long', ...words]
+  const logPath = path.join(directory, `${name.replace(/\W+/g, '-')}.log`)
+  const exit = await runProcess(args, logPath, AbortSignal.any([interrupted.signal, limit.signal]))
+  clearTimeout(timer)
+  if (interrupted.signal.aborted) finish()
+  if (exit.end !== 0) console.log(exit.output.trimEnd().split('\n').slice(-FAILURE_LINES).join('\n'))
+  return exit
+}
+
+function onResult(name: string, result: Result): void {
+  state.results[name] = result
+  saveState()
+  console.log(rowOf(name, result))
+}
+
+function finish(): never {
+  const resultOf = (name: string): Result =>
+    state.results[name] ?? { status: 'not run', seconds: 0, reason: 'interrupted' }
+  const names = campaigns.map(({ name }) => name)
+  const { line, exitCode } = summaryOf(names.map(resultOf))
+  const scope = `${names.length} of ${CAMPAIGNS.length} campaigns${values.smoke ? ', a few seconds each' : ''}`
+  console.log(`\n── ${scope}; commit ${state.sources ?? 'unknown'}, seed ${state.seed}`)
+  console.log(`${names.map(name => rowOf(name, resultOf(name))).join('\n')}\n\nCampaigns: ${line}`)
+  process.exit(exitCode)
+}

@@ -1,0 +1,27 @@
+// Formats the results of `npm run test:long all`, and derives its exit code.
+import type { Result } from './schedule.ts'
+
+const NAME_WIDTH = 28
+
+const quoted = (word: string): string => (/^[\w./,:=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
+
+export function commandOf([name, ...args]: readonly string[]): string {
+  return `npm run test:long ${name}${args.length === 0 ? '' : ` -- ${args.map(quoted).join(' ')}`}`
+}
+
+export function rowOf(name: string, { status, seconds, reason = '', words, skips = [] }: Result): string {
+  const time = status === 'not run' ? '' : `${Math.round(seconds)} s`
+  const replay = status === 'failed' && words !== undefined ? `; replay: ${commandOf(words)}` : ''
+  const row = `${name.padEnd(NAME_WIDTH)} ${status.padEnd(7)} ${time.padStart(7)}  ${reason}${replay}`
+  return [row.trimEnd(), ...skips.map(line => `    ${line.trim()}`)].join('\n')
+}
+
+export function summaryOf(results: readonly Result[]): { readonly line: string; readonly exitCode: number } {
+  const { passed = [], failed = [], 'not run': notRun = [] } = Object.groupBy(results, ({ status }) => status)
+  const partial = passed.filter(({ skips = [] }) => skips.length > 0).length
+  const minutes = results.reduce((sum, { seconds }) => sum + seconds, 0) / 60
+  const note = partial > 0 ? ` (${partial} with skipped parts)` : ''
+  const line = `${passed.length} passed${note}, ${failed.length} failed, ${notRun.length} not run, in ${minutes.toFixed(1)} min`
+  if (failed.length > 0) return { line, exitCode: 1 }
+  return { line, exitCode: notRun.length > 0 ? 3 : 0 }
+}
