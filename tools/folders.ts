@@ -206,7 +206,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/planted/bugs': 'The bugs, by subject',
   'tests/queues': 'Job queues while real brokers and workers are killed; its oracle also serves the simulation',
   'tests/registry': 'The schema registry with its real clients',
-  'tests/released': 'Checks the public API against the released list',
+  'tests/released': 'Checks the public API against the released list and type declarations',
   'tests/security': 'Security settings, keystores and ACLs on whole brokers, and the comparison with Apache Kafka',
   'tests/safety': 'File corruption on one real broker; its clients and oracle also serve the simulation',
   'tests/sim': 'Consumer groups in virtual time: one seed, one run',

@@ -1,8 +1,19 @@
-// `npm run released`: adds new exports, commands, metrics and settings to the list of released features.
-import { readPromises, writePromises } from './promises.ts'
-import { surface } from './surface.ts'
+// `npm run released`: records new exports, types, commands, metrics and settings as released.
+import { breakingChanges } from './breaking-changes.ts'
+import { packageDeclarations } from './declarations.ts'
+import { readDeclarations, readPromises, unlisted, writeDeclarations, writePromises } from './promises.ts'
+import { ROOT, surface } from './surface.ts'
+import { unneededExports } from './unneeded-exports.ts'
 
-const before = readPromises()
-const all = [...new Set([...before, ...(await surface())])].sort()
-writePromises(all)
-console.log(`${all.length - before.length} new, ${all.length} in all`)
+const added = unlisted(await surface())
+const declarations = packageDeclarations(ROOT)
+const problems = [...breakingChanges(readDeclarations(), declarations), ...unneededExports(ROOT, added, declarations)]
+if (problems.length > 0) {
+  console.error(`Nothing was recorded:\n${problems.join('\n')}`)
+  process.exitCode = 1
+} else {
+  const all = [...readPromises(), ...added].sort()
+  writePromises(all)
+  writeDeclarations(declarations)
+  console.log(`${added.length} new, ${all.length} in all; the type declarations are recorded`)
+}

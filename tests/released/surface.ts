@@ -7,7 +7,7 @@ import { commandLines } from './command-line.ts'
 import { exportLines } from './entry-points.ts'
 import { runningLines } from './running-broker.ts'
 
-const ROOT = path.join(import.meta.dirname, '../..')
+export const ROOT: string = path.join(import.meta.dirname, '../..')
 
 /** Sorted, without repetitions. */
 export async function surface(): Promise<readonly string[]> {
