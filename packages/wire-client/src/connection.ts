@@ -67,7 +67,7 @@ export interface AnswerSource {
 }
 
 /** Reported to the broker in ApiVersions v3+. */
-const SOFTWARE = { clientSoftwareName: 'streambus', clientSoftwareVersion: '0.1.0' } as const
+const SOFTWARE = { clientSoftwareName: 'streambus', clientSoftwareVersion: '0.2.0' } as const
 
 const CONNECT_TIMEOUT_MS = 10_000
 const REQUEST_TIMEOUT_MS = 30_000

@@ -60,7 +60,7 @@ function createEmpty(path: string): void {
   }
 }
 
-/** Before 0.1.0 the file itself was the lock, with the holder's process id and start time in it. */
+/** In early 0.1.0 builds the file itself was the lock, with the holder's process id and start time in it. */
 function takeFromEarlierVersion(path: string): void {
   if (fs.statSync(path).size === 0) return
   const holder = namedHolder(path)
