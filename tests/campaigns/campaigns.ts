@@ -49,7 +49,7 @@ const PROCESSES: readonly Campaign[] = [
   { name: 'fuzz', args: '--seed SEED --frames SIZE', seconds: 5, size: [500, 30_000] },
   { name: 'pre-auth', args: '--seed SEED --frames SIZE', seconds: 5, size: [500, 30_000] },
   { name: 'chaos', seconds: 40, smoke: '--seconds 1' },
-  { name: 'applications', args: SEEDS, seconds: 60, size: [1, 1], smoke: '--seeds 1 --only commits' },
+  { name: 'applications', args: SEEDS, seconds: 60, size: [1, 1], smoke: '--seeds 1 --only processing' },
   { name: 'compaction', args: '--rounds SIZE', seconds: 5, size: [100, 3_000] },
   { name: 'leaks', args: '--cycles SIZE', seconds: 15, size: [1, 20] },
   { name: 'raft-kills', args: '--seed SEED --cycles SIZE', seconds: 5, size: [2, 40] },
