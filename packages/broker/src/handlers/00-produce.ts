@@ -46,6 +46,7 @@ const PARTITIONS_PER_LOOK = 32
 const POSTPONED_BYTES_MAX = 8 * 1024 * 1024
 const LEADERS_SINCE = 10
 const ABORTABLE_SINCE = 11
+const CONCURRENT_SINCE = 12
 const TOPIC_ID_SINCE = 13
 const NO_RECORDS = Buffer.alloc(0)
 const NOT_LED: Partial<Record<ErrorName, string>> = {
@@ -404,9 +405,10 @@ class ProduceCall {
     return this.#refused(index, Errors[error].code, `partition ${index} of ${topic} ${why}`)
   }
 
-  /** As a producer understands it, which knows nothing here of coordinators. */
+  /** Maps a coordinator's error to one that this Produce version allows. Every producer retries NOT_ENOUGH_REPLICAS. */
   #coordinatorError(error: ErrorName): ErrorName {
     if (error === 'INVALID_TXN_STATE' && this.#context.apiVersion >= ABORTABLE_SINCE) return 'TRANSACTION_ABORTABLE'
+    if (error === 'CONCURRENT_TRANSACTIONS' && this.#context.apiVersion >= CONCURRENT_SINCE) return error
     if (error === 'PRODUCER_FENCED') return 'INVALID_PRODUCER_EPOCH'
     const isFinal = error === 'INVALID_TXN_STATE' || error === 'INVALID_PRODUCER_ID_MAPPING'
     return isFinal ? error : 'NOT_ENOUGH_REPLICAS'

@@ -16,6 +16,7 @@ import {
 } from '@streambus/protocol'
 import { describe, expect, test, vi } from 'vitest'
 import { CoordinatorError } from '../../src/inter-broker/coordinator-error.ts'
+import { classOf } from '../../src/observability/error-class.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane, valuesIn } from '../data-plane.ts'
 
 interface Producer {
@@ -444,4 +445,28 @@ describe.each([
     expect((await finish('tx', next, true)).producerEpoch).toBe(1)
     expect(await read(1)).toMatchObject({ records: ['0:a', '2:b'] })
   })
+})
+
+test.each([12, 13])('Produce v%d returns CONCURRENT_TRANSACTIONS while a marker is pending', async version => {
+  const { plane, init, produce, finish } = await setup()
+  const producer = await init('tx')
+  await produce('tx', producer, 'a', { version })
+  const leader = plane.partitions.leader('t', 0)
+  if (typeof leader === 'string') throw new Error(leader)
+  const appendMarker = vi.spyOn(leader, 'appendMarker').mockImplementation(() => {
+    throw new CoordinatorError('NOT_COORDINATOR', 'the marker is delayed')
+  })
+  const next = await finish('tx', producer, true)
+  const produceNext = async () => {
+    const error = produce('tx', next, 'b', { version, index: 1 })
+    await plane.settle()
+    plane.clock.advance(1_000)
+    return error
+  }
+  expect(await produceNext()).toBe('CONCURRENT_TRANSACTIONS')
+  expect(classOf(Errors.CONCURRENT_TRANSACTIONS.code).errorClass).toBe('retriable')
+  appendMarker.mockRestore()
+  plane.clock.advance(1_000)
+  await plane.settle()
+  expect(await produceNext()).toBe('NONE')
 })
