@@ -1,6 +1,6 @@
 // Handles TxnOffsetCommit v0–6: offsets that take effect when a transaction is committed. v3: the member of the
 // group, so that one which has lost its partitions is refused (KIP-447). v5: no AddOffsetsToTxn before it (KIP-890).
-// v6: topic ids instead of names.
+// v6: topic ids instead of names, and the errors STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND (KIP-1319).
 import {
   type ErrorName,
   type TxnOffsetCommitRequest,
@@ -20,6 +20,7 @@ import { admitted } from './transaction-start.ts'
 /** From here on the offsets join the transaction by themselves (KIP-890). */
 const IMPLICIT_VERSION = 5
 const TOPIC_ID_VERSION = 6
+const STALE_EPOCH_VERSION = 6
 
 export interface TxnOffsetCommitDependencies {
   readonly groups: GroupCoordinator
@@ -39,7 +40,10 @@ export function txnOffsetCommitHandler(
       const refusal = refusalOf(access, request)
       const { commits, topics, fail } = askedCommits(request.topics, { image, access, isById, refusal })
       const isRefused = commits.length === 0 && topics.length > 0
-      if (!isRefused) fail(await commitAll(dependencies, request, { commits, apiVersion }))
+      if (!isRefused) {
+        const errors = await commitAll(dependencies, request, { commits, apiVersion })
+        fail(errors.map(error => errorForVersion(error, apiVersion)))
+      }
       return { throttleTimeMs: 0, topics }
     }
   }
@@ -49,6 +53,11 @@ export function txnOffsetCommitHandler(
 function refusalOf(access: Access, { transactionalId, groupId }: TxnOffsetCommitRequest): ErrorName | null {
   if (!access.isAllowed('WRITE', 'TRANSACTIONAL_ID', transactionalId)) return 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
   return access.isAllowed('READ', 'GROUP', groupId) ? null : 'GROUP_AUTHORIZATION_FAILED'
+}
+
+/** An older producer aborts its transaction after ILLEGAL_GENERATION, but treats STALE_MEMBER_EPOCH as fatal. */
+function errorForVersion(error: ErrorName, apiVersion: number): ErrorName {
+  return error === 'STALE_MEMBER_EPOCH' && apiVersion < STALE_EPOCH_VERSION ? 'ILLEGAL_GENERATION' : error
 }
 
 /** An error for each. */
@@ -76,7 +85,6 @@ async function commitAll(
     return await groups.commitOffsets(groupId, caller, { commits, retentionMs: -1, transaction })
   } catch (error) {
     const errorName = transactionErrorOf(error, { isFencedKnown: false })
-    // Clients of this request do not know the error of the newer protocol.
-    return commits.map(() => (errorName === 'STALE_MEMBER_EPOCH' ? 'ILLEGAL_GENERATION' : errorName))
+    return commits.map(() => errorName)
   }
 }

@@ -54,8 +54,9 @@ export interface CommitRequest {
 /** A group of any type. */
 export type AnyGroup = ClassicGroup | ConsumerGroup | ShareGroup
 type Decided<T> = Decision<GroupRecord, T>
-/** The first version of OffsetCommit that knows an error for a group that does not exist. */
+/** The first versions of OffsetCommit and TxnOffsetCommit that may return GROUP_ID_NOT_FOUND. */
 const GROUP_NOT_FOUND_VERSION = 9
+const TXN_GROUP_NOT_FOUND_VERSION = 6
 
 /** The groups of one partition of `__consumer_offsets`, with their offsets. */
 export class GroupShard implements CoordinatorShard<GroupRecord> {
@@ -220,7 +221,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const group = this.#groups.get(groupId)
     const judge = group?.checkCommit(caller) ?? null
     if (group === undefined && caller.epoch >= 0) {
-      if (caller.apiVersion >= GROUP_NOT_FOUND_VERSION) throw notFound(groupId)
+      const notFoundVersion = caller.isTransactional ? TXN_GROUP_NOT_FOUND_VERSION : GROUP_NOT_FOUND_VERSION
+      if (caller.apiVersion >= notFoundVersion) throw notFound(groupId)
       throw new CoordinatorError('ILLEGAL_GENERATION', `group ${groupId} does not exist`)
     }
     if (group === undefined) this.#findOrCreate(groupId, request.nowMs)
