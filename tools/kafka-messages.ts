@@ -5,7 +5,7 @@ import path from 'node:path'
 import { jars, KAFKA } from '../tests/client-commands.ts'
 import { runOk } from '../tests/compat/run.ts'
 
-const VERSION = '4.3.1'
+const VERSION = '4.4.0'
 const FOLDER = 'common/message'
 
 const classpath = await jars([`${KAFKA}:kafka-clients:${VERSION}`])

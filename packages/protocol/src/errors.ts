@@ -154,7 +154,10 @@ const TABLE = {
   STREAMS_INVALID_TOPOLOGY: [130, 'final', 'The topology is not valid.'],
   STREAMS_INVALID_TOPOLOGY_EPOCH: [131, 'final', 'The epoch of the topology is not valid.'],
   STREAMS_TOPOLOGY_FENCED: [132, 'final', 'The topology epoch is stale.'],
-  SHARE_SESSION_LIMIT_REACHED: [133, 'retriable', 'The limit of share sessions is reached.']
+  SHARE_SESSION_LIMIT_REACHED: [133, 'retriable', 'The limit of share sessions is reached.'],
+  GROUP_DELETION_FAILED: [134, 'final', 'The broker failed to delete the group.'],
+  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: [135, 'final', 'The description of the topology was not stored.'],
+  CONTROLLER_ID_NOT_REGISTERED: [136, 'final', 'No controller has registered with this id.']
 } as const satisfies Readonly<Record<string, Row>>
 
 export type ErrorName = keyof typeof TABLE

@@ -3,20 +3,20 @@ import { Errors, errorByCode } from '../src/errors.ts'
 
 const all = Object.values(Errors)
 
-test('every code from −1 to 133 is there exactly once', () => {
-  expect(all.map(error => error.code)).toEqual(Array.from({ length: 135 }, (_, index) => index - 1))
+test('every code from −1 to 136 is there exactly once', () => {
+  expect(all.map(error => error.code)).toEqual(Array.from({ length: 138 }, (_, index) => index - 1))
   for (const error of all) expect(errorByCode(error.code)).toBe(error)
 })
 
 test('names are unique, messages are sentences', () => {
-  expect(new Set(all.map(error => error.name)).size).toBe(135)
+  expect(new Set(all.map(error => error.name)).size).toBe(138)
   for (const { name, message } of all) {
     expect(Errors[name].name).toBe(name)
     expect(message).toMatch(/^[A-Za-z].*\.$/)
   }
 })
 
-// Which errors a client retries is part of the protocol's behaviour: as Kafka 4.3's clients class them.
+// Which errors a client retries is part of the protocol's behaviour: as Kafka 4.4's clients class them.
 test('these errors are retriable and no others', () => {
   const retriable = all.filter(error => error.retriable).map(error => error.code)
   expect(retriable).toEqual([

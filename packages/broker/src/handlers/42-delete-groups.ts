@@ -1,8 +1,9 @@
-// Handles DeleteGroups v0–2: deletes groups that have no members, together with their offsets.
+// Handles DeleteGroups v0–3: deletes groups that have no members, together with their offsets. v3: error messages.
 
 import type { Clock } from '@streambus/base'
-import { type DeleteGroupsRequest, type DeleteGroupsResponse, deleteGroupsApi, Errors } from '@streambus/protocol'
-import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import { type DeleteGroupsRequest, type DeleteGroupsResponse, deleteGroupsApi } from '@streambus/protocol'
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './group-errors.ts'
 import type { Handler } from './handler.ts'
 import { eachInTurns } from './one-by-one.ts'
 
@@ -13,21 +14,19 @@ export function deleteGroupsHandler({
   readonly groups: GroupCoordinator
   readonly clock: Clock
 }): Handler<DeleteGroupsRequest, DeleteGroupsResponse> {
-  const remove = async (groupId: string): Promise<{ groupId: string; errorCode: number }> => {
+  const remove = async (groupId: string): Promise<{ groupId: string } & ErrorFields> => {
     try {
       await groups.deleteGroup(groupId)
-      return { groupId, errorCode: Errors.NONE.code }
+      return { groupId, ...NO_ERROR }
     } catch (error) {
-      return { groupId, errorCode: Errors[errorNameOf(error)].code }
+      return { groupId, ...coordinatorErrorFields(error) }
     }
   }
   return {
     api: deleteGroupsApi,
     async handle({ groupsNames }, { access }) {
       const answer = (groupId: string) =>
-        access.isAllowed('DELETE', 'GROUP', groupId)
-          ? remove(groupId)
-          : { groupId, errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }
+        access.isAllowed('DELETE', 'GROUP', groupId) ? remove(groupId) : { groupId, ...GROUP_DENIED }
       return { results: await eachInTurns(clock, [...new Set(groupsNames)], answer) }
     }
   }

@@ -1,4 +1,4 @@
-// The error code and message of a group, topic or partition in the responses of the share group APIs.
+// The error code and message of a group, topic or partition in the responses of DeleteGroups and the share group APIs.
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 

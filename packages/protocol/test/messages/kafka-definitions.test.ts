@@ -17,18 +17,14 @@ const BELOW_KAFKAS_FLOOR = new Set([
   'DeleteTopicsResponse'
 ])
 
-// Versions that are in Kafka's trunk but not in 4.3. Trunk also changed their older fields.
-const FIRST_UNRELEASED: Readonly<Record<string, number>> = { TxnOffsetCommitRequest: 6, TxnOffsetCommitResponse: 6 }
-
 // Tagged fields that only StreamBus brokers send to each other.
 const OWN_FIELDS = /^FetchResponse\.responses\.partitions\.compaction\b/
 
 test.skipIf(definitionsMissing !== null).for(tables.map(table => [table.name, table] as const))(
   '%s is what Kafka defines, field by field',
-  ([name, table], { skip }) => {
+  ([name, table]) => {
     const definition = readDefinition(name)
     const valid = parseVersions(definition.validVersions)
-    skip(FIRST_UNRELEASED[name] === valid.max + 1, "needs the definitions of Kafka's trunk")
     expect(table.versions.max).toBeLessThanOrEqual(valid.max)
     if (!BELOW_KAFKAS_FLOOR.has(name)) expect(table.versions.min).toBe(valid.min)
     const flexible = parseVersions(definition.flexibleVersions)
