@@ -26,18 +26,24 @@ export function decodeApiVersions(version: number, frame: Buffer): ApiVersionsRe
   return decodeResponse(apiVersionsApi, isFallback ? 0 : version, frame).body
 }
 
+/**
+ * Version 5 only adds a cluster check, which this client does not request. A broker without version 5 would need a
+ * second round trip, and would count the first request as rejected.
+ */
+const NEGOTIATION_VERSION = 4
+
 /** Sends one ApiVersions request; the response may carry UNSUPPORTED_VERSION. */
 export type AskVersions = (version: number) => Promise<ApiVersionsResponse>
 
 /**
- * Requests the highest version, then falls back to the peer's highest (v0 before KIP-511). Throws WireError if the peer
+ * Requests NEGOTIATION_VERSION, then falls back to the peer's highest (v0 before KIP-511). Throws WireError if the peer
  * rejects both.
  */
 export async function negotiate(address: Address, ask: AskVersions): Promise<PeerVersions> {
-  let response = await ask(apiVersionsApi.versions.max)
+  let response = await ask(NEGOTIATION_VERSION)
   if (response.errorCode === Errors.UNSUPPORTED_VERSION.code) {
     const own = response.apiKeys.find(entry => entry.apiKey === apiVersionsApi.key)
-    response = await ask(Math.max(0, Math.min(own?.maxVersion ?? 0, apiVersionsApi.versions.max)))
+    response = await ask(Math.max(0, Math.min(own?.maxVersion ?? 0, NEGOTIATION_VERSION)))
   }
   if (response.errorCode !== 0) {
     throw notKafkaError(address, `ApiVersions failed with error ${response.errorCode}`)

@@ -1,8 +1,10 @@
-// Handles ApiVersions v0–4: tells clients which APIs, versions and features this broker supports. A higher version is
-// answered by the pipeline in v0 (KIP-511). v3: client software name and version. Features: metadata.version is
-// the inter-broker protocol version; group.version 1 is the consumer protocol (KIP-848), share.version 1 share
-// groups (KIP-932), transaction.version 2 the protocol of KIP-890.
+// Handles ApiVersions v0–5: tells clients which APIs, versions and features this broker supports. A higher version is
+// answered by the pipeline in v0 (KIP-511). v3: client software name and version. v5: checks that the client has
+// reached the cluster and broker that it expects (KIP-1242). Features: metadata.version is the inter-broker protocol
+// version; group.version 1 is the consumer protocol (KIP-848), share.version 2 share groups with dead-letter topics
+// (KIP-932, KIP-1191), transaction.version 2 the protocol of KIP-890.
 import { type ApiVersionsRequest, type ApiVersionsResponse, apiVersionsApi, Errors } from '@streambus/protocol'
+import type { MetadataImage } from '../metadata/image.ts'
 import { FEATURES, levelOf, type Versions } from './features.ts'
 import type { Handler } from './handler.ts'
 import type { AdvertisedRange } from './registry.ts'
@@ -13,7 +15,11 @@ const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$/
 /** Older clients fail on a feature whose minimum is 0 (KAFKA-17011). */
 const MINIMUM_ZERO_VERSION = 4
 
+const NO_NODE_ID = -1
+
 export interface ApiVersionsDependencies {
+  readonly nodeId: number
+  readonly image: Pick<MetadataImage, 'clusterId'>
   /** The registry's own list: what is not handled is not advertised. */
   readonly ranges: () => readonly AdvertisedRange[]
   readonly versions: () => Versions
@@ -22,6 +28,8 @@ export interface ApiVersionsDependencies {
 }
 
 export function apiVersionsHandler({
+  nodeId,
+  image,
   ranges,
   versions,
   featuresEpoch
@@ -29,10 +37,14 @@ export function apiVersionsHandler({
   return {
     api: apiVersionsApi,
     handle(request, context) {
-      const isNamed = SOFTWARE.test(request.clientSoftwareName) && SOFTWARE.test(request.clientSoftwareVersion)
-      if (context.apiVersion >= 3 && !isNamed) return { errorCode: Errors.INVALID_REQUEST.code, apiKeys: [] }
+      if (context.apiVersion >= 3 && !isValid(request)) return { errorCode: Errors.INVALID_REQUEST.code, apiKeys: [] }
       if (context.apiVersion >= 3) {
         context.session.software = { name: request.clientSoftwareName, version: request.clientSoftwareVersion }
+      }
+      // As in Kafka, the ids are checked only after SASL authentication, when the Java client repeats this request.
+      const isChecked = request.clusterId !== null && context.session.authentication?.isPending !== true
+      if (isChecked && (request.clusterId !== image.clusterId || request.nodeId !== nodeId)) {
+        return { errorCode: Errors.REBOOTSTRAP_REQUIRED.code, apiKeys: [] }
       }
       const apiKeys = [...ranges()]
       if (context.apiVersion < 3) return { errorCode: Errors.NONE.code, apiKeys }
@@ -49,4 +61,10 @@ export function apiVersionsHandler({
       }
     }
   }
+}
+
+/** A request must name the client software, and have either both ids or neither. */
+function isValid({ clientSoftwareName, clientSoftwareVersion, clusterId, nodeId }: ApiVersionsRequest): boolean {
+  const isNamed = SOFTWARE.test(clientSoftwareName) && SOFTWARE.test(clientSoftwareVersion)
+  return isNamed && (clusterId === null) === (nodeId === NO_NODE_ID)
 }

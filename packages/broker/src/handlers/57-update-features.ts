@@ -107,6 +107,8 @@ function problemOf(
   const { minVersion, maxVersion } = feature
   const present = levelOf(feature, versions)
   if (level === present) return null
+  // Earlier releases report the same share group features as level 1, so scripts may still request that level.
+  if (feature === SHARE && level === 1 && present > level) return null
   if (level < minVersion || level > maxVersion) return `${name} ${level} is outside ${minVersion}…${maxVersion}`
   const isDowngrade = allowDowngrade || DOWNGRADES.has(upgradeType)
   if (!isDowngrade && upgradeType !== UPGRADE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`

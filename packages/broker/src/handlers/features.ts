@@ -19,8 +19,11 @@ export const METADATA: Feature = {
 }
 const GROUPS: Feature = { name: 'group.version', minVersion: 0, maxVersion: 1 }
 export const TRANSACTIONS: Feature = { name: 'transaction.version', minVersion: 0, maxVersion: 2 }
-/** Share groups (KIP-932). The level follows metadata.version. */
-export const SHARE: Feature = { name: 'share.version', minVersion: 0, maxVersion: 1 }
+/**
+ * Level 1 is share groups (KIP-932), and level 2 adds dead-letter topics (KIP-1191). One metadata.version enables both,
+ * so the level is 0 or 2.
+ */
+export const SHARE: Feature = { name: 'share.version', minVersion: 0, maxVersion: 2 }
 
 export const FEATURES: readonly Feature[] = [METADATA, GROUPS, SHARE, TRANSACTIONS]
 
@@ -33,6 +36,6 @@ export interface Versions {
 /** The level in force; 0: the feature is off. */
 export function levelOf(feature: Feature, { transactionVersion, protocolVersion }: Versions): number {
   if (feature === METADATA) return metadataLevelOf(protocolVersion)
-  if (feature === SHARE) return protocolVersion >= SHARE_GROUP_VERSION ? 1 : 0
+  if (feature === SHARE) return protocolVersion >= SHARE_GROUP_VERSION ? SHARE.maxVersion : 0
   return feature === TRANSACTIONS ? transactionVersion : feature.maxVersion
 }

@@ -127,6 +127,8 @@ export function createRegistry(dependencies: HandlerDependencies): HandlerRegist
     exportMetadataHandler({ ...dependencies, image: dependencies.controller.image }),
     holdCommitsHandler(dependencies),
     apiVersionsHandler({
+      nodeId: dependencies.nodeId,
+      image: dependencies.controller.image,
       ranges: () => registry.ranges(),
       versions: () => versionsOf(dependencies),
       featuresEpoch: () => dependencies.controller.appliedIndex

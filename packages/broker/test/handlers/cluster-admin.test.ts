@@ -108,12 +108,14 @@ test.each([1, 2, 3])(
   }
 )
 
-test.each([3, 4])(
+test.each([3, 4, 5])(
   'ApiVersions v%d says which Kafka we are like, and lists no feature that is not served',
   async version => {
     const client = { clientSoftwareName: 'test', clientSoftwareVersion: '1' }
     const answer = await call(
       apiVersionsHandler({
+        nodeId: 1,
+        image: { clusterId: 'cluster' },
         ranges: () => [],
         versions: () => ({ transactionVersion: 2, protocolVersion: 0 }),
         featuresEpoch: () => 7

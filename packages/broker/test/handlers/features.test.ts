@@ -36,6 +36,8 @@ const ended = async (...of: Parameters<typeof update>) => (await update(...of)).
 
 test.each([0, 1, 2])('v%d: the level goes down and up, and clients are told', async version => {
   const handler = apiVersionsHandler({
+    nodeId: 1,
+    image: admin.image,
     ranges: () => [],
     versions,
     featuresEpoch: () => admin.controller.appliedIndex
@@ -90,6 +92,8 @@ test.each<[Update, RegExp]>([
   [['metadata.version', 26, UP], /broker 1 does not support metadata.version 26/],
   [['group.version', 0, DOWN], /cannot be changed/],
   [['share.version', 1, UP], /run `streambus feature set metadata.version=27`/],
+  [['share.version', 2, UP], /run `streambus feature set metadata.version=27`/],
+  [['share.version', 3, UP], /3 is outside 0…2/],
   [['no.such', 1, UP], /not a feature/]
 ])('%j is refused, with all that came with it', async (wrong, message) => {
   const answer = await update([[NAME, 0, DOWN], wrong])
@@ -108,15 +112,21 @@ test('metadata.version is raised once all brokers support it, and is never lower
   expect((await update([['metadata.version', 25, DOWN]])).errorMessage).toMatch(/cannot be lowered/)
 })
 
-test('share.version follows metadata.version, and a request may name both', async () => {
-  const handler = apiVersionsHandler({ ranges: () => [], versions, featuresEpoch: () => 0 })
+test.each([1, 2])('share.version follows metadata.version, and a request may name both: level %d', async requested => {
+  const handler = apiVersionsHandler({
+    nodeId: 1,
+    image: admin.image,
+    ranges: () => [],
+    versions,
+    featuresEpoch: () => 0
+  })
   const shareLevel = async () => {
     const { finalizedFeatures } = await call(handler, 4, { clientSoftwareName: 'test', clientSoftwareVersion: '1' })
     return finalizedFeatures.find(({ name }) => name === 'share.version')?.maxVersionLevel
   }
   const broker = { nodeId: 1, host: 'h', port: 9092, rack: null, isClean: true, clusterId: 'cluster' }
   const both: Update[] = [
-    ['share.version', 1, UP],
+    ['share.version', requested, UP],
     ['metadata.version', 27, UP]
   ]
   await admin.cluster.register({ ...broker, maxVersion: 1 })
@@ -125,7 +135,8 @@ test('share.version follows metadata.version, and a request may name both', asyn
   expect(await shareLevel()).toBeUndefined()
   await admin.cluster.register({ ...broker, maxVersion: 2 })
   expect(await ended(both)).toBe(0)
-  expect(await shareLevel()).toBe(1)
+  expect(await ended([['share.version', 1, DOWN]])).toBe(0)
+  expect(await shareLevel()).toBe(2)
   expect((await update([['share.version', 0, DOWN]])).errorMessage).toMatch(/cannot be changed/)
 })
 

@@ -1,14 +1,19 @@
 // Tables of the ApiVersions request and response.
 import { api, array, boolean, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
 
-/** The first request of nearly every client. Version 3 says who is asking (KIP-511). */
+/**
+ * The first request of nearly every client. Version 3 names the client software (KIP-511). Version 5 may name the
+ * cluster and the broker that the client expects at this address (KIP-1242).
+ */
 export const apiVersionsRequest = message({
   name: 'ApiVersionsRequest',
-  versions: '0-4',
+  versions: '0-5',
   flexible: '3+',
   fields: [
     string('clientSoftwareName', { since: 3, ignorable: true }),
-    string('clientSoftwareVersion', { since: 3, ignorable: true })
+    string('clientSoftwareVersion', { since: 3, ignorable: true }),
+    string('clusterId', { since: 5, nullable: '5+', fallback: null, ignorable: true }),
+    int32('nodeId', { since: 5, fallback: -1, ignorable: true })
   ]
 })
 export type ApiVersionsRequest = Message<typeof apiVersionsRequest>
@@ -16,7 +21,7 @@ export type ApiVersionsRequest = Message<typeof apiVersionsRequest>
 /** Its response header is always v0. In version 3 a feature whose minimum is 0 must be left out (KAFKA-17011). */
 export const apiVersionsResponse = message({
   name: 'ApiVersionsResponse',
-  versions: '0-4',
+  versions: '0-5',
   flexible: '3+',
   fields: [
     int16('errorCode'),

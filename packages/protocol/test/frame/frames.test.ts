@@ -83,15 +83,15 @@ test('a response with bytes to spare is refused', () => {
 test('an ApiVersions above our maximum is answered in v0 with the one entry clients accept', () => {
   const frame = encodeRequestFrame({ api: apis.apiVersions, version: 4, correlationId: 9, clientId: 'new', body: {} })
   const bytes = Buffer.concat(frame).subarray(4)
-  bytes.writeInt16BE(5, 2)
+  bytes.writeInt16BE(6, 2)
   const seen = decodeRequestHeader(new WireReader(bytes))
   expect(isApiVersionsAboveMax(seen)).toBe(true)
-  expect(isApiVersionsAboveMax({ ...seen, apiVersion: 4 })).toBe(false)
-  // Byte for byte what Kafka 4.3.1 sends.
-  expect(hex(encodeApiVersionsFallback(9))).toBe(spaced('00000010 00000009 0023 00000001 0012 0000 0004'))
+  expect(isApiVersionsAboveMax({ ...seen, apiVersion: 5 })).toBe(false)
+  // Byte for byte what Kafka 4.4.0 sends.
+  expect(hex(encodeApiVersionsFallback(9))).toBe(spaced('00000010 00000009 0023 00000001 0012 0000 0005'))
   const answer = decodeResponse(apis.apiVersions, 0, Buffer.concat(encodeApiVersionsFallback(9)).subarray(4))
   expect(answer.correlationId).toBe(9)
-  expect(answer.body).toMatchObject({ errorCode: 35, apiKeys: [{ apiKey: 18, minVersion: 0, maxVersion: 4 }] })
+  expect(answer.body).toMatchObject({ errorCode: 35, apiKeys: [{ apiKey: 18, minVersion: 0, maxVersion: 5 }] })
 })
 
 test('Produce advertises from 0 for old librdkafka but accepts from 3', () => {

@@ -4,6 +4,7 @@ import net from 'node:net'
 import {
   apiByKey,
   apiVersionsApi,
+  Errors,
   encodeRequestFrame,
   metadataApi,
   saslAuthenticateApi,
@@ -137,4 +138,19 @@ test('the re-authentication interval with a mechanism prefix is the session life
   } finally {
     await own.stop()
   }
+})
+
+test('ApiVersions v5 checks the cluster id only after authentication', async () => {
+  const { socket, next } = await dial()
+  const errorCodeOf = async (frame: Buffer) => {
+    socket.write(frame)
+    return (await next())?.readInt16BE(4)
+  }
+  const body = { clientSoftwareName: 'test', clientSoftwareVersion: '1', clusterId: 'other', nodeId: 0 }
+  const before = await errorCodeOf(request(apiVersionsApi, 5, body))
+  await errorCodeOf(request(saslHandshakeApi, 1, { mechanism: 'PLAIN' }))
+  await errorCodeOf(request(saslAuthenticateApi, 1, { authBytes: Buffer.from('\0ann\0secret') }))
+  const after = await errorCodeOf(request(apiVersionsApi, 5, body))
+  socket.destroy()
+  expect([before, after]).toEqual([Errors.NONE.code, Errors.REBOOTSTRAP_REQUIRED.code])
 })
