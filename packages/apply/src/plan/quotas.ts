@@ -21,7 +21,9 @@ export async function planQuotas(plan: Plan, all: readonly QuotaSpec[], file: st
       ...plan.pruned([...before.keys()].filter(key => !limits.has(key))).map(key => ({ key, value: 0, remove: true }))
     ]
     if (ops.length === 0) return []
+    // An entity that is pruned comes from the broker, which lists the client id before the user.
     const name = entity
+      .toSorted((a, b) => Number(b.entityType === 'user') - Number(a.entityType === 'user'))
       .map(({ entityType, entityName }) => (entityName === null ? `each ${entityType}` : `${entityType} ${entityName}`))
       .join(', ')
     const details = ops.map(op => `${op.key}: ${before.get(op.key) ?? '(none)'} -> ${op.remove ? '(none)' : op.value}`)

@@ -39,7 +39,7 @@ export function describeClientQuotasHandler({
       const problem = problemOf(components)
       if (problem !== null) return { ...problem, entries: null }
       const entries = Array.from(image.quotas.all(), ({ entity, values }) => ({
-        entity: partsOf(entity),
+        entity: inKafkaOrder(partsOf(entity)),
         values: Array.from(values, ([key, value]) => ({ key, value }))
       }))
       return {
@@ -65,11 +65,16 @@ export function alterClientQuotasHandler({
         entries: answers.map(({ errorCode, errorMessage }, i) => ({
           errorCode,
           errorMessage: errorCode === Errors.NONE.code ? null : errorMessage,
-          entity: entries[i]?.entity ?? []
+          entity: inKafkaOrder(entries[i]?.entity ?? [])
         }))
       }
     }
   }
+}
+
+/** Kafka lists `client-id` before `user`. The protocol does not promise that, but some clients expose the order. */
+function inKafkaOrder(entity: readonly EntityPart[]): EntityPart[] {
+  return entity.toSorted((a, b) => Number(a.entityType === 'user') - Number(b.entityType === 'user'))
 }
 
 function partsOf({ user, clientId }: QuotaEntity): EntityPart[] {

@@ -108,3 +108,11 @@ test('an answer that was encoded before says so, too', async () => {
   await plane.settle()
   expect(listed.body?.throttleTimeMs).toBe(0)
 })
+
+test('responses list the client id before the user, as Kafka does', async () => {
+  const plane = await openDataPlane()
+  expect((await alter(plane, [USER, CLIENT], { consumer_byte_rate: 7 }))?.entity).toEqual([CLIENT, USER])
+  expect((await alter(plane, [CLIENT, USER], { consumer_byte_rate: 8 }))?.entity).toEqual([CLIENT, USER])
+  const { body } = plane.inject(describeClientQuotasApi, 1, { components: [], strict: false })
+  expect(body?.entries?.map(({ entity }) => entity)).toEqual([[CLIENT, USER]])
+})

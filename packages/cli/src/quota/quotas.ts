@@ -27,7 +27,12 @@ export interface Quotas {
 export async function allQuotas(cluster: ClusterClient): Promise<readonly Quotas[]> {
   const answer = await cluster.sendToAny(describeClientQuotasApi, { components: [], strict: false })
   check('quotas', answer)
-  return answer.entries ?? []
+  return (answer.entries ?? []).map(entry => ({ ...entry, entity: userFirst(entry.entity) }))
+}
+
+/** Brokers list the client id first, but every command prints the user first. */
+function userFirst(entity: readonly EntityPart[]): EntityPart[] {
+  return entity.toSorted((a, b) => Number(b.entityType === 'user') - Number(a.entityType === 'user'))
 }
 
 /** Throws UsageError if the options select no entity. */
