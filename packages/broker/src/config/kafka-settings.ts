@@ -17,7 +17,8 @@ const NAMES = {
     remote.log.metadata.manager.impl.prefix remote.log.metadata.manager.listener.name
     remote.log.storage.manager.class.name remote.log.storage.manager.class.path remote.log.storage.manager.impl.prefix
     replica.selector.class security.inter.broker.protocol security.providers ssl.endpoint.identification.algorithm
-    ssl.keymanager.algorithm ssl.protocol ssl.provider ssl.secure.random.implementation ssl.trustmanager.algorithm`,
+    ssl.keymanager.algorithm ssl.protocol ssl.provider ssl.secure.random.implementation ssl.trustmanager.algorithm
+    sasl.kerberos.kinit.cmd`,
   short: `
     group.share.max.groups offsets.commit.required.acks share.coordinator.state.topic.min.isr
     share.coordinator.state.topic.replication.factor`,
@@ -76,9 +77,12 @@ const NAMES = {
     remote.log.index.file.cache.total.size.bytes remote.log.index.file.cache.ttl.ms
     remote.log.manager.task.retry.backoff.max.ms remote.log.manager.task.retry.backoff.ms
     replica.high.watermark.checkpoint.interval.ms server.max.startup.time.ms
-    socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms unclean.leader.election.interval.ms`,
+    socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms unclean.leader.election.interval.ms
+    delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms delegation.token.max.lifetime.ms
+    sasl.kerberos.min.time.before.relogin`,
   double: `
-    log.cleaner.io.buffer.load.factor remote.log.manager.task.retry.jitter`,
+    log.cleaner.io.buffer.load.factor remote.log.manager.task.retry.jitter sasl.kerberos.ticket.renew.jitter
+    sasl.kerberos.ticket.renew.window.factor`,
   list: `
     config.providers controller.listener.names controller.quorum.bootstrap.servers controller.quorum.voters
     cordoned.log.dirs early.start.listeners group.coordinator.rebalance.protocols group.share.assignors
@@ -110,6 +114,11 @@ const OUTBOUND_SASL = [
   /^sasl\.(client|login|mechanism)\./,
   /^sasl\.oauthbearer\.(assertion\.|client\.credentials\.|jwks\.endpoint\.retry\.backoff(\.max)?\.ms$)/,
   /^sasl\.oauthbearer\.(header\.urlencode|jwt\.retriever\.class|token\.endpoint\.url|scope(\.claim\.name)?)$/
+]
+/** These only tune Kerberos and delegation tokens. They enable neither, so ignoring them cannot weaken security. */
+const SECURITY_TUNING = [
+  /^sasl\.kerberos\.(kinit\.cmd|min\.time\.before\.relogin|ticket\.renew\.(jitter|window\.factor))$/,
+  /^delegation\.token\.(expiry\.check\.interval|expiry\.time|max\.lifetime)\.ms$/
 ]
 /** Kafka's own classes, whose behaviour this broker has. */
 const BUILT_IN_CLASSES = [
@@ -176,6 +185,8 @@ export function isKafkaSetting(name: string): boolean {
 /** What a user who gives this counts on and would not get; null: nothing. */
 export function promiseOf(name: string, text: string): string | null {
   const plain = splitPrefix(name)?.plain ?? name
+  if (SECURITY_TUNING.some(names => names.test(plain))) return null
+  if (plain === 'sasl.kerberos.principal.to.local.rules' && text.trim() === 'DEFAULT') return null
   const promise = PROMISES.find(({ names }) => names.test(plain))
   if ((promise?.except ?? ASKS_FOR_NOTHING).test(text.trim())) return null
   const isControllerAlone = plain === 'process.roles' && !/broker/i.test(text)
