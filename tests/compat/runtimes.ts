@@ -1,11 +1,10 @@
 // Starts the Python and Java test clients, and finds the Kafka jars that the Java client needs.
-import { existsSync } from 'node:fs'
 import path from 'node:path'
+import { jars, KAFKA } from '../client-commands.ts'
 import type { OpenClient } from './client.ts'
-import { run, runOk } from './run.ts'
+import { run } from './run.ts'
 import { WorkerClient } from './worker-client.ts'
 
-const REPOSITORY = path.resolve(import.meta.dirname, '../..')
 const CLIENTS = path.join(import.meta.dirname, 'clients')
 /** Debian puts its packages there; a python3 earlier on the PATH may not see them. */
 const PYTHONS = ['/usr/bin/python3', 'python3']
@@ -26,18 +25,15 @@ export const openJava: OpenClient = async bootstrap => {
 }
 
 export const NO_KAFKA =
-  'no Kafka jars: set STREAMBUS_KAFKA_CLASSPATH to the class path of an Apache Kafka distribution (libs/*)'
+  'no Kafka jars: install Maven, or set STREAMBUS_KAFKA_CLASSPATH to the libs/* of an Apache Kafka distribution'
 
-/**
- * Class path of Apache Kafka's own jars: from the environment, or from the script that fetches them beside this
- * checkout.
- */
+const KAFKA_VERSION = '4.4.0'
+const LOG4J = 'org.apache.logging.log4j:log4j-slf4j-impl:2.24.3'
+
+/** Class path of Apache Kafka's broker, client and tools: from the environment, or else from Maven Central. */
 export async function kafkaClasspath(): Promise<string | null> {
-  const given = process.env['STREAMBUS_KAFKA_CLASSPATH']
-  if (given !== undefined) return given
-  const script = path.join(REPOSITORY, '../shared/peers/kafka/kafka')
-  if (!existsSync(script)) return null
-  return (await runOk(script, ['classpath'], { timeoutMs: 120_000 })).toString().trim()
+  const artifacts = ['kafka_2.13', 'kafka-tools'].map(name => `${KAFKA}:${name}:${KAFKA_VERSION}`)
+  return process.env['STREAMBUS_KAFKA_CLASSPATH'] ?? jars([...artifacts, LOG4J])
 }
 
 export async function hasJava(): Promise<boolean> {

@@ -2,10 +2,19 @@
 import { run, runOk } from './run.ts'
 import { hasJava, kafkaClasspath, NO_KAFKA } from './runtimes.ts'
 
+const classpath = await kafkaClasspath()
+
+/** Kafka 4.4 moved this class, and STREAMBUS_KAFKA_CLASSPATH may name an earlier release. */
+async function configCommand(): Promise<string> {
+  const name = 'org.apache.kafka.tools.ConfigCommand'
+  const { code } = await run('java', ['-cp', classpath ?? '', '--dry-run', name])
+  return code === 0 ? name : 'kafka.admin.ConfigCommand'
+}
+
 /** Apache Kafka's own command-line tools. */
 const TOOLS = {
   topics: 'org.apache.kafka.tools.TopicCommand',
-  configs: 'kafka.admin.ConfigCommand',
+  configs: await configCommand(),
   'console-producer': 'org.apache.kafka.tools.ConsoleProducer',
   'console-consumer': 'org.apache.kafka.tools.consumer.ConsoleConsumer',
   'consumer-groups': 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand',
@@ -21,8 +30,6 @@ const TOOLS = {
   'dump-log': 'org.apache.kafka.tools.DumpLogSegments'
 } as const
 export type ToolName = keyof typeof TOOLS
-
-const classpath = await kafkaClasspath()
 
 /** Why they cannot run here; null when they can. */
 export const noTools: string | null =

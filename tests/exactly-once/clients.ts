@@ -28,6 +28,7 @@ export interface Client {
 const copiers: Readonly<Record<string, ClientCommand>> = {
   'java-3.9': () => javaCommand(source('Copier.java'), [`${KAFKA}:kafka-clients:3.9.1`, SLF4J]),
   'java-4.3': () => javaCommand(source('Copier.java'), [`${KAFKA}:kafka-clients:4.3.1`, SLF4J]),
+  'java-4.4': () => javaCommand(source('Copier.java'), [`${KAFKA}:kafka-clients:4.4.0`, SLF4J]),
   librdkafka: () => pythonCommand(source('confluent.py')),
   'franz-go': () => goCommand(source('copier.go'), [FRANZ_GO]),
   kafkajs: async () => [process.execPath, path.join(SOURCES, 'kafkajs-main.ts')],

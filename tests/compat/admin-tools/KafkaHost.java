@@ -8,9 +8,9 @@ import java.util.*;
 import java.util.concurrent.*;
 import kafka.server.KafkaConfig;
 import kafka.server.KafkaRaftServer;
-import org.apache.kafka.common.utils.Exit;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.utils.internals.Exit;
 
 public class KafkaHost {
   static class Exited extends Error {}
@@ -42,6 +42,10 @@ public class KafkaHost {
       } catch (InvocationTargetException | ExecutionException error) {
         error.getCause().printStackTrace();
         recordExit(1);
+      } catch (ReflectiveOperationException error) {
+        // The tool does not exist. The brokers' threads would keep the JVM alive, and the caller would wait forever.
+        error.printStackTrace(new PrintStream(new FileOutputStream(FileDescriptor.err)));
+        Runtime.getRuntime().halt(1);
       }
       byte[] printed = Arrays.copyOf(output.toByteArray(), outputBytesAtExit);
       responses.println(exitCode + " " + Base64.getEncoder().encodeToString(printed));

@@ -14,9 +14,9 @@ import { runWorkload } from './workload.ts'
 
 const USAGE = `usage: npm run test:long admin-tools -- [--verbose] [--keep]
 
-Starts three brokers each of StreamBus and Apache Kafka 4.3, runs the same commands against both, and fails on any
-difference that is not listed. Then runs verify-log on Kafka's log directories. Needs Java 17, and Kafka's libraries in
-STREAMBUS_KAFKA_CLASSPATH.
+Starts three brokers each of StreamBus and Apache Kafka 4.4, runs the same commands against both, and fails on any
+difference that is not listed. Then runs verify-log on Kafka's log directories. Needs Java 17, and either Maven or the
+libraries of Kafka 4.4 in STREAMBUS_KAFKA_CLASSPATH.
 
   --verbose  print the output of every command, and the known differences
   --keep     keep the log directories`
@@ -27,7 +27,7 @@ const MAIN_CLASSES: Readonly<Record<string, string>> = {
   'broker-api-versions': `${PACKAGE}.BrokerApiVersionsCommand`,
   'client-metrics': `${PACKAGE}.ClientMetricsCommand`,
   cluster: `${PACKAGE}.ClusterTool`,
-  configs: 'kafka.admin.ConfigCommand',
+  configs: `${PACKAGE}.ConfigCommand`,
   'console-consumer': `${PACKAGE}.consumer.ConsoleConsumer`,
   'consumer-groups': `${PACKAGE}.consumer.group.ConsumerGroupCommand`,
   'delegation-tokens': `${PACKAGE}.DelegationTokenCommand`,

@@ -95,7 +95,7 @@ const CONFIGS = [
     ]
   ),
   read('configs SERVER --topic rf1 --describe --all', {
-    ignore: /^ *(confluent|streambus|flush\.policy).*| synonyms=.*/gm
+    ignore: /^ *(confluent|streambus|flush\.policy|max\.decompressed\.message\.bytes).*| synonyms=.*/gm
   }),
   read('configs SERVER --group live --describe --all', differs('more share group settings, none of streams groups')),
   read('configs SERVER --entity-type topics --describe', differs('internal topics have other overrides')),
@@ -280,7 +280,7 @@ const CLUSTER = [
   change('features SERVER upgrade --feature transaction.version=2'),
   change('features SERVER disable --feature transaction.version --dry-run'),
   change('features SERVER disable --feature group.version --dry-run', OTHER_FEATURES),
-  change('features SERVER upgrade --release-version 4.3 --dry-run', OTHER_FEATURES),
+  change('features SERVER upgrade --release-version 4.4 --dry-run', OTHER_FEATURES),
   ...[
     '--describe',
     '--create --max-life-time-period -1',

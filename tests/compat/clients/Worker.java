@@ -20,7 +20,6 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.utils.AppInfoParser;
 
 /** Kafka's own Java client behind the line protocol of worker-client.ts: one JSON request in, one JSON answer out. */
 public class Worker {
@@ -42,7 +41,8 @@ public class Worker {
         Map.entry("listTopics", Worker::listTopics), Map.entry("deleteTopic", Worker::deleteTopic),
         Map.entry("createPartitions", Worker::createPartitions), Map.entry("describeConfigs", Worker::describeConfigs),
         Map.entry("alterConfigs", Worker::alterConfigs), Map.entry("deleteRecords", Worker::deleteRecords));
-    answer(Map.of("version", "Java " + AppInfoParser.getVersion(), "deletesRecords", true));
+    String version = ResourceBundle.getBundle("kafka/kafka-version").getString("version");
+    answer(Map.of("version", "Java " + version, "deletesRecords", true));
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       try {

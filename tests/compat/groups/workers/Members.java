@@ -11,7 +11,6 @@ import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.utils.AppInfoParser;
 
 /** Kafka's own Java client as members of groups, a thread each. `java Members.java <bootstrap> <classic|consumer>` */
 public class Members {
@@ -19,7 +18,8 @@ public class Members {
   private static final Map<String, Member> MEMBERS = new ConcurrentHashMap<>();
 
   public static void main(String[] args) throws Exception {
-    tell(Map.of("version", "Java " + AppInfoParser.getVersion()));
+    String version = ResourceBundle.getBundle("kafka/kafka-version").getString("version");
+    tell(Map.of("version", "Java " + version));
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       JsonNode request = JSON.readTree(line);

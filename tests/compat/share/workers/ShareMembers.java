@@ -10,13 +10,13 @@ import java.util.concurrent.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.utils.AppInfoParser;
 
 public class ShareMembers {
   static final ObjectMapper JSON = new ObjectMapper();
 
   public static void main(String[] args) throws Exception {
-    print(Map.of("version", "Java " + AppInfoParser.getVersion()));
+    String version = ResourceBundle.getBundle("kafka/kafka-version").getString("version");
+    print(Map.of("version", "Java " + version));
     Map<String, Member> members = new HashMap<>();
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line; (line = input.readLine()) != null; ) {
