@@ -17,14 +17,14 @@ export async function isOnPath(tool: string): Promise<boolean> {
 
 /**
  * The directory `name` with these packages in it. `install` fills it when it is new, or when the list has changed; it
- * is complete when it has a file that says so.
+ * is complete when it has a file that says so. An absolute `name` is used as it is.
  */
 export async function installed(
   name: string,
   packages: readonly string[],
   install: (home: string, packages: readonly string[]) => Promise<void>
 ): Promise<string> {
-  const home = path.join(CACHE, name)
+  const home = path.resolve(CACHE, name)
   const mark = path.join(home, 'installed')
   const list = packages.join('\n')
   if (fs.existsSync(mark) && fs.readFileSync(mark, 'utf8') === list) return home

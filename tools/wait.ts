@@ -22,3 +22,10 @@ export async function until(condition: () => boolean, what: string, timeoutMs = 
     await sleep(5)
   }
 }
+
+/** Rejects if `work`, which `what` names in the error, takes longer than `timeoutMs`. Does not cancel the work. */
+export function withTimeout<T>(work: Promise<T>, what: string, timeoutMs: number): Promise<T> {
+  const { promise, reject } = Promise.withResolvers<never>()
+  const timer = setTimeout(() => reject(new Error(`timed out after ${timeoutMs} ms waiting for ${what}`)), timeoutMs)
+  return Promise.race([work, promise]).finally(() => clearTimeout(timer))
+}

@@ -66,15 +66,19 @@ export class Pipeline {
   /** What a read_committed consumer has received, by `topic-partition`. */
   readonly received = new Map<string, Entry[]>()
   abortCount = 0
+  /** Why a task has last restarted. */
+  lastError: Error | null = null
   isSourceStopped = false
   readonly #client: ClusterClient
   readonly #random: Random
+  readonly #pauseMs: number
   readonly #loops: Promise<void>[]
   #nextValue: number
   #isStopped = false
 
   /** The values from `firstValue` on must be unused, so that a lost record is never mistaken for a later one. */
-  constructor(client: ClusterClient, random: Random, firstValue: number) {
+  constructor(client: ClusterClient, random: Random, firstValue: number, pauseMs = PAUSE_MS) {
+    this.#pauseMs = pauseMs
     this.#client = client
     this.#random = random
     this.#nextValue = firstValue
@@ -94,13 +98,18 @@ export class Pipeline {
 
   /** After an error, a task starts again as an application would: with a new producer epoch and the group's offset. */
   async #repeat(task: () => Promise<void>): Promise<void> {
-    for (; !this.#isStopped; await sleep(PAUSE_MS)) await task().catch(() => this.#client.forget())
+    for (; !this.#isStopped; await sleep(this.#pauseMs)) {
+      await task().catch((error: Error) => {
+        this.lastError = error
+        this.#client.forget()
+      })
+    }
   }
 
   async #write(partition: number): Promise<void> {
     if (this.isSourceStopped) return
     const producer = await TransactionalProducer.open(this.#client, `source-${partition}`)
-    for (; !this.isSourceStopped && !this.#isStopped; await sleep(PAUSE_MS)) {
+    for (; !this.isSourceStopped && !this.#isStopped; await sleep(this.#pauseMs)) {
       const values = Array.from({ length: this.#random.between(1, 6) }, () => this.#nextValue++)
       await producer.send(INPUT, partition, values.map(recordOf))
       await producer.commit()
@@ -111,7 +120,7 @@ export class Pipeline {
   async #copy(partition: number): Promise<void> {
     const client = this.#client
     const producer = await TransactionalProducer.open(client, `${GROUP}-${partition}`)
-    for (let offset = await groupOffset(client, partition); !this.#isStopped; await sleep(PAUSE_MS)) {
+    for (let offset = await groupOffset(client, partition); !this.#isStopped; await sleep(this.#pauseMs)) {
       const entries = (await readCommitted(client, INPUT, partition, offset)).slice(0, RECORDS_PER_TRANSACTION)
       const last = entries.at(-1)
       if (last === undefined) continue
@@ -136,7 +145,7 @@ export class Pipeline {
       const more = await readCommitted(this.#client, topic, partition, (before.at(-1)?.offset ?? -1) + 1)
       this.received.set(name, before.concat(more))
     }
-    await sleep(4 * PAUSE_MS)
+    await sleep(4 * this.#pauseMs)
   }
 }
 

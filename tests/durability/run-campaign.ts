@@ -1,5 +1,6 @@
 // Runs a seeded campaign with real processes as a command, and keeps its directory if it fails.
 import { tempDir } from '@streambus/testkit'
+import { reapOnExit } from '../../packages/testkit/src/setup/reaper.ts'
 import { Cleanup } from './cleanup.ts'
 
 /** Exits the process after the cleanup. An unhandled rejection also fails the campaign. */
@@ -9,6 +10,8 @@ export async function runCampaign(
   run: (directory: string, cleanup: Cleanup) => Promise<void>
 ): Promise<never> {
   const directory = tempDir(name)
+  // After a signal, the reaper removes the directory once no broker can write to it.
+  const cancelReaping = reapOnExit(directory.path)
   const cleanup = new Cleanup()
   cleanup.onSignals()
   const failure = await new Promise<Error | null>(resolve => {
@@ -16,6 +19,7 @@ export async function runCampaign(
     run(directory.path, cleanup).then(() => resolve(null), resolve)
   })
   await cleanup.run()
+  cancelReaping()
   if (failure === null) directory.remove()
   else console.log(`FAILED with --seed ${seed}: ${failure.message}\nthe data and logs are in ${directory.path}`)
   process.exit(failure === null ? 0 : 1)

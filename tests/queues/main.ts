@@ -5,8 +5,9 @@ import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { runCampaign } from '../durability/run-campaign.ts'
 import { RealCluster } from '../safety/real-cluster.ts'
-import { BROKER_IDS, Campaign } from './campaign.ts'
+import { Campaign } from './campaign.ts'
 import { BROKER_SETTINGS } from './groups.ts'
+import { BROKER_IDS } from './load.ts'
 
 const USAGE = `usage: npm run test:long queues -- [options]
 

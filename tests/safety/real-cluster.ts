@@ -1,11 +1,14 @@
 // A cluster of broker processes, by default three, and its health as clients see it.
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { describeQuorumApi, metadataApi } from '@streambus/protocol'
 import { freePort, SpawnedBroker } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
-import { Violation } from '../sim/kit/violation.ts'
+import { eventually } from '../../tools/wait.ts'
+import { holds, Violation } from '../sim/kit/violation.ts'
 
 export const IDS = [1, 2, 3]
+const HEAL_MS_MAX = 120_000
 
 const SETTINGS = {
   'auto.create.topics.enable': 'false',
@@ -77,6 +80,15 @@ export class RealCluster {
 
 function asExit(error: Error): never {
   throw new Violation('EXIT', error.message.split(';', 1)[0] ?? '')
+}
+
+/** Throws Violation if a `healthProblem` lasts for `HEAL_MS_MAX`. */
+export function untilHealthy(client: ClusterClient, ids: readonly number[] = IDS): Promise<void> {
+  return eventually(async () => {
+    await sleep(100)
+    const problem = await healthProblem(client, ids)
+    holds(problem === null, 'NOT_HEALED', () => problem ?? '')
+  }, HEAL_MS_MAX)
 }
 
 /** Null if every broker reports all brokers live, all ISRs full and all voters caught up. */
