@@ -222,6 +222,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/sim/members': 'Members of both protocols',
   'tests/sim/transactions': 'Transactional producers and their consumers',
   'tests/soak': 'Three real brokers under a steady load for an hour',
+  'tests/upgrade': 'Rolling upgrades from earlier releases, and rollbacks, under load',
   'tests/stack': 'Consistency of the deployment files',
   tools: 'Checks of this repository, and what its commands run',
   'tools/docs': 'Generates reference pages from the code',

@@ -1,13 +1,18 @@
 // What happens to brokers under test until they are back.
 import fs from 'node:fs'
-import type { TestCluster } from '@streambus/testkit'
+import type { ClusterBroker } from '@streambus/testkit'
 
-type Broker = TestCluster['brokers'][number]
+export type Broker = Pick<ClusterBroker, 'nodeId' | 'kill' | 'stop' | 'pause' | 'start'>
+
+export interface Cluster {
+  readonly bootstrap: string
+  readonly brokers: readonly Broker[]
+}
 
 const PAUSE_MS = 3_000
 
 export interface Ending {
-  readonly cluster: TestCluster
+  readonly cluster: Cluster
   readonly broker: Broker
   /** Where the broker has its data. */
   readonly directory: string

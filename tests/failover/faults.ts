@@ -4,16 +4,14 @@ import { wrongClocks } from './clocks.ts'
 import { cuts } from './cuts.ts'
 import { fullDisks, slowDisks } from './disks.ts'
 import { ENDS, type Ending } from './ends.ts'
-import type { Fault } from './fault.ts'
+import type { ClusterFiles, Fault } from './fault.ts'
 import { powerCuts } from './power.ts'
 import { releases } from './releases.ts'
 
 export interface Kind {
-  /** Default: three. */
-  readonly brokers?: number
   /** In a network of its own, where nothing can be fetched. */
   readonly needsNetwork?: boolean
-  readonly prepare: (cleanup: Cleanup) => Fault | Promise<Fault>
+  readonly prepare: (cleanup: Cleanup, files: ClusterFiles) => Fault | Promise<Fault>
 }
 
 function ending(end: (ending: Ending) => Promise<void>): Kind {
@@ -28,11 +26,9 @@ export const FAULTS: Readonly<Record<string, Kind>> = {
   'full-disk': { prepare: fullDisks },
   clocks: { prepare: wrongClocks },
   power: { prepare: powerCuts },
-  /** The first release that knew of clusters, and the last one that did not; back again, too. */
-  upgrade: { prepare: cleanup => releases(cleanup, { from: '58bd6e98' }) },
-  'upgrade-early': { prepare: cleanup => releases(cleanup, { from: '367d33d2' }) },
-  'upgrade-alone': {
-    brokers: 1,
-    prepare: cleanup => releases(cleanup, { from: '6ed5e88f', unknown: ['STREAMBUS_CLUSTER_LISTENER'] })
-  }
+  upgrade: { prepare: releases('58bd6e9', [1, 2, 3]) },
+  /** The first release with clusters. */
+  'upgrade-early': { prepare: releases('367d33d2', [1, 2, 3]) },
+  /** The last release without clusters. */
+  'upgrade-alone': { prepare: releases('6ed5e88f', [1]) }
 }

@@ -2,10 +2,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createTopics, SeededPrng, startCluster, type TestCluster, tempDir } from '@streambus/testkit'
+import { createTopics, SeededPrng, startCluster, tempDir } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
+import type { Broker, Cluster } from './ends.ts'
 import type { Fault } from './fault.ts'
 import { FAULTS, type Kind } from './faults.ts'
 import { Figures, longestGap, waitedAfter } from './figures.ts'
@@ -72,13 +73,13 @@ process.exit(isRight ? 0 : 1)
 interface Run {
   readonly directory: string
   readonly fault: Fault
-  readonly cluster: TestCluster
+  readonly cluster: Cluster
   readonly client: ClusterClient
   readonly writers: ReadonlyMap<string, Writer>
   readonly prng: SeededPrng
 }
 
-async function main({ needsNetwork, brokers = 3, prepare }: Kind): Promise<boolean> {
+async function main({ needsNetwork, prepare }: Kind): Promise<boolean> {
   const commands = new Map<string, readonly string[]>()
   for (const name of values.client) {
     const command = await WRITERS[name]?.command()
@@ -88,12 +89,14 @@ async function main({ needsNetwork, brokers = 3, prepare }: Kind): Promise<boole
   if (needsNetwork === true) await inOwnNetwork(cleanup)
   const directory = tempDir('failover')
   cleanup.add('files', () => directory.remove())
-  const fault = await prepare(cleanup)
-  const cluster = await startCluster(brokers, {
-    dataDir: directory.path,
-    config: { 'log.level': values.logs === undefined ? 'error' : 'info' },
-    own: nodeId => ({ ...fault.own?.(nodeId), onOutput: text => keep(nodeId, text) })
-  })
+  const fault = await prepare(cleanup, { directory: directory.path, onOutput: keep })
+  const cluster =
+    fault.cluster ??
+    (await startCluster(3, {
+      dataDir: directory.path,
+      config: { 'log.level': values.logs === undefined ? 'error' : 'info' },
+      own: nodeId => ({ ...fault.own?.(nodeId), onOutput: text => keep(nodeId, text) })
+    }))
   cleanup.add('brokers', () => Promise.all(cluster.brokers.map(broker => broker.kill())).then(() => {}))
   const client = clientOf(cluster.bootstrap)
   cleanup.add('client', () => client.close())
@@ -110,7 +113,7 @@ async function main({ needsNetwork, brokers = 3, prepare }: Kind): Promise<boole
   console.log(`${values.how} ${times} times, --seed ${seed}`)
   const run = { directory: directory.path, fault, cluster, client, writers, prng: new SeededPrng(seed) }
   await strike(run)
-  await fault.finish?.(cluster, () => allGoOn(run))
+  await fault.finish?.(() => allGoOn(run))
   return isAllThere(run)
 }
 
@@ -177,10 +180,7 @@ async function isAllThere({ client, writers }: Run): Promise<boolean> {
   return hasPassed
 }
 
-async function nextToEnd(
-  { cluster, prng }: Run,
-  endedMs: ReadonlyMap<number, number>
-): Promise<TestCluster['brokers'][number]> {
+async function nextToEnd({ cluster, prng }: Run, endedMs: ReadonlyMap<number, number>): Promise<Broker> {
   for (;;) {
     // The first one has nobody to join, and would begin another cluster on an empty disk.
     const candidates = cluster.brokers.slice(values.how === 'wipe' ? 1 : 0)

@@ -1,0 +1,75 @@
+// The exactly-once pipeline of the disaster campaign as a load, and the checks of its tiered topic and of the backup.
+import fs from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createTopic } from '@streambus/client'
+import { eventually } from '../../tools/wait.ts'
+import { runOk } from '../compat/run.ts'
+import { checkLoss, checkOffsets, checkWhole, readContents } from '../disaster/oracle.ts'
+import { COMPACTED, INPUT, PARTITIONS, type Pipeline, PLAIN, TIERED } from '../disaster/pipeline.ts'
+import { Admin } from '../safety/admin.ts'
+import type { Session } from '../safety/session.ts'
+import { holds } from '../sim/kit/violation.ts'
+import { WAIT_MS_MAX } from './record-load.ts'
+import type { Release } from './release.ts'
+
+const POLL_MS = 1_000
+
+export async function createPipelineTopics({ client }: Session): Promise<void> {
+  for (const name of [INPUT, TIERED, PLAIN, COMPACTED]) {
+    const configs = [
+      { name: 'segment.bytes', value: '16384' },
+      { name: 'cleanup.policy', value: name === COMPACTED ? 'compact' : 'delete' }
+    ]
+    await createTopic(client, { name, partitions: PARTITIONS.length, replicationFactor: 3, configs })
+  }
+}
+
+export async function enableTiering(session: Session): Promise<void> {
+  for (const [name, value] of Object.entries({ 'remote.storage.enable': 'true', 'local.retention.bytes': '1' })) {
+    const error = await new Admin(session).setConfig({ name: TIERED, id: '' }, name, value)
+    holds(error === 'NONE', 'REJECTED', () => `${name} was rejected with ${error}`)
+  }
+}
+
+/** Pauses the source until each output has every acknowledged input exactly once. */
+export async function verifyPipeline({ client }: Session, pipeline: Pipeline): Promise<void> {
+  pipeline.isSourceStopped = true
+  await eventually(async () => {
+    await sleep(POLL_MS)
+    const contents = await readContents(client)
+    checkWhole(contents)
+    checkOffsets(contents, pipeline.received)
+    // A cut in the future allows no loss.
+    const laterMs = Date.now() + 1
+    checkLoss(contents, pipeline.acknowledged, { cutMs: laterMs, killMs: laterMs })
+    for (const partition of PARTITIONS) {
+      const [inputs, outputs] = [INPUT, PLAIN].map(topic => contents.logs.get(`${topic}-${partition}`)?.length)
+      holds(inputs === outputs, 'NO_PROGRESS', () => `${outputs} of ${inputs} inputs are copied`)
+    }
+  }, WAIT_MS_MAX)
+  pipeline.isSourceStopped = false
+}
+
+/** Waits until no broker has a first segment of the tiered topic, so that a complete read needs the store. */
+export function untilTiered(directory: string): Promise<void> {
+  return eventually(async () => {
+    await sleep(POLL_MS)
+    const segments = fs.globSync(`[0-9]/${TIERED}-*/*.log`, { cwd: directory })
+    const isTiered = segments.length > 0 && !segments.some(file => /0{20}\.log$/.test(file))
+    holds(isTiered, 'NOT_TIERED', () => `the local segments are ${segments.join()}`)
+  }, WAIT_MS_MAX)
+}
+
+/**
+ * Waits for a new cut of the continuous backup with more than `segmentsBefore` remote segments. The CLI of `release`
+ * must find no damage in any cut that it reads. Resolves with the number of remote segments.
+ */
+export async function verifyBackup(url: string, release: Release, segmentsBefore: number): Promise<number> {
+  for (const sinceMs = Date.now(); ; ) {
+    await sleep(3 * POLL_MS)
+    const output = String(await runOk(process.execPath, [release.executable, 'restore', url, '--verify', '--json']))
+    const { createdAt, remoteSegments } = JSON.parse(output) as { createdAt: string; remoteSegments: number }
+    if (Date.parse(createdAt) > sinceMs && remoteSegments > segmentsBefore) return remoteSegments
+    holds(Date.now() - sinceMs < WAIT_MS_MAX, 'TOO_OLD', () => `no new cut has a new remote segment: ${output}`)
+  }
+}
