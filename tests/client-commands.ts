@@ -12,14 +12,14 @@ export const SLF4J = 'org.slf4j:slf4j-nop:1.7.36'
 export const KAFKA = 'org.apache.kafka'
 export const FRANZ_GO = 'github.com/twmb/franz-go@v1.22.4'
 
-/** Their jars, with all that they need, from Maven Central. */
+/** Downloads `group:artifact:version[:classifier]` packages and their dependencies from Maven Central. */
 export async function jars(packages: readonly string[]): Promise<string | null> {
   if (!(await isOnPath('mvn'))) return null
   const name = `streambus-jars/${packages.map(each => each.split(':').slice(1).join('-')).join('+')}`
   const home = await installed(name, packages, async directory => {
     const dependencies = packages.map(each => {
-      const [group, artifact, version] = each.split(':')
-      return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`
+      const [group, artifact, version, classifier = ''] = each.split(':')
+      return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version><classifier>${classifier}</classifier></dependency>`
     })
     const model = '<modelVersion>4.0.0</modelVersion><groupId>streambus</groupId><artifactId>test</artifactId>'
     const project = `<project>${model}<version>1</version><dependencies>${dependencies.join('')}</dependencies></project>`
