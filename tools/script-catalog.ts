@@ -44,6 +44,8 @@ const LONG_TESTS: readonly Script[] = [
   script('failover', 'tests/failover/main.ts', 'real producers during broker, network and disk faults, and upgrades'),
   script('failover-groups', 'tests/failover/read-main.ts', 'real consumer groups while brokers fail'),
   script('failover-many', 'tests/failover/many-main.ts', 'failover with thousands of partitions'),
+  script('upgrade', 'tests/upgrade/main.ts', 'rolling upgrades and rollbacks of earlier releases, under load'),
+  script('kafka-suites', 'tests/kafka-suites/main.ts', "Apache Kafka's own test programs, while brokers are killed"),
   script('safety', 'tests/safety/main.ts', 'full restarts of three real brokers, one with corrupted files'),
   script('queues', 'tests/queues/main.ts', 'job queues on five real brokers, while brokers and workers are killed'),
   script('disaster', 'tests/disaster/main.ts', 'three real brokers lose all disks, and are restored from a bucket'),

@@ -32,6 +32,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'tests/{alerts,applications,chaos,compaction,durability,exactly-once,formats,fuzz,leaks}': '**',
   'tests/{observability,package,remote,safety,security,sim}': '**',
   'tests/docs': 'api',
+  'tests/released': 'declarations',
   'tools/test': 'map scripts'
 }
 

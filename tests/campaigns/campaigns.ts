@@ -90,6 +90,8 @@ const WITH_TOOLS: readonly Campaign[] = [
     needs: [...CLIENTS, 'go'],
     smoke: '--seed SEED --client kafkajs --records 1000 --kills 1'
   },
+  { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 420, size: [1, 0.3], needs: ['git', 'tar'] },
+  { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
   { name: 'compat', seconds: 900, needs: [...CLIENTS, 'go', 'kcat'] },
   { name: 'admin-tools', seconds: 240, needs: JAVA },
   { name: 'security', seconds: 120, needs: [...JAVA, 'keytool'] },

@@ -7,6 +7,7 @@ import { setTimeout } from 'node:timers/promises'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { parseBootstrap } from '@streambus/wire-client'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
+import { kafkaClasspath, NO_KAFKA } from '../compat/runtimes.ts'
 import { listenerSettings, probe } from './configuration.ts'
 import { encodeStore, type WriteStore } from './keystores.ts'
 import { createMatrix, type Matrix, SCRAM_USERS } from './matrix.ts'
@@ -15,18 +16,18 @@ const START_MS_MAX = 300_000
 /** These JVMs run for seconds. */
 const JVM_OPTIONS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xmx512m']
 
-const USAGE = `usage: npm run test:long security -- --classpath 'KAFKA_HOME/libs/*' [--port N]
+const USAGE = `usage: npm run test:long security -- [--classpath 'KAFKA_HOME/libs/*'] [--port N]
 
 Starts Apache Kafka itself. Needs java and keytool.
 
-  --classpath PATH  Kafka's libraries
+  --classpath PATH  Kafka's libraries (default: Maven downloads them)
   --port N          the first of the consecutive ports that Kafka listens on (default 29200)`
 
 const { values } = parseOptions(USAGE, {
   options: { classpath: { type: 'string' }, port: { type: 'string', default: '29200' } }
 })
-if (values.classpath === undefined) exitWithUsage(USAGE, 'missing --classpath')
-const java = [...JVM_OPTIONS, '-cp', values.classpath]
+const classpath = values.classpath ?? (await kafkaClasspath()) ?? exitWithUsage(USAGE, NO_KAFKA)
+const java = [...JVM_OPTIONS, '-cp', classpath]
 /** Kafka's controller; its inter-broker listener and then the others follow. */
 const firstPort = Number(values.port)
 const directory = tempDir('security')
