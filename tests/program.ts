@@ -1,6 +1,6 @@
 // A child process of a campaign, whose output is kept and which does not outlive the campaign.
 import { type ChildProcess, spawn } from 'node:child_process'
-import { reapOnExit } from '../packages/testkit/src/setup/reaper.ts'
+import { reapOnExit } from '@streambus/testkit/reaper'
 import { until, withTimeout } from '../tools/wait.ts'
 import type { Cleanup } from './durability/cleanup.ts'
 

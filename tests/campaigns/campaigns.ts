@@ -46,12 +46,12 @@ const SIMULATIONS: readonly Campaign[] = [
 ]
 
 const PROCESSES: readonly Campaign[] = [
-  { name: 'fuzz', args: '--seed SEED --frames SIZE', seconds: 5, size: [500, 30_000] },
+  { name: 'fuzz', args: '--seed SEED --frames SIZE', seconds: 60, size: [500, 30_000] },
   { name: 'pre-auth', args: '--seed SEED --frames SIZE', seconds: 5, size: [500, 30_000] },
   { name: 'chaos', seconds: 40, smoke: '--seconds 1' },
   { name: 'applications', args: SEEDS, seconds: 60, size: [1, 1], smoke: '--seeds 1 --only processing' },
   { name: 'compaction', args: '--rounds SIZE', seconds: 5, size: [100, 3_000] },
-  { name: 'leaks', args: '--cycles SIZE', seconds: 15, size: [1, 20] },
+  { name: 'leaks', args: '--cycles SIZE', seconds: 15, size: [2, 20] },
   { name: 'raft-kills', args: '--seed SEED --cycles SIZE', seconds: 5, size: [2, 40] },
   { name: 'durability', args: '--seed SEED --cycles SIZE', seconds: 40, size: [2, 3], smoke: '--only kill --cycles 1' },
   { name: 'safety', args: '--seed SEED --rounds SIZE', seconds: 10, size: [1, 10] },

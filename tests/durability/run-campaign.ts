@@ -1,6 +1,6 @@
 // Runs a seeded campaign with real processes as a command, and keeps its directory if it fails.
 import { tempDir } from '@streambus/testkit'
-import { reapOnExit } from '../../packages/testkit/src/setup/reaper.ts'
+import { reapOnExit } from '@streambus/testkit/reaper'
 import { Cleanup } from './cleanup.ts'
 
 /** Exits the process after the cleanup. An unhandled rejection also fails the campaign. */
