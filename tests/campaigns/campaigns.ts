@@ -46,19 +46,31 @@ const SIMULATIONS: readonly Campaign[] = [
 ]
 
 const PROCESSES: readonly Campaign[] = [
-  { name: 'fuzz', args: '--seed SEED --frames SIZE', seconds: 60, size: [500, 30_000] },
+  {
+    name: 'fuzz',
+    args: '--seed SEED --frames SIZE',
+    seconds: 60,
+    size: [500, 30_000],
+    smoke: '--seed SEED --frames 500 --random-only'
+  },
   { name: 'pre-auth', args: '--seed SEED --frames SIZE', seconds: 5, size: [500, 30_000] },
   { name: 'chaos', seconds: 40, smoke: '--seconds 1' },
   { name: 'applications', args: SEEDS, seconds: 60, size: [1, 1], smoke: '--seeds 1 --only processing' },
   { name: 'compaction', args: '--rounds SIZE', seconds: 5, size: [100, 3_000] },
   { name: 'leaks', args: '--cycles SIZE', seconds: 15, size: [2, 20] },
   { name: 'raft-kills', args: '--seed SEED --cycles SIZE', seconds: 5, size: [2, 40] },
-  { name: 'durability', args: '--seed SEED --cycles SIZE', seconds: 40, size: [2, 3], smoke: '--only kill --cycles 1' },
+  {
+    name: 'durability',
+    args: '--seed SEED --cycles SIZE',
+    seconds: 40,
+    size: [2, 3],
+    smoke: '--seed SEED --only kill --cycles 1'
+  },
   { name: 'safety', args: '--seed SEED --rounds SIZE', seconds: 10, size: [1, 10] },
   { name: 'queues', args: '--seed SEED --kills SIZE', seconds: 25, size: [1, 15] },
   { name: 'disaster', args: '--seed SEED --runs SIZE', seconds: 40, size: [1, 1] },
   { name: 'failover-many', args: '--times 1', seconds: 90, smoke: '--times 1 --partitions 6' },
-  { name: 'soak', args: '--minutes SIZE', seconds: 270, size: [4, 1], smoke: '--minutes 0.3 --rate 500' },
+  { name: 'soak', args: '--minutes SIZE', seconds: 270, size: [4, 1], smoke: '--minutes 0.2 --rate 500 --brief' },
   { name: 'planted', seconds: 600, smoke: '--only 23' },
   // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
   { name: 'mutants', args: '--named --no-tests', seconds: 420, smoke: '--only m1 --no-tests --jobs 1' }

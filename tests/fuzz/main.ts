@@ -6,12 +6,14 @@ import { fuzz, verdicts } from './fuzz.ts'
 const USAGE = `usage: npm run test:long fuzz|pre-auth -- [options]
 
   --frames N      malformed requests to send (default 100000)
+  --random-only   omits the sweep over every byte of each request, which adds about 300000 frames
   --before-login  sends them before authentication
   --seed N        the random seed (default: from the clock)`
 
 const { values } = parseOptions(USAGE, {
   options: {
     seed: { type: 'string' },
+    'random-only': { type: 'boolean', default: false },
     frames: { type: 'string', default: '100000' },
     'before-login': { type: 'boolean', default: false }
   }
@@ -21,11 +23,17 @@ const frames = Number(values.frames)
 const isBeforeLogin = values['before-login']
 if (!Number.isSafeInteger(seed) || !Number.isSafeInteger(frames)) exitWithUsage(USAGE)
 console.log(
-  `seed ${seed}; npm run test:long ${isBeforeLogin ? 'pre-auth' : 'fuzz'} -- --seed ${seed} --frames ${frames} repeats this run`
+  `seed ${seed}; npm run test:long ${isBeforeLogin ? 'pre-auth' : 'fuzz'} -- --seed ${seed} --frames ${frames}${values['random-only'] ? ' --random-only' : ''} repeats this run`
 )
 const beganMs = performance.now()
 const onProgress = (sent: number): void => void process.stderr.write(`\r${sent} frames `)
-const report = await fuzz({ seed, frames, everyByte: !isBeforeLogin, isBeforeLogin, onProgress })
+const report = await fuzz({
+  seed,
+  frames,
+  everyByte: !isBeforeLogin && !values['random-only'],
+  isBeforeLogin,
+  onProgress
+})
 const { outcomes, heapGrowthBytes, controlMsMax } = report
 console.log(
   `\n${report.sent} frames in ${((performance.now() - beganMs) / 1000).toFixed(0)} s: ` +

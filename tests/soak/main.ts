@@ -21,6 +21,7 @@ transactions. Consumers verify every record.
 
   --minutes N  default 60
   --rate N     records per second (default: half of the maximum, which is measured first)
+  --brief      verifies only the records, for a run that is too short for the criteria below
 
 ${CRITERIA}`
 
@@ -35,7 +36,7 @@ const CALIBRATION = { warmUpMs: 5000, measuredMs: 15_000 }
 const PROBLEMS_PRINTED_MAX = 20
 
 const { values } = parseOptions(USAGE, {
-  options: { minutes: { type: 'string', default: '60' }, rate: { type: 'string' } }
+  options: { minutes: { type: 'string', default: '60' }, rate: { type: 'string' }, brief: { type: 'boolean' } }
 })
 const minutes = Number(values.minutes)
 let rate = Number(values.rate ?? 1)
@@ -123,9 +124,10 @@ function printSummary(): void {
   const { seconds = 0, records = 0 } = samples.at(-1) ?? {}
   const checks = [
     { isPassed: isComplete, text: `ran ${(seconds / 60).toFixed(1)} of ${minutes} minutes` },
-    { isPassed: problemCount === 0, text: `${records} records verified, ${problemCount} problems` },
-    ...judge(samples, rate)
+    { isPassed: problemCount === 0 && records > 0, text: `${records} records verified, ${problemCount} problems` },
+    ...(values.brief ? [] : judge(samples, rate))
   ]
+  if (values.brief) console.log('SKIPPED the checks of resources, rate, elections, retention and compaction')
   for (const { isPassed, text } of checks) console.log(`${isPassed ? 'ok  ' : 'FAIL'} ${text}`)
   const isPassed = checks.every(each => each.isPassed)
   console.log(cleanup.isOver ? 'INTERRUPTED' : isPassed ? 'PASSED' : 'FAILED')
