@@ -4,7 +4,7 @@ import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { runCampaign } from '../durability/run-campaign.ts'
 import { Random } from '../sim/kit/random.ts'
 import { streams } from './streams.ts'
-import { kafkaClasspath, runSuite } from './suite.ts'
+import { runSuite, suiteClasspath } from './suite.ts'
 import { compaction, compatibility, copier } from './tools.ts'
 
 const SUITES = new Map(Object.entries({ compatibility, compaction, copier, streams }))
@@ -30,7 +30,7 @@ if (![kills, seed].every(Number.isSafeInteger) || kills < 1) exitWithUsage(USAGE
 const chosen = new Map(values.only.split(',').map(name => [name, SUITES.get(name) ?? exitWithUsage(USAGE)]))
 
 await runCampaign('kafka-suites', seed, async (root, cleanup) => {
-  const classpath = await kafkaClasspath()
+  const classpath = await suiteClasspath()
   for (const [name, suite] of chosen) {
     const log = (line: string): void => console.log(`${new Date().toISOString()} ${name}: ${line}`)
     const [directory, random] = [path.join(root, name), new Random(seed).fork(name)]

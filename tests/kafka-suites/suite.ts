@@ -41,7 +41,7 @@ export interface Suite {
   run(context: SuiteContext): Promise<string>
 }
 
-export async function kafkaClasspath(): Promise<string> {
+export async function suiteClasspath(): Promise<string> {
   const classpath = (await isOnPath('java')) ? await jars(PACKAGES) : null
   if (classpath === null) throw new Error('java (JDK 17 or newer) and mvn must be on the PATH')
   return classpath

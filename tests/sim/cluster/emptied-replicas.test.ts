@@ -133,6 +133,17 @@ test('planted: an empty follower skips the offsets that an unclean leader has re
     expect(await lettersOn(cluster, orders, 3)).toBe('klmnopqrstuv')
   }))
 
+/** Broker 4 also gets `letters`, and broker 3 rejoins the ISR. `copy` is its disk with the empty log. */
+async function rejoinAfterDiskCopy(cluster: SimCluster, letters: string, minIsr: string) {
+  const orders = await reuseDeletedOffsets(cluster, [3, 4])
+  await write(cluster, orders, letters)
+  const copy = cluster.machine(3).copyDisk()
+  cluster.start(3)
+  await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', minIsr)
+  await cluster.healed()
+  return { orders, copy }
+}
+
 // After 'qrst' the empty log ends at the high watermark.
 test.each([
   { minIsr: '1', letters: 'qrstuv', isLeaderStale: false },
@@ -142,12 +153,7 @@ test.each([
   { minIsr: '2', letters: 'qrst', isLeaderStale: true }
 ])('a follower that is rolled back to an empty log copies reused offsets: %j', ({ minIsr, letters, isLeaderStale }) =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const orders = await reuseDeletedOffsets(cluster, [3, 4])
-    await write(cluster, orders, letters)
-    const copy = cluster.machine(3).copyDisk()
-    cluster.start(3)
-    await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', minIsr)
-    await cluster.healed()
+    const { orders, copy } = await rejoinAfterDiskCopy(cluster, letters, minIsr)
     if (isLeaderStale) cluster.network.cuts.add(`n${cluster.controllerId}>n4`)
     cluster.machine(3).restoreDisk(copy)
     cluster.start(3)
@@ -164,12 +170,7 @@ test.each([
   ['kill', 'qrst']
 ] as const)('a replica that is rolled back to an empty log loses the election after a %s stop and %s', (how, letters) =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const orders = await reuseDeletedOffsets(cluster, [3, 4])
-    await write(cluster, orders, letters)
-    const copy = cluster.machine(3).copyDisk()
-    cluster.start(3)
-    await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', '2')
-    await cluster.healed()
+    const { orders, copy } = await rejoinAfterDiskCopy(cluster, letters, '2')
     cluster.machine(3).restoreDisk(copy)
     await cluster.sleep(10_000)
     await cluster.stop(how, 4)
