@@ -75,10 +75,11 @@ function inSyncAmong(replicas: readonly number[], { isr }: PartitionImage, elect
 
 type Replicas = Required<Pick<PartitionImage, 'replicas' | 'adding' | 'removing'>>
 
-/** A removed replica also leaves the ISR and `eligible`, and gives up leadership. */
+/** A removed replica also leaves the ISR and `eligible`, and gives up leadership. For the others, see `elect`. */
 function withReplicas(partition: PartitionImage, next: Replicas, electorate: Electorate): PartitionImage {
   const isr = partition.isr.filter(nodeId => next.replicas.includes(nodeId))
-  const { minInSync } = electorate
-  const eligible = eligibleAfter({ ...partition, ...next }, { isr, left: [], minInSync })
+  const eligible = electorate.comparesLogs
+    ? next.replicas.filter(nodeId => partition.eligible?.includes(nodeId))
+    : eligibleAfter({ ...partition, ...next }, { isr, left: [], minInSync: electorate.minInSync })
   return elect(changed(partition, { ...next, isr, eligible }), electorate)
 }

@@ -88,11 +88,14 @@ function checkEligible({ command, before, after, comparesLogs, rule }: Change): 
   const { eligible = [], unverified = [] } = after
   const isConsistent = unverified.every(id => eligible.includes(id)) && eligible.every(id => !after.isr.includes(id))
   rule(isConsistent, 'ELR', 'the ISR, the ELR and its unverified members contradict each other')
-  const { state } = command
+  const { state, reassignments } = command
+  const released = completeReplicas(before).filter(id => !completeReplicas(after).includes(id))
+  if (comparesLogs && reassignments !== undefined)
+    rule(!released.some(id => after.replicas.includes(id)), 'ELR', 'a reassignment releases an eligible replica')
   if (state === undefined || (!comparesLogs && after.isr.length > 0)) return
   // After a crash of all brokers, the remaining ISR members are dead too, and one of their disks may be lost.
   const mayRelease = state.isOnlyFailure === true ? after.isr.length > 1 : state.isStopping && !state.isFenced
-  const isKept = completeReplicas(before).every(id => completeReplicas(after).includes(id))
+  const isKept = released.length === 0
   rule(isKept || (mayRelease && after.isr.length > 0), 'ELR', 'a failed replica is released without its leader')
 }
 
