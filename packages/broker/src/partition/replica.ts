@@ -239,7 +239,7 @@ export class Replica {
     return { epoch: end.epoch, endOffset: whereReadable(() => gapEnd(this.log, end.endOffset)) ?? end.endOffset }
   }
 
-  /** Corruption was found in the retained part of the log. */
+  /** The retained part of the log is corrupt, or distrusted if `damage` is null. */
   get isDamaged(): boolean {
     return this.log.logStartOffset < this.#damagedUntil
   }
@@ -282,6 +282,11 @@ export class Replica {
   /** Records corruption below `endOffset`. */
   damaged(error: Error, endOffset: number): void {
     this.damage = error
+    this.distrust(endOffset)
+  }
+
+  /** Has the log resynced like one that is corrupt below `endOffset`, but does not report a fault of the disk. */
+  distrust(endOffset: number): void {
     this.#damagedUntil = Math.max(this.#damagedUntil, endOffset)
     this.#onDamaged()
   }

@@ -190,7 +190,7 @@ export class Following {
     mark('a follower is out of range')
     // Retention may have emptied a complete log. A reset would shorten it, so the replica first leaves the ELR.
     if (this.replica.isUnverified && leaderStart < logEndOffset && logEndOffset >= highWatermark) {
-      this.replica.damaged(new Error('its log is empty, and may predate an unclean election'), logEndOffset + 1)
+      this.replica.distrust(logEndOffset + 1)
       return 'later'
     }
     return this.#restart(leaderStart)

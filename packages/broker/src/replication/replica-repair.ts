@@ -48,7 +48,7 @@ export class ReplicaRepair {
   }
 
   #report(replica: Replica): void {
-    if (this.#found.has(replica)) return
+    if (replica.damage === null || this.#found.has(replica)) return
     this.#found.add(replica)
     this.#options.onFound(replica, replica.isBackedUp)
   }
