@@ -30,6 +30,8 @@ export class PartitionHistory implements PartitionRef {
   readonly #unchecked = new Set<ReplicaState>()
   /** Committed records that an unclean election has lost. */
   readonly #givenUp: StoredRecord[] = []
+  /** The offsets of the DeleteRecords requests that have no acknowledgement, and so may still take effect. */
+  readonly #deletions = new Set<{ readonly offset: number }>()
   #committed: Records = []
   /** The highest leader epoch that has committed records. */
   #commitEpoch = -1
@@ -83,6 +85,19 @@ export class PartitionHistory implements PartitionRef {
     return this.#isUnknown || this.isAbandoned || partitionEpoch !== this.image.partitionEpoch ? 0 : this.endOffset
   }
 
+  /** A leader from before the last unclean election has not learnt of it, and may acknowledge requests alone. */
+  get hasDeposedLeader(): boolean {
+    return [...this.#states.values()].some(({ leaderEpoch }) => leaderEpoch >= 0 && leaderEpoch < this.uncleanEpoch)
+  }
+
+  /** For a request that may reach the winner of a later unclean election. Call the result when it is acknowledged. */
+  beginDeletion(offset: number): () => void {
+    const deletion = { offset }
+    this.#deletions.add(deletion)
+    this.allowDeletion(offset)
+    return () => void this.#deletions.delete(deletion)
+  }
+
   /** Called before a DeleteRecords request is sent. */
   allowDeletion(offset: number): void {
     for (const record of this.#committed.slice(0, offset)) if (record !== undefined) record.isDeletable = true
@@ -120,6 +135,7 @@ export class PartitionHistory implements PartitionRef {
     if (this.#isUnknown) this.#adopt(state)
     if (state.leaderEpoch > Math.max(formerEpoch, this.#commitEpoch)) this.#checkComplete(state, 'is elected')
     this.#commit(state, epoch)
+    if ([...this.#deletions].some(({ offset }) => offset === state.startOffset)) this.allowDeletion(state.startOffset)
     this.#compare(state, Math.min(state.highWatermark, this.endOffset))
   }
 

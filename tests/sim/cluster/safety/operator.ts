@@ -190,10 +190,12 @@ export class Operator {
     const offset = isPartial ? partial : random.pick([endOffset, endOffset, endOffset, partial, ...behind, ...behind])
     this.#startOn(topic, 'DeleteRecords', `partition ${ledger.index} before ${offset}`, async () => {
       ledger.deletableBefore = Math.max(ledger.deletableBefore, offset)
-      history.allowDeletion(offset)
+      const { hasDeposedLeader } = history
+      const endDeletion = history.beginDeletion(offset)
       if (!(await this.#admin.deleteRecords(ledger, offset))) return
+      endDeletion()
       cluster.trace.add(`DeleteRecords of ${labelOf(ledger)} is acknowledged`)
-      if (history.uncleanEpoch !== uncleanEpoch || offset <= history.deletedBefore) return
+      if (hasDeposedLeader || history.uncleanEpoch !== uncleanEpoch || offset <= history.deletedBefore) return
       ledger.deletedBefore = history.deletedBefore = offset
       ledger.deletedInEpoch = history.image.leaderEpoch
       history.check()
@@ -225,7 +227,7 @@ export class Operator {
       while (!(await cluster.leave(id))) await cluster.sleep(1_000)
       // The replicas of a broker that is down move only to live ones, after a warning, so that several can be removed.
       const targets = cluster.ids.filter(other => !wasDown.has(id) || !wasDown.has(other))
-      for (const [ledger, size] of sizes) {
+      for (const [ledger, size] of sizes.filter(([{ topic }]) => cluster.image.topicById(topic.id))) {
         const replicas = cluster.partition(ledger)?.replicas ?? []
         const what = `${labelOf(ledger)} had ${size} replicas, and has ${replicas.join()} after broker ${id} has left`
         holds(replicas.length >= Math.min(size, targets.length), 'REPLICAS_DROPPED', () => what)

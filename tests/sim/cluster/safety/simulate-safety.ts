@@ -206,7 +206,12 @@ class SafetyRun {
   async #giveUp(): Promise<void> {
     const { cluster, model } = this.#context
     await cluster.sleep(FORFEIT_MS)
-    await cluster.until(() => this.#operator.tasks.problem())
+    // A broker cannot leave until the offline partition that it is handing over has been deleted.
+    const isStuck = (lost: Forfeit): boolean => {
+      const { leader, removing = [] } = cluster.partition(lost) ?? {}
+      return leader === -1 && removing.length > 0
+    }
+    await cluster.until(() => this.#operator.tasks.problem(this.#forfeits.some(isStuck) ? /^leave / : undefined))
     this.#operator.isChangingMembers = false
     for (const each of this.#forfeits) checkSurvivors(this.#context, each)
     for (const { topic: ref } of this.#forfeits.splice(0)) {

@@ -10,9 +10,9 @@ export class Tasks {
     void run().then(() => this.#running.delete(task))
   }
 
-  /** Null if all have ended. */
-  problem(): string | null {
-    const [task] = this.#running
+  /** Null if all have ended, except those whose names match `ignored`. */
+  problem(ignored?: RegExp): string | null {
+    const task = this.#running.values().find(({ name }) => ignored?.test(name) !== true)
     return task === undefined ? null : `${task.name} is not done`
   }
 }
