@@ -1,7 +1,7 @@
 // Checks that containers of the Docker image start, stay healthy and stop in each supported setup.
 import fs from 'node:fs'
 import path from 'node:path'
-import { Container } from './container.ts'
+import { Container, imageCommand } from './container.ts'
 import { type EnterOptions, NODE_UID } from './container-root.ts'
 import type { Image } from './dockerfile-steps.ts'
 
@@ -47,7 +47,6 @@ async function checkBindMount({ image, folder, report }: ContainerChecks): Promi
     expect(name === 'node' && isProcess1, `process 1 is ${name}, not node`)
     expect(uid === NODE_UID, `process 1 runs as ${uid}, not ${NODE_UID}`)
     expect(fs.statSync(data).uid === NODE_UID, 'the data directory is still owned by root')
-    expectReady(container)
     expectOk(container.exec(['streambus', 'topic', 'create', 'orders', '--partitions', '2']), 'topic create')
     expectOk(container.exec(['streambus', 'produce', 'orders'], 'hello\n'), 'produce')
   })
@@ -70,7 +69,6 @@ async function checkRestricted({ image, folder, report }: ContainerChecks): Prom
   await inContainer(image, { user: NODE_UID, isReadOnly: true, mounts }, container => {
     const { name, uid, isProcess1 } = container.init
     expect(name === 'node' && isProcess1 && uid === NODE_UID, `process 1 is ${name} as ${uid}`)
-    expectReady(container)
     expectOk(container.exec(['streambus', 'topic', 'list']), 'topic list')
   })
   report('user 1000, no capabilities, read-only root: healthy, ready, stops cleanly')
@@ -107,17 +105,13 @@ async function checkMountedFile({ image, folder, report }: ContainerChecks): Pro
 async function inContainer(image: Image, options: EnterOptions, look: (container: Container) => void): Promise<void> {
   const container = await Container.run(image, options)
   try {
+    await container.waitFor([...imageCommand(image, 'HEALTHCHECK').slice(0, -1), 'ready'])
     look(container)
     const code = await container.stop()
     expect(code === 0, `SIGTERM to process 1 ended with ${code ?? 'SIGKILL'}; it printed:\n${container.output}`)
   } finally {
     container.kill()
   }
-}
-
-function expectReady(container: Container): void {
-  const ask = 'fetch("http://127.0.0.1:8080/health/ready").then(r => process.exit(r.status === 200 ? 0 : 1))'
-  expectOk(container.exec(['node', '-e', ask]), '/health/ready')
 }
 
 function expectOk(result: { readonly status: number | null; readonly text: string }, what: string): void {

@@ -64,13 +64,23 @@ export class Container {
   /** Waits until the image's own health check says yes. Throws with the output when it does not. */
   static async run(image: Image, options: RunOptions): Promise<Container> {
     const container = new Container(image, options)
+    await container.#until('the health check of the image', () => container.checkHealth())
+    return container
+  }
+
+  /** Repeats `command` until it succeeds. The image's health check passes earlier, while the broker is starting. */
+  waitFor(command: readonly string[]): Promise<void> {
+    return this.#until(command.join(' '), () => this.exec(command).status === 0)
+  }
+
+  async #until(what: string, passes: () => boolean): Promise<void> {
     const untilMs = Date.now() + START_MS_MAX
-    while (container.#isRunning && Date.now() < untilMs) {
-      if (container.checkHealth()) return container
+    while (this.#isRunning && Date.now() < untilMs) {
+      if (passes()) return
       await sleep(200)
     }
-    container.kill()
-    throw new Error(`the container did not become healthy; it printed:\n${container.output}`)
+    this.kill()
+    throw new Error(`${what} did not pass; the container printed:\n${this.output}`)
   }
 
   /** The end of what it printed. */
@@ -107,6 +117,7 @@ export class Container {
 
   /** `docker stop`: SIGTERM to process 1. Returns the exit code; null when it took too long and was killed. */
   async stop(): Promise<number | null> {
+    if (!this.#isRunning || this.#child.killed) return this.#child.exitCode
     const exited = once(this.#child, 'exit') as Promise<[number | null]>
     process.kill(this.#initPid, 'SIGTERM')
     const killer = setTimeout(() => this.#child.kill('SIGKILL'), STOP_MS_MAX)

@@ -47,7 +47,8 @@ async function checkEnvironment({ image, folder }: ContainerChecks, environment:
     )
     const started = (await Promise.allSettled(starts)).flatMap(each => ('value' in each ? [each.value] : []))
     try {
-      use(await Promise.all(starts))
+      for (const container of await Promise.all(starts)) await container.waitFor(['sh', '-c', environment.healthCheck])
+      use(started)
     } finally {
       await Promise.all(started.map(container => container.stop()))
     }
@@ -55,11 +56,7 @@ async function checkEnvironment({ image, folder }: ContainerChecks, environment:
   const client = clientOf(image, { network: network.namespaceOf('host') })
   const served = environment.clients.filter(({ isRejected }) => isRejected !== true)
   await withContainers(containers => {
-    for (const container of containers) {
-      const { status, text } = container.exec(['sh', '-c', environment.healthCheck])
-      assert.equal(status, 0, `the health check failed: ${text}`)
-      assert.ok(!container.output.includes(SECRET), 'the log contains a password')
-    }
+    for (const { output } of containers) assert.ok(!output.includes(SECRET), 'the log contains a password')
     const factor = String(containers.length)
     assert.ifError(client(served[0], ['topic', 'create', 'orders', '-p', factor, '-r', factor]).error)
     for (const each of environment.clients) {
