@@ -115,7 +115,7 @@ test('replicas are judged by the metadata and by what their topic asks for', () 
     find: (name: string) =>
       name.startsWith('offline') ? undefined : { settings: { minInsyncReplicas: minInsyncReplicas(name) } },
     offline: () => ['offline', 'offline elsewhere'].map(topic => ({ topic, index: 0 })),
-    damaged: () => [{ replica: {} }, { replica: null }]
+    damaged: () => [{ replica: { damage: new Error('CRC') } }, { replica: { damage: null } }, { replica: null }]
   }
   const countsOf = (isController: boolean) =>
     countReplicas(topics as never, partitions as never, { nodeId: 1, isController })

@@ -12,7 +12,7 @@ export class Tasks {
 
   /** Null if all have ended, except those whose names match `ignored`. */
   problem(ignored?: RegExp): string | null {
-    const task = this.#running.values().find(({ name }) => ignored?.test(name) !== true)
+    const task = [...this.#running].find(({ name }) => ignored?.test(name) !== true)
     return task === undefined ? null : `${task.name} is not done`
   }
 }
