@@ -37,7 +37,7 @@ jobs:
           npm run setup
       # Network, disk and power faults need root.
       - run: >
-          sudo env "PATH=$PATH" "STREAMBUS_JSON_SCHEMA_SUITE=$RUNNER_TEMP/json-schema"
+          sudo env "PATH=$PATH" "STREAMBUS_TEST_JSON_SUITE=$RUNNER_TEMP/json-schema"
           npm run test:long all -- --dir "$RUNNER_TEMP/campaigns"
       - uses: actions/upload-artifact@v4
         if: always()

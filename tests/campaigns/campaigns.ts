@@ -110,7 +110,7 @@ const WITH_TOOLS: readonly Campaign[] = [
   { name: 'migration', seconds: 240, needs: [...JAVA, 'jq'] },
   { name: 'registry', seconds: 180, needs: ['python3', 'go'] },
   { name: 'registry-interop', seconds: 60, needs: CLIENTS, install: installCodecs },
-  { name: 'json-schema', args: '$STREAMBUS_JSON_SCHEMA_SUITE', seconds: 5, needs: ['$STREAMBUS_JSON_SCHEMA_SUITE'] },
+  { name: 'json-schema', args: '$STREAMBUS_TEST_JSON_SUITE', seconds: 5, needs: ['$STREAMBUS_TEST_JSON_SUITE'] },
   { name: 'minio', seconds: 90, needs: ['minio|$STREAMBUS_MINIO'] },
   { name: 'observability tally', seconds: 120, needs: PROMETHEUS },
   { name: 'observability panels', seconds: 300, needs: PROMETHEUS },
@@ -125,7 +125,7 @@ const WITH_TOOLS: readonly Campaign[] = [
 export const CAMPAIGNS: readonly Campaign[] = [...SIMULATIONS, ...PROCESSES, ...WITH_TOOLS]
 
 async function installCodecs(): Promise<readonly string[]> {
-  const avro = await jars(['org.apache.avro:avro-tools:1.12.0'])
+  const avro = await jars(['org.apache.avro:avro-tools:1.12.1'])
   const venv = await installed('streambus-protobuf', ['grpcio-tools'], async (home, packages) => {
     await step('python3', '-m', 'venv', home)
     await step(path.join(home, 'bin/pip'), 'install', '--quiet', ...packages)

@@ -40,7 +40,7 @@ const FOREIGN_VARIABLES = [
   // The command line's own, and the one of docker/compose.yaml.
   /^STREAMBUS_(APPLY|BOOTSTRAP|ADMIN|BIND|COMMAND_CONFIG)$/,
   // STREAMBUS_KAFKA_VARIABLES, and the test and bench tools of this repository.
-  /^STREAMBUS_(TEST|BENCH|COMPAT|KAFKA)_/
+  /^STREAMBUS_((TEST|BENCH|COMPAT|KAFKA)_|(MINIO|CHROMIUM)$)/
 ]
 
 function isForeign(variable: string, text: string): boolean {

@@ -83,6 +83,8 @@ log.cleaner.min.cleanable.ratio: 0.25
       STREAMBUS_BIND: '127.0.0.1',
       STREAMBUS_TEST_DIR: '/tmp',
       STREAMBUS_BENCH_DIR: '/tmp',
+      STREAMBUS_MINIO: '/usr/bin/minio',
+      STREAMBUS_CHROMIUM: '/usr/bin/chromium',
       STREAMBUS_KAFKA_CLASSPATH: '/jars',
       STREAMBUS_SERVICE_HOST: '10.0.0.1',
       STREAMBUS_SERVICE_PORT_KAFKA: '9092',

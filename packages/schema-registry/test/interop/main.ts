@@ -11,7 +11,7 @@ const USAGE = `usage: npm run test:long registry-interop -- [options]
 
 Needs --avro-jar, --python or both.
 
-  --avro-jar FILE  avro-tools from Maven Central; needs java
+  --avro-jar FILE  avro-tools 1.12.1 or later from Maven Central; needs java
   --python FILE    a Python interpreter with grpcio-tools
   --protos DIR     with --python: also compares each .proto file below DIR with protoc's descriptor
   --schemas N      schemas generated per format (default 300)`
