@@ -57,6 +57,8 @@ if (checked > 0) {
   console.log(problems === 0 ? '\nall as it must be' : `\n${problems} problems`)
   process.exitCode = problems === 0 ? 0 : 1
 } else if (chosen.length > 0) console.log('\nnothing was checked')
+// A KafkaJS consumer whose broker is gone may restart itself forever.
+process.exit()
 
 /** How many problems there are; null: it cannot run here. */
 async function check({ name, what, whyNot, run }: Part): Promise<number | null> {

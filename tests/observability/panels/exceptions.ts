@@ -60,6 +60,7 @@ export const STANDS_STILL: Reasons = {
   'StreamBus Cluster / Pending Entries A': SOON_OVER,
   'StreamBus Cluster / Pending Entries B': SOON_OVER,
   'StreamBus Cluster / Pending Entries C': SOON_OVER,
+  'StreamBus Cluster / Scrub Overdue A': 'no scene has more data than the scrubber verifies in its shortest interval',
   'StreamBus Cluster / Proposals B': BUG,
   'StreamBus Runtime / Throttled A': MACHINE,
   'StreamBus Monitoring / Rule Evaluation Failures A': PROMETHEUS,

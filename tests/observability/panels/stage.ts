@@ -13,6 +13,7 @@ export const TOKEN = 'a-token-of-the-panels-rig'
 const SMALL_DISK_BYTES = 48 << 20
 /** More than the background traffic holds, and few enough for a crowd to exceed. */
 export const CONNECTIONS_PER_IP_MAX = 60
+export const FETCH_SESSIONS_MAX = 16
 
 /** Where the scenes play: a broker that nobody else uses, and what it talks to. */
 export interface Stage {
@@ -57,6 +58,7 @@ const CONFIG = {
   'slo.produce.latency.ms': '20',
   'tracing.sample.ratio': '0.05',
   'max.connections.per.ip': String(CONNECTIONS_PER_IP_MAX),
+  'max.incremental.fetch.session.cache.slots': String(FETCH_SESSIONS_MAX),
   'connections.max.idle.ms': '15000',
   'request.stall.ms': '1000',
   'metrics.topics.max': '8',

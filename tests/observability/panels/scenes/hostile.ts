@@ -6,13 +6,15 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { Crowd } from '../../../chaos/hostile.ts'
 import { withConnection } from '../../connect.ts'
 import type { Scene } from '../scene.ts'
-import { CONNECTIONS_PER_IP_MAX, type Stage } from '../stage.ts'
+import { CONNECTIONS_PER_IP_MAX, FETCH_SESSIONS_MAX, type Stage } from '../stage.ts'
 
 /** What the admin port holds. */
 const ADMIN_CONNECTIONS = 256
 const TOPIC = 'archive'
 /** Seconds, so that rates see it. */
 const ROUNDS = 5
+/** Their responses exceed the kernel's socket buffers, although each has at most one small segment. */
+const UNREAD_FETCHES = 5_000
 const BEHIND_MS = 5_000
 
 function batch(options: Parameters<RecordBatchBuilder['build']>[0]): Buffer {
@@ -48,6 +50,18 @@ async function readBehindTheEnd(connection: Parameters<Parameters<typeof withCon
   const partitions = [{ partition: 0, fetchOffset: 1_000_000_000, partitionMaxBytes: 1024 }]
   const body = { replicaId: -1, maxWaitMs: 0, minBytes: 1, topics: [{ topic: TOPIC, partitions }] }
   await connection.send(fetchApi, { ...body, forgottenTopicsData: [] }, { version: 11 })
+}
+
+/** Opens more fetch sessions than one connection may have, and then more than the broker caches. */
+async function openFetchSessions(stage: Stage): Promise<void> {
+  const topics = [{ topic: TOPIC, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }] }]
+  const body = { replicaId: -1, maxWaitMs: 0, minBytes: 1, sessionEpoch: 0, topics, forgottenTopicsData: [] }
+  for (let round = 0; round < ROUNDS; round++) {
+    await withConnection(stage, async connection => {
+      for (let count = 0; count < FETCH_SESSIONS_MAX; count++) await connection.send(fetchApi, body, { version: 11 })
+    })
+    await sleep(700)
+  }
 }
 
 /** Requests of an age, of a kind or of a length that nobody understands, other protocols, and half a request. */
@@ -93,7 +107,7 @@ async function neverRead({ broker }: Stage): Promise<void> {
   const socket = net.connect({ host, port: Number(port) })
   socket.on('error', () => undefined)
   socket.pause()
-  for (let count = 0; count < 200; count++) socket.write(fetchFrame(count))
+  for (let count = 0; count < UNREAD_FETCHES; count++) socket.write(fetchFrame(count))
   await sleep(4_000)
   socket.destroy()
 }
@@ -138,5 +152,6 @@ export const neverReadScene: Scene = { name: 'a client that does not read', run:
 
 export const hostileScenes: readonly Scene[] = [
   { name: 'batches that are refused', run: sendRefusedBatches },
+  { name: 'too many fetch sessions', run: openFetchSessions },
   { name: 'bytes that are no requests', run: sendNonsense }
 ]
