@@ -14,9 +14,9 @@ import type { Stage } from './stage.ts'
 
 /** What plays at the same time, beside the long scenes. */
 const ACTS: readonly (readonly Scene[])[] = [
-  [...groupScenes, ...transactionScenes, ...hostileScenes],
+  [...groupScenes, ...transactionScenes, ...hostileScenes, neverReadScene],
   [crowdScene, ...adminScenes, ...schemaScenes],
-  [...storageScenes, neverReadScene],
+  storageScenes,
   [slowDiskScene, writeBehindScene],
   securityScenes,
   [queueScene]

@@ -1,6 +1,6 @@
 // Scenes of the dashboard test: two more brokers join, end and come back, take partitions over, and elect a leader.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort, type SpawnedBroker } from '@streambus/testkit'
+import { beginTransaction, freePort, type SpawnedBroker } from '@streambus/testkit'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { configureTopic } from '../configure.ts'
 import type { Scene } from '../scene.ts'
@@ -29,10 +29,15 @@ async function beOneOfThree(stage: Stage): Promise<void> {
     await movePartition(stage)
     for (const broker of [...others, ...others]) {
       await sleep(SEEN_MS)
+      const place = { transactionalId: 'delayed', topic: `${TOPIC}-strictly`, partitions: [0] }
+      const transaction = await beginTransaction(stage.broker.bootstrap, place)
       await broker.kill()
+      // Its marker fails while the ISR is below the minimum.
+      const ended = transaction.end(true).catch(() => {})
       await writeMuchMetadata(stage)
       await sleep(SEEN_MS)
       await broker.start()
+      await ended
     }
     await sleep(SEEN_MS)
   } finally {

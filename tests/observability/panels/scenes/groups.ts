@@ -14,7 +14,7 @@ const JUDGED_MS = 70_000
 const EXPIRED_MS = 64_000
 
 /** As a consumer that is in no group's membership does. */
-async function commit(connection: Connection, groupId: string, offset: number): Promise<void> {
+async function commit(connection: Connection, groupId: string, offset: number, topic = TOPIC): Promise<void> {
   const partitions = [{ partitionIndex: 0, committedOffset: offset, committedMetadata: null }]
   const { topics } = await connection.send(
     offsetCommitApi,
@@ -23,7 +23,7 @@ async function commit(connection: Connection, groupId: string, offset: number): 
       generationIdOrMemberEpoch: -1,
       memberId: '',
       retentionTimeMs: -1,
-      topics: [{ name: TOPIC, topicId: '', partitions }]
+      topics: [{ name: topic, topicId: '', partitions }]
     },
     { version: 7 }
   )
@@ -32,12 +32,14 @@ async function commit(connection: Connection, groupId: string, offset: number): 
   if (code !== 0 && !retriable) throw new Error(`the commit of group ${groupId} was answered with ${name}`)
 }
 
-/** Commits of each kind that lag is judged by: standing still, falling behind, going back. */
+/** Commits of each kind that lag is judged by: standing still, falling behind, going back, losing records. */
 async function lagBehind(stage: Stage): Promise<void> {
   await withConnection(stage, async connection => {
     const untilMs = performance.now() + JUDGED_MS
     for (let turn = 1; performance.now() < untilMs; turn++) {
       await commit(connection, 'stalled', 1)
+      // Retention deletes these records after 20 s.
+      await commit(connection, 'overtaken', 1, 'clicks')
       await commit(connection, 'slow', turn)
       await commit(connection, 'rewound', turn % 2 === 0 ? 1 : 1_000 - turn)
       await sleep(COMMIT_MS)

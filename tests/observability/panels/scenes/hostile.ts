@@ -3,6 +3,7 @@ import net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { Crowd } from '../../../chaos/hostile.ts'
 import { withConnection } from '../../connect.ts'
 import type { Scene } from '../scene.ts'
@@ -13,8 +14,7 @@ const ADMIN_CONNECTIONS = 256
 const TOPIC = 'archive'
 /** Seconds, so that rates see it. */
 const ROUNDS = 5
-/** Their responses exceed the kernel's socket buffers, although each has at most one small segment. */
-const UNREAD_FETCHES = 5_000
+const UNREAD_TOPIC = 'unread'
 const BEHIND_MS = 5_000
 
 function batch(options: Parameters<RecordBatchBuilder['build']>[0]): Buffer {
@@ -102,12 +102,18 @@ async function crowd({ broker }: Stage): Promise<void> {
 }
 
 /** Fetches much again and again, and reads none of it. */
-async function neverRead({ broker }: Stage): Promise<void> {
+async function neverRead({ broker, kafka }: Stage): Promise<void> {
+  await mustRun(broker.bootstrap, ['topic', 'create', UNREAD_TOPIC, '-p', '1'])
+  const producer = kafka.producer()
+  await producer.connect()
+  // The responses must exceed the kernel's socket buffers.
+  await producer.send({ topic: UNREAD_TOPIC, messages: [{ value: Buffer.alloc(500_000) }] })
+  await producer.disconnect()
   const [host = '', port = ''] = broker.bootstrap.split(':')
   const socket = net.connect({ host, port: Number(port) })
   socket.on('error', () => undefined)
   socket.pause()
-  for (let count = 0; count < UNREAD_FETCHES; count++) socket.write(fetchFrame(count))
+  for (let count = 0; count < 200; count++) socket.write(fetchFrame(count))
   await sleep(4_000)
   socket.destroy()
 }
@@ -126,7 +132,7 @@ async function writeBehind(stage: Stage): Promise<void> {
 
 /** Fetch version 4 of all that the topic has, by hand: a client would wait for its answers. */
 function fetchFrame(correlationId: number): Buffer {
-  const topic = Buffer.from(TOPIC)
+  const topic = Buffer.from(UNREAD_TOPIC)
   const frame = Buffer.alloc(4 + 10 + 4 + 4 + 4 + 4 + 1 + 4 + 2 + topic.length + 4 + 4 + 8 + 4)
   let at = frame.writeInt32BE(frame.length - 4, 0)
   for (const value of [1, 4]) at = frame.writeInt16BE(value, at)
@@ -147,7 +153,7 @@ export const writeBehindScene: Scene = { name: 'answers behind one that waits', 
 
 export const crowdScene: Scene = { name: 'more connections than are allowed', run: crowd }
 
-/** Needs a topic with much in it. */
+/** Must play before other brokers join, so that the first one leads its topic. */
 export const neverReadScene: Scene = { name: 'a client that does not read', run: neverRead }
 
 export const hostileScenes: readonly Scene[] = [
