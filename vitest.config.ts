@@ -33,15 +33,32 @@ const SLOW_STORAGE = [
   '**/{any-log,swap,lost-ranges,small-files,damaged-files}.test.ts'
 ]
 
+/** A worker keeps every file that it has run in memory. Each project gets new workers, so these have their own. */
+const QUICK_GROUPS = {
+  'quick-broker': 'packages/broker/test/**/*.test.ts',
+  'quick-clients': 'packages/{apply,cli,client,console,testkit}/test/**/*.test.ts'
+}
+
+/** Unlike a thread, a process returns its memory on exit. V8 would let a heap grow to four times its live data. */
+const SMALL_WORKERS = { pool: 'forks', execArgv: ['--max-semi-space-size=16', '--heap-growing-percent=50'] }
+
+const quick = (name: string, include: string[], others: string[] = []) => ({
+  extends: true as const,
+  test: { name, include, exclude: [...ISOLATED, ...SLOW_TESTS, ...others], isolate: false, ...SMALL_WORKERS }
+})
 const isSlow = (file: string): boolean => SLOW_TESTS.some(glob => matchesGlob(file, glob))
 
 export default defineConfig({
   test: {
     projects: [
-      { extends: true, test: { name: 'quick-isolated', include: ISOLATED.filter(file => !isSlow(file)) } },
+      {
+        extends: true,
+        test: { name: 'quick-isolated', include: ISOLATED.filter(file => !isSlow(file)), pool: 'forks' }
+      },
       { extends: true, test: { name: 'slow-isolated', include: ISOLATED.filter(isSlow) } },
       // Loading the broker's modules takes longer than most test files, so each worker loads them once.
-      { extends: true, test: { name: 'quick', include: TESTS, exclude: [...ISOLATED, ...SLOW_TESTS], isolate: false } },
+      ...Object.entries(QUICK_GROUPS).map(([name, glob]) => quick(name, [glob])),
+      quick('quick', TESTS, Object.values(QUICK_GROUPS)),
       { extends: true, test: { name: 'slow', include: [...SLOW_TESTS], exclude: ISOLATED, isolate: false } },
       ...['win32', 'darwin'].map(name => ({
         extends: true as const,

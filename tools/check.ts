@@ -1,4 +1,4 @@
-// `npm test`: runs the quick tests and, concurrently, the static checks. `npm run test:full`: runs all other tests.
+// `npm test`: runs the static checks and then the quick tests. `npm run test:full`: runs all other tests.
 // Every check runs even if another one fails, and the exit code is 1 if any failed.
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
@@ -15,9 +15,12 @@ const USAGE = `usage: npm test -- [--minimal-path]
 
 const { values } = parseOptions(USAGE, { options: { full: { type: 'boolean' }, 'minimal-path': { type: 'boolean' } } })
 
+/** The linter keeps the types of all its files in memory, so these folders get a run of their own. */
+const LINTED_FIRST = ['packages/broker', 'tests']
 const STATIC_CHECKS = [
   ['types', 'typecheck'],
-  ['lint', 'lint'],
+  ['lint, first half', 'lint', ...LINTED_FIRST],
+  ['lint, second half', 'lint', ...LINTED_FIRST.map(folder => `--ignore-pattern=/${folder}`)],
   ['formatting', 'format:check']
 ] as const
 
@@ -27,8 +30,11 @@ const heading = (name: string, script: string): string => `\n── ${name} (npm
 /** Returns their output, which would otherwise be lost among that of the tests. */
 async function runStaticChecks(): Promise<string> {
   let report = ''
-  for (const [name, script] of STATIC_CHECKS) {
-    const { passed, output } = await npmRun(script, { capture: true })
+  // The type checker and the linter are Go programs, whose heaps would grow to twice their live data.
+  const env = { GOMEMLIMIT: '1500MiB', ...process.env }
+  for (const [name, script, ...args] of STATIC_CHECKS) {
+    console.log(`checking ${name}`)
+    const { passed, output } = await npmRun(script, { args, env, capture: true })
     if (!passed) failed.push(name)
     report += heading(name, script) + output
   }
@@ -46,6 +52,8 @@ async function runTests(): Promise<void> {
   if (!passed) failed.push('tests')
 }
 
-const [, report] = await Promise.all([runTests(), values.full ? '' : runStaticChecks()])
+// Run concurrently, the two would need more than 2 GB.
+const report = values.full ? '' : await runStaticChecks()
+await runTests()
 console.log(`${report}\n${failed.length === 0 ? 'all checks passed' : `FAILED: ${failed.join(', ')}`}`)
 process.exitCode = failed.length === 0 ? 0 : 1

@@ -1,5 +1,5 @@
 // Lists the test files that `npm run test:full` runs, because they would take `npm test` beyond three minutes.
-// A file belongs here if it takes more than about two seconds of CPU time, or needs a browser.
+// A file belongs here if it takes more than about two seconds of CPU time or 100 MB, or needs a browser.
 
 /** Test files without their extension, by folder. `**` is every file below the folder. */
 const BY_FOLDER: Readonly<Record<string, string>> = {
@@ -12,6 +12,8 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/broker/test/handlers': 'group-expiry limits repetitions rights',
   'packages/broker/test/log-dirs/recovery': 'log-checks',
   'packages/broker/test/partition': 'replica-mover',
+  'packages/broker/test/remote': 'remote-reader segment-transfer',
+  'packages/broker/test/replication': 'compaction',
   'packages/broker/test/view/lag': 'lag-rounds',
   'packages/cli/test': 'cluster-lag',
   'packages/cli/test/backup': 'backup cluster cluster-cut transactions',
@@ -24,8 +26,10 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/console/test/admin': 'admin-pages equivalent-commands',
   'packages/protocol/test/compression': 'codec tools',
   'packages/protocol/test/messages': 'abuse round-trip',
+  'packages/protocol/test/records': 'bad-batches',
   'packages/raft/test': 'planted/simulation process/kills sim/simulation storage/single-voter',
   'packages/storage-log/test': 'crash/* log-model lookup/record-after model/model verify/verify-damage',
+  'packages/storage-log/test/*': 'damaged-files record-counts small-files',
   'packages/storage-log/test/compaction': 'any-log compact-log-crash swap',
   'packages/testkit/test': 'admin-port advance-time log-directories process start-cluster',
   'packages/testkit/test/*': 'chaos cluster-faults options reaper reset',
@@ -33,6 +37,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'tests/{observability,package,remote,safety,security,sim}': '**',
   'tests/docs': 'api',
   'tests/released': 'declarations',
+  'tests/stack': 'jobs',
   'tools/test': 'map scripts'
 }
 

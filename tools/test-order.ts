@@ -7,10 +7,11 @@ const SLOW = /\/(tests|bench|sim|cluster|process|crash|backup|compression|plante
 /** Without durations from an earlier run, as in CI, vitest goes by file size alone. */
 export class SlowFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ project, moduleId }: TestSpecification): number => {
-      if (project.config.isolate) return 0
-      return SLOW.test(moduleId.slice(project.config.root.length)) ? 1 : 2
-    }
-    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
+    const isSlow = ({ project, moduleId }: TestSpecification): boolean =>
+      SLOW.test(moduleId.slice(project.config.root.length))
+    const rank = (file: TestSpecification): number => (file.project.config.isolate ? 0 : isSlow(file) ? 1 : 2)
+    const sorted = (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b))
+    // A worker is replaced when its next file is of another project.
+    return [...Map.groupBy(sorted, ({ project }) => project).values()].flat()
   }
 }
