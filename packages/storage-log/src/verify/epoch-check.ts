@@ -33,7 +33,6 @@ export class EpochsCheck {
     this.#report = options.report
     this.#path = `${options.directory}/${EPOCH_CHECKPOINT}`
     this.#say = sayAbout(options.report, this.#path)
-    this.#logStartOffset = options.logStartOffset
     const found = readIfThere(options.disk, this.#path, this.#say)
     const bytes = found === null || isBlank(found) ? null : found
     this.#fileBytes = bytes?.length ?? -1
@@ -42,6 +41,8 @@ export class EpochsCheck {
     if (problem !== null) this.#say('damage', 'bad-epochs', problem.at, problem.message)
     this.#epochs = rows.map(row => row[0] as number)
     this.#starts = rows.map(row => row[1] as number)
+    // Kafka trims this file when the log start moves, and checkpoints the log start up to a minute later.
+    this.#logStartOffset = Math.max(options.logStartOffset, options.isKafka ? (this.#starts[0] ?? 0) : 0)
     for (let i = 1; i < rows.length; i++) this.#checkRises(i)
   }
 

@@ -37,6 +37,14 @@ describe("Apache Kafka's log directory", () => {
     expect((await verify(disk)).findings).toEqual([])
   })
 
+  it('may have trimmed its epochs for a log start that a crash has kept from the checkpoint', async () => {
+    const disk = kafkaDirectory()
+    const name = 'leader-epoch-checkpoint'
+    const trimmed = String(contents(disk, name)).replace(/ (\d+)\n/, (_, start) => ` ${Number(start) + 1}\n`)
+    overwrite(disk, `${DIRECTORY}/${name}`, Buffer.from(trimmed))
+    expect(damage(await verify(disk))).toEqual([])
+  })
+
   it('is still checked for malformed checkpoints and corrupt batches', async () => {
     const disk = kafkaDirectory()
     write(disk, 'log-start-offset-checkpoint', '0\n1\n')
