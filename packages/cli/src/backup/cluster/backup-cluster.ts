@@ -17,7 +17,7 @@ import { saveCluster } from './save.ts'
 import { savedDirectory } from './saved-directory.ts'
 import { TryAgain } from './source.ts'
 import { verifyLogs } from './verify-logs.ts'
-import { WireSource } from './wire-source.ts'
+import { isAddressError, WireSource } from './wire-source.ts'
 
 /** Longer than a failover by session timeout, with a coordinator that has to load. */
 const PATIENCE_MS = 60_000
@@ -80,6 +80,8 @@ function copyReadableSecure(directory: string, target: string): boolean {
 function giveUp(error: unknown): never {
   if (error instanceof DamagedBatch) throw new DamagedError(`${error.message}; no backup was made`)
   if (!(error instanceof TryAgain)) throw error
+  // This error has its own remedy and exit code.
+  if (isAddressError(error.cause)) throw error.cause
   const wayOut = 'run `streambus cluster status` to diagnose the cluster'
   throw new Error(`no backup was made: ${error.message}; ${wayOut}`, { cause: error })
 }

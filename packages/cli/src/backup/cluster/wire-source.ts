@@ -159,11 +159,19 @@ function resultOf<T extends { readonly errorCode: number }>(
   return result
 }
 
+/**
+ * Whether the error suggests a wrong `advertised.listeners`. A broker that crashes before the client has connected to
+ * it, or before its ApiVersions response, causes the same errors, so the backup retries them.
+ */
+export function isAddressError(error: unknown): error is WireError {
+  return error instanceof WireError && (error.failure === 'advertised-unreachable' || error.failure === 'not-kafka')
+}
+
 async function retriable<T>(run: () => Promise<T>): Promise<T> {
   try {
     return await run()
   } catch (error) {
-    const mayPass = isRetriable(error) || (error instanceof WireError && error.isContact)
+    const mayPass = isRetriable(error) || isAddressError(error) || (error instanceof WireError && error.isContact)
     throw mayPass ? new TryAgain((error as Error).message, { cause: error }) : error
   }
 }
