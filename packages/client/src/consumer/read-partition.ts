@@ -1,5 +1,5 @@
 // Reads one partition with one Fetch request at a time, optionally as a read_committed consumer.
-import { type FetchResponse, fetchApi } from '@streambus/protocol'
+import { Errors, type FetchResponse, fetchApi } from '@streambus/protocol'
 import {
   type BatchRecord,
   isControl,
@@ -9,7 +9,7 @@ import {
   readRecords,
   walkBatches
 } from '@streambus/protocol/records'
-import type { ClusterClient, Connection } from '@streambus/wire-client'
+import { BrokerError, type ClusterClient, type Connection, pauseMs, sleep } from '@streambus/wire-client'
 import { check } from '../check.ts'
 
 export type PartitionResponse = FetchResponse['responses'][number]['partitions'][number]
@@ -27,6 +27,8 @@ interface PartitionRead {
 /** First version of Fetch that identifies topics by id (KIP-516). */
 const TOPIC_ID_VERSION = 13
 const FETCH_BYTES = 1 << 20
+/** For empty responses below the end offset, which a leader sends while it downloads a remote segment. */
+const EMPTY_RETRY = { totalMs: 60_000, pauseMs: 1, pauseMsMax: 100 }
 /** A control record's key is a version and a type, 16 bits each. */
 const MARKER_TYPE_AT = 2
 const ABORT_MARKER = 0
@@ -61,21 +63,43 @@ export async function fetchPartition(cluster: ClusterClient, read: PartitionRead
   return result
 }
 
-/** The records from `offset` to the high watermark, or to the last stable offset with `isCommitted`. Retries. */
+/**
+ * The records from `offset` to the high watermark, or to the last stable offset with `isCommitted`. Retries. Throws
+ * REQUEST_TIMED_OUT if the leader does not return the next batch within 60 s.
+ */
 export async function readPartition(cluster: ClusterClient, read: PartitionRead): Promise<BatchRecord[]> {
   const found: BatchRecord[] = []
   for (let { offset } = read; ; ) {
-    const from = offset
-    const response = await cluster.retry(() => fetchPartition(cluster, { ...read, offset: from }))
-    const records = response.records ?? Buffer.alloc(0)
-    walkBatches(records, at => {
-      offset = readLastOffset(records, at) + 1
-    })
+    const { response, nextOffset, isAtEnd } = await fetchNext(cluster, { ...read, offset })
     for (const batch of committedBatches(response)) {
       if (isControl(batch, 0)) continue
-      for (const record of readRecords(batch)) if (record.offset >= from) found.push(record)
+      for (const record of readRecords(batch)) if (record.offset >= offset) found.push(record)
     }
-    if (offset >= (read.isCommitted ? response.lastStableOffset : response.highWatermark)) return found
+    if (isAtEnd) return found
+    offset = nextOffset
+  }
+}
+
+/** Fetches until a response advances the offset, or shows that there is nothing left to read. */
+async function fetchNext(cluster: ClusterClient, read: PartitionRead) {
+  const { clock } = cluster
+  const deadlineMs = clock.monotonicMs() + EMPTY_RETRY.totalMs
+  for (let attempt = 0; ; attempt++) {
+    const response = await cluster.retry(() => fetchPartition(cluster, read))
+    const records = response.records ?? Buffer.alloc(0)
+    let nextOffset = read.offset
+    walkBatches(records, at => {
+      nextOffset = readLastOffset(records, at) + 1
+    })
+    const endOffset = read.isCommitted ? response.lastStableOffset : response.highWatermark
+    const isAtEnd = nextOffset >= endOffset
+    if (isAtEnd || nextOffset > read.offset) return { response, nextOffset, isAtEnd }
+    if (clock.monotonicMs() >= deadlineMs) {
+      const what = `partition ${read.partition} of ${read.topic} at offset ${read.offset}`
+      const detail = `the leader returns no records although the end offset is ${endOffset}`
+      throw new BrokerError(Errors.REQUEST_TIMED_OUT, what, detail)
+    }
+    await sleep(clock, pauseMs(EMPTY_RETRY, attempt))
   }
 }
 
