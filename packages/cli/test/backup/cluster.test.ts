@@ -1,7 +1,7 @@
 // `backup --cluster` of real brokers, and `restore` of it onto other numbers of brokers.
 import fs from 'node:fs'
 import { freePort, startBroker, startCluster, tempDir } from '@streambus/testkit'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { run } from '../fake-io.ts'
 import { cli, expectWhole, Transfers } from './transfers.ts'
 
@@ -44,10 +44,24 @@ function settingsIn(bootstrap: string): Promise<string[]> {
   return Promise.all(lists.map(command => cli([...command, '--json', '-b', bootstrap])))
 }
 
+/** A test timeout does not say where the test was waiting, so a failure lists the steps that have begun. */
+function traceSteps(): (step: string) => void {
+  const startMs = Date.now()
+  const lines: string[] = []
+  onTestFailed(({ task }) => {
+    const [error] = task.result?.errors ?? []
+    if (error !== undefined) error.message += `\nSteps begun:\n${lines.join('\n')}`
+  })
+  return step => void lines.push(`${Date.now() - startMs} ms: ${step}`)
+}
+
 test('five brokers with mixed replication factors and a failover are restored onto three, and onto one', async () => {
   const root = place()
+  const begin = traceSteps()
+  begin('start five brokers')
   const cluster = await startCluster(5, { memory: true, config: CONFIG })
   onTestFinished(() => cluster.stop())
+  begin('create topics and settings')
   const at = ['-b', cluster.bootstrap]
   const small = ['-c', 'segment.bytes=1024', ...at]
   await cli(['topic', 'create', 'credit', '-r', '5', '-c', 'retention.ms=86400000', ...small])
@@ -59,6 +73,7 @@ test('five brokers with mixed replication factors and a failover are restored on
   await cli(['acl', 'add', 'ann', 'read', '--topic', 'credit', '--group', 'g', ...at])
   await cli(['quota', 'set', '--user', 'ann', '--produce', '1MB', ...at])
   const settings = await settingsIn(cluster.bootstrap)
+  begin('start the producers and the backup')
   const topics = { plain: ['credit', 'debit'], compacted: 'balance' }
   const loads = ['a', 'b'].map(id => new Transfers(cluster.bootstrap, { id, topics: [...topics.plain, 'balance'] }))
   const stop = async (): Promise<void> => void (await Promise.all(loads.map(load => load.stop())))
@@ -69,11 +84,16 @@ test('five brokers with mixed replication factors and a failover are restored on
   const [single, ...leaders] = await Promise.all(['single', 'credit', 'debit', 'balance'].map(n => cluster.leaderOf(n)))
   const backup = cli(['backup', '--cluster', `${root}/backup`, ...at])
   await expect.poll(() => fs.existsSync(`${root}/backup/partitions`), { interval: 1 }).toBe(true)
+  begin('kill a leader')
   await leaders.find(leader => leader !== single)?.kill()
+  begin('finish the backup')
   await backup
+  begin('stop the producers')
   await stop()
+  begin('stop the cluster')
   await cluster.stop()
 
+  begin('restore')
   const three = [1, 2, 3].map(id => `${root}/three-${id}`)
   for (const [index, directory] of three.entries()) {
     const own = ['--brokers', '3', '--node-id', `${index + 1}`, '--restore-id', 'first']
@@ -81,8 +101,11 @@ test('five brokers with mixed replication factors and a failover are restored on
   }
   await cli(['restore', `${root}/backup`, '--log-dirs', `${root}/one`, '--brokers', '1'])
   for (const directories of [three, [`${root}/one`]]) {
+    begin(`start a restored cluster of ${directories.length}`)
     const bootstrap = await startOn(directories)
+    begin('check the transactions')
     for (const each of before) await expectWhole(bootstrap, { ...each, ...topics })
+    begin('check the settings')
     expect(await settingsIn(bootstrap)).toEqual(settings)
     const described = await cli(['topic', 'describe', 'credit', '--json', '-b', bootstrap])
     expect(described).toContain('86400000')
