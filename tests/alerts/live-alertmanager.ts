@@ -73,8 +73,8 @@ export class LiveAlertmanager {
 
   async stop(): Promise<void> {
     const ended = new Promise(done => this.#process.once('exit', done))
-    this.#process.kill('SIGTERM')
-    await ended
+    // Ctrl-C may have ended it already.
+    if (this.#process.kill('SIGTERM')) await ended
     this.#storage.remove()
   }
 }

@@ -47,6 +47,7 @@ export async function checkAlerts({ say, folder, words = [] }: AlertsOptions): P
       const found = await theatre.play(act, { cleanup, say })
       problems.push(...found)
       if (found.length === 0) say(`${act.name}: ${act.alerts.join(', ')} fired and resolved`)
+      for (const problem of found) say(problem)
     }
     if (words.length === 0) problems.push(...(await nothingHappens(theatre, { cleanup, say })))
     const left = acts.filter(isWanted)

@@ -63,5 +63,15 @@ export const clusterActs: readonly Act[] = [
       await untilAborted(stage.signal)
       await Promise.all(others.map(broker => broker.start()))
     }
+  },
+  {
+    name: 'a broker that starts without a quorum',
+    alerts: ['BrokerNotReady'],
+    async perform(stage) {
+      const [first, ...others] = await threeBrokers(stage)
+      for (const broker of [first, ...others]) await broker.kill()
+      const later = others.map(broker => untilAborted(stage.signal).then(() => broker.start()))
+      await Promise.all([first.start(), ...later])
+    }
   }
 ]

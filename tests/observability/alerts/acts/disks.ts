@@ -54,7 +54,7 @@ function slowMetadata(name: string, alerts: readonly string[], delayMs: number):
     whyNot: needsStrace,
     async perform(stage) {
       const broker = await stage.startBroker()
-      const log = path.join(broker.dataDir, '__cluster_metadata/log/00000000000000000002.log')
+      const log = fs.globSync(path.join(broker.dataDir, '__cluster_metadata/log/*.log')).sort().at(-1)
       const { kill, ended } = injectInto(drillOn(broker, stage), 'fdatasync', `delay_exit=${delayMs * 1000}`, log)
       let count = 0
       try {
@@ -117,7 +117,6 @@ export const diskActs: readonly Act[] = [
     name: 'a disk that others have filled',
     alerts: [
       ...diskScenario.alerts,
-      'BrokerNotReady',
       'RequestErrorRateHigh/critical',
       'ErrorBudgetBurnFast/1h',
       'ErrorBudgetBurnFast/6h'

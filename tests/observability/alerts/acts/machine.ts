@@ -14,8 +14,17 @@ import { RawClient } from '../raw-client.ts'
 import { steadily } from '../steady.ts'
 
 const MIB = 1024 * 1024
-const HEAP_MIB = 192
-const HEAP_SHARE = 0.915
+const HEAP_MIB = 384
+const HEAP_SHARE = 0.905
+/** V8 would end a process that stays this close to its limit. */
+const HEAP_FLAGS = ['--max-semi-space-size=1', '--no-detect-ineffective-gcs-near-heap-limit']
+/** A starved broker must respond to each scrape within a second, and with current values. */
+const CHEAP_SCRAPES = {
+  'metrics.groups.max': '0',
+  'metrics.topics.max': '0',
+  'metrics.series.max': '0',
+  'metrics.cache.ms': '0'
+}
 const HOURS_8_MS = 8 * 3_600_000
 const ASKED_AT_ONCE = 10
 const DESCRIPTORS = 300
@@ -46,7 +55,7 @@ async function load(broker: SpawnedBroker, signal: AbortSignal): Promise<void> {
   const { hostname, port } = new URL(`tcp://${broker.bootstrap}`)
   const header = { api: metadataApi, version: 9, correlationId: 0, clientId: 'load' }
   const request = Buffer.concat(encodeRequestFrame({ ...header, body: { topics: null } }))
-  const socket = net.connect(Number(port), hostname)
+  const socket = net.connect(Number(port), hostname).on('error', () => {})
   const ask = (): void => {
     for (let count = 0; count < ASKED_AT_ONCE; count++) socket.write(request)
   }
@@ -75,8 +84,8 @@ export const machineActs: readonly Act[] = [
     alerts: ['HighCPUUsage', 'CpuThrottled', 'EventLoopSaturated'],
     whyNot: whyNoControlGroup,
     async perform(stage) {
-      const broker = await stage.startBroker()
-      const group = new ControlGroup(broker, { cores: 0.22 }, stage.cleanup)
+      const broker = await stage.startBroker({ config: CHEAP_SCRAPES })
+      const group = new ControlGroup(broker, { cores: 0.3 }, stage.cleanup)
       await load(broker, stage.signal)
       group.limit({ cores: 2 })
     }
@@ -96,11 +105,8 @@ export const machineActs: readonly Act[] = [
     name: 'too small a heap',
     alerts: ['HeapNearLimit', 'GcPressure'],
     async perform(stage) {
-      const nodeArguments = [`--max-old-space-size=${HEAP_MIB}`, '--max-semi-space-size=1']
-      // Series of what fills it would cost more than it, and its numbers must be new.
-      const few = { 'metrics.groups.max': '0', 'metrics.topics.max': '0', 'metrics.series.max': '0' }
-      const config = { ...few, 'metrics.cache.ms': '0' }
-      const broker = await stage.startBroker({ nodeArguments, config })
+      const nodeArguments = [`--max-old-space-size=${HEAP_MIB}`, ...HEAP_FLAGS]
+      const broker = await stage.startBroker({ nodeArguments, config: CHEAP_SCRAPES })
       const hoard = await Hoard.open(broker.bootstrap)
       // What lives is hardly more after a collection than before it: slowly, and never up to the brim.
       while (!stage.signal.aborted) {

@@ -2,10 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { hold, stutter } from '../../../../tools/drill/process.ts'
-import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import { type Act, drillOn } from '../act.ts'
 
-const RESTARTS = 4
 /** Long enough to be scraped. */
 const LIFE_MS = 1_500
 
@@ -30,12 +28,11 @@ export const processActs: readonly Act[] = [
     alerts: ['BrokerFlapping'],
     async perform(stage) {
       const broker = await stage.startBroker()
-      for (let count = 0; count < RESTARTS; count++) {
+      while (!stage.signal.aborted) {
         await broker.terminate()
         await broker.start()
         await sleep(LIFE_MS)
       }
-      await untilAborted(stage.signal)
     }
   }
 ]
