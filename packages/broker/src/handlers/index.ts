@@ -166,7 +166,7 @@ function dataHandlers(dependencies: HandlerDependencies): AnyHandler[] {
       offsetsTopic,
       isAutoCreateEnabled: () => settings()['auto.create.topics.enable'],
       isOffline: (topic, index) => partitions.isOffline(topic, index),
-      isDamaged: (topic, index) => partitions.find(topic, index)?.isDamaged === true
+      isDamaged: (topic, index) => partitions.find(topic, index)?.isCorrupt === true
     }),
     findCoordinatorHandler({
       ...(settled !== undefined && { settled }),

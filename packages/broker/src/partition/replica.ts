@@ -239,9 +239,13 @@ export class Replica {
     return { epoch: end.epoch, endOffset: whereReadable(() => gapEnd(this.log, end.endOffset)) ?? end.endOffset }
   }
 
-  /** The retained part of the log is corrupt, or distrusted if `damage` is null. */
+  /** The retained part of the log is corrupt or distrusted. */
   get isDamaged(): boolean {
     return this.log.logStartOffset < this.#damagedUntil
+  }
+
+  get isCorrupt(): boolean {
+    return this.isDamaged && this.damage !== null
   }
 
   /** A withdrawal is final, even if retention deletes the corrupt records afterwards. */

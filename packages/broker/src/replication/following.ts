@@ -190,6 +190,7 @@ export class Following {
     mark('a follower is out of range')
     // Retention may have emptied a complete log. A reset would shorten it, so the replica first leaves the ELR.
     if (this.replica.isUnverified && leaderStart < logEndOffset && logEndOffset >= highWatermark) {
+      if (!this.replica.isDamaged) this.#events.resynced?.(this.replica, logEndOffset)
       this.replica.distrust(logEndOffset + 1)
       return 'later'
     }

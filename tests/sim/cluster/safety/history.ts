@@ -85,9 +85,9 @@ export class PartitionHistory implements PartitionRef {
     return this.#isUnknown || this.isAbandoned || partitionEpoch !== this.image.partitionEpoch ? 0 : this.endOffset
   }
 
-  /** A leader from before the last unclean election has not learnt of it, and may acknowledge requests alone. */
-  get hasDeposedLeader(): boolean {
-    return [...this.#states.values()].some(({ leaderEpoch }) => leaderEpoch >= 0 && leaderEpoch < this.uncleanEpoch)
+  /** The leaders from before the last unclean election that have not learnt of it, and may acknowledge requests. */
+  get deposedLeaders(): ReplicaState[] {
+    return [...this.#states.values()].filter(({ leaderEpoch }) => leaderEpoch >= 0 && leaderEpoch < this.uncleanEpoch)
   }
 
   /** For a request that may reach the winner of a later unclean election. Call the result when it is acknowledged. */

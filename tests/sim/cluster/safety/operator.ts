@@ -190,12 +190,13 @@ export class Operator {
     const offset = isPartial ? partial : random.pick([endOffset, endOffset, endOffset, partial, ...behind, ...behind])
     this.#startOn(topic, 'DeleteRecords', `partition ${ledger.index} before ${offset}`, async () => {
       ledger.deletableBefore = Math.max(ledger.deletableBefore, offset)
-      const { hasDeposedLeader } = history
+      const { deposedLeaders } = history
       const endDeletion = history.beginDeletion(offset)
       if (!(await this.#admin.deleteRecords(ledger, offset))) return
       endDeletion()
       cluster.trace.add(`DeleteRecords of ${labelOf(ledger)} is acknowledged`)
-      if (hasDeposedLeader || history.uncleanEpoch !== uncleanEpoch || offset <= history.deletedBefore) return
+      if (deposedLeaders.some(({ startOffset }) => startOffset >= offset)) return
+      if (history.uncleanEpoch !== uncleanEpoch || offset <= history.deletedBefore) return
       ledger.deletedBefore = history.deletedBefore = offset
       ledger.deletedInEpoch = history.image.leaderEpoch
       history.check()

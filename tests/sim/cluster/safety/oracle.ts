@@ -30,6 +30,7 @@ export class Oracle {
   readonly #processes = new Map<number, Running>()
   readonly #openCounts = new Map<Running, number>()
   readonly #changed = new Set<PartitionHistory>()
+  readonly #distrusted = new WeakSet<Replica>()
   #metadataIndex = -1
   #hasHadFault = false
   /** The one bad disk since the cluster last healed. */
@@ -174,6 +175,11 @@ export class Oracle {
     // A resync would hide a check that takes an intact log for a corrupt one.
     if (replica.damage !== null && !this.#hasHadFault && machine?.running === running && !machine.hasDiskErrors)
       throw new Violation('FALSE_DAMAGE', `${history.label} on broker ${id}: ${replica.damage.message}`)
+    if (replica.isDamaged && !replica.isCorrupt && !this.#distrusted.has(replica)) {
+      this.#distrusted.add(replica)
+      if (!replica.isUnverified || replica.log.logStartOffset < replica.log.logEndOffset)
+        throw new Violation('FALSE_DAMAGE', `broker ${id} distrusts ${history.label}, which is verified or has records`)
+    }
     const isClosed = replica.isGone || machine?.running !== running
     // The only replica of a partition has recovered its log, and serves it once that is fsynced.
     const isRecovering =
