@@ -16,7 +16,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/broker/test/replication': 'compaction',
   'packages/broker/test/view/lag': 'lag-rounds',
   'packages/cli/test': 'cluster-lag',
-  'packages/cli/test/backup': 'backup cluster cluster-cut transactions',
+  'packages/cli/test/backup': 'backup cluster cluster-cut first-connection transactions',
   'packages/cli/test/commands': 'apply cluster cluster-leave whole-cluster',
   'packages/cli/test/consume': 'group-consumer',
   'packages/cli/test/doctor': 'gather',

@@ -5,6 +5,7 @@ import { tempDir } from '@streambus/testkit'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { CATALOGS } from '../../tools/script-catalog.ts'
+import { FAULTS } from '../failover/faults.ts'
 import { runProcess } from './campaign-process.ts'
 import { CAMPAIGNS, type Campaign } from './campaigns.ts'
 import { rowOf, summaryOf } from './report.ts'
@@ -41,6 +42,8 @@ async function simulate(schedule: Partial<Schedule>, behaviors: Record<string, B
 test('every long test is a campaign', () => {
   const scripts = CATALOGS['test:long']?.scripts.map(({ name }) => name)
   expect(new Set(['all', 'safety-sim', ...CAMPAIGNS.map(({ name }) => name.split(' ')[0])])).toEqual(new Set(scripts))
+  const faults = CAMPAIGNS.flatMap(({ name }) => name.split('failover --how ').slice(1))
+  expect(faults.sort()).toEqual(Object.keys(FAULTS).sort())
   expect(CAMPAIGNS.filter(({ args = '', size }) => args.includes('SIZE') !== (size !== undefined))).toEqual([])
 })
 
@@ -59,14 +62,30 @@ test('a failure has the command that replays it, and the other campaigns still r
 test('missing tools and skipped parts are named', async () => {
   const campaigns = [{ ...SIM, needs: ['java', 'go|java', 'a|b'] }, FIXED]
   expect(await simulate({ campaigns }, { fixed: { output: 'ok\nSKIP  no Docker\n' } })).toMatchObject({
-    rows: ['sim not run needs a or b', 'fixed passed 1 s SKIP no Docker'],
-    line: expect.stringContaining('1 passed (1 with skipped parts), 0 failed, 1 not run'),
+    rows: ['sim not run needs a or b', 'fixed partial 1 s SKIP no Docker'],
+    line: expect.stringContaining('0 passed, 0 failed, 1 partial, 1 not run'),
     exitCode: 3
   })
 })
 
 test.each([
-  [100, 'fixed not run out of time'],
+  ['SKIP  no Docker', 0, []],
+  ['SKIP  no Docker\nSKIPPED Java', 3, ['fixed']]
+])('only optional parts may be skipped: %j', async (output, exitCode, repeated) => {
+  const campaigns = [{ ...FIXED, optional: /Docker/ }]
+  const first = await simulate({ campaigns }, { fixed: { output } })
+  expect(first.exitCode).toBe(exitCode)
+  expect((await simulate({ campaigns, earlier: first.results })).commands).toEqual(repeated)
+})
+
+test('a run that the budget has stopped is resumed with its size', async () => {
+  const stopped = await simulate({}, { sim: { seconds: 1e9 } })
+  const { results: earlier } = await simulate({ earlier: stopped.results, budgetSeconds: 5 })
+  expect((await simulate({ earlier, budgetSeconds: 20 })).commands).toEqual(stopped.commands)
+})
+
+test.each([
+  [100, 'fixed not run stopped before its end'],
   [1_000, 'fixed failed 660 s timeout; replay: npm run test:long fixed']
 ])('with a budget of %i s, an endless campaign is: %s', async (budgetSeconds, row) => {
   expect((await simulate({ campaigns: [FIXED], budgetSeconds }, { fixed: { seconds: 1e9 } })).rows).toEqual([row])

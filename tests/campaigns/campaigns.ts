@@ -14,6 +14,8 @@ export interface Campaign {
   readonly size?: readonly [min: number, perMinute: number]
   /** Programs and `$NAME` variables; of `a|b`, either will do. `root` is the root user on Linux. */
   readonly needs?: readonly string[]
+  /** Matches the skipped parts that a release does not need. Any other skip makes the result `partial`. */
+  readonly optional?: RegExp
   /** The arguments of a few seconds that need only Node. Default: those of the shortest run, if it needs no tool. */
   readonly smoke?: string
   /** Installs libraries, and returns the arguments that name them. */
@@ -23,6 +25,8 @@ export interface Campaign {
 const JAVA = ['java', 'mvn']
 const CLIENTS = [...JAVA, 'python3']
 const PROMETHEUS = ['prometheus', 'prometheus-alertmanager|alertmanager']
+const NETWORK = ['root', 'ip', 'nft', 'unshare', 'nsenter']
+const HISTORY = ['git', 'tar']
 const SEEDS = '--seed SEED --seeds SIZE'
 const TIMES = '--seed SEED --times SIZE'
 
@@ -81,12 +85,17 @@ const FAULTS: Readonly<Record<string, readonly string[]>> = {
   kill: [],
   stop: [],
   pause: [],
-  cut: ['root', 'ip', 'nft'],
-  'cut-one-way': ['root', 'ip', 'nft'],
-  'slow-disk': ['root'],
-  'full-disk': ['root'],
+  wipe: [],
+  'kill-all': [],
+  cut: NETWORK,
+  'cut-one-way': NETWORK,
+  'slow-disk': ['root', 'strace'],
+  'full-disk': ['root', 'mount'],
   clocks: [],
-  power: ['root']
+  power: ['root', 'mount', 'mkfs.ext4', 'xfs_io'],
+  upgrade: HISTORY,
+  'upgrade-early': HISTORY,
+  'upgrade-alone': HISTORY
 }
 
 const WITH_TOOLS: readonly Campaign[] = [
@@ -102,20 +111,25 @@ const WITH_TOOLS: readonly Campaign[] = [
     needs: [...CLIENTS, 'go'],
     smoke: '--seed SEED --client kafkajs --records 1000 --kills 1'
   },
-  { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 420, size: [1, 0.3], needs: ['git', 'tar'] },
+  { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 420, size: [1, 0.3], needs: HISTORY },
   { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
   { name: 'compat', seconds: 900, needs: [...CLIENTS, 'go', 'kcat'] },
   { name: 'admin-tools', seconds: 240, needs: JAVA },
   { name: 'security', seconds: 120, needs: [...JAVA, 'keytool'] },
   { name: 'migration', seconds: 240, needs: [...JAVA, 'jq'] },
-  { name: 'registry', seconds: 180, needs: ['python3', 'go'] },
+  { name: 'registry', seconds: 180, needs: ['python3', 'go'], optional: /serializers are not on Maven Central/ },
   { name: 'registry-interop', seconds: 60, needs: CLIENTS, install: installCodecs },
   { name: 'json-schema', args: '$STREAMBUS_TEST_JSON_SUITE', seconds: 5, needs: ['$STREAMBUS_TEST_JSON_SUITE'] },
   { name: 'minio', seconds: 90, needs: ['minio|$STREAMBUS_MINIO'] },
   { name: 'observability tally', seconds: 120, needs: PROMETHEUS },
   { name: 'observability panels', seconds: 300, needs: PROMETHEUS },
   { name: 'observability alerts', seconds: 600, needs: PROMETHEUS },
-  { name: 'stack', seconds: 120, needs: ['promtool', 'amtool', 'kubectl'] },
+  {
+    name: 'stack',
+    seconds: 120,
+    needs: ['promtool', 'amtool', 'kubectl'],
+    optional: /compose|hadolint|kubeconform|kubernetes.(validate|discovery)|loki|alloy/
+  },
   { name: 'kubernetes', seconds: 480, needs: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'] },
   // It downloads other package managers and Node versions.
   { name: 'package', seconds: 300, needs: ['npm'] }

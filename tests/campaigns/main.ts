@@ -13,7 +13,7 @@ import { type Exit, type Result, runCampaigns, smokeCampaigns } from './schedule
 const USAGE = `usage: npm run test:long all -- [options]
 
 Runs every campaign, and prints a table of the results. Campaigns with seeds share the time that the others leave.
-The exit code is 0 if all passed, 1 if one failed, and 3 if one did not run for lack of time or of a tool.
+The exit code is 0 if all passed, 1 if one failed, and 3 if one or a part of it did not run for lack of time or of a tool.
 
   --minutes N  the time budget (default 240)
   --seed N     the seed of every campaign (default: a new one; 1 with --smoke)
@@ -50,8 +50,9 @@ const chosen = values.only?.split(',').flatMap(wanted => {
     : exitWithUsage(USAGE, `no campaign '${wanted}'${values.smoke ? ' with --smoke' : ''}`)
 })
 const campaigns = [...new Set(chosen ?? available)]
-const directory =
+const directory = path.resolve(
   values.dir ?? path.join(ROOT, 'node_modules/.cache', values.smoke ? 'streambus-smoke' : 'streambus-long')
+)
 const statePath = path.join(directory, 'results.json')
 const state = values.resume ? resumedState() : newState()
 const interrupted = new AbortController()
@@ -70,7 +71,9 @@ function currentSources(): string | null {
   const git = (...args: string[]) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8', maxBuffer: 2 ** 30 })
   const commit = git('rev-parse', '--short=12', 'HEAD')
   if (commit.status !== 0) return null
-  const changes = git('status', '--porcelain').stdout + git('diff', 'HEAD').stdout
+  const untracked = git('ls-files', '-z', '--others', '--exclude-standard').stdout.split('\0')
+  const added = untracked.filter(file => file !== '' && !path.join(ROOT, file).startsWith(directory + path.sep))
+  const changes = added.join() + git('hash-object', '--', ...added).stdout + git('diff', 'HEAD').stdout
   return commit.stdout.trim() + (changes === '' ? '' : ` with changes ${hash('sha256', changes).slice(0, 8)}`)
 }
 
@@ -108,6 +111,10 @@ async function run(name: string, words: readonly string[], secondsMax: number): 
   const exit = await runProcess(args, logPath, AbortSignal.any([interrupted.signal, limit.signal]))
   clearTimeout(timer)
   if (interrupted.signal.aborted) finish()
+  if (currentSources() !== state.sources) {
+    console.log('the sources have changed, so this result does not count; run long tests in a clone of their own')
+    finish()
+  }
   if (exit.end !== 0) console.log(exit.output.trimEnd().split('\n').slice(-FAILURE_LINES).join('\n'))
   return exit
 }
@@ -115,7 +122,7 @@ async function run(name: string, words: readonly string[], secondsMax: number): 
 function onResult(name: string, result: Result): void {
   state.results[name] = result
   saveState()
-  console.log(rowOf(name, result))
+  if (result.status !== 'not run') console.log(rowOf(name, result))
 }
 
 function finish(): never {

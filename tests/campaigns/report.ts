@@ -17,11 +17,10 @@ export function rowOf(name: string, { status, seconds, reason = '', words, skips
 }
 
 export function summaryOf(results: readonly Result[]): { readonly line: string; readonly exitCode: number } {
-  const { passed = [], failed = [], 'not run': notRun = [] } = Object.groupBy(results, ({ status }) => status)
-  const partial = passed.filter(({ skips = [] }) => skips.length > 0).length
+  const count = (wanted: Result['status']): number => results.filter(({ status }) => status === wanted).length
+  const counts = (['passed', 'failed', 'partial', 'not run'] as const).map(status => `${count(status)} ${status}`)
   const minutes = results.reduce((sum, { seconds }) => sum + seconds, 0) / 60
-  const note = partial > 0 ? ` (${partial} with skipped parts)` : ''
-  const line = `${passed.length} passed${note}, ${failed.length} failed, ${notRun.length} not run, in ${minutes.toFixed(1)} min`
-  if (failed.length > 0) return { line, exitCode: 1 }
-  return { line, exitCode: notRun.length > 0 ? 3 : 0 }
+  const line = `${counts.join(', ')}, in ${minutes.toFixed(1)} min`
+  if (count('failed') > 0) return { line, exitCode: 1 }
+  return { line, exitCode: count('passed') < results.length ? 3 : 0 }
 }

@@ -6,7 +6,8 @@ const HANG_FACTOR = 4
 const DOWNLOAD_SECONDS = 300
 
 export interface Result {
-  readonly status: 'passed' | 'failed' | 'not run'
+  /** `partial`: it has skipped a part that is not optional. */
+  readonly status: 'passed' | 'partial' | 'failed' | 'not run'
   readonly seconds: number
   /** Why it failed or did not run. */
   readonly reason?: string
@@ -46,17 +47,19 @@ export function smokeCampaigns(campaigns: readonly Campaign[]): Campaign[] {
     .map(({ name, smoke, args = '', size }) => ({
       name,
       args: smoke ?? args.replace('SIZE', `${size?.[0]}`),
-      seconds: 0
+      seconds: 0,
+      optional: /./
     }))
 }
 
-/** Reports one result for each campaign that has not passed earlier. */
+/** Reports a result for each campaign that has not passed earlier. */
 export async function runCampaigns({ campaigns, seed, budgetSeconds, earlier }: Schedule, host: Host): Promise<void> {
   const endSeconds = host.nowSeconds() + budgetSeconds
   const pending: Campaign[] = []
-  const skip = ({ name }: Campaign, reason: string): void => {
+  const skip = ({ name }: Campaign, reason: string, words = earlier[name]?.words): void => {
     // Only a run that passes takes back a failure.
-    if (earlier[name]?.status !== 'failed') host.onResult(name, { status: 'not run', seconds: 0, reason })
+    if (earlier[name]?.status !== 'failed')
+      host.onResult(name, { status: 'not run', seconds: 0, reason, ...(words && { words }) })
   }
   for (const campaign of campaigns.filter(({ name }) => earlier[name]?.status !== 'passed')) {
     const missing = (campaign.needs ?? []).filter(need => !need.split('|').some(tool => host.has(tool)))
@@ -66,19 +69,20 @@ export async function runCampaigns({ campaigns, seed, budgetSeconds, earlier }: 
   for (const [at, campaign] of pending.entries()) {
     const leftSeconds = endSeconds - host.nowSeconds()
     const extraSeconds = campaign.size === undefined ? 0 : spareSeconds(pending.slice(at), leftSeconds)
-    // A failure is repeated with its own size, because a shorter run might not reach the failing seed.
-    const failure = earlier[campaign.name]
-    const hangSeconds =
-      DOWNLOAD_SECONDS + HANG_FACTOR * Math.max(campaign.seconds + extraSeconds, failure?.seconds ?? 0)
-    const prepare = async (): Promise<readonly string[]> =>
-      failure?.words ?? [
+    // A run is repeated with its own size, because a shorter one might not reach a seed that has failed or hung.
+    const last = earlier[campaign.name]
+    const hangSeconds = DOWNLOAD_SECONDS + HANG_FACTOR * Math.max(campaign.seconds + extraSeconds, last?.seconds ?? 0)
+    const prepare = async (): Promise<readonly string[]> => {
+      const words = last?.words ?? [
         ...wordsOf(campaign, { seed, extraSeconds }, host.env),
         ...((await campaign.install?.()) ?? [])
       ]
-    const result =
-      campaign.seconds >= leftSeconds ? null : await attempt(campaign.name, { prepare, hangSeconds, endSeconds }, host)
-    if (result === null) skip(campaign, 'out of time')
-    else host.onResult(campaign.name, result)
+      // This result stands unless the run ends by itself.
+      skip(campaign, 'stopped before its end', words)
+      return words
+    }
+    if (campaign.seconds >= leftSeconds) skip(campaign, 'out of time')
+    else await attempt(campaign, { prepare, hangSeconds, endSeconds }, host)
   }
 }
 
@@ -107,20 +111,21 @@ interface Attempt {
   readonly endSeconds: number
 }
 
-/** Null: the budget ended first. */
+/** Reports no result if the budget ends first. */
 async function attempt(
-  name: string,
+  { name, optional }: Campaign,
   { prepare, hangSeconds, endSeconds }: Attempt,
   host: Host
-): Promise<Result | null> {
+): Promise<void> {
+  const report = (result: Result): void => host.onResult(name, result)
   const startSeconds = host.nowSeconds()
   const words = await prepare().catch((error: Error) => error)
-  if (words instanceof Error) return { status: 'failed', seconds: 0, reason: `installation: ${words.message}` }
+  if (words instanceof Error) return report({ status: 'failed', seconds: 0, reason: `installation: ${words.message}` })
   const secondsMax = Math.min(hangSeconds, endSeconds - host.nowSeconds())
   const { end, output } = await host.run(name, words, secondsMax)
-  if (end === 'timeout' && secondsMax < hangSeconds) return null
+  if (end === 'timeout' && secondsMax < hangSeconds) return
   const skips = [...new Set(output.split('\n').filter(line => /\bSKIP(PED)?\b/.test(line)))]
   const ran = { seconds: host.nowSeconds() - startSeconds, words, skips }
-  if (end === 0) return { status: 'passed', ...ran }
-  return { status: 'failed', reason: typeof end === 'number' ? `exit code ${end}` : end, ...ran }
+  if (end === 0) report({ status: skips.every(line => optional?.test(line)) ? 'passed' : 'partial', ...ran })
+  else report({ status: 'failed', reason: typeof end === 'number' ? `exit code ${end}` : end, ...ran })
 }
