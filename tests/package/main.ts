@@ -9,7 +9,10 @@ import { createProject, type Project, pack, run, throughCommand } from './projec
 const USAGE = `usage: npm run test:long package -- [options]
 
   --only TEXT  only the steps whose name contains TEXT
-  --keep       keeps the installation folders and prints their location`
+  --keep       keeps the installation folders and prints their location
+
+Confluent's client downloads a native module. To compile it against an installed librdkafka instead, set
+BUILD_LIBRDKAFKA=0 and NPM_CONFIG_BUILD_FROM_SOURCE=true.`
 
 const ROOT = path.join(import.meta.dirname, '../..')
 const TOOLS = [

@@ -75,6 +75,16 @@ export async function bundleConsole() {
   return output
 }
 
+function licenceOf(folder) {
+  const read = file => readFileSync(path.join(folder, file), 'utf8')
+  // This library has its two licenses only in the headers of its sources.
+  if (folder.endsWith('/@bufbuild/protobuf'))
+    return ['index.js', 'wire/varint.js'].map(file => /^(\/\/.*\n)+/.exec(read(`dist/esm/${file}`))[0]).join('\n')
+  const [file] = globSync('{LICENSE,LICENCE,license}*', { cwd: folder })
+  // Some packages of the AWS SDK lack the file, and have the license of its core.
+  return read(file === undefined && folder.includes('/@aws-sdk/') ? '../core/LICENSE' : file)
+}
+
 /** Of the libraries that are in these bundles. */
 export function writeLicences(output) {
   const folders = output
@@ -82,12 +92,7 @@ export function writeLicences(output) {
     .flatMap(id => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll(path.sep, '/')) ?? [])
   const licences = [...new Set(folders)]
     .sort((a, b) => (a < b ? -1 : 1))
-    .map(folder => {
-      const [file] = globSync('{LICENSE,LICENCE,license}*', { cwd: folder })
-      // Some packages of the AWS SDK lack the file, and have the license of its core.
-      const text = file === undefined && folder.includes('/@aws-sdk/') ? '../core/LICENSE' : file
-      return `${folder.replace(/^.*node_modules\//, '')}\n\n${readFileSync(path.join(folder, text), 'utf8').trim()}\n`
-    })
+    .map(folder => `${folder.replace(/^.*node_modules\//, '')}\n\n${licenceOf(folder).trim()}\n`)
   for (const file of globSync('deps/{leveldb/*/LICENSE,snappy/*/COPYING}', { cwd: CLASSIC_LEVEL })) {
     licences.push(`${file} of classic-level\n\n${readFileSync(path.join(CLASSIC_LEVEL, file), 'utf8').trim()}\n`)
   }
