@@ -139,7 +139,7 @@ const WITH_TOOLS: readonly Campaign[] = [
 export const CAMPAIGNS: readonly Campaign[] = [...SIMULATIONS, ...PROCESSES, ...WITH_TOOLS]
 
 async function installCodecs(): Promise<readonly string[]> {
-  const avro = await jars(['org.apache.avro:avro-tools:1.12.1'])
+  const avro = await jars(['org.apache.avro:avro:1.12.1'])
   const venv = await installed('streambus-protobuf', ['grpcio-tools'], async (home, packages) => {
     await step('python3', '-m', 'venv', home)
     await step(path.join(home, 'bin/pip'), 'install', '--quiet', ...packages)
