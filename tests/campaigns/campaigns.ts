@@ -113,7 +113,7 @@ const WITH_TOOLS: readonly Campaign[] = [
   },
   { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 420, size: [1, 0.3], needs: HISTORY },
   { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
-  { name: 'compat', seconds: 900, needs: [...CLIENTS, 'go', 'kcat'] },
+  { name: 'compat', seconds: 900, needs: [...CLIENTS, 'go', 'kcat'], optional: /its librdkafka has no OIDC/ },
   { name: 'admin-tools', seconds: 240, needs: JAVA },
   { name: 'security', seconds: 120, needs: [...JAVA, 'keytool'] },
   { name: 'migration', seconds: 240, needs: [...JAVA, 'jq'] },

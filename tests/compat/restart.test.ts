@@ -59,7 +59,9 @@ describe.skipIf(typeof broker === 'string')('through a restart', () => {
       const stream = client.produceStream(place(name), { prefix: 'v', count: RECORDS, spreadMs: SPREAD_MS })
       acknowledged.set(name, await stream.catch((error: unknown) => error as Error))
     })
-    await sleep(SPREAD_MS / 4)
+    // A client that cannot bootstrap may give up, so each has written before the first restart.
+    for (const name of clients.keys())
+      await eventually(async () => expect(await steward.offset?.(place(name), 'latest')).toBeGreaterThan(0), 60_000)
     await system.killAndStart()
     await sleep(SPREAD_MS / 4)
     await (system.stopAndStart ?? system.killAndStart)()
