@@ -19,6 +19,7 @@ const REST_MS = 10_000
 const USAGE = `usage: npm run test:long failover-groups -- [options]
 
 Reports how long consumer groups pause when a broker fails, and any records that they miss.
+Fails unless every consumer keeps running and reads all acknowledged records.
 
   --client NAME  repeatable; of ${Object.keys(READERS).join(', ')} (default: all)
   --how FAULT    ${Object.keys(ENDS).join(', ')} (default kill)
@@ -91,21 +92,30 @@ for (let i = 0; i < times; i++) {
   if (values.verbose) console.log(`${new Date(beganMs).toISOString()} broker ${broker.nodeId}`)
 }
 
-let isRight = true
 for (const [name, gaps] of longest) {
   const sorted = [...gaps].sort((a, b) => a - b)
   const at = (share: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0
   console.log(`${name}: ${sorted.length} times, longest gap p50 ${at(0.5)}, p99 ${at(0.99)}, worst ${sorted.at(-1)} ms`)
 }
-await writer.end()
-for (const [name, reader] of readers) {
-  await reader.end()
-  const { revoked, missing, again } = reader.counts
-  if (missing > 0) isRight = false
-  console.log(`${name}: partitions taken away ${revoked} times, ${missing} gaps in the numbers, ${again} read again`)
-}
+const isRight = await hasReadAll().catch(error => {
+  console.error(error)
+  return false
+})
 await cleanup.run()
 process.exit(isRight ? 0 : 1)
+
+/** Stops the clients. Rejects if the producer or a consumer has exited or stalls. */
+async function hasReadAll(): Promise<boolean> {
+  await writer.goesOnSince(Date.now())
+  const acknowledged = await writer.end()
+  for (const [name, reader] of readers) {
+    await reader.caughtUp(acknowledged, PARTITIONS)
+    await reader.end()
+    const { revoked, missing, again } = reader.counts
+    console.log(`${name}: partitions taken away ${revoked} times, ${missing} gaps in the numbers, ${again} read again`)
+  }
+  return [...readers.values()].every(({ counts }) => counts.missing === 0)
+}
 
 function note(name: string, gaps: Writer['gaps'], sinceMs: number): void {
   const ms = Math.max(0, ...gaps.filter(({ endedMs }) => endedMs >= sinceMs).map(gap => gap.ms))

@@ -1,9 +1,8 @@
 // A real client that reads in a group with its default settings while brokers come and go.
 import { type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
 import path from 'node:path'
 import { type ClientCommand, javaCommand, KAFKA, pythonCommand, SLF4J } from '../client-commands.ts'
-import { spawnClient } from './client-process.ts'
+import { endClient, spawnClient, untilClient } from './client-process.ts'
 import type { Gap } from './writer.ts'
 
 const SOURCES = path.join(import.meta.dirname, 'clients')
@@ -30,7 +29,8 @@ export class Reader {
   readonly counts = { revoked: 0, missing: 0, again: 0 }
   readonly groupId: string
   readonly #child: ChildProcess
-  readonly #exited: Promise<unknown>
+  /** The last number that was read, by partition. */
+  readonly #last = new Map<number, number>()
   #begunCount = 0
 
   constructor(
@@ -41,22 +41,34 @@ export class Reader {
     const rest = [from.bootstrap, from.topic, String(from.partitions), protocol]
     this.#child = spawnClient([...command, ...rest], line => this.#note(line))
     this.groupId = `${protocol}-${this.#child.pid}`
-    this.#exited = once(this.#child, 'exit')
   }
 
   /** It has read something of each partition. */
   async begun(partitions: number): Promise<void> {
-    while (this.#begunCount < partitions) await new Promise(resolve => setTimeout(resolve, 20))
+    await untilClient(
+      this.#child,
+      () => this.#begunCount >= partitions,
+      `group ${this.groupId} reads from each partition`
+    )
+  }
+
+  /** Waits for the last acknowledged number of each partition. Rejects if the consumer has exited or stalls. */
+  async caughtUp(acknowledged: readonly number[], partitions: number): Promise<void> {
+    const ends = new Map(acknowledged.map(number => [number % partitions, number]))
+    for (const [partition, number] of ends) {
+      const what = `group ${this.groupId} reads number ${number} of partition ${partition}`
+      await untilClient(this.#child, () => (this.#last.get(partition) ?? -1) >= number, what)
+    }
   }
 
   async end(): Promise<void> {
-    this.#child.stdin?.end()
-    await this.#exited
+    await endClient(this.#child)
   }
 
   #note(line: string): void {
     const [kind = '', first = '', second = '', third = ''] = line.split(' ')
     if (kind === 'gap') this.gaps.push({ endedMs: Number(first), ms: Number(second), partition: Number(third) })
+    else if (kind === 'read') this.#last.set(Number(second), Number(first))
     else if (kind === 'begun') this.#begunCount++
     else if (kind === 'revoked' || kind === 'missing' || kind === 'again') this.counts[kind]++
   }

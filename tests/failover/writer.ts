@@ -1,10 +1,9 @@
 // A real client that writes with its default settings while brokers come and go.
 import { type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
 import fs from 'node:fs'
 import path from 'node:path'
 import { type ClientCommand, javaCommand, KAFKA, pythonCommand, SLF4J } from '../client-commands.ts'
-import { spawnClient } from './client-process.ts'
+import { endClient, spawnClient, untilClient } from './client-process.ts'
 
 const SOURCES = path.join(import.meta.dirname, 'clients')
 
@@ -41,7 +40,6 @@ export class Writer {
   readonly failures: string[] = []
   readonly #child: ChildProcess
   readonly #file: string
-  readonly #exited: Promise<unknown>
   /** When something was last acknowledged, by partition. */
   readonly #lastMs = new Map<number, number>()
   #begunCount = 0
@@ -54,12 +52,11 @@ export class Writer {
     this.#file = file
     const rest = [to.bootstrap, to.topic, String(to.partitions), String(to.rate), file]
     this.#child = spawnClient([...command, ...rest], line => this.#note(line))
-    this.#exited = once(this.#child, 'exit')
   }
 
   /** Each partition has been written to. */
   async begun(partitions: number): Promise<void> {
-    while (this.#begunCount < partitions) await new Promise(resolve => setTimeout(resolve, 20))
+    await untilClient(this.#child, () => this.#begunCount >= partitions, 'the producer writes to each partition')
   }
 
   /** Each partition has acknowledged something since; throws when that takes too long. */
@@ -76,8 +73,7 @@ export class Writer {
 
   /** The numbers that were acknowledged, when all that was sent has been answered. */
   async end(): Promise<readonly number[]> {
-    this.#child.stdin?.end()
-    await this.#exited
+    await endClient(this.#child)
     return fs.readFileSync(this.#file, 'latin1').trim().split('\n').map(Number)
   }
 

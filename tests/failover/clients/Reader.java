@@ -1,5 +1,5 @@
 // Reads numbers in a group with default settings: bootstrap, topic, partitions, protocol of the group. Prints gaps
-// between the records of a partition, what was left out, and what came again. Ends with its standard input.
+// between the records of a partition, each number, and missing and repeated ones. Ends with its standard input.
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -55,6 +55,7 @@ public class Reader {
                     else if (last[partition] >= 0 && number > last[partition] + partitions) System.out.println("missing " + number);
                     lastMs[partition] = now;
                     last[partition] = Math.max(last[partition], number);
+                    System.out.println("read " + number + " " + partition);
                 }
             }
         }

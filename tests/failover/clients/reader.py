@@ -1,5 +1,5 @@
 # Reads numbers in a group with default settings: bootstrap, topic, partitions, protocol of the group. Prints gaps
-# between the records of a partition, what was left out, and what came again. Ends with its standard input.
+# between the records of a partition, each number, and missing and repeated ones. Ends with its standard input.
 import os
 import sys
 import threading
@@ -48,4 +48,5 @@ while not is_over.is_set():
         print("missing", number, flush=True)
     last_ms[partition] = now
     last[partition] = max(last[partition], number)
+    print("read", number, partition, flush=True)
 consumer.close()
