@@ -8,7 +8,7 @@ import {
   OWN_GROUP_SETTINGS
 } from './group-schema.ts'
 import { isIgnoredSetting } from './ignored-dynamic.ts'
-import { isSecret, KAFKA_SETTING_NAMES, kafkaTypeCode } from './kafka-settings.ts'
+import { isPublicKafkaSetting, isSecret, kafkaTypeCode } from './kafka-settings.ts'
 import { listenerSetting } from './listener-settings.ts'
 import type { Config } from './load.ts'
 import { isSettingName, SETTING_NAMES, SETTINGS } from './schema.ts'
@@ -176,7 +176,7 @@ export function ownSettingsProblem(resource: 'topic' | 'broker', own: ReadonlyMa
 /** Whether what somebody sets it to may be written down. Not of a name that is unknown: it may be a misspelt secret. */
 export function isShownSetting(name: string): boolean {
   if (isTopicSettingName(name) || isOwnGroupSettingName(name)) return true
-  if (IGNORED_TOPIC_SETTINGS.has(name) || KAFKA_SETTING_NAMES.includes(name)) return !isSecret(name)
+  if (IGNORED_TOPIC_SETTINGS.has(name) || isPublicKafkaSetting(name)) return !isSecret(name)
   const setting: Setting<unknown> | undefined = isSettingName(name) ? SETTINGS[name] : listenerSetting(name)?.setting
   return setting !== undefined && !setting.isSensitive && setting.redact === undefined && !isSecret(name)
 }

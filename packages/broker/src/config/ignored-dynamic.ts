@@ -2,7 +2,7 @@
 import { isKafkaSetting, kafkaTypeCode, promiseOf } from './kafka-settings.ts'
 import { listenerSetting, splitPrefix } from './listener-settings.ts'
 import { isSettingName } from './schema.ts'
-import { boolean, int, long, type Setting } from './setting.ts'
+import { boolean, double, int, long, type Setting } from './setting.ts'
 
 /** These describe how the cluster is formed. Kafka does not change them at run time either. */
 const STATIC_ONLY: ReadonlySet<string> = new Set([
@@ -21,7 +21,8 @@ const PARSERS = new Map<number, Pick<Setting<unknown>, 'parse'>>([
   [1, boolean({ doc: '', default: false })],
   [3, int({ doc: '', default: 0 })],
   [4, int({ doc: '', default: 0, min: -32_768, max: 32_767 })],
-  [5, long({ doc: '', default: 0 })]
+  [5, long({ doc: '', default: 0 })],
+  [6, double({ doc: '', default: 0, min: -Infinity, max: Infinity })]
 ])
 
 /** Whether Apache Kafka has this broker setting and StreamBus does not. */

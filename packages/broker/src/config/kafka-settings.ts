@@ -1,8 +1,8 @@
 // Kafka settings that this broker does not have, and which of them it must reject rather than ignore. From Apache
 // Kafka 3.9 to 4.3, because people bring their `server.properties`.
-import { splitPrefix } from './listener-settings.ts'
+import { listenerSetting, splitPrefix } from './listener-settings.ts'
 
-/** Names by their type in Kafka. */
+/** Names by their type in Kafka. Their values are shown and logged, so never list a secret here. */
 const NAMES = {
   boolean: `
     auto.include.jmx.reporter broker.id.generation.enable controlled.shutdown.enable
@@ -21,7 +21,8 @@ const NAMES = {
     sasl.kerberos.kinit.cmd`,
   short: `
     group.share.max.groups offsets.commit.required.acks share.coordinator.state.topic.min.isr
-    share.coordinator.state.topic.replication.factor`,
+    share.coordinator.state.topic.replication.factor sasl.login.refresh.buffer.seconds
+    sasl.login.refresh.min.period.seconds`,
   int: `
     add.partitions.to.txn.retry.backoff.max.ms add.partitions.to.txn.retry.backoff.ms
     alter.log.dirs.replication.quota.window.num alter.log.dirs.replication.quota.window.size.seconds
@@ -65,7 +66,7 @@ const NAMES = {
     share.fetch.purgatory.purge.interval.requests socket.listen.backlog.size socket.receive.buffer.bytes
     socket.send.buffer.bytes telemetry.max.bytes transaction.abort.timed.out.transaction.cleanup.interval.ms
  transaction.state.log.load.buffer.size
-    transaction.state.log.min.isr
+    transaction.state.log.min.isr sasl.login.connect.timeout.ms sasl.login.read.timeout.ms
 `,
   long: `
     controlled.shutdown.retry.backoff.ms controller.performance.always.log.threshold.ms
@@ -79,14 +80,15 @@ const NAMES = {
     replica.high.watermark.checkpoint.interval.ms server.max.startup.time.ms
     socket.connection.setup.timeout.max.ms socket.connection.setup.timeout.ms unclean.leader.election.interval.ms
     delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms delegation.token.max.lifetime.ms
-    sasl.kerberos.min.time.before.relogin`,
+    sasl.kerberos.min.time.before.relogin sasl.login.retry.backoff.max.ms sasl.login.retry.backoff.ms
+    sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms sasl.oauthbearer.jwks.endpoint.retry.backoff.ms`,
   double: `
     log.cleaner.io.buffer.load.factor remote.log.manager.task.retry.jitter sasl.kerberos.ticket.renew.jitter
-    sasl.kerberos.ticket.renew.window.factor`,
+    sasl.kerberos.ticket.renew.window.factor sasl.login.refresh.window.factor sasl.login.refresh.window.jitter`,
   list: `
     config.providers controller.listener.names controller.quorum.bootstrap.servers controller.quorum.voters
     cordoned.log.dirs early.start.listeners group.coordinator.rebalance.protocols group.share.assignors
-    kafka.metrics.reporters metric.reporters process.roles`,
+    kafka.metrics.reporters metric.reporters process.roles sasl.kerberos.principal.to.local.rules`,
   class: `
     alter.config.policy.class.name client.quota.callback.class create.topic.policy.class.name principal.builder.class
     ssl.engine.factory.class`
@@ -195,10 +197,16 @@ export function promiseOf(name: string, text: string): string | null {
 
 /** Kafka's code for the type of a setting; that of text for what is in no list. */
 export function kafkaTypeCode(name: string): number {
-  return isSecret(name) ? PASSWORD : (TYPES.get(name) ?? TYPE_CODES.string)
+  return isSecret(name) ? PASSWORD : (TYPES.get(splitPrefix(name)?.plain ?? name) ?? TYPE_CODES.string)
+}
+
+/** Whether this is a Kafka setting, with or without a listener prefix, that is known not to hold a secret. */
+export function isPublicKafkaSetting(name: string): boolean {
+  return TYPES.has(splitPrefix(name)?.plain ?? name)
 }
 
 /** Never shown, whoever asks. */
 export function isSecret(name: string): boolean {
+  if (isPublicKafkaSetting(name) || listenerSetting(name)?.setting.isSensitive === false) return false
   return /password|secret|passphrase|\.key$|jaas|credential|token/i.test(name)
 }

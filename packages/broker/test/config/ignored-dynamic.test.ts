@@ -7,6 +7,7 @@ import {
   ownSettingsProblem
 } from '../../src/config/describe.ts'
 import { ConfigSource } from '../../src/config/dynamic.ts'
+import { isSecret } from '../../src/config/kafka-settings.ts'
 import { loadConfig } from '../../src/config/load.ts'
 
 const mapOf = (settings: Record<string, string>): Map<string, string> => new Map(Object.entries(settings))
@@ -41,6 +42,9 @@ test.each([
   ['broker', 'listener.name.external.max.connections', '10', 'cannot be set for one listener'],
   ['broker', 'listener.name.external.ssl.provider', 'BCJSSE', 'requires a custom TLS provider'],
   ['broker', 'sasl.kerberos.min.time.before.relogin', 'soon', 'must be a whole number'],
+  ['broker', 'delegation.token.expiry.time.ms', 'abc', 'must be a whole number'],
+  ['broker', 'sasl.kerberos.ticket.renew.jitter', 'abc', 'must be a number'],
+  ['broker', 'listener.name.external.sasl.kerberos.ticket.renew.window.factor', '', 'must be a number'],
   ['broker', 'sasl.kerberos.service.name', 'kafka', 'requires Kerberos'],
   ['broker', 'sasl.kerberos.principal.to.local.rules', 'RULE:[1:$1]', 'requires Kerberos'],
   ['broker', 'delegation.token.secret.key', 'secret', 'delegation tokens'],
@@ -73,6 +77,32 @@ test('a broker describes them with their layers, as having no effect, and hides 
     synonyms: [{ value: null }]
   })
   expect(['num.io.threads', 'confluent.license.secret'].map(isShownSetting)).toEqual([true, false])
+})
+
+test.each([
+  ['delegation.token.max.lifetime.ms', '604800000', 5],
+  ['sasl.kerberos.principal.to.local.rules', 'DEFAULT', 7],
+  ['sasl.login.refresh.window.factor', '0.8', 6],
+  ['listener.name.external.sasl.kerberos.ticket.renew.jitter', '0.05', 6],
+  ['listener.name.token.num.network.threads', '4', 3],
+  ['listener.name.token.ssl.client.auth', 'required', 2]
+])('%s is not a secret', async (name, value, type) => {
+  const rows = describeBroker(await load(''), { broker: mapOf({ [name]: value }), clusterDefault: new Map() })
+  expect(rows.find(row => row.name === name)).toMatchObject({ value, type, isSensitive: false })
+  expect([isSecret(name), isShownSetting(name)]).toEqual([false, true])
+})
+
+test.each([
+  'delegation.token.secret.key',
+  'delegation.token.master.key',
+  'listener.name.external.delegation.token.secret.key',
+  'listener.name.external.ssl.keystore.key',
+  'listener.name.external.ssl.key.password',
+  'listener.name.external.plain.sasl.jaas.config',
+  'sasl.oauthbearer.client.credentials.client.secret',
+  'admin.tokens'
+])('%s is a secret', name => {
+  expect([isSecret(name), isShownSetting(name)]).toEqual([true, false])
 })
 
 test('a topic describes only those that it sets', async () => {
