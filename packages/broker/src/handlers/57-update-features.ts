@@ -34,11 +34,17 @@ export function updateFeaturesHandler(
       const isDone = errorCode === Errors.NONE.code
       return {
         errorCode,
-        errorMessage: isDone ? null : errorMessage,
+        errorMessage: isDone ? warningOf(featureUpdates) : errorMessage,
         results: isDone ? featureUpdates.map(({ feature }) => ({ feature, errorCode, errorMessage: null })) : []
       }
     }
   }
+}
+
+/** The message of a successful response, which `streambus feature set` prints. */
+function warningOf(updates: readonly Update[]): string | null {
+  if (!updates.some(({ feature, maxVersionLevel }) => feature === SHARE.name && maxVersionLevel === 1)) return null
+  return `${SHARE.name}=1 has no effect: the level is ${SHARE.maxVersion}, and dead-letter topics stay enabled`
 }
 
 /** metadata.version comes first, because it is the one that the controller may reject. */

@@ -6,6 +6,7 @@ import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import { describeFeatures } from '../features.ts'
 import type { Call } from '../io.ts'
+import { printable } from '../output/format.ts'
 import { printJson } from '../output/table.ts'
 import { parsePairs, parseWhole } from '../usage-error.ts'
 
@@ -30,6 +31,7 @@ export async function featureSet(call: Call<{ readonly dryRun?: boolean }>): Pro
       (await cluster.controller()).send(updateFeaturesApi, { featureUpdates, validateOnly })
     )
     check('features', answer)
+    if (answer.errorMessage) io.stderr.line(`streambus: warning: ${printable(answer.errorMessage)}`)
   })
   if (options.json) printJson(io.stdout, { set: wanted, dryRun: validateOnly })
   else {

@@ -35,3 +35,9 @@ test.each([
 ])('%s is refused', async (pair, exitCode, message) => {
   expect(await cli('set', pair)).toMatchObject({ exitCode, stderr: expect.stringMatching(message) })
 })
+
+test('share.version=1 succeeds with a warning that the level stays 2', async () => {
+  const stderr = expect.stringContaining('warning: share.version=1 has no effect: the level is 2')
+  expect(await cli('set', 'share.version=1')).toMatchObject({ exitCode: 0, stderr })
+  expect(await cli('set', 'share.version=2')).toMatchObject({ exitCode: 0, stderr: '' })
+})
