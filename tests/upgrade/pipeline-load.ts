@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createTopic } from '@streambus/client'
 import { eventually } from '../../tools/wait.ts'
 import { runOk } from '../compat/run.ts'
-import { checkLoss, checkOffsets, checkWhole, readContents } from '../disaster/oracle.ts'
+import { type Contents, checkLoss, checkOffsets, checkWhole, readContents } from '../disaster/oracle.ts'
 import { COMPACTED, INPUT, PARTITIONS, type Pipeline, PLAIN, TIERED } from '../disaster/pipeline.ts'
 import { Admin } from '../safety/admin.ts'
 import type { Session } from '../safety/session.ts'
-import { holds } from '../sim/kit/violation.ts'
+import { holds, Violation } from '../sim/kit/violation.ts'
 import { WAIT_MS_MAX } from './record-load.ts'
 import type { Release } from './release.ts'
 
@@ -34,20 +34,31 @@ export async function enableTiering(session: Session): Promise<void> {
 /** Pauses the source until each output has every acknowledged input exactly once. */
 export async function verifyPipeline({ client }: Session, pipeline: Pipeline): Promise<void> {
   pipeline.isSourceStopped = true
-  await eventually(async () => {
+  for (const deadlineMs = performance.now() + WAIT_MS_MAX; ; ) {
     await sleep(POLL_MS)
-    const contents = await readContents(client)
-    checkWhole(contents)
-    checkOffsets(contents, pipeline.received)
-    // A cut in the future allows no loss.
-    const laterMs = Date.now() + 1
-    checkLoss(contents, pipeline.acknowledged, { cutMs: laterMs, killMs: laterMs })
-    for (const partition of PARTITIONS) {
-      const [inputs, outputs] = [INPUT, PLAIN].map(topic => contents.logs.get(`${topic}-${partition}`)?.length)
-      holds(inputs === outputs, 'NO_PROGRESS', () => `${outputs} of ${inputs} inputs are copied`)
+    try {
+      checkPipeline(await readContents(client), pipeline)
+      break
+    } catch (error) {
+      // The other checks can fail while a transaction commits, because the partitions are read one after another.
+      const isPermanent = error instanceof Violation && error.invariant === 'OFFSETS'
+      if (isPermanent || performance.now() > deadlineMs) throw error
     }
-  }, WAIT_MS_MAX)
+  }
   pipeline.isSourceStopped = false
+}
+
+/** Checks the offsets first, so that a transient violation cannot hide a permanent one. */
+function checkPipeline(contents: Contents, pipeline: Pipeline): void {
+  checkOffsets(contents, pipeline.received)
+  checkWhole(contents)
+  // A cut in the future allows no loss.
+  const laterMs = Date.now() + 1
+  checkLoss(contents, pipeline.acknowledged, { cutMs: laterMs, killMs: laterMs })
+  for (const partition of PARTITIONS) {
+    const [inputs, outputs] = [INPUT, PLAIN].map(topic => contents.logs.get(`${topic}-${partition}`)?.length)
+    holds(inputs === outputs, 'NO_PROGRESS', () => `${outputs} of ${inputs} inputs are copied`)
+  }
 }
 
 /** Waits until no broker has a first segment of the tiered topic, so that a complete read needs the store. */

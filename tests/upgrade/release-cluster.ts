@@ -69,6 +69,7 @@ class ReleaseBroker {
   }
 
   async restartWith(release: Release, how: 'stop' | 'kill' = 'stop'): Promise<void> {
+    this.checkRunning()
     await this[how]()
     this.release = release
     await this.start()
