@@ -68,6 +68,7 @@ class Comparison {
     const before = old[key] ?? old[`${key}?`]
     const after = now[key] ?? now[`${key}?`]
     if (after === undefined) return [' was removed']
+    if (key.endsWith('>=')) return before === undefined ? [] : this.#defaultType(before, after)
     const direction = directionOf(key, outer)
     // The parameters of a new signature or type, such as a constructor that was private, break nothing.
     const owner = /^(.*)[(<]\d+[)>]$/.exec(key)?.[1]
@@ -76,6 +77,15 @@ class Comparison {
     if (direction === 'output' && key in old && !(key in now)) return [' is now optional']
     if (key.endsWith('>') && before === 'unknown' && after !== 'unknown') return [' is now constrained']
     return before === undefined ? [] : this.shapes(before, after, direction)
+  }
+
+  /** Users may both supply and receive values of a type parameter's default, so it can neither narrow nor widen. */
+  #defaultType(before: Shape, after: Shape): string[] {
+    const variants = [...variantsOf(before, this.#released), ...variantsOf(after, this.#current)]
+    // An object type, such as TestBroker, may still gain members.
+    if (variants.length === 2 && variants.every(each => kindOf(each) === 'object'))
+      return this.shapes(before, after, 'neutral')
+    return [...this.shapes(before, after, 'input'), ...this.shapes(before, after, 'output')]
   }
 }
 

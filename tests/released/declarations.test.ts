@@ -40,9 +40,12 @@ const RELEASED = `
     constructor(options?: Options)
     add(delay: number | string, tags?: readonly string[]): Promise<Job[]>
     close(): void
+    peek<Value = string, Key = Options>(key: Key): Value
+    map<Item>(item: Item): Item
     /** @internal */ rig: number
     private secret: number
   }
+  export declare class Worker {}
   export type Level = 'info' | 'warn'
   export { Queue }`
 
@@ -65,6 +68,11 @@ const CHANGES: readonly (readonly [string, string, string | null])[] = [
   ['constructor', 'private constructor', 'new() was removed'],
   ['Data = unknown', 'Data', 'Queue<0> is now required'],
   ['Data = unknown', 'Data extends object = object', 'Queue<0> is now constrained'],
+  ['Data = unknown', 'Data = string', 'Queue<0>= no longer includes unknown'],
+  ['Value = string', 'Value = string | null', '.peek<0>= can now be null'],
+  ['Key = Options', 'Key = Job', '.peek<1>=.retries was removed'],
+  ['declare class', 'declare abstract class', '.Queue new() was removed'],
+  ['class Worker', 'abstract class Worker', '.Worker new() was removed'],
   [" | 'warn'", '', 'Level no longer includes "warn"'],
   ['export type', 'type', 'Level was removed'],
   ['export {', 'export type {', '.Queue was removed'],
@@ -79,6 +87,7 @@ const CHANGES: readonly (readonly [string, string, string | null])[] = [
   ['job: Job', 'job: Job, attempt: number', null],
   ['export {', 'export type List<Item> = Item[]; export {', null],
   ['Options', 'Settings', null],
+  ['map<Item>', 'map<Item = unknown>', null],
   ['rig', 'harness', null],
   ['secret', 'hidden', null]
 ]

@@ -9,8 +9,9 @@ export type Shape = string | Shape[] | Members
 
 /**
  * The keys: `.name` is a field, `[string]` an index signature, `(0)` the first parameter, `()` the result, `new(0)` and
- * `new()` those of a constructor, `<0>` the constraint of a type parameter, and `type Name` an exported type. A final
- * `?` means optional. `extends` names a library's type, such as Promise, and `[0]` is its first type argument.
+ * `new()` those of a constructor, `<0>` the constraint of a type parameter, `<0>=` its default, and `type Name` an
+ * exported type. A final `?` means optional. `extends` names a library's type, such as Promise, and `[0]` is its first
+ * type argument.
  */
 export interface Members {
   [key: string]: Shape
@@ -127,7 +128,9 @@ class ShapeReader {
       members[`[${checker.typeToString(keyType)}]`] = this.#shape(valueType)
     }
     for (const kind of [ts.SignatureKind.Call, ts.SignatureKind.Construct]) {
-      const overloads = checker.getSignaturesOfType(type, kind).filter(each => !isHidden(each.declaration?.resolve()))
+      const overloads = checker
+        .getSignaturesOfType(type, kind)
+        .filter(each => !each.isAbstract && !isHidden(each.declaration?.resolve()))
       Object.assign(members, ...overloads.map((signature, index) => this.#signature(signature, index)))
     }
     return members
@@ -166,6 +169,8 @@ class ShapeReader {
     for (const [index, node] of Array.from(declaration?.typeParameters ?? []).entries()) {
       const constraint = this.#checker.getConstraintOfTypeParameter(this.#checker.getTypeAtLocation(node) as ts.Type)
       members[`${prefix}<${index}>${node.defaultType ? '?' : ''}`] = constraint ? this.#shape(constraint) : 'unknown'
+      if (node.defaultType)
+        members[`${prefix}<${index}>=`] = this.#shape(this.#checker.getTypeAtLocation(node.defaultType))
     }
     return members
   }

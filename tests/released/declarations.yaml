@@ -14,20 +14,25 @@ exports:
     type ConnectionOptions: ConnectionOptions
     type Duration: Duration
     type Handler: Handler<Data>
+    type Handler<0>=: unknown
     type Handler<0>?: unknown
     type Job: Job<Data>
+    type Job<0>=: unknown
     type Job<0>?: unknown
     type LockLostError: LockLostError
     type Queue: Queue<Data>
+    type Queue<0>=: unknown
     type Queue<0>?: unknown
     type QueueError: QueueError
     type QueueOptions: QueueOptions<Data>
+    type QueueOptions<0>=: unknown
     type QueueOptions<0>?: unknown
     type RejectError: RejectError
     type SaslOptions: SaslOptions
     type TlsOptions: TlsOptions
     type Worker: Worker
     type WorkerOptions: WorkerOptions<Data>
+    type WorkerOptions<0>=: unknown
     type WorkerOptions<0>?: unknown
   streambus/testkit:
     .ChaosError: typeof ChaosError
@@ -41,6 +46,7 @@ exports:
         (): unknown
         (0): type parameter
         (1): ChaosRun
+      <0>=: TestBroker
       <0>?: ChaosTarget
     .startBroker:
       ():
@@ -57,6 +63,7 @@ exports:
     type ChaosError: ChaosError
     type ChaosFault: ChaosFault
     type ChaosOptions: ChaosOptions<Target>
+    type ChaosOptions<0>=: TestBroker
     type ChaosOptions<0>?: unknown
     type ChaosResult: ChaosResult
     type ChaosRun: ChaosRun
@@ -77,6 +84,7 @@ exports:
     type Producible: Producible
     type RecordToProduce: RecordToProduce
     type RecordsOptions: RecordsOptions<Value>
+    type RecordsOptions<0>=: unknown
     type RecordsOptions<0>?: unknown
     type RequestFaultHandle: RequestFaultHandle
     type RequestFaultKind: RequestFaultKind
@@ -91,11 +99,13 @@ exports:
     type TestSetup: TestSetup
     type TopicOptions: TopicOptions
     type TopicRecord: TopicRecord<Value>
+    type TopicRecord<0>=: unknown
     type TopicRecord<0>?: unknown
     type TopicSchema: TopicSchema
     type Topics: Topics
     type WaitForLagOptions: WaitForLagOptions
     type WaitForRecordsOptions: WaitForRecordsOptions<Value>
+    type WaitForRecordsOptions<0>=: unknown
     type WaitForRecordsOptions<0>?: unknown
   streambus/vitest:
     .brokerFixture:
@@ -261,6 +271,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, RecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
     .requests:
       ():
@@ -289,6 +300,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, number, WaitForRecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
   ClientSettings:
     .kafkajs:
@@ -870,6 +882,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, RecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
     .registry:
       "[0]": '"text/plain; version=0.0.4; charset=utf-8"'
@@ -913,6 +926,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, number, WaitForRecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
   StartOptions:
     .apply?: [ undefined, string ]
@@ -987,6 +1001,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, RecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
     .registry:
       "[0]": '"text/plain; version=0.0.4; charset=utf-8"'
@@ -1023,6 +1038,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, number, WaitForRecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
   TestCluster:
     .Symbol.asyncDispose:
@@ -1085,6 +1101,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, RecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
     .registry:
       "[0]": '"text/plain; version=0.0.4; charset=utf-8"'
@@ -1121,6 +1138,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, number, WaitForRecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
   TestSetup:
     .Symbol.asyncDispose:
@@ -1174,6 +1192,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, RecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
     .registry:
       "[0]": '"text/plain; version=0.0.4; charset=utf-8"'
@@ -1206,6 +1225,7 @@ types:
         extends: library Promise
       (0): string
       (1)?: [ undefined, number, WaitForRecordsOptions<Value> ]
+      <0>=: unknown
       <0>?: unknown
   TlsOptions:
     .ca?:
