@@ -100,7 +100,7 @@ export class Connection {
   #answerCount = 0
   #isClosing = false
   #failure: WireError | null = null
-  #whenIdle: (() => void) | null = null
+  #whenIdle: PromiseWithResolvers<void> | null = null
   #renewal: Timer | null = null
   readonly #closed = Promise.withResolvers<void>()
 
@@ -213,9 +213,8 @@ export class Connection {
   async close(): Promise<void> {
     this.#isClosing = true
     if (this.#failure === null && this.#inFlight.waitingCount > 0) {
-      await new Promise<void>(resolve => {
-        this.#whenIdle = resolve
-      })
+      this.#whenIdle ??= Promise.withResolvers()
+      await this.#whenIdle.promise
     }
     this.#socket.end()
     const timer = this.#clock.after(CLOSE_GRACE_MS, () => this.#socket.destroy())
@@ -330,7 +329,7 @@ export class Connection {
   }
 
   #idle(): void {
-    this.#whenIdle?.()
+    this.#whenIdle?.resolve()
     this.#whenIdle = null
   }
 }

@@ -239,4 +239,14 @@ describe('requests and answers', () => {
     expect((await sent).clusterId).toBe('in time')
     await closed
   })
+
+  it('resolves concurrent close() calls once the request in flight has ended', async () => {
+    const clock = new ManualClock()
+    const connection = await open(keep(await startFrames(afterVersions(() => {}))), { clock })
+    const sent = failure(connection.send(metadataApi, { topics: null }))
+    const closed = [connection.close(), connection.close()]
+    connection.destroy()
+    await Promise.all([sent, ...closed])
+    expect(clock.timerCount).toBe(0)
+  })
 })
