@@ -69,3 +69,11 @@ it('rejects creating a topic twice and deleting it twice', async () => {
   await deleteTopic(cluster, 'once')
   await expect(deleteTopic(cluster, 'once')).rejects.toThrow('UNKNOWN_TOPIC_OR_PARTITION')
 })
+
+it('resolves concurrent flush() calls of a producer', async () => {
+  await createTopic(cluster, { name: 'flushed' })
+  const producer = await Producer.open(cluster, { topic: 'flushed' })
+  producer.append(null, Buffer.from('only'))
+  await Promise.all([producer.flush(), producer.flush()])
+  expect(await values({ topic: 'flushed', partition: 0, offset: 0 })).toEqual(['only'])
+})

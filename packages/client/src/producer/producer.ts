@@ -77,7 +77,7 @@ export class Producer {
   #linger: Timer | null = null
   #deadline: Timer | null = null
   #fatal: { readonly error: unknown } | null = null
-  #wake: (() => void) | null = null
+  #wake: PromiseWithResolvers<void> | null = null
 
   private constructor(settings: Settings) {
     this.#options = settings
@@ -157,9 +157,8 @@ export class Producer {
   }
 
   #change(): Promise<void> {
-    return new Promise(resolve => {
-      this.#wake = resolve
-    })
+    this.#wake ??= Promise.withResolvers()
+    return this.#wake.promise
   }
 
   #throwIfFatal(): void {
@@ -231,7 +230,7 @@ export class Producer {
   }
 
   #wakeUp(): void {
-    this.#wake?.()
+    this.#wake?.resolve()
     this.#wake = null
   }
 }
