@@ -66,8 +66,9 @@ const PROCESSES: readonly Campaign[] = [
   {
     name: 'durability',
     args: '--seed SEED --cycles SIZE',
-    seconds: 40,
-    size: [2, 3],
+    seconds: 120,
+    // The first cycles fail an fsync before any record is acknowledged, which proves nothing by itself.
+    size: [6, 3],
     smoke: '--seed SEED --only kill --cycles 1'
   },
   { name: 'safety', args: '--seed SEED --rounds SIZE', seconds: 10, size: [1, 10] },
