@@ -1,6 +1,6 @@
 // The consumer group scenarios that run with every client, from a simple join to killed and static members.
 import { describe, expect, inject, test } from 'vitest'
-import type { Ability, FindGroupClient, GroupClient, GroupProtocol } from './member.ts'
+import type { Ability, FindGroupClient, GroupClient, GroupHost, GroupProtocol } from './member.ts'
 import { reasonNotServed } from './served.ts'
 import { GroupStage, until } from './stage.ts'
 
@@ -73,19 +73,23 @@ const SCENARIOS: readonly Scenario[] = [
     needs: ['static'],
     async run(stage) {
       const members = ['a', 'b', 'c']
-      const join = async (member: string): Promise<void> =>
-        stage.join(await stage.host(), member, { instanceId: `instance-${member}`, sessionTimeoutMs: 20_000 })
+      const join = (host: GroupHost, member: string): Promise<void> =>
+        stage.join(host, member, { instanceId: `instance-${member}`, sessionTimeoutMs: 20_000 })
       const canLeave = stage.client.abilities.includes('staticLeave')
-      for (const member of members) await join(member)
+      for (const member of members) await join(await stage.host(), member)
       await stage.settled(members)
+      // The consumer protocol moves partitions one member at a time.
+      await until(() => expect(members.map(member => stage.ledger.owned(member).length)).toEqual([2, 2, 2]))
       stage.feeder.trickle(50)
       for (const member of members) {
+        // A JVM may take longer to start than the broker's session timeout.
+        const host = await stage.host()
         const before = stage.ledger.owned(member)
         const generation = stage.ledger.generation()
         const position = stage.ledger.events.length
         await (canLeave ? stage.leave(member) : stage.kill(stage.hostOf(member)))
         await stage.feeder.add(5)
-        await join(member)
+        await join(host, member)
         await until(() => expect(stage.ledger.owned(member)).toEqual(before))
         expect(stage.ledger.generation()).toBe(generation)
         for (const other of members.filter(each => each !== member)) {
