@@ -129,7 +129,7 @@ const WITH_TOOLS: readonly Campaign[] = [
     name: 'stack',
     seconds: 120,
     needs: ['promtool', 'amtool', 'kubectl'],
-    optional: /compose|hadolint|kubeconform|kubernetes.(validate|discovery)|loki|alloy/
+    optional: /container engine|compose|hadolint|kubeconform|kubernetes.(validate|discovery)|loki|alloy/
   },
   { name: 'kubernetes', seconds: 480, needs: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'] },
   // It downloads other package managers and Node versions.
