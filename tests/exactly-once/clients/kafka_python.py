@@ -1,12 +1,19 @@
 # Copies a topic in transactions, with the offsets and each number doubled: bootstrap, from, to, id. Never ends.
 import contextlib
+import signal
 import sys
 
 from kafka import KafkaConsumer, KafkaProducer, OffsetAndMetadata
-from kafka.errors import KafkaError
+from kafka.errors import KafkaError, KafkaTimeoutError
 
 BOOTSTRAP, FROM, TO, ID = sys.argv[1:5]
 ABORT_EACH = 7
+STALL_SECONDS = 20
+
+
+def time_out(*_):
+    """3.0.12 drops a transactional request if the connection to the coordinator fails, and waits for it forever."""
+    raise KafkaTimeoutError('the transaction has stalled')
 
 
 def seek_back(consumer, records):
@@ -15,10 +22,12 @@ def seek_back(consumer, records):
 
 
 def copy(consumer, producer):
+    signal.alarm(STALL_SECONDS)
     producer.init_transactions()
     consumer.subscribe([FROM])
     transactions = 0
     while True:
+        signal.alarm(STALL_SECONDS)
         records = consumer.poll(timeout_ms=200, max_records=500)
         if not records:
             continue
@@ -38,6 +47,7 @@ def copy(consumer, producer):
             producer.commit_transaction()
 
 
+signal.signal(signal.SIGALRM, time_out)
 while True:
     consumer = KafkaConsumer(
         bootstrap_servers=BOOTSTRAP,
@@ -54,6 +64,7 @@ while True:
     except KafkaError as error:
         print('starts anew after', repr(error), file=sys.stderr, flush=True)
     finally:
+        signal.alarm(0)
         # What it could not send any more belongs to nobody.
         with contextlib.suppress(KafkaError):
             producer.close(timeout=0)
