@@ -53,7 +53,7 @@ const PROCESSES: readonly Campaign[] = [
   {
     name: 'fuzz',
     args: '--seed SEED --frames SIZE',
-    seconds: 60,
+    seconds: 120,
     size: [500, 30_000],
     smoke: '--seed SEED --frames 500 --random-only'
   },
@@ -112,28 +112,28 @@ const WITH_TOOLS: readonly Campaign[] = [
     needs: [...CLIENTS, 'go'],
     smoke: '--seed SEED --client kafkajs --records 1000 --kills 1'
   },
-  { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 420, size: [1, 0.3], needs: HISTORY },
+  { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 360, size: [1, 0.3], needs: HISTORY },
   { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
   { name: 'compat', seconds: 900, needs: [...CLIENTS, 'go', 'kcat'], optional: /its librdkafka has no OIDC/ },
-  { name: 'admin-tools', seconds: 240, needs: JAVA },
-  { name: 'security', seconds: 120, needs: [...JAVA, 'keytool'] },
-  { name: 'migration', seconds: 240, needs: [...JAVA, 'jq'] },
-  { name: 'registry', seconds: 180, needs: ['python3', 'go'], optional: /serializers are not on Maven Central/ },
+  { name: 'admin-tools', seconds: 110, needs: JAVA },
+  { name: 'security', seconds: 40, needs: [...JAVA, 'keytool'] },
+  { name: 'migration', seconds: 180, needs: [...JAVA, 'jq'] },
+  { name: 'registry', seconds: 120, needs: ['python3', 'go'], optional: /serializers are not on Maven Central/ },
   { name: 'registry-interop', seconds: 60, needs: CLIENTS, install: installCodecs },
   { name: 'json-schema', args: '$STREAMBUS_TEST_JSON_SUITE', seconds: 5, needs: ['$STREAMBUS_TEST_JSON_SUITE'] },
   { name: 'minio', seconds: 90, needs: ['minio|$STREAMBUS_MINIO'] },
-  { name: 'observability tally', seconds: 120, needs: PROMETHEUS },
+  { name: 'observability tally', seconds: 70, needs: PROMETHEUS },
   { name: 'observability panels', seconds: 300, needs: PROMETHEUS },
-  { name: 'observability alerts', seconds: 600, needs: PROMETHEUS },
+  { name: 'observability alerts', seconds: 800, needs: PROMETHEUS },
   {
     name: 'stack',
     seconds: 120,
     needs: ['promtool', 'amtool', 'kubectl'],
     optional: /container engine|compose|hadolint|kubeconform|kubernetes.(validate|discovery)|loki|alloy/
   },
-  { name: 'kubernetes', seconds: 480, needs: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'] },
+  { name: 'kubernetes', seconds: 150, needs: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'] },
   // It downloads other package managers and Node versions.
-  { name: 'package', seconds: 300, needs: ['npm'] }
+  { name: 'package', seconds: 400, needs: ['npm'] }
 ]
 
 /** In the order in which they run. */
