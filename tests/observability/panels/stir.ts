@@ -15,11 +15,12 @@ import type { Stage } from './stage.ts'
 /** What plays at the same time, beside the long scenes. */
 const ACTS: readonly (readonly Scene[])[] = [
   [...groupScenes, ...transactionScenes, ...hostileScenes, neverReadScene],
+  // Its commands fail if the cluster scene kills the broker that they use.
+  [queueScene],
   [crowdScene, ...adminScenes, ...schemaScenes],
   storageScenes,
   [slowDiskScene, writeBehindScene],
-  securityScenes,
-  [queueScene]
+  securityScenes
 ]
 
 export interface Stirred {
