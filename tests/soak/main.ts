@@ -9,6 +9,7 @@ import { bundledCommand } from '../../bench/footprint.ts'
 import { machineLine, readMachine } from '../../bench/machine.ts'
 import { temporaryDirectory } from '../../bench/temporary-directory.ts'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
+import { eventually } from '../../tools/wait.ts'
 import { Cleanup } from '../durability/cleanup.ts'
 import { CRITERIA, DISK_BYTES_MAX, judge, type Sample } from './judge.ts'
 import { progressLine, takeSample } from './sample.ts'
@@ -33,6 +34,7 @@ const SETTINGS = {
 }
 const SAMPLE_MS = 10_000
 const CALIBRATION = { warmUpMs: 5000, measuredMs: 15_000 }
+const FILL_MS_MAX = 600_000
 const PROBLEMS_PRINTED_MAX = 20
 
 const { values } = parseOptions(USAGE, {
@@ -75,6 +77,7 @@ async function run(): Promise<void> {
   const workload = new Workload(bootstrapOf(brokers), report)
   await workload.start()
   if (values.rate === undefined) rate = Math.round((await measureMaximumRate(workload)) / 2)
+  if (!values.brief) await fillLogs(brokers, workload)
   workload.rate = rate
   console.log(`running ${rate} records/s for ${minutes} minutes`)
   await monitor(brokers, workload)
@@ -90,6 +93,16 @@ async function measureMaximumRate(workload: Workload): Promise<number> {
   const maximum = Math.round(((workload.service.consumed - records) * 1000) / (performance.now() - startMs))
   console.log(`the maximum rate is ${maximum} records/s`)
   return maximum
+}
+
+/** Segments, and with them descriptors and memory, grow until size retention begins. */
+async function fillLogs(brokers: readonly BrokerProcess[], workload: Workload): Promise<void> {
+  workload.rate = Number.MAX_SAFE_INTEGER
+  await eventually(async () => {
+    await sleep(1000)
+    const { logStart } = await takeSample(brokers, workload, 0)
+    if (!(logStart.bySize > 0)) throw new Error('size retention does not begin')
+  }, FILL_MS_MAX)
 }
 
 async function monitor(brokers: readonly BrokerProcess[], workload: Workload): Promise<void> {
