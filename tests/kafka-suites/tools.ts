@@ -20,6 +20,9 @@ const FEATURES = [
   'idempotent-producer'
 ]
 const RECORDS_PER_KILL = 1_500
+const TESTER_SLEEP_MS = 15_000
+/** Fixed in LogCompactionTester. */
+const TESTER_POLL_MS = 20_000
 
 /** An option whose value is null is a flag. */
 type Options = Readonly<Record<string, string | number | null>>
@@ -53,17 +56,31 @@ export const compaction: Suite = {
   settings: { 'log.segment.bytes': 32_768, 'log.cleaner.backoff.ms': 500, 'log.cleaner.min.cleanable.ratio': 0.01 },
   async run(context) {
     const codec = context.random.pick(['none', 'gzip', 'snappy', 'lz4', 'zstd'])
-    const tester = startTool(context, 'LogCompactionTester', {
-      'bootstrap-server': context.cluster.bootstrap,
-      'compression-type': codec,
-      topics: 2,
-      messages: 50_000,
-      duplicates: 5,
-      'percent-deletes': 10,
-      sleep: 15
-    })
-    return `${compactionVerdict(await tester.completed())}, compression ${codec}`
+    return `${compactionVerdict(await runCompactionTester(context, codec))}, compression ${codec}`
   }
+}
+
+/**
+ * The tester takes an empty poll for the end of the logs. A poll is also empty, at once, if the previous one reached
+ * `max.poll.records` just before the removed tail of a batch. Such a run has no verdict, and is repeated.
+ */
+async function runCompactionTester(context: SuiteContext, codec: string, retries = 2): Promise<string> {
+  const startMs = performance.now()
+  const tester = startTool(context, 'LogCompactionTester', {
+    'bootstrap-server': context.cluster.bootstrap,
+    'compression-type': codec,
+    topics: 2,
+    messages: 50_000,
+    duplicates: 5,
+    'percent-deletes': 10,
+    sleep: TESTER_SLEEP_MS / 1_000
+  })
+  return tester.completed().catch((error: Error) => {
+    const isEarly = performance.now() - startMs < TESTER_SLEEP_MS + TESTER_POLL_MS
+    if (retries === 0 || !isEarly || !error.message.includes('not found in consumer log')) throw error
+    context.log('the tester has stopped reading before its poll timeout, and runs again')
+    return runCompactionTester(context, codec, retries - 1)
+  })
 }
 
 /** Alternates between a copier that is a group member and one that is assigned a partition. */
