@@ -10,7 +10,8 @@ import type { DataSource } from './query/series.ts'
  * anything else. Left out are those that wait for a part of the broker, and those that are known to stand still.
  */
 export async function stillProblems({ panels }: Answers, prometheus: DataSource, span: Span): Promise<string[]> {
-  const range = rangeOf(span)
+  // With a longer step than the scrape interval, a short change could fall between two points.
+  const range = { ...rangeOf(span), stepMs: span.scrapeMs }
   const found: string[] = []
   for (const { name, result } of panels) {
     for (const { refId, expr, awaits, error } of result.targets) {
