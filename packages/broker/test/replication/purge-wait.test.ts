@@ -38,6 +38,20 @@ test('a replica that is down holds a tombstone until the limit, as the metric sh
   expect([partition.events, partition.view(3)]).toEqual([['resynced 3'], {}])
 })
 
+test('a replica that returns does not remove a value and its tombstone in the same round', async () => {
+  const partition = new CompactedPartition()
+  await partition.write('deleted', 'old')
+  await partition.fetch(3)
+  await partition.write('deleted', null)
+  await partition.purge(1, [2])
+  for (const id of [3, 3]) await partition.fetch(id)
+  expect(partition.records(3)).toEqual(['deleted=old', 'deleted=null'])
+  await partition.compact(3)
+  expect(partition.records(3)).toEqual(['deleted=null'])
+  await partition.purge(3, [2, 3])
+  expect(partition.records(3)).toEqual([])
+})
+
 /** Broker 3 has copied a transaction's record but not its marker, and both are below the leader's purged offset. */
 async function halfCopied(): Promise<CompactedPartition> {
   const partition = limited()

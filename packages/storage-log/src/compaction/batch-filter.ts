@@ -26,7 +26,7 @@ export interface FilterRules {
   readonly nowMs: number
   readonly skips?: TimeSkips
   readonly deleteRetentionMs: number
-  /** Tombstones and markers from here on stay, however old they are. */
+  /** Tombstones and markers from here on stay, however old they are, and get no delete horizon. */
   readonly purgeLimit: number
   readonly lastRecords: ReadonlyMap<number, LastRecord>
   readonly transactions: TransactionWalk
@@ -97,9 +97,12 @@ export class BatchFilter {
     if (this.keptCount === 0) return this.#emptied(reader)
     const isAwaited = this.#hasTombstone || (isPointless && isControl)
     // Kafka starts the clock of tombstones that no round has reached yet, too; here a round's end is the start for all.
-    const isHorizonDue = this.#isPurging && isAwaited && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
+    const lacksHorizon = this.#isPurging && isAwaited && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
+    // A replica that copied an expired horizon would remove a value and its tombstone in one round, and a consumer
+    // that had just read the value would keep it.
+    const isHorizonDue = lacksHorizon && batch.lastOffset < this.#rules.purgeLimit
     this.newHorizonMs = isHorizonDue ? nowMs + this.#rules.deleteRetentionMs : -1
-    const keptUntilMs = isAwaited ? Math.max(horizonMs, this.newHorizonMs) : -1
+    const keptUntilMs = isAwaited ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
     if (keptUntilMs >= 0 && (stats.nextHorizonMs < 0 || keptUntilMs < stats.nextHorizonMs))
       stats.nextHorizonMs = keptUntilMs
     return this.keptCount === this.recordCount && !isHorizonDue ? 'copy' : 'rebuild'
