@@ -75,7 +75,8 @@ const PROCESSES: readonly Campaign[] = [
   { name: 'queues', args: '--seed SEED --kills SIZE', seconds: 25, size: [1, 15] },
   { name: 'disaster', args: '--seed SEED --runs SIZE', seconds: 40, size: [1, 1] },
   { name: 'failover-many', args: '--times 1', seconds: 90, smoke: '--times 1 --partitions 6' },
-  { name: 'soak', args: '--minutes SIZE', seconds: 270, size: [4, 1], smoke: '--minutes 0.2 --rate 500 --brief' },
+  // A shorter run has too few samples to find the heap's minimum.
+  { name: 'soak', args: '--minutes SIZE', seconds: 650, size: [10, 1], smoke: '--minutes 0.2 --rate 500 --brief' },
   { name: 'planted', seconds: 600, smoke: '--only 23' },
   // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
   { name: 'mutants', args: '--named --no-tests', seconds: 420, smoke: '--only m1 --no-tests --jobs 1' }
