@@ -13,7 +13,7 @@ import { type Exit, type Result, runCampaigns, smokeCampaigns } from './schedule
 const USAGE = `usage: npm run test:long all -- [options]
 
 Runs every campaign, and prints a table of the results. Campaigns with seeds share the time that the others leave.
-The exit code is 0 if all passed, 1 if one failed, and 3 if one or a part of it did not run for lack of time or of a tool.
+The exit code is 0 if all passed, 1 if one failed, and 3 if anything did not run for lack of time or of a tool.
 
   --minutes N  the time budget (default 240)
   --seed N     the seed of every campaign (default: a new one; 1 with --smoke)
