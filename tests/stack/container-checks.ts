@@ -47,6 +47,7 @@ async function checkBindMount({ image, folder, report }: ContainerChecks): Promi
     expect(name === 'node' && isProcess1, `process 1 is ${name}, not node`)
     expect(uid === NODE_UID, `process 1 runs as ${uid}, not ${NODE_UID}`)
     expect(fs.statSync(data).uid === NODE_UID, 'the data directory is still owned by root')
+    expectReady(container)
     expectOk(container.exec(['streambus', 'topic', 'create', 'orders', '--partitions', '2']), 'topic create')
     expectOk(container.exec(['streambus', 'produce', 'orders'], 'hello\n'), 'produce')
   })
@@ -69,6 +70,7 @@ async function checkRestricted({ image, folder, report }: ContainerChecks): Prom
   await inContainer(image, { user: NODE_UID, isReadOnly: true, mounts }, container => {
     const { name, uid, isProcess1 } = container.init
     expect(name === 'node' && isProcess1 && uid === NODE_UID, `process 1 is ${name} as ${uid}`)
+    expectReady(container)
     expectOk(container.exec(['streambus', 'topic', 'list']), 'topic list')
   })
   report('user 1000, no capabilities, read-only root: healthy, ready, stops cleanly')
@@ -112,6 +114,11 @@ async function inContainer(image: Image, options: EnterOptions, look: (container
   } finally {
     container.kill()
   }
+}
+
+function expectReady(container: Container): void {
+  const ask = 'fetch("http://127.0.0.1:8080/health/ready").then(r => process.exit(r.status === 200 ? 0 : 1))'
+  expectOk(container.exec(['node', '-e', ask]), '/health/ready')
 }
 
 function expectOk(result: { readonly status: number | null; readonly text: string }, what: string): void {

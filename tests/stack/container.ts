@@ -115,9 +115,9 @@ export class Container {
     return { status, text: `${stdout}${stderr}` }
   }
 
-  /** `docker stop`: SIGTERM to process 1. Returns the exit code; null when it took too long and was killed. */
+  /** `docker stop`: SIGTERM to process 1. Returns the exit code; null if it had ended or had to be killed. */
   async stop(): Promise<number | null> {
-    if (!this.#isRunning || this.#child.killed) return this.#child.exitCode
+    if (!this.#isRunning || this.#child.killed) return null
     const exited = once(this.#child, 'exit') as Promise<[number | null]>
     process.kill(this.#initPid, 'SIGTERM')
     const killer = setTimeout(() => this.#child.kill('SIGKILL'), STOP_MS_MAX)
