@@ -77,7 +77,7 @@ async function run(): Promise<void> {
   const workload = new Workload(bootstrapOf(brokers), report)
   await workload.start()
   if (values.rate === undefined) rate = Math.round((await measureMaximumRate(workload)) / 2)
-  if (!values.brief) await fillLogs(brokers, workload)
+  if (!values.brief) await fillLogs(workload)
   workload.rate = rate
   console.log(`running ${rate} records/s for ${minutes} minutes`)
   await monitor(brokers, workload)
@@ -96,12 +96,11 @@ async function measureMaximumRate(workload: Workload): Promise<number> {
 }
 
 /** Segments, and with them descriptors and memory, grow until size retention begins. */
-async function fillLogs(brokers: readonly BrokerProcess[], workload: Workload): Promise<void> {
+async function fillLogs(workload: Workload): Promise<void> {
   workload.rate = Number.MAX_SAFE_INTEGER
   await eventually(async () => {
     await sleep(1000)
-    const { logStart } = await takeSample(brokers, workload, 0)
-    if (!(logStart.bySize > 0)) throw new Error('size retention does not begin')
+    if ((await workload.logStartOffset('service')) <= 0) throw new Error('size retention does not begin')
   }, FILL_MS_MAX)
 }
 
