@@ -27,7 +27,8 @@ async function beOneOfThree(stage: Stage): Promise<void> {
   try {
     await sleep(SEEN_MS)
     await movePartition(stage)
-    for (const broker of [...others, ...others]) {
+    for (const [round, broker] of [...others, ...others].entries()) {
+      await createFollowedTopic(stage, `followed-${round}`, 2 + others.indexOf(broker))
       await sleep(SEEN_MS)
       const place = { transactionalId: 'delayed', topic: `${TOPIC}-strictly`, partitions: [0] }
       const transaction = await beginTransaction(stage.broker.bootstrap, place)
@@ -93,6 +94,14 @@ async function createTopics({ kafka }: Stage): Promise<void> {
       { topic: `${TOPIC}-strictly`, numPartitions: 1, replicationFactor: REPLICAS, configEntries }
     ]
   })
+  await admin.disconnect()
+}
+
+/** The scraped broker follows `leader`, so that its fetch fails when the leader is killed. */
+async function createFollowedTopic({ kafka }: Stage, topic: string, leader: number): Promise<void> {
+  const admin = kafka.admin()
+  await admin.connect()
+  await admin.createTopics({ topics: [{ topic, replicaAssignment: [{ partition: 0, replicas: [leader, 1] }] }] })
   await admin.disconnect()
 }
 
