@@ -18,8 +18,8 @@ const TESTS = [
 const ISOLATED = [
   'packages/testkit/test/setup/fake-timers.test.ts',
   'packages/base/test/node/line-output.test.ts',
-  'packages/broker/test/admin/diagnostics.test.ts',
-  'packages/broker/test/admin/server.test.ts',
+  'packages/broker/test/http/diagnostics.test.ts',
+  'packages/broker/test/http/server.test.ts',
   'packages/broker/test/config/without-file.test.ts',
   'packages/protocol/test/compression/codec.test.ts',
   'packages/testkit/test/open-handles.test.ts'

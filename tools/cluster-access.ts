@@ -4,10 +4,13 @@ import type { SourceFile } from './source.ts'
 
 const BROKER = 'packages/broker/src/'
 /** These use ClusterView, PartitionReader and PartitionWriter. */
-const CLUSTER_WIDE = /^(admin|admin-tasks|history|schemas)\/|^wiring\/(admin|console|schemas)|^observability\/.*\blag\b/
+const CLUSTER_WIDE = /^http\/|^server\/wiring\/(http\.|console|schemas)|^observability\/.*\blag\b/
 /** Like a coordinator, the registry runs on its partition's leader, whose epoch and log end fence its appends. */
-const LEADER_SIDE: ReadonlySet<string> = new Set(['schemas/topic-log.ts', 'schemas/topic-locator.ts'])
-const REPLICA_LAYER = /^(partition|replication|log-dirs)\/|^data-access\/local-|^@streambus\/storage-log/
+const LEADER_SIDE: ReadonlySet<string> = new Set([
+  'http/schema-registry/topic-log.ts',
+  'http/schema-registry/topic-locator.ts'
+])
+const REPLICA_LAYER = /^replica\/|^partition-access\/local-|^@streambus\/storage-log/
 
 export function localAccessViolations({ path: file, imports }: SourceFile): string[] {
   const own = file.slice(BROKER.length)

@@ -2,33 +2,23 @@
 
 /** The broker's folders from top to bottom. A folder may import only those after it. */
 export const BROKER_LAYERS: readonly string[] = [
-  'wiring',
-  'startup',
-  'admin-tasks',
-  'admin',
-  'history',
+  'server',
+  'http',
   'observability',
-  'schemas',
   'net',
-  'pipeline',
   'handlers',
-  'backup',
-  'view',
+  'tiered',
+  'cluster-view',
   'share',
   'coordinator',
-  'data-access',
-  'remote',
+  'partition-access',
   'cluster',
   'controller',
-  'replication',
-  'partition',
-  'log-dirs',
+  'replica',
   'metadata',
-  'secure',
   'config',
   'security',
-  'inter-broker',
-  'scheduling'
+  'rpc'
 ]
 
 /** The folders that each folder may import. */

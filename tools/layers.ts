@@ -30,6 +30,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     // Loaded by the first listener with TLS.
     'base/keystore',
     'base/node',
+    'base/scheduling',
     'base/timers',
     // Its pages are loaded by the first browser; the history is kept from the start.
     'console',
@@ -152,7 +153,7 @@ const FOLDERS_MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, readon
   raft: RAFT_MAY_IMPORT
 }
 
-const LOWEST = ['base', 'base/node', 'base/timers']
+const LOWEST = ['base', 'base/node', 'base/scheduling', 'base/timers']
 
 /** The world: files, sockets, time and chance. Who is not listed gets them as parameters. */
 const WORLD_MODULES =
@@ -174,17 +175,17 @@ const WORLD_CALLS = new Set([
 const WORLD_ALLOWED = [
   'packages/base/src/node/',
   'packages/broker/src/net/',
-  'packages/broker/src/admin/',
+  'packages/broker/src/http/',
   // The default for a Clock without `nextTurn`.
-  'packages/broker/src/scheduling/after-turn.ts',
+  'packages/base/src/scheduling/after-turn.ts',
   // A thread of its own for compaction.
-  'packages/broker/src/log-dirs/cleaner/worker-',
+  'packages/broker/src/replica/log-dirs/cleaner/worker-',
   // Threads that check logs.
-  'packages/broker/src/log-dirs/recovery/worker-',
+  'packages/broker/src/replica/log-dirs/recovery/worker-',
   // The thread of the schema registry.
-  'packages/broker/src/schemas/worker-',
+  'packages/broker/src/http/schema-registry/worker-',
   // Generates files before a broker exists.
-  'packages/broker/src/secure/',
+  'packages/broker/src/server/secure-setup/',
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
   'packages/raft/bench/',
@@ -209,12 +210,12 @@ const WORLD_ALLOWED = [
 const REAL_WORLD_ALLOWED = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
-  'packages/broker/src/wiring/history.ts',
-  'packages/broker/src/wiring/monitoring.ts',
+  'packages/broker/src/server/wiring/history.ts',
+  'packages/broker/src/server/wiring/monitoring.ts',
   // Another thread's composition.
-  'packages/broker/src/log-dirs/cleaner/worker-main.ts',
-  'packages/broker/src/log-dirs/recovery/worker-main.ts',
-  'packages/broker/src/schemas/worker-main.ts'
+  'packages/broker/src/replica/log-dirs/cleaner/worker-main.ts',
+  'packages/broker/src/replica/log-dirs/recovery/worker-main.ts',
+  'packages/broker/src/http/schema-registry/worker-main.ts'
 ]
 
 interface Arrow {

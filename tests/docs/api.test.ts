@@ -123,7 +123,7 @@ describe('docs/API.md', () => {
 
 /** As `status code`. */
 function errorsInCode(): string[] {
-  const folder = path.join(root, 'packages/broker/src/admin')
+  const folder = path.join(root, 'packages/broker/src/http')
   const found = new Set<string>()
   for (const file of fs.readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.ts')) continue

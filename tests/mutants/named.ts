@@ -17,7 +17,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',
-    file: 'replication/following.ts',
+    file: 'replica/replication/following.ts',
     within: '#nothing',
     text: 'WITHDRAWN_LOG_START',
     replacement: 'log.logStartOffset'
@@ -25,7 +25,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'r2',
     name: 'an empty follower skips reused offsets',
-    file: 'replication/follower-session.ts',
+    file: 'replica/replication/follower-session.ts',
     within: '#evaluate',
     text: 'this.#maySkipReusedOffsets(leader, requested)',
     replacement: 'false'
@@ -49,7 +49,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'r5',
     name: 'a fetch on an abandoned connection is accepted',
-    file: 'replication/follower-sessions.ts',
+    file: 'replica/replication/follower-sessions.ts',
     within: 'fetch',
     text: 'connectionId < present.connectionId',
     replacement: 'false'
@@ -81,7 +81,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'm4',
     name: 'the leader commits while a replica is eligible',
-    file: 'partition/isr-tracker.ts',
+    file: 'replica/isr-tracker.ts',
     within: 'ackedOffset',
     text: 'this.#hasEligible',
     replacement: 'false'
@@ -89,7 +89,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'm5',
     name: 'the proposed ISR does not count',
-    file: 'partition/isr-tracker.ts',
+    file: 'replica/isr-tracker.ts',
     within: '#counts',
     text: 'this.#proposed?.isr.some(member => member.brokerId === brokerId) ?? false',
     replacement: 'false'
@@ -97,7 +97,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'm6',
     name: 'a follower joins the ISR below the start of the leader epoch',
-    file: 'partition/isr-tracker.ts',
+    file: 'replica/isr-tracker.ts',
     within: '#evaluate',
     text: 'follower.endOffset >= this.#options.startOffset',
     replacement: 'true'
@@ -121,7 +121,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'm9',
     name: 'a corrupt replica is reset while it is electable',
-    file: 'partition/damage.ts',
+    file: 'replica/corruption.ts',
     within: 'damageStep',
     text: 'isr.includes(nodeId) || eligible.includes(nodeId)',
     replacement: 'false'
@@ -129,7 +129,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'm10',
     name: 'a follower joins the ISR with an old log start',
-    file: 'partition/isr-tracker.ts',
+    file: 'replica/isr-tracker.ts',
     within: 'hasCommitted',
     text: 'follower.logStartOffset >= logStartOffset',
     replacement: 'true'
@@ -137,7 +137,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'm11',
     name: 'a follower truncates below its high watermark',
-    file: 'replication/following.ts',
+    file: 'replica/replication/following.ts',
     within: '#converge',
     text: '!isGivenUp && target < replica.highWatermark',
     replacement: 'false'
@@ -145,7 +145,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f1',
     name: 'a clean shutdown of an earlier registration counts',
-    file: 'startup/clean-restart.ts',
+    file: 'server/startup/clean-restart.ts',
     within: 'isCleanRestart',
     text: 'marker === markerOf(epoch)',
     replacement: 'true'
@@ -153,7 +153,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f2',
     name: 'a second restart verifies a shortened log',
-    file: 'startup/clean-restart.ts',
+    file: 'server/startup/clean-restart.ts',
     within: 'provenEpoch',
     text: '!isVerified(replica)',
     replacement: 'false'
@@ -161,7 +161,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f3',
     name: 'a restore records no log directories',
-    file: 'controller/restored-metadata.ts',
+    file: 'controller/quorum/restored-metadata.ts',
     within: 'planRestore',
     text: 'replicas.map(directoryIdOf)',
     replacement: "replicas.map(() => '')"
@@ -169,7 +169,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f4',
     name: "a follower that ends at the leader's log start keeps its producer state",
-    file: 'replication/following.ts',
+    file: 'replica/replication/following.ts',
     within: 'accept',
     text: 'this.#isUnmatched && this.#endsAtLeaderStart(response)',
     replacement: 'false'
@@ -177,7 +177,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f5',
     name: 'the high watermark waits for a follower that is far behind',
-    file: 'partition/isr-tracker.ts',
+    file: 'replica/isr-tracker.ts',
     within: '#evaluate',
     text: 'nowMs < follower.closeUntilMs',
     replacement: 'true'
@@ -185,7 +185,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f6',
     name: 'a response that is still arriving is abandoned',
-    file: 'replication/fetcher.ts',
+    file: 'replica/replication/fetcher.ts',
     within: '#watch',
     text: 'this.#link.receivedBytes !== this.#receivedBytes',
     replacement: 'false'
@@ -193,7 +193,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f7',
     name: 'a broker that sends no responses is not fenced',
-    file: 'cluster/broker-liveness.ts',
+    file: 'controller/broker-liveness.ts',
     within: 'isSessionExpired',
     text: 'this.#isUnreachable(nodeId, nowMs)',
     replacement: 'false'
@@ -201,7 +201,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f8',
     name: 'a leader that its followers cannot reach keeps its partition',
-    file: 'replication/stuck-leaders.ts',
+    file: 'replica/replication/stuck-leaders.ts',
     within: '#reason',
     text: 'live.filter(isFetching).length + 1 < minInSync',
     replacement: 'false'
@@ -209,7 +209,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f9',
     name: 'records that an unclean election gives up are not saved',
-    file: 'replication/following.ts',
+    file: 'replica/replication/following.ts',
     within: '#saveGivenUp',
     text: '!this.#isGivenUp',
     replacement: 'true'
@@ -217,7 +217,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f10',
     name: 'a follower that cannot append stays in the ISR',
-    file: 'partition/isr-tracker.ts',
+    file: 'replica/isr-tracker.ts',
     within: 'stuck',
     text: 'follower !== undefined',
     replacement: 'false'
@@ -225,7 +225,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f11',
     name: 'the directory of a replica that was removed and added is not recorded',
-    file: 'partition/partition-set.ts',
+    file: 'replica/replica-manager.ts',
     within: '#update',
     text: 'isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch',
     replacement: 'false'
@@ -233,7 +233,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f12',
     name: 'a follower whose fsync hangs stays in the ISR',
-    file: 'replication/follower-session.ts',
+    file: 'replica/replication/follower-session.ts',
     within: '#reviewUnconfirmed',
     text: 'ahead.length + 1 >= minInSync',
     replacement: 'false'
@@ -241,7 +241,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f13',
     name: 'a controller whose fsync hangs stays the controller',
-    file: 'cluster/membership.ts',
+    file: 'controller/membership.ts',
     within: '#watchStall',
     text: 'blockedChecks % STALL.transferChecks === 0',
     replacement: 'false'
@@ -249,7 +249,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f14',
     name: 'a removed replica is deleted with records that an unclean election has lost',
-    file: 'partition/leftover-directories.ts',
+    file: 'replica/leftover-directories.ts',
     within: 'setAsideLeftovers',
     text: '!predatesUncleanElection(disk, path, uncleanEpoch)',
     replacement: 'true'
@@ -257,7 +257,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f15',
     name: 'a corrupt leader keeps its partition although an intact replica is eligible',
-    file: 'replication/stuck-leaders.ts',
+    file: 'replica/replication/stuck-leaders.ts',
     within: '#reason',
     text: 'replica.isDamaged',
     replacement: 'false'
@@ -265,7 +265,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f16',
     name: 'an empty follower keeps the producer state of lost records',
-    file: 'replication/following.ts',
+    file: 'replica/replication/following.ts',
     within: 'constructor',
     text: 'this.#hasStaleProducers',
     replacement: 'false'

@@ -30,8 +30,8 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   },
   'controller/log-election.ts': {},
   'controller/reassignment.ts': {},
-  'partition/damage.ts': {},
-  'partition/held-partition.ts': {
+  'replica/corruption.ts': {},
+  'replica/held-partition.ts': {
     narrowing: ['applyRole: replication === undefined'],
     tiering: [
       'catchUpRemoteEnd',
@@ -43,7 +43,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
       'applyRole: if (isLed) dropUploadedLoss(replica)'
     ]
   },
-  'partition/isr-tracker.ts': {
+  'replica/isr-tracker.ts': {
     reporting: [
       'lags',
       'purgeHolds',
@@ -54,7 +54,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
       "#onResponse: response.kind !== 'accepted'"
     ]
   },
-  'partition/leadership.ts': {
+  'replica/leadership.ts': {
     reporting: ['#onWritten', '#appendAs: bytes !== batch'],
     efficiency: ['expireWaits', '#followersMoved'],
     tiering: ['deleteRecordsBefore: this.replica.remote === null'],
@@ -63,8 +63,8 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
       'appendOwn: admission !== undefined'
     ]
   },
-  'partition/log-report.ts': {},
-  'partition/replica.ts': {
+  'replica/log-report.ts': {},
+  'replica/replica.ts': {
     reporting: [
       'findUnread',
       'hasTransactions',
@@ -75,12 +75,12 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     tiering: ['clientLogStart', 'remoteGap', 'updateRemote', '#rollIfDue', '#followRemoteStart', '#deletableEnd'],
     unrelated: ['updateSettings', 'keepsLess', 'retain', '#retainStep']
   },
-  'partition/watermark.ts': {},
-  'replication/fetcher.ts': {
+  'replica/watermark.ts': {},
+  'replica/replication/fetcher.ts': {
     reporting: ['#onResponse: byteCount > 0'],
     efficiency: ['durable: this.#isPumpScheduled', '#pump: this.#inFlight < IN_FLIGHT_MAX']
   },
-  'replication/follower-session.ts': {
+  'replica/replication/follower-session.ts': {
     reporting: [
       'grown: this.#grownMs < 0',
       '#evaluate: this.#grownMs >= 0 && fetchOffset >= this.#grownOffset',
@@ -98,12 +98,12 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
       '#divergence: requested === null'
     ]
   },
-  'replication/follower-sessions.ts': {},
-  'replication/following.ts': {
+  'replica/replication/follower-sessions.ts': {},
+  'replica/replication/following.ts': {
     reporting: ["#append: error.errorName === 'CORRUPT_MESSAGE'", '#restart: logStartOffset < logEndOffset']
   },
-  'replication/replica-repair.ts': {
+  'replica/replication/replica-repair.ts': {
     reporting: ['#report', 'review: replica !== null']
   },
-  'replication/stuck-leaders.ts': {}
+  'replica/replication/stuck-leaders.ts': {}
 }

@@ -16,9 +16,9 @@ export const STARTS = [
   'testkit/src/index.ts',
   'testkit/src/vitest.ts',
   'testkit/src/agent/child-main.js',
-  'broker/src/log-dirs/cleaner/worker-main.ts',
-  'broker/src/log-dirs/recovery/worker-main.ts',
-  'broker/src/schemas/worker-main.ts'
+  'broker/src/replica/log-dirs/cleaner/worker-main.ts',
+  'broker/src/replica/log-dirs/recovery/worker-main.ts',
+  'broker/src/http/schema-registry/worker-main.ts'
 ]
 
 /** `streambus/queue` is bundled by itself, so that it shares no chunk with the broker. */

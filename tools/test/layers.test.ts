@@ -69,8 +69,8 @@ describe('arrows between packages', () => {
 
 describe('arrows inside the broker', () => {
   test('partitions know batches, not requests', () => {
-    expect(violations('packages/broker/src/partition/a.ts', "import { x } from '@streambus/protocol'")).toHaveLength(1)
-    expect(violations('packages/broker/src/partition/a.ts', "import { x } from '../handlers/h.ts'")).toHaveLength(1)
+    expect(violations('packages/broker/src/replica/a.ts', "import { x } from '@streambus/protocol'")).toHaveLength(1)
+    expect(violations('packages/broker/src/replica/a.ts', "import { x } from '../handlers/h.ts'")).toHaveLength(1)
   })
 
   test('handlers never see sockets, also from a folder further down', () => {
@@ -78,7 +78,7 @@ describe('arrows inside the broker', () => {
     expect(violations('packages/broker/src/handlers/deep/a.ts', "import { x } from '../../net/a.ts'")).toHaveLength(1)
   })
 
-  test.each(['admin/a.ts', 'schemas/a.ts', 'wiring/console-logs.ts', 'observability/lag-series.ts'])(
+  test.each(['admin/a.ts', 'schemas/a.ts', 'http/console/record-store.ts', 'observability/lag-series.ts'])(
     '%s cannot import local replicas',
     file => {
       for (const target of ['../partition/replica.ts', '../data-access/local-reader.ts', '@streambus/storage-log']) {
@@ -124,7 +124,7 @@ describe('the world', () => {
   })
 
   test('a library has one importer', () => {
-    expect(violations('packages/broker/src/admin/a.ts', "import p from 'prom-client'")).toHaveLength(1)
+    expect(violations('packages/broker/src/http/a.ts', "import p from 'prom-client'")).toHaveLength(1)
     expect(violations('packages/metrics/test/a.ts', "import p from 'prom-client/lib/registry.js'")).toEqual([])
   })
 })

@@ -2,7 +2,7 @@ import { nodeClock } from '@streambus/base/node'
 import { freePort } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { Log } from '../src/observability/log.ts'
-import { warnOfUnreachable } from '../src/startup/unreachable-listeners.ts'
+import { warnOfUnreachable } from '../src/server/startup/unreachable-listeners.ts'
 
 test('warns of an advertised address that nothing answers, but in a container not of localhost', async () => {
   const port = await freePort()

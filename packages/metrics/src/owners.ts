@@ -22,7 +22,7 @@ export const owners = {
   broker: source('broker/src/observability/bind-state.ts', 'at a scrape'),
   limits: source('broker/src/observability/bind-limits.ts', 'at a scrape'),
   health: source('broker/src/observability/bind-health.ts', 'before a scrape and on a health request'),
-  http: source('broker/src/admin/server.ts', 'after each HTTP response'),
+  http: source('broker/src/http/server.ts', 'after each HTTP response'),
   logging: source('broker/src/observability/bind-log-lines.ts', 'when a line is logged'),
   tracing: source('broker/src/observability/open-tracing.ts', 'when spans are sent'),
   self: source('metrics/src/broker-metrics.ts', 'at a scrape'),
@@ -73,7 +73,7 @@ export const owners = {
   auditEvents: source('broker/src/observability/audit-trail.ts', 'on each audited event'),
   quotas: source('broker/src/observability/bind-quotas.ts', 'when a client is throttled; the quota count at a scrape'),
   schemas: source(
-    'broker/src/observability/bind-schemas.ts',
+    'broker/src/http/schema-registry/bind-schemas.ts',
     'after a registry request or a batch validation; counts at a scrape'
   ),
   process: source('metrics/src/process-collectors.ts', "at a scrape, from prom-client's collectors"),

@@ -17,7 +17,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     ],
     test: 'packages/broker/test/cluster/controller-client.test.ts'
   },
-  bug('c2', 'new replicas get no directory id', 'broker/src/startup/metadata-publisher.ts', [
+  bug('c2', 'new replicas get no directory id', 'broker/src/server/metadata-publisher.ts', [
     'void controller.assignDirectories(nodeId, partitions.takeAssignments())',
     ''
   ]),
@@ -29,11 +29,11 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'partition.leaderEpoch + (leader === partition.leader ? 0 : 1)',
     'partition.leaderEpoch'
   ]),
-  bug('c5', 'a silent broker is waited for', 'broker/src/cluster/broker-liveness.ts', [
+  bug('c5', 'a silent broker is waited for', 'broker/src/controller/broker-liveness.ts', [
     "if (contact === 'gone') return true",
     "if (nowMs >= 0) return contact === 'gone'"
   ]),
-  bug('c6', 'a caught-up follower stays out of the ISR', 'broker/src/partition/isr-tracker.ts', [
+  bug('c6', 'a caught-up follower stays out of the ISR', 'broker/src/replica/isr-tracker.ts', [
     'if (leaving.length === 0 && joining.length === 0) return',
     'if (leaving.length === 0) return'
   ]),
@@ -54,35 +54,35 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'if (duplicate >= 0) return entry.lastOffsetOf(duplicate)',
     ''
   ]),
-  bug('c10', 'records count before a follower has synced them', 'broker/src/replication/following.ts', [
+  bug('c10', 'records count before a follower has synced them', 'broker/src/replica/replication/following.ts', [
     "settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset",
     "settings.flushPolicy !== 'os' || log.durableEndOffset >= log.logEndOffset"
   ]),
-  bug('c11', 'records are committed that one disk has', 'broker/src/partition/isr-tracker.ts', [
+  bug('c11', 'records are committed that one disk has', 'broker/src/replica/isr-tracker.ts', [
     'if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1',
     ''
   ]),
-  bug('c12', 'a broker joins the in-sync set before it has caught up', 'broker/src/partition/isr-tracker.ts', [
+  bug('c12', 'a broker joins the in-sync set before it has caught up', 'broker/src/replica/isr-tracker.ts', [
     'follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset',
     'follower.logStartOffset >= logStartOffset'
   ]),
-  bug('c13', 'a leader does not look where the logs part', 'broker/src/replication/follower-session.ts', [
+  bug('c13', 'a leader does not look where the logs part', 'broker/src/replica/replication/follower-session.ts', [
     'return epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset ? { epoch, endOffset } : null',
     'return endOffset < 0 ? { epoch, endOffset } : null'
   ]),
-  bug('c14', 'a follower begins where it knows that all is committed', 'broker/src/replication/following.ts', [
+  bug('c14', 'a follower begins where it knows that all is committed', 'broker/src/replica/replication/following.ts', [
     'replica.log.retractEpoch()',
     'replica.log.retractEpoch()\n    replica.truncateTo(replica.highWatermark)'
   ]),
-  bug('c15', 'a leader counts on followers that have less', 'broker/src/partition/isr-tracker.ts', [
+  bug('c15', 'a leader counts on followers that have less', 'broker/src/replica/isr-tracker.ts', [
     'if (follower.endOffset < ackedOffset && this.#counts(follower)) ackedOffset = follower.endOffset',
     ''
   ]),
-  bug('c16', 'an answer does not wait until its records are committed', 'broker/src/partition/leadership.ts', [
+  bug('c16', 'an answer does not wait until its records are committed', 'broker/src/replica/leadership.ts', [
     'if (appended.lastOffset < highWatermark) return waiter.committed()',
     'if (appended.lastOffset >= 0) return waiter.committed()'
   ]),
-  bug('c17', 'new brokers never get a vote', 'broker/src/cluster/membership.ts', [
+  bug('c17', 'new brokers never get a vote', 'broker/src/controller/membership.ts', [
     'return nextVoter({ voters, learners, isRegistered, isAlive: isAble, rackOf })',
     'return null'
   ]),
@@ -96,7 +96,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'storage-log/src/producer/producer-state.ts',
     ['if (!marker.isAbort || firstOffset < 0) return null', 'if (marker.producerId >= 0) return null']
   ),
-  bug('c20', 'readers of committed records see what is not decided', 'broker/src/partition/replica.ts', [
+  bug('c20', 'readers of committed records see what is not decided', 'broker/src/replica/replica.ts', [
     "return isolation === 'committed' ? this.lastStableOffset : this.highWatermark",
     'return this.highWatermark'
   ])

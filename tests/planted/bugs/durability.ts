@@ -7,7 +7,7 @@ const TAIL = 'packages/storage-log/src/log-tail.ts'
 const LAYOUT = 'packages/storage-log/src/log-layout.ts'
 const REPLACE_WHOLE = 'packages/base/src/disk.ts'
 const MARKER = 'packages/storage-log/src/directory/clean-shutdown.ts'
-const LEADERSHIP = 'packages/broker/src/partition/leadership.ts'
+const LEADERSHIP = 'packages/broker/src/replica/leadership.ts'
 const SYNCS = 'packages/storage-log/test/planted/syncs.test.ts'
 const NAMES = 'packages/storage-log/test/planted/names.test.ts'
 const JOURNAL = 'packages/storage-log/src/journal/journal.ts'
@@ -52,7 +52,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
   {
     id: '1e',
     name: 'the high watermark falls when the flush policy changes',
-    file: 'packages/broker/src/partition/watermark.ts',
+    file: 'packages/broker/src/replica/watermark.ts',
     edits: [
       ['if (ackedOffset <= this.#highWatermark) return false', 'if (ackedOffset === this.#highWatermark) return false']
     ],

@@ -26,8 +26,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
   {
     id: 'e3',
     name: 'a leader commits while a fenced replica is still eligible',
-    file: 'packages/broker/src/partition/isr-tracker.ts',
-    test: 'packages/broker/test/replication/isr-tracker.test.ts',
+    file: 'packages/broker/src/replica/isr-tracker.ts',
+    test: 'packages/broker/test/replica/replication/isr-tracker.test.ts',
     edits: [[' || this.#hasEligible) return -1', ') return -1']]
   },
   {
@@ -40,14 +40,14 @@ export const ELECTION_BUGS: readonly Bug[] = [
   {
     id: 'e5',
     name: 'a corrupt follower joins the ISR while its log is reset',
-    file: 'packages/broker/src/replication/following.ts',
-    test: 'packages/broker/test/replication/withdrawal.test.ts',
+    file: 'packages/broker/src/replica/replication/following.ts',
+    test: 'packages/broker/test/replica/replication/withdrawal.test.ts',
     edits: [['logStartOffset: WITHDRAWN_LOG_START', 'logStartOffset: log.logStartOffset']]
   },
   {
     id: 'e6',
     name: 'an empty follower skips the offsets that an unclean leader has reused',
-    file: 'packages/broker/src/replication/follower-session.ts',
+    file: 'packages/broker/src/replica/replication/follower-session.ts',
     test: 'tests/sim/cluster/emptied-replicas.test.ts',
     edits: [['this.#maySkipReusedOffsets(leader, requested)', 'false']]
   },

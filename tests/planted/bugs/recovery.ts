@@ -137,9 +137,9 @@ export const RECOVERY_BUGS: readonly Bug[] = [
   {
     id: '54',
     name: 'metadata is believed without its CRC after a clean stop',
-    file: 'packages/broker/src/controller/metadata-replay.ts',
+    file: 'packages/broker/src/controller/quorum/metadata-replay.ts',
     edits: [['if (crc !== readCrc(batch, 0)) {', 'if (false) {']],
-    test: 'packages/broker/test/controller/metadata-quorum.test.ts'
+    test: 'packages/broker/test/controller/quorum/metadata-quorum.test.ts'
   },
   {
     id: '55',

@@ -1,9 +1,9 @@
 // Planted bugs in replication, each of which a simulated cluster must notice.
 import type { Bug } from '../bug.ts'
 
-const CONVERGENCE = 'packages/broker/test/replication/convergence.test.ts'
-const ISR_TRACKER = 'packages/broker/test/replication/isr-tracker.test.ts'
-const SESSIONS = 'packages/broker/test/replication/follower-session.test.ts'
+const CONVERGENCE = 'packages/broker/test/replica/replication/convergence.test.ts'
+const ISR_TRACKER = 'packages/broker/test/replica/replication/isr-tracker.test.ts'
+const SESSIONS = 'packages/broker/test/replica/replication/follower-session.test.ts'
 const SIMULATION = 'tests/sim/cluster/planted.test.ts'
 
 function bug(id: string, name: string, file: string, edit: Bug['edits'][number]): Bug {
@@ -17,15 +17,15 @@ function rareBug(test: string, ...what: Parameters<typeof bug>): Bug {
 
 /** Records that count as replicated and are not, and logs that go apart. */
 export const REPLICATION_BUGS: readonly Bug[] = [
-  bug('p3', 'a smaller in-sync set counts before the controller has answered', 'partition/isr-tracker.ts', [
+  bug('p3', 'a smaller in-sync set counts before the controller has answered', 'replica/isr-tracker.ts', [
     'if (isJoining || this.#roles.isr.includes(brokerId)) return true',
     'if (isJoining || (this.#proposed === null && this.#roles.isr.includes(brokerId))) return true'
   ]),
-  bug('p4', 'a larger in-sync set counts only after the controller has answered', 'partition/isr-tracker.ts', [
+  bug('p4', 'a larger in-sync set counts only after the controller has answered', 'replica/isr-tracker.ts', [
     'if (isJoining || this.#roles.isr.includes(brokerId)) return true',
     'if (this.#roles.isr.includes(brokerId) || this.#proposed !== null) return this.#roles.isr.includes(brokerId)'
   ]),
-  bug('p6', 'a late answer of an earlier leader is appended', 'replication/fetcher.ts', [
+  bug('p6', 'a late answer of an earlier leader is appended', 'replica/replication/fetcher.ts', [
     'this.#followed.delete(topicId, index)',
     ''
   ]),
@@ -33,18 +33,21 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     CONVERGENCE,
     'p9b',
     'a leader looks at the end of an epoch, and not whether it is the same one',
-    'replication/follower-session.ts',
+    'replica/replication/follower-session.ts',
     ['return epoch < requested.lastFetchedEpoch || endOffset', 'return endOffset']
   ),
-  rareBug(CONVERGENCE, 'p11', 'a former leader keeps an epoch in which it wrote nothing', 'replication/following.ts', [
-    'replica.log.retractEpoch()',
-    ''
-  ]),
+  rareBug(
+    CONVERGENCE,
+    'p11',
+    'a former leader keeps an epoch in which it wrote nothing',
+    'replica/replication/following.ts',
+    ['replica.log.retractEpoch()', '']
+  ),
   rareBug(
     ISR_TRACKER,
     'p12',
     'a change of the in-sync set without an answer counts as refused',
-    'partition/isr-tracker.ts',
+    'replica/isr-tracker.ts',
     [
       'if (this.#proposed === proposal) this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS',
       'if (this.#proposed === proposal) this.#proposed = null'
@@ -54,14 +57,14 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ISR_TRACKER,
     'p13',
     'a follower that has less than what is committed stays in sync',
-    'partition/isr-tracker.ts',
+    'replica/isr-tracker.ts',
     ['|| (follower.endOffset >= 0 && follower.endOffset < highWatermark)', '']
   ),
   rareBug(
     SESSIONS,
     'p14',
     'what a broker had before its restart counts for it afterwards',
-    'replication/follower-sessions.ts',
+    'replica/replication/follower-sessions.ts',
     ["if (present !== undefined && brokerEpoch < present.brokerEpoch) return refused('STALE_BROKER_EPOCH')", '']
   )
 ]

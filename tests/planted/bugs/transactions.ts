@@ -29,7 +29,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
   {
     id: '28d',
     name: 'a transaction counts as decided before its marker is committed',
-    file: 'packages/broker/src/partition/watermark.ts',
+    file: 'packages/broker/src/replica/watermark.ts',
     edits: [['if (markerOffset >= this.#highWatermark) this.#ending', 'if (markerOffset < 0) this.#ending']],
     test: ACKNOWLEDGE
   },
@@ -43,7 +43,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
   {
     id: '27b',
     name: 'a late copy of a marker ends the next transaction',
-    file: 'packages/broker/src/partition/leadership.ts',
+    file: 'packages/broker/src/replica/leadership.ts',
     edits: [['if (marker.endsEpoch === true &&', 'if (marker.endsEpoch !== marker.endsEpoch &&']],
     test: ACKNOWLEDGE
   },

@@ -1,11 +1,11 @@
 // Takes this broker through its states in the cluster: joining, unfenced, in controlled shutdown, decommissioned.
 
-import { Sleeper, sleep } from '../scheduling/sleep.ts'
-import type { MemberContext } from './broker-liveness.ts'
-import { PeerCallFailed, type PeerId } from './peer-calls.ts'
-import { peerIdOf } from './peer-id.ts'
+import { Sleeper, sleep } from '@streambus/base/scheduling'
+import type { MemberContext } from '../controller/broker-liveness.ts'
+import { peerIdOf } from '../controller/quorum/peer-id.ts'
+import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
+import { sendRpc } from '../rpc/rpc.ts'
 import type { RoutedCluster } from './peers.ts'
-import { sendRpc } from './rpc.ts'
 
 /** The response may be lost. Joining twice is harmless. */
 const JOIN_TIMEOUT_MS = 5_000

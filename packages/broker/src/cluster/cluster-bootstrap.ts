@@ -1,9 +1,9 @@
 // Finds the cluster of a broker without data: it joins the cluster of a seed, or creates one as bootstrap.ts decides.
 import type { Clock, Prng, Timer } from '@streambus/base'
+import { backoffMs, sleep } from '@streambus/base/scheduling'
 import { type Sockets, TcpTransport, type Welcome, whoIsAt } from '@streambus/raft/network'
-import { backoffMs, sleep } from '../scheduling/sleep.ts'
-import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from './bootstrap.ts'
-import { type AbsentMember, type Admission, nodeIdRequest, readAdmission } from './node-ids.ts'
+import { type AbsentMember, type Admission, nodeIdRequest, readAdmission } from '../controller/node-ids.ts'
+import { BOOTSTRAP_REQUEST, encodeBallot, type Survey, surveyAll, tally } from '../controller/quorum/bootstrap.ts'
 
 /** The first retries come sooner, because a seed that was started together with this broker is about to listen. */
 const RETRY_MS_MAX = 250

@@ -1,6 +1,6 @@
 // The cluster's wall clock: a broker with clock skew uses its peers' time for timestamps and retention.
 import type { Clock, Timer, TimeSkips } from '@streambus/base'
-import { afterTurn } from '../scheduling/after-turn.ts'
+import { afterTurn } from '@streambus/base/scheduling'
 
 /** Smaller clock skew is tolerated: neither timestamps nor retention need that precision. */
 const SKEW_MS_MAX = 60_000

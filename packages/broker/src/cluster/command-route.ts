@@ -1,10 +1,10 @@
 // Routes commands to the active controller, which may be this broker.
 import { type Clock, delayMsAt, isFaultAt, mark } from '@streambus/base'
-import { ProposalRefused } from '../controller/metadata-stream.ts'
-import { RPCS, type RpcHandlers, type RpcName } from '../inter-broker/table.ts'
-import { backoffMs, Sleeper } from '../scheduling/sleep.ts'
-import { PeerCallFailed, type PeerId } from './peer-calls.ts'
-import type { RpcResponse } from './rpc.ts'
+import { backoffMs, Sleeper } from '@streambus/base/scheduling'
+import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
+import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
+import type { RpcResponse } from '../rpc/rpc.ts'
+import { RPCS, type RpcHandlers, type RpcName } from '../rpc/table.ts'
 
 /** An election usually takes a fraction of a second. */
 const RETRY_MS_MAX = 50

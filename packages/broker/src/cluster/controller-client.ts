@@ -1,16 +1,22 @@
 // Sends commands to the active controller, which may be this broker, and turns failures into Kafka errors.
+
+import { Sleeper, sleep } from '@streambus/base/scheduling'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
+import type { BrokerLiveness, MemberContext } from '../controller/broker-liveness.ts'
 import { type Decide, type Refusal, refuse } from '../controller/command-queue.ts'
 import type { Commands } from '../controller/controller.ts'
+import {
+  CLUSTER_COMMANDS,
+  CONTROLLER_COMMANDS,
+  MEMBER_COMMANDS,
+  type MemberCommands
+} from '../controller/controller-apis.ts'
 import type { ControllerEvent } from '../controller/controller-probe.ts'
-import { ProposalRefused } from '../controller/metadata-stream.ts'
-import type { QuorumAdmin } from '../controller/quorum-admin.ts'
-import { Sleeper, sleep } from '../scheduling/sleep.ts'
-import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
+import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
+import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import { sendRpc } from '../rpc/rpc.ts'
 import { CommandRoute } from './command-route.ts'
-import { CLUSTER_COMMANDS, CONTROLLER_COMMANDS, MEMBER_COMMANDS, type MemberCommands } from './controller-apis.ts'
 import type { RoutedCluster, RoutedCommands } from './peers.ts'
-import { sendRpc } from './rpc.ts'
 
 const COMMAND_TIMEOUT_MS = 30_000
 /** Read-only requests do not wait for an election. */

@@ -2,15 +2,15 @@
 import type { Clock } from '@streambus/base'
 import type { Socket } from '@streambus/raft/network'
 import type { ClusterCommands, ReplicaSurvey } from '../controller/cluster-commands.ts'
+import type { ReconcileRules } from '../controller/cluster-reconciler.ts'
 import type { CommandQueue } from '../controller/command-queue.ts'
 import type { Commands, Controller } from '../controller/controller.ts'
-import type { MetadataQuorum } from '../controller/metadata-quorum.ts'
-import type { MetadataStore } from '../controller/metadata-store.ts'
-import type { QuorumAdmin } from '../controller/quorum-admin.ts'
-import type { OtherBrokers, Services } from '../inter-broker/other-brokers.ts'
-import type { Replication } from '../replication/replication.ts'
-import type { ReconcileRules } from './cluster-reconciler.ts'
-import type { QuorumNetwork } from './quorum-network.ts'
+import type { MetadataQuorum } from '../controller/quorum/metadata-quorum.ts'
+import type { MetadataStore } from '../controller/quorum/metadata-store.ts'
+import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import type { QuorumNetwork } from '../controller/quorum/quorum-network.ts'
+import type { Replication } from '../replica/replication/replication.ts'
+import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
 
 /** This broker's copy of the metadata, and its controller, which is active only while it leads the quorum. */
 export interface LocalMetadata {

@@ -1,7 +1,7 @@
 // A cluster of one broker without an inter-broker listener. Imports none of the network code.
 import type { Clock } from '@streambus/base'
-import { QuorumAdmin } from '../controller/quorum-admin.ts'
-import { NO_OTHER_BROKERS } from '../inter-broker/other-brokers.ts'
+import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import { NO_OTHER_BROKERS } from '../rpc/other-brokers.ts'
 import type { Peers } from './peers.ts'
 
 export function singleBroker(clock: Clock): Peers {

@@ -1,8 +1,8 @@
 // Derives the partition changes that follow when a broker registers, is fenced or unfenced, or shuts down.
 import { mark } from '@streambus/base'
-import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
+import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
 import { changed, type Electorate, elect, withMinInSync } from './election.ts'
 
 export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {

@@ -1,10 +1,10 @@
 // The controller's commands for brokers, leaders and replicas.
 import { type ErrorName, Errors } from '@streambus/protocol'
-import type { LogReport } from '../inter-broker/log-report.ts'
-import { LOG_COMPARISON_VERSION } from '../inter-broker/table.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
 import { raiseProblem } from '../metadata/protocol-version.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
+import type { LogReport } from '../rpc/log-report.ts'
+import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
 import { alterInSync, type IsrChangeRequest } from './alter-partition.ts'
 import {
   type BrokerChange,

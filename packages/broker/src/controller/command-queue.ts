@@ -1,14 +1,14 @@
 // Executes the active controller's commands, one at a time.
 import type { Clock } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import { metadataLevelOf } from '../inter-broker/table.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import { type MetadataRecord, versionNeededBy } from '../metadata/records.ts'
+import { metadataLevelOf } from '../rpc/table.ts'
 import { type ControllerEvent, type ControllerProbe, SILENT_CONTROLLER_PROBE } from './controller-probe.ts'
-import type { MetadataStore } from './metadata-store.ts'
-import { type MetadataDecider, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
 import { findViolation, type Violation } from './partition-invariants.ts'
+import type { MetadataStore } from './quorum/metadata-store.ts'
+import { type MetadataDecider, type MetadataStream, ProposalRefused } from './quorum/metadata-stream.ts'
 
 /** A rejected command: Kafka's error code and a message. */
 export interface Refusal {

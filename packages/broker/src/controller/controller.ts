@@ -10,9 +10,9 @@ import { randomUuid } from '../metadata/uuid.ts'
 import { AutoCreation } from './auto-creation.ts'
 import { type CommandQueue, type Decide, type Refusal, refuse } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
-import type { ImageListener, MetadataStore } from './metadata-store.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
+import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
 
 export type { Refusal } from './command-queue.ts'
 

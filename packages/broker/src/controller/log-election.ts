@@ -1,8 +1,8 @@
 // Elects a leader for a partition without a running ISR member, by comparing the logs of its replicas (after KIP-966).
 
 import { mark } from '@streambus/base'
-import type { LogReport } from '../inter-broker/log-report.ts'
 import type { PartitionImage } from '../metadata/image.ts'
+import type { LogReport } from '../rpc/log-report.ts'
 import { changed } from './election.ts'
 
 export interface LogElection {

@@ -1,7 +1,7 @@
 // Tracks recently unfenced brokers, which elections avoid while clients may still be in reconnect backoff.
 import type { Clock } from '@streambus/base'
 import type { MetadataImage } from '../metadata/image.ts'
-import type { MetadataStore } from './metadata-store.ts'
+import type { MetadataStore } from './quorum/metadata-store.ts'
 
 /** Clients back off exponentially from an unreachable broker: librdkafka waits up to 10 s before it reconnects. */
 const CLIENT_BACKOFF_MS_MAX = 12_000

@@ -3,6 +3,7 @@
 // zstd. v8: record errors. v9: flexible. v10: who leads instead. v11: TRANSACTION_ABORTABLE.
 // v12: partitions join their transaction by themselves (KIP-890). v13: topic ids instead of names.
 import type { Clock } from '@streambus/base'
+import { slicedResult } from '@streambus/base/scheduling'
 import {
   type ErrorName,
   Errors,
@@ -22,15 +23,14 @@ import {
 } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import type { SchemaRules } from '../config/topic.ts'
-import type { ProduceResult } from '../data-access/local-writer.ts'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
-import type { NotLed } from '../partition/commit-queue.ts'
-import type { Appended, Leadership } from '../partition/leadership.ts'
-import type { PartitionProbe } from '../partition/partition-probe.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import type { Replica } from '../partition/replica.ts'
-import { slicedResult } from '../scheduling/time-slices.ts'
+import type { ProduceResult } from '../partition-access/local-writer.ts'
+import type { NotLed } from '../replica/commit-queue.ts'
+import type { Appended, Leadership } from '../replica/leadership.ts'
+import type { PartitionProbe } from '../replica/partition-probe.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { OPEN_ACCESS } from '../security/access.ts'
 import { isMoved, type LeaderName, type TellLeaders, whenHeard } from './current-leaders.ts'
 import { type Answer, type Handler, type RequestContext, Unanswered } from './handler.ts'

@@ -3,6 +3,7 @@
 // (-6).
 
 import type { Clock } from '@streambus/base'
+import { resultSoon } from '@streambus/base/scheduling'
 import {
   Errors,
   type Input,
@@ -11,20 +12,13 @@ import {
   listOffsetsApi
 } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
-import {
-  epochAt,
-  offsetForTimestamp,
-  offsetOfMaxTimestamp,
-  remoteRange,
-  whenLoaded
-} from '../partition/across-tiers.ts'
-import { untilAllCommitted } from '../partition/all-committed.ts'
-import { DEBUGGING_REPLICA_ID, type FollowerReader } from '../partition/follower-reader.ts'
-import { Leadership } from '../partition/leadership.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import { RemoteMiss } from '../partition/remote-tier.ts'
-import type { Isolation, Replica } from '../partition/replica.ts'
-import { resultSoon } from '../scheduling/time-slices.ts'
+import { epochAt, offsetForTimestamp, offsetOfMaxTimestamp, remoteRange, whenLoaded } from '../replica/across-tiers.ts'
+import { untilAllCommitted } from '../replica/all-committed.ts'
+import { DEBUGGING_REPLICA_ID, type FollowerReader } from '../replica/follower-reader.ts'
+import { Leadership } from '../replica/leadership.ts'
+import { RemoteMiss } from '../replica/remote-tier.ts'
+import type { Isolation, Replica } from '../replica/replica.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Access } from '../security/access.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'

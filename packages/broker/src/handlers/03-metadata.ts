@@ -17,12 +17,12 @@ import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { ToldBrokers } from './advertised-brokers.ts'
 import { clusterOperations, operationsOn } from './authorized-operations.ts'
 import { addressOf } from './broker-address.ts'
 import type { Answer, Handler, RequestContext } from './handler.ts'
 import { missingTopicError } from './missing-topic.ts'
 import { encodedInTurns, oneByOne } from './one-by-one.ts'
-import { ToldBrokers } from './told-brokers.ts'
 
 type TopicAnswer = Input<MetadataResponse>['topics'][number]
 type TopicRequest = NonNullable<MetadataRequest['topics']>[number]

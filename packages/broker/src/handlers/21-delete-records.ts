@@ -1,6 +1,7 @@
 // Handles DeleteRecords v0–2: deletes the records of a partition that lie before a given offset. Moves log starts;
 // offset −1 is the high watermark. Responds when every replica that can be elected has the new log start (KIP-107).
 import { type Clock, DiskError, type DiskWork } from '@streambus/base'
+import { inStep } from '@streambus/base/scheduling'
 import {
   type DeleteRecordsRequest,
   type DeleteRecordsResponse,
@@ -10,10 +11,9 @@ import {
   type Input
 } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
-import { untilAllCommitted } from '../partition/all-committed.ts'
-import type { Leadership } from '../partition/leadership.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import { inStep } from '../scheduling/time-slices.ts'
+import { untilAllCommitted } from '../replica/all-committed.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'
 import { needsTrim, type TrimController, trimRemoteLogs } from './trim-remote-logs.ts'

@@ -2,7 +2,7 @@
 // v3: a producer that goes on names its id and epoch (KIP-360). v4: PRODUCER_FENCED instead of
 // INVALID_PRODUCER_EPOCH.
 import { Errors, type InitProducerIdRequest, type InitProducerIdResponse, initProducerIdApi } from '@streambus/protocol'
-import { ProposalRefused } from '../controller/metadata-stream.ts'
+import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import type { ProducerIds } from '../coordinator/transaction/producer-ids.ts'
 import type { ProducerName } from '../coordinator/transaction/transaction.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'

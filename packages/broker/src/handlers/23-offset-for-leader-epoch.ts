@@ -9,9 +9,9 @@ import {
   type OffsetForLeaderEpochResponse,
   offsetForLeaderEpochApi
 } from '@streambus/protocol'
-import { epochEnd, whenLoaded } from '../partition/across-tiers.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import { RemoteMiss } from '../partition/remote-tier.ts'
+import { epochEnd, whenLoaded } from '../replica/across-tiers.ts'
+import { RemoteMiss } from '../replica/remote-tier.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Access } from '../security/access.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'

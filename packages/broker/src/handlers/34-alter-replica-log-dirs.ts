@@ -8,7 +8,7 @@ import {
   Errors
 } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { ReplicaMover } from '../partition/replica-mover.ts'
+import type { ReplicaMover } from '../replica/replica-mover.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { LogDirView } from './35-describe-log-dirs.ts'
 import type { Handler } from './handler.ts'

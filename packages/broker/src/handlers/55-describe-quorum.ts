@@ -6,7 +6,7 @@ import {
   Errors,
   type Input
 } from '@streambus/protocol'
-import type { MemberProgress, QuorumAdmin, QuorumDescription } from '../controller/quorum-admin.ts'
+import type { MemberProgress, QuorumAdmin, QuorumDescription } from '../controller/quorum/quorum-admin.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { addressOf } from './broker-address.ts'

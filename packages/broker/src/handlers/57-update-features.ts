@@ -3,7 +3,7 @@
 import { Errors, type UpdateFeaturesRequest, type UpdateFeaturesResponse, updateFeaturesApi } from '@streambus/protocol'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
-import { metadataLevelOf, SHARE_GROUP_VERSION } from '../inter-broker/table.ts'
+import { metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { FEATURES, levelOf, METADATA, SHARE, TRANSACTIONS, type Versions } from './features.ts'
 import type { Handler } from './handler.ts'

@@ -8,7 +8,7 @@ import {
   Errors,
   type Input
 } from '@streambus/protocol'
-import type { PartitionSet } from '../partition/partition-set.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Handler } from './handler.ts'
 import { encodedInTurns, oneByOne } from './one-by-one.ts'
 

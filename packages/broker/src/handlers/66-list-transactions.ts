@@ -1,6 +1,7 @@
 // Handles ListTransactions v0–2: lists the transactional ids of this coordinator, by state and producer. v1: by the age
 // of their last transaction. v2: by a pattern that the whole id has to match.
 import type { Clock } from '@streambus/base'
+import { slicedResult } from '@streambus/base/scheduling'
 import {
   Errors,
   type ListTransactionsRequest,
@@ -10,7 +11,6 @@ import {
 import { loadPatternCompiler } from '../coordinator/group/consumer/subscription-regex.ts'
 import { isTransactionState, type Transaction } from '../coordinator/transaction/transaction.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
-import { slicedResult } from '../scheduling/time-slices.ts'
 import type { Handler } from './handler.ts'
 import { encodedInTurns } from './one-by-one.ts'
 import { transactionErrorOf } from './transaction-error.ts'

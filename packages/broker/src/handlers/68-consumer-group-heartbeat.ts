@@ -8,7 +8,7 @@ import {
 } from '@streambus/protocol'
 import { fromList, toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { Handler } from './handler.ts'
 import { memberHost } from './member-host.ts'
 

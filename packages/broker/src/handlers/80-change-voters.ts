@@ -8,7 +8,7 @@ import {
   type RemoveRaftVoterResponse,
   removeRaftVoterApi
 } from '@streambus/protocol'
-import type { QuorumAdmin, VoterChange } from '../controller/quorum-admin.ts'
+import type { QuorumAdmin, VoterChange } from '../controller/quorum/quorum-admin.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { AnyHandler, Handler, RequestContext } from './handler.ts'

@@ -8,10 +8,10 @@ import {
   ZERO_UUID
 } from '@streambus/protocol'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { asOutcome } from '../data-access/access-error.ts'
-import type { PartitionReader } from '../data-access/partition-reader.ts'
-import type { ShareProgress } from '../inter-broker/share-state.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import { asOutcome } from '../partition-access/access-error.ts'
+import type { PartitionReader } from '../partition-access/partition-reader.ts'
+import type { ShareProgress } from '../rpc/share-state.ts'
 import type { Access } from '../security/access.ts'
 import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './group-errors.ts'
 import type { Handler } from './handler.ts'

@@ -1,6 +1,6 @@
 // Confirms that this broker still leads partitions before it reports that their logs lack something.
 import { Errors } from '@streambus/protocol'
-import type { Leadership } from '../partition/leadership.ts'
+import type { Leadership } from '../replica/leadership.ts'
 
 /** A partition's response that is only true if `leader` has not been replaced. */
 export interface Unconfirmed {

@@ -1,5 +1,5 @@
 // The feature flags that clients and tools see, and the levels that this broker supports.
-import { LATEST_VERSION, metadataLevelOf, SHARE_GROUP_VERSION } from '../inter-broker/table.ts'
+import { LATEST_VERSION, metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
 
 /** A part of the protocol that a cluster as a whole uses at one level, or not at all (KIP-584). */
 export interface Feature {

@@ -1,6 +1,6 @@
 // The error code and message of a group, topic or partition in the responses of DeleteGroups and the share group APIs.
 import { type ErrorName, Errors } from '@streambus/protocol'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
 
 export interface ErrorFields {
   readonly errorCode: number

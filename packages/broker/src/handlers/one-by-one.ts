@@ -1,7 +1,7 @@
 // Processes many items of one request in short slices, so that other connections are served in between.
 import type { Clock } from '@streambus/base'
+import { runSliced, slicedResult, turnKeeper } from '@streambus/base/scheduling'
 import { encodeResponseBody, type Input, type MessageCodec } from '@streambus/protocol'
-import { runSliced, slicedResult, turnKeeper } from '../scheduling/time-slices.ts'
 import { Encoded } from './handler.ts'
 
 /** Time budget per event loop turn. */

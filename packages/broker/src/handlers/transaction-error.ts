@@ -1,8 +1,8 @@
 // Chooses the error code that a transactional producer gets when its coordinator rejects a request.
 import type { ErrorName } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
-import { ProposalRefused } from '../controller/metadata-stream.ts'
-import { CoordinatorError } from '../inter-broker/coordinator-error.ts'
+import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
 
 /** `isFencedKnown`: older versions have INVALID_PRODUCER_EPOCH for it. Throws what is no refusal: a bug. */
 export function transactionErrorOf(error: unknown, { isFencedKnown }: { readonly isFencedKnown: boolean }): ErrorName {

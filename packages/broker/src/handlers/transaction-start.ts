@@ -3,7 +3,7 @@ import { isTransactional, readBaseSequence, readProducerEpoch, readProducerId } 
 import { AppendRefused } from '@streambus/storage-log'
 import type { ProducerName } from '../coordinator/transaction/transaction.ts'
 import type { TransactionStarts } from '../coordinator/transaction/transaction-starts.ts'
-import type { Replica } from '../partition/replica.ts'
+import type { Replica } from '../replica/replica.ts'
 
 /** From here on partitions join their transaction by themselves (KIP-890). */
 const IMPLICIT_SINCE = 12

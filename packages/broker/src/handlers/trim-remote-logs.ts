@@ -2,8 +2,8 @@
 import type { ErrorName } from '@streambus/protocol'
 import type { Commands } from '../controller/controller.ts'
 import { changeRemoteLogs, type RemoteChange } from '../controller/remote-commands.ts'
-import type { Leadership } from '../partition/leadership.ts'
-import type { Replica } from '../partition/replica.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { Replica } from '../replica/replica.ts'
 
 export type TrimController = Pick<Commands, 'image' | 'execute' | 'applied'>
 

@@ -1,5 +1,5 @@
 // Decides when the cluster's inter-broker protocol version may be raised, and when it should be.
-import { LOG_COMPARISON_VERSION, metadataLevelOf } from '../inter-broker/table.ts'
+import { LOG_COMPARISON_VERSION, metadataLevelOf } from '../rpc/table.ts'
 import type { MetadataImage } from './image.ts'
 
 /** Why the cluster cannot move to `version`; null if it can. Brokers that are down count: they could not restart. */

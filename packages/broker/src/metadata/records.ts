@@ -2,7 +2,7 @@
 // `streambus` package can bundle them and needs no install script.
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
-import type { Shape } from '../inter-broker/shape.ts'
+import type { Shape } from '../rpc/shape.ts'
 import {
   isRecordType,
   LATEST_VERSION,
@@ -10,7 +10,7 @@ import {
   metadataRecord,
   RECORDS,
   SUBJECT_ACL_VERSION
-} from '../inter-broker/table.ts'
+} from '../rpc/table.ts'
 import type { AclRule } from '../security/acl/rule.ts'
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'

@@ -51,7 +51,7 @@ export interface RemoteStoreRecord {
   readonly storeId: string
   /** The time of the latest complete cut in this store. */
   readonly lastCutMs?: number
-  /** That cut has expired while the backup was off. Its time stays, for `remote/stale-copy.ts`. */
+  /** That cut has expired while the backup was off. Its time stays, for `tiered/stale-copy.ts`. */
   readonly isCutExpired?: boolean
 }
 

@@ -1,5 +1,5 @@
 // Interface through which connections report traffic and errors to the metrics.
-import type { NetworkErrorReason, OrderlyEnd } from '../pipeline/exchange.ts'
+import type { NetworkErrorReason, OrderlyEnd } from './pipeline/exchange.ts'
 
 export type RejectReason = 'connections-max' | 'connections-per-ip' | 'memory' | 'descriptors'
 

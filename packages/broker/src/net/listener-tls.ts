@@ -8,7 +8,7 @@ import { ANONYMOUS } from '../security/session.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { certificatesIn, readMaterial, TlsProblem } from '../security/tls/material.ts'
 import { principalMapper } from '../security/tls/principal-mapping.ts'
-import type { HandshakeProbe } from './door.ts'
+import type { HandshakeProbe } from './acceptor.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from './tls-acceptor.ts'
 import type { Expiries } from './tls-probe.ts'
 

@@ -2,9 +2,9 @@
 import type net from 'node:net'
 import { AssertionError } from '@streambus/base'
 import type { MessagePart } from '@streambus/protocol'
-import type { Exchange, NetworkErrorReason, RequestName, SentListener } from '../pipeline/exchange.ts'
-import type { RequestClock } from '../pipeline/request-clock.ts'
 import { PieceWriter } from './piece-writer.ts'
+import type { Exchange, NetworkErrorReason, RequestName, SentListener } from './pipeline/exchange.ts'
+import type { RequestClock } from './pipeline/request-clock.ts'
 import { ANSWER_BYTES_MIN, type AnswerHolder, type ResponseMemoryLimit } from './response-memory-limit.ts'
 import type { Turns } from './turns.ts'
 

@@ -1,7 +1,7 @@
 // Sends a large response piece by piece, and reads each piece only when the client has taken the last.
 import type net from 'node:net'
 import type { MessagePart } from '@streambus/protocol'
-import type { RequestClock } from '../pipeline/request-clock.ts'
+import type { RequestClock } from './pipeline/request-clock.ts'
 import type { Turns } from './turns.ts'
 
 export interface PieceWriterOptions {

@@ -1,5 +1,5 @@
 // The interface through which a TLS listener reports its handshakes and certificates.
-import type { HandshakeProbe } from './door.ts'
+import type { HandshakeProbe } from './acceptor.ts'
 
 /** When the first certificate of each kind expires, in Unix milliseconds; null: there is none. */
 export interface Expiries {

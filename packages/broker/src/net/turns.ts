@@ -1,6 +1,6 @@
 // Divides the time of the event loop among connections, so that a busy one does not delay the others.
 import type { Clock } from '@streambus/base'
-import { afterTurn } from '../scheduling/after-turn.ts'
+import { afterTurn } from '@streambus/base/scheduling'
 
 /** What one connection may do before others have their turn; and all that wait, together, as long as it can be had. */
 const SLICE_MS_MAX = 4

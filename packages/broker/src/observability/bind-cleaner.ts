@@ -2,8 +2,8 @@
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { CompactionStats } from '@streambus/storage-log'
-import type { CleanerProbe } from '../log-dirs/cleaner/cleaner-probe.ts'
-import type { Leadership } from '../partition/leadership.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { CleanerProbe } from '../replica/log-dirs/cleaner/cleaner-probe.ts'
 import type { Log } from './log.ts'
 
 /** Connects the log cleaner to the metrics and to the operator's log. */

@@ -1,7 +1,7 @@
 // Counts connections, network traffic and network errors in the metrics.
 import type { BrokerMetrics, Counter } from '@streambus/metrics'
 import type { ConnectionProbe, RejectReason } from '../net/connection-probe.ts'
-import type { NetworkErrorReason, OrderlyEnd } from '../pipeline/exchange.ts'
+import type { NetworkErrorReason, OrderlyEnd } from '../net/pipeline/exchange.ts'
 
 // Records, so that a new reason does not compile until it is named here. Each is served at zero from the start.
 const REJECT_REASONS: Record<RejectReason, string> = {

@@ -1,6 +1,6 @@
 // Reports slow, stuck and full disks to the metrics and the log.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { DiskWatchProbe } from '../log-dirs/disk-watch.ts'
+import type { DiskWatchProbe } from '../replica/log-dirs/disk-watch.ts'
 import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 

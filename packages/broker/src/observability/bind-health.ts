@@ -1,6 +1,6 @@
 // Shows the results of the health checks as metrics, and runs the checks before each scrape.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { BrokerView } from '../view/broker-view.ts'
+import type { BrokerView } from '../cluster-view/broker-view.ts'
 import { isReady } from './readiness.ts'
 
 const STATE_NUMBERS = { ok: 1, warning: 0.5, degraded: 0.5, error: 0 } as const

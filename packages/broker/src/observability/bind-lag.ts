@@ -1,9 +1,9 @@
 // Updates the lag metrics of all consumer groups before each scrape.
 import type { Clock } from '@streambus/base'
+import { runSliced } from '@streambus/base/scheduling'
 import type { BrokerMetrics, SeriesBudget } from '@streambus/metrics'
-import { runSliced } from '../scheduling/time-slices.ts'
-import type { BrokerView } from '../view/broker-view.ts'
-import type { GroupLagView } from '../view/lag/lag-view.ts'
+import type { BrokerView } from '../cluster-view/broker-view.ts'
+import type { GroupLagView } from '../cluster-view/lag/lag-view.ts'
 import { LagSeries } from './lag-series.ts'
 
 const SLICE_MS = 5

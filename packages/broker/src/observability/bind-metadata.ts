@@ -1,9 +1,9 @@
 // Reports controller commands and the state of the metadata log to the metrics.
 import type { BrokerMetrics, Histogram } from '@streambus/metrics'
 import type { LogProbe } from '@streambus/storage-log'
+import type { BrokerView } from '../cluster-view/broker-view.ts'
 import type { ControllerEvent, ControllerProbe, ElectionType } from '../controller/controller-probe.ts'
-import type { QuorumProbe } from '../controller/metadata-quorum.ts'
-import type { BrokerView } from '../view/broker-view.ts'
+import type { QuorumProbe } from '../controller/quorum/metadata-quorum.ts'
 import type { Log } from './log.ts'
 
 /** The `group` label: the metadata quorum is the only Raft group. */

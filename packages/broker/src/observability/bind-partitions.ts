@@ -2,7 +2,7 @@
 import type { BrokerMetrics, Cells, Counter } from '@streambus/metrics'
 import type { ErrorName } from '@streambus/protocol'
 import { CODEC_NAMES } from '@streambus/protocol/records'
-import type { PartitionProbe, TopicProbe } from '../partition/partition-probe.ts'
+import type { PartitionProbe, TopicProbe } from '../replica/partition-probe.ts'
 import { type TopicCells, TopicSeries } from './topic-series.ts'
 import type { TopicSlots } from './topic-slots.ts'
 

@@ -1,8 +1,8 @@
 // Reports the events of the share partitions that this broker leads to the metrics and the log.
 import type { Clock } from '@streambus/base'
 import { type BrokerMetrics, type Cells, OVERFLOW_LABEL } from '@streambus/metrics'
+import { type JobTotals, NO_TOTALS } from '../cluster-view/queues/queue-view.ts'
 import type { JobOutcome, QueueName, QueueProbe, RetryCause, ShareProbe } from '../share/share-probe.ts'
-import { type JobTotals, NO_TOTALS } from '../view/queues/queue-view.ts'
 import { clientText, type Log, type LogFields, type LogLevel } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 

@@ -7,8 +7,8 @@ import {
   OVERFLOW_LABEL,
   type SeriesBudget
 } from '@streambus/metrics'
-import type { BrokerView } from '../view/broker-view.ts'
-import type { QueueView } from '../view/queues/queue-view.ts'
+import type { BrokerView } from '../cluster-view/broker-view.ts'
+import type { QueueView } from '../cluster-view/queues/queue-view.ts'
 import type { LagGauge } from './lag-gauges.ts'
 import { figuresOf, QUEUE_GAUGES, QUEUE_TOPIC_GAUGES, queueTopicsOf } from './queue-gauges.ts'
 

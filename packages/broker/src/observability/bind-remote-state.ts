@@ -1,7 +1,7 @@
 // Updates the gauges of the object store, the tiered topics and the continuous backup at each scrape.
 import { type BrokerMetrics, type Cells, OVERFLOW_LABEL } from '@streambus/metrics'
-import type { BrokerView } from '../view/broker-view.ts'
-import type { RemoteLogView, RemoteView } from '../view/remote-view.ts'
+import type { BrokerView } from '../cluster-view/broker-view.ts'
+import type { RemoteLogView, RemoteView } from '../cluster-view/remote-view.ts'
 import { REMOTE_TOPIC_GAUGES } from './remote-gauges.ts'
 import type { TopicSlots } from './topic-slots.ts'
 

@@ -1,8 +1,8 @@
 // Reports the work of tiered storage and the continuous backup to the metrics, the log and the broker's view.
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { StoreError, StoreRequest } from '@streambus/tiered-storage'
-import type { ProbedPartition, RemoteProbe } from '../remote/remote-probe.ts'
-import type { StoreView } from '../view/remote-view.ts'
+import type { StoreView } from '../cluster-view/remote-view.ts'
+import type { ProbedPartition, RemoteProbe } from '../tiered/remote-probe.ts'
 import { backendOf } from './bind-remote-state.ts'
 import type { Log, LogFields, LogLevel } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'

@@ -1,6 +1,6 @@
 // Shows as metrics how many partitions this broker leads and how many lack replicas.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { BrokerView } from '../view/broker-view.ts'
+import type { BrokerView } from '../cluster-view/broker-view.ts'
 
 /** Shows, before each scrape, how the replicas stand as far as the metadata tells. */
 export function bindReplicas(metrics: BrokerMetrics, view: Pick<BrokerView, 'replicas' | 'offlinePartitions'>): void {

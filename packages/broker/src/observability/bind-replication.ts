@@ -1,6 +1,6 @@
 // Reports replication between brokers, and what the members of the quorum say, to the metrics.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../partition/replication-probe.ts'
+import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../replica/replication-probe.ts'
 
 const GROUP = 'metadata'
 

@@ -2,7 +2,7 @@
 import { assert } from '@streambus/base'
 import type { BrokerMetrics, Counter, Gauge, Histogram } from '@streambus/metrics'
 import type { FieldSpec } from '@streambus/protocol'
-import type { ParseErrorReason, RequestProbe, RequestTrack } from '../pipeline/request-probe.ts'
+import type { ParseErrorReason, RequestProbe, RequestTrack } from '../net/pipeline/request-probe.ts'
 import type { WaitOperation, WaitProbe } from './bind-waits.ts'
 import { classOf, type ErrorClass } from './error-class.ts'
 import { compileErrorWalk, type ErrorWalk } from './error-walk.ts'

@@ -1,6 +1,6 @@
 // Reports jumps of the system clock that affect retention to the metrics and the log.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { ClockStep, RetentionClockProbe } from '../partition/retention-clock.ts'
+import type { ClockStep, RetentionClockProbe } from '../replica/retention-clock.ts'
 import type { Log } from './log.ts'
 
 const MESSAGES: Readonly<Record<ClockStep, string>> = {

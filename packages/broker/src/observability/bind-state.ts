@@ -1,7 +1,7 @@
 // Updates metrics about the broker's status, cluster, recovery and storage before each scrape.
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics, Cells } from '@streambus/metrics'
-import type { BrokerStatus, BrokerView, LogDirectoryView } from '../view/broker-view.ts'
+import type { BrokerStatus, BrokerView, LogDirectoryView } from '../cluster-view/broker-view.ts'
 
 /** The numbers of the states in `streambus_broker_status`. */
 const STATUS_NUMBERS: Record<BrokerStatus, number> = { stopped: 0, starting: 1, running: 2, stopping: 3 }

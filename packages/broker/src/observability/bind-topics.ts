@@ -1,8 +1,8 @@
 // Updates the metrics of all topics and partitions before each scrape.
 import type { Clock } from '@streambus/base'
+import { runSliced } from '@streambus/base/scheduling'
 import type { BrokerMetrics, SeriesBudget } from '@streambus/metrics'
-import { runSliced } from '../scheduling/time-slices.ts'
-import type { BrokerView } from '../view/broker-view.ts'
+import type { BrokerView } from '../cluster-view/broker-view.ts'
 import { PartitionSeries } from './partition-series.ts'
 import { foldTopic } from './topic-series.ts'
 import type { TopicSlots } from './topic-slots.ts'

@@ -1,7 +1,7 @@
 // Defines the lag metrics of consumer groups, and how each value is calculated.
 import type { Cells, Family, Gauge, MetricKey } from '@streambus/metrics'
-import type { LagStatus } from '../view/lag/burrow.ts'
-import { type GroupLagView, type LagSum, type PartitionLagView, sumOf } from '../view/lag/lag-view.ts'
+import type { LagStatus } from '../cluster-view/lag/burrow.ts'
+import { type GroupLagView, type LagSum, type PartitionLagView, sumOf } from '../cluster-view/lag/lag-view.ts'
 
 type GaugeFamily = {
   [Key in MetricKey]: Cells[Key] extends Family<Gauge, infer _> ? Key : never

@@ -1,7 +1,7 @@
 // Updates the lag metrics of consumer groups, and combines groups beyond the limit as `__other__`.
 import { type Cells, type Family, type Gauge, OVERFLOW_LABEL } from '@streambus/metrics'
-import { worstOf } from '../view/lag/burrow.ts'
-import type { GroupLagView } from '../view/lag/lag-view.ts'
+import { worstOf } from '../cluster-view/lag/burrow.ts'
+import type { GroupLagView } from '../cluster-view/lag/lag-view.ts'
 import {
   GROUP_GAUGES,
   GROUP_PARTITION_GAUGES,

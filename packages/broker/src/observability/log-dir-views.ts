@@ -2,12 +2,12 @@
 import { resolve } from 'node:path'
 import { Errors } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
+import type { LogDirectoryView } from '../cluster-view/broker-view.ts'
 import type { LogDirPartition, LogDirView } from '../handlers/35-describe-log-dirs.ts'
-import type { PartitionSet } from '../partition/partition-set.ts'
-import type { Replica } from '../partition/replica.ts'
-import type { ReplicaMover } from '../partition/replica-mover.ts'
-import type { DirectorySwitch } from '../partition/switch-directory.ts'
-import type { LogDirectoryView } from '../view/broker-view.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { ReplicaMover } from '../replica/replica-mover.ts'
+import type { DirectorySwitch } from '../replica/switch-directory.ts'
 
 /** Paths are absolute, as in Kafka. `views` has the entries of `directories` in order, followed by the offline ones. */
 export function logDirViews(

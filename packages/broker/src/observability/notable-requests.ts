@@ -1,7 +1,7 @@
 // Writes log lines and traces for slow and failed requests, and traces a sample of all others.
 import type { Prng } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
-import type { RequestProbe, RequestTrack, Surplus } from '../pipeline/request-probe.ts'
+import type { RequestProbe, RequestTrack, Surplus } from '../net/pipeline/request-probe.ts'
 import { RatioSampler } from './ratio-sampler.ts'
 import type { RequestLines } from './request-lines.ts'
 import { ownMsOf, type Phase, type PhaseSpan, phasesOf, restPhaseOf } from './request-phases.ts'

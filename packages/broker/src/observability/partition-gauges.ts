@@ -1,6 +1,6 @@
 // Defines the metrics of topics and partitions, and how each value is calculated.
 import type { Cells, Gauge, MetricKey } from '@streambus/metrics'
-import type { PartitionView, TopicView } from '../view/broker-view.ts'
+import type { PartitionView, TopicView } from '../cluster-view/broker-view.ts'
 
 /** The metrics that are gauges with these labels. */
 type GaugeWith<Arity extends readonly string[]> = {

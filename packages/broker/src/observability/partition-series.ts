@@ -1,6 +1,6 @@
 // Updates the metrics of topics and partitions, and combines those beyond the limit as `__other__`.
 import { type Cells, type Family, type Gauge, OVERFLOW_LABEL } from '@streambus/metrics'
-import type { PartitionView, TopicView } from '../view/broker-view.ts'
+import type { PartitionView, TopicView } from '../cluster-view/broker-view.ts'
 import { PARTITION_GAUGES, Rest, sumsOf, TOPIC_GAUGES, type TopicSums } from './partition-gauges.ts'
 import type { TopicSlots } from './topic-slots.ts'
 

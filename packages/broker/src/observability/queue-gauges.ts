@@ -1,5 +1,5 @@
 // Defines the gauges of job queues (share groups), and how each value is calculated.
-import { type JobCounts, type QueueSum, type QueueView, queueSum } from '../view/queues/queue-view.ts'
+import { type JobCounts, type QueueSum, type QueueView, queueSum } from '../cluster-view/queues/queue-view.ts'
 import { ifKnown, type LagGauge } from './lag-gauges.ts'
 
 const STATES = Object.entries({

@@ -1,5 +1,5 @@
 // Decides whether the broker is ready for clients, for /ready and for the metric of the same meaning.
-import type { BrokerView } from '../view/broker-view.ts'
+import type { BrokerView } from '../cluster-view/broker-view.ts'
 
 /**
  * Whether clients are sent here: not before the start is complete, not from the request to stop on, and not while none

@@ -1,5 +1,5 @@
 // Defines the gauges of tiered topics, and how each value is calculated.
-import { type RemoteLogView, totalLag, totalSize } from '../view/remote-view.ts'
+import { type RemoteLogView, totalLag, totalSize } from '../cluster-view/remote-view.ts'
 
 type Logs = readonly RemoteLogView[]
 

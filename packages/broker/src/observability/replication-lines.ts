@@ -1,8 +1,8 @@
 // Writes to the log what a person may want to know of replication.
 import type { ControllerEvent } from '../controller/controller-probe.ts'
 import type { Violation } from '../controller/partition-invariants.ts'
-import type { Replica } from '../partition/replica.ts'
-import type { ReplicationEvents } from '../replication/replication.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ReplicationEvents } from '../replica/replication/replication.ts'
 import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 

@@ -1,5 +1,5 @@
 // Logs slow and failed requests, and every request at level debug.
-import type { RequestTrack, Surplus } from '../pipeline/request-probe.ts'
+import type { RequestTrack, Surplus } from '../net/pipeline/request-probe.ts'
 import { clientText, type Log, type LogLevel } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 import type { PhaseSpan } from './request-phases.ts'

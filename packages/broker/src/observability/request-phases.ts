@@ -1,5 +1,5 @@
 // Splits a request's time into phases (queue, handler, commit, waiting, sending) for metrics and traces.
-import type { RequestTrack } from '../pipeline/request-probe.ts'
+import type { RequestTrack } from '../net/pipeline/request-probe.ts'
 
 /**
  * Parts of a request's time. queue: until its turn on the connection came; local: the handler's own work; commit: until

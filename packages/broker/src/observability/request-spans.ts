@@ -1,5 +1,5 @@
 // Builds the trace spans of a finished request: one for the request and one for each phase.
-import type { RequestTrack } from '../pipeline/request-probe.ts'
+import type { RequestTrack } from '../net/pipeline/request-probe.ts'
 import type { PhaseSpan } from './request-phases.ts'
 import type { TraceContext } from './trace-context.ts'
 

@@ -1,7 +1,7 @@
 // Sets up everything that observes requests: metrics, the slow-request log and traces.
 import type { Clock, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
-import { type RequestProbe, type RequestTrack, SILENT_REQUEST_PROBE } from '../pipeline/request-probe.ts'
+import { type RequestProbe, type RequestTrack, SILENT_REQUEST_PROBE } from '../net/pipeline/request-probe.ts'
 import { apiLabel, bindRequests, isFromBroker, type MeasuredApi, type RequestLimits } from './bind-requests.ts'
 import type { WaitProbe } from './bind-waits.ts'
 import type { Log } from './log.ts'

@@ -3,7 +3,7 @@
 import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
-import { isLoading, whenLoaded } from '../partition/across-tiers.ts'
+import { isLoading, whenLoaded } from '../replica/across-tiers.ts'
 import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
 import type { Job } from './job.ts'
 import type { JobLog } from './job-log.ts'

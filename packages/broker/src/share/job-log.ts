@@ -14,8 +14,8 @@ import {
   walkBatches
 } from '@streambus/protocol/records'
 import { LogCorrupt } from '@streambus/storage-log'
-import { localOffset, readRemote } from '../partition/across-tiers.ts'
-import { deletionRemedy, type Replica } from '../partition/replica.ts'
+import { localOffset, readRemote } from '../replica/across-tiers.ts'
+import { deletionRemedy, type Replica } from '../replica/replica.ts'
 import { firstWhere } from './sorted.ts'
 import type { Window, WindowCache } from './window-cache.ts'
 

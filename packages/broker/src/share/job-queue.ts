@@ -1,7 +1,7 @@
 // The state machine of a share partition: which jobs are ready, locked, waiting or dead. It has no clock and no I/O.
 import type { Prng } from '@streambus/base'
 import type { ShareGroupSettings } from '../config/share-group.ts'
-import type { SharePage } from '../inter-broker/share-state.ts'
+import type { SharePage } from '../rpc/share-state.ts'
 import type { DeathCause } from './dead-letter.ts'
 import type { Job } from './job.ts'
 import { JobTable } from './job-table.ts'

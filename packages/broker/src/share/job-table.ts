@@ -1,6 +1,6 @@
 // The unfinished jobs of a share partition by offset, in the pages in which they are stored.
 import { assert } from '@streambus/base'
-import type { SharePage } from '../inter-broker/share-state.ts'
+import type { SharePage } from '../rpc/share-state.ts'
 import { decodePage, encodePage, type Job, PAGE_JOBS_MAX } from './job.ts'
 import { firstWhere } from './sorted.ts'
 

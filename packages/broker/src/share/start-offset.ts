@@ -1,9 +1,9 @@
 // Decides where a share partition continues after its state is loaded.
 
 import type { ShareGroupSettings } from '../config/share-group.ts'
-import type { ShareProgress } from '../inter-broker/share-state.ts'
-import { epochEnd, offsetForTimestamp } from '../partition/across-tiers.ts'
-import type { Replica } from '../partition/replica.ts'
+import { epochEnd, offsetForTimestamp } from '../replica/across-tiers.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ShareProgress } from '../rpc/share-state.ts'
 
 /** Throws what `isUnreadable` recognizes. */
 export function resumeOffset(replica: Replica, stored: ShareProgress, settings: ShareGroupSettings): number {

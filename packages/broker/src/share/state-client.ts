@@ -1,11 +1,11 @@
 // Loads and writes the state of share partitions on their groups' coordinators, across a failover.
 import type { Clock } from '@streambus/base'
+import { afterTurn } from '@streambus/base/scheduling'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import { DataAccessError, type Outcome } from '../data-access/access-error.ts'
-import { WRITE_TIMEOUT_MS } from '../data-access/cluster-access.ts'
-import type { Route, Router } from '../data-access/router.ts'
-import type { ShareLoad, ShareLoaded, SharePage, ShareWrite } from '../inter-broker/share-state.ts'
-import { afterTurn } from '../scheduling/after-turn.ts'
+import { DataAccessError, type Outcome } from '../partition-access/access-error.ts'
+import { WRITE_TIMEOUT_MS } from '../partition-access/cluster-access.ts'
+import type { Route, Router } from '../partition-access/router.ts'
+import type { ShareLoad, ShareLoaded, SharePage, ShareWrite } from '../rpc/share-state.ts'
 
 /** Writes share the inter-broker connection with Raft. */
 const REQUEST_BYTES_MAX = 512 * 1024

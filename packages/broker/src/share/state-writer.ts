@@ -1,6 +1,6 @@
 // Writes the changes of one share partition to its coordinator, with one write in flight.
-import type { DataAccessError } from '../data-access/access-error.ts'
-import type { SharePartitionId, ShareProgress, ShareWrite } from '../inter-broker/share-state.ts'
+import type { DataAccessError } from '../partition-access/access-error.ts'
+import type { SharePartitionId, ShareProgress, ShareWrite } from '../rpc/share-state.ts'
 import type { JobQueue } from './job-queue.ts'
 import type { StateStore } from './state-client.ts'
 

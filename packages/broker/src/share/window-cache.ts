@@ -1,6 +1,6 @@
 // The recently read batches of all share partitions, within one memory limit.
 import type { IndexedBatch } from '@streambus/protocol/records'
-import type { RemoteBatches } from '../partition/remote-tier.ts'
+import type { RemoteBatches } from '../replica/remote-tier.ts'
 
 const CACHE_BYTES_MAX = 16 * 1024 * 1024
 

@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { CommandRoute } from '../../src/cluster/command-route.ts'
-import { PeerCallFailed } from '../../src/cluster/peer-calls.ts'
+import { PeerCallFailed } from '../../src/rpc/peer-calls.ts'
 import { letRun } from '../completed.ts'
 
 test('when the broker that decides ends, only what may happen twice is asked of the next one', async () => {

@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { ControllerClient, type ControllerClientOptions } from '../../src/cluster/controller-client.ts'
-import { ProposalRefused } from '../../src/controller/metadata-stream.ts'
+import { ProposalRefused } from '../../src/controller/quorum/metadata-stream.ts'
 import { letRun } from '../completed.ts'
 
 const REGISTRATION = { nodeId: 1, host: 'n1', port: 9092, rack: null, isClean: true, clusterId: 'cluster' }

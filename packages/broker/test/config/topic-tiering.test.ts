@@ -3,7 +3,7 @@ import { loadConfig } from '../../src/config/load.ts'
 import type { ConfigValues } from '../../src/config/schema.ts'
 import { topicSettings } from '../../src/config/topic.ts'
 import { MetadataState } from '../../src/metadata/image.ts'
-import { TieringPolicy } from '../../src/wiring/tiering-policy.ts'
+import { TieringPolicy } from '../../src/tiered/tiering-policy.ts'
 import { BROKER_DEFAULTS } from '../bare-broker.ts'
 
 const HOUR_MS = 3_600_000

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { ClusterCommands } from '../../src/controller/cluster-commands.ts'
 import { SILENT_CONTROLLER_PROBE } from '../../src/controller/controller-probe.ts'
-import { LOG_COMPARISON_VERSION } from '../../src/inter-broker/table.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
+import { LOG_COMPARISON_VERSION } from '../../src/rpc/table.ts'
 import { openController, wish } from './harness.ts'
 import { openTopic } from './one-topic.ts'
 

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { alterInSync } from '../../src/controller/alter-partition.ts'
 import { elect } from '../../src/controller/election.ts'
 import { electByLogs, type LogElection } from '../../src/controller/log-election.ts'
-import type { LogCondition, LogReport } from '../../src/inter-broker/log-report.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
+import type { LogCondition, LogReport } from '../../src/rpc/log-report.ts'
 
 /** A log is the leader epoch of each record. Two records are the same if offset and epoch are. */
 type Log = readonly number[]

@@ -5,7 +5,7 @@ import { changeRemoteLogs, claimStore, type RemoteChange, recordCut } from '../.
 import { MetadataState } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { type RemoteSegment, segmentIndexAt } from '../../src/metadata/remote-table.ts'
-import type { LeaderChange } from '../../src/remote/remote-commits.ts'
+import type { LeaderChange } from '../../src/tiered/remote-commits.ts'
 
 const topicId = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const storeId = 'store'

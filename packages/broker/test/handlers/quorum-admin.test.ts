@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { QuorumAdmin } from '../../src/controller/quorum-admin.ts'
+import { QuorumAdmin } from '../../src/controller/quorum/quorum-admin.ts'
 import { describeQuorumHandler } from '../../src/handlers/55-describe-quorum.ts'
 import { unregisterBrokerHandler } from '../../src/handlers/64-unregister-broker.ts'
 import { addRaftVoterHandler, removeRaftVoterHandler } from '../../src/handlers/80-change-voters.ts'

@@ -9,7 +9,7 @@ import {
 } from '@streambus/protocol'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { expect, test } from 'vitest'
-import { RIGHTS, rightsFor, type ServedApi } from '../../src/handlers/rights.ts'
+import { RIGHTS, rightsFor, type ServedApi } from '../../src/handlers/required-acls.ts'
 import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES } from '../../src/security/acl/terms.ts'
 import { APIS, codesFor, codesIn, DENIALS, questionsOf, REQUESTS } from './rights-questions.ts'
 

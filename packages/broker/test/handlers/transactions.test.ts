@@ -15,8 +15,8 @@ import {
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { describe, expect, test, vi } from 'vitest'
-import { CoordinatorError } from '../../src/inter-broker/coordinator-error.ts'
 import { classOf } from '../../src/observability/error-class.ts'
+import { CoordinatorError } from '../../src/rpc/coordinator-error.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane, valuesIn } from '../data-plane.ts'
 
 interface Producer {

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { hostname } from 'node:os'
 import { expect, test } from 'vitest'
-import type { Exchange, Execute } from '../../src/pipeline/exchange.ts'
-import { RequestClock } from '../../src/pipeline/request-clock.ts'
+import type { Exchange, Execute } from '../../src/net/pipeline/exchange.ts'
+import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { openServerSockets } from '../open-files.ts'
 import { connect, frame, listen, until } from './listening.ts'
 

@@ -8,10 +8,10 @@ import { afterEach } from 'vitest'
 import type { ConnectionProbe } from '../../src/net/connection-probe.ts'
 import { Listener, type ListenerLimits, type ListenerOptions } from '../../src/net/listener.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
+import type { Execute } from '../../src/net/pipeline/exchange.ts'
+import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import { Turns } from '../../src/net/turns.ts'
-import type { Execute } from '../../src/pipeline/exchange.ts'
-import { RequestClock } from '../../src/pipeline/request-clock.ts'
 
 const LIMITS: ListenerLimits = {
   connectionsMax: 100,

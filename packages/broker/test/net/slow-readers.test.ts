@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import type { ByteSource } from '@streambus/base'
 import { expect, test } from 'vitest'
+import type { Execute } from '../../src/net/pipeline/exchange.ts'
+import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { type AnswerHolder, ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
-import type { Execute } from '../../src/pipeline/exchange.ts'
-import { RequestClock } from '../../src/pipeline/request-clock.ts'
 import { ANSWER_BYTES_MAX, connect, frame, listen, until } from './listening.ts'
 
 const PIECE_BYTES = 64 * 1024

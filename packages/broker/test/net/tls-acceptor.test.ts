@@ -5,8 +5,8 @@ import { makeCertificate } from '@streambus/base/certificates'
 import { nodeClock } from '@streambus/base/node'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import type { Execute } from '../../src/net/pipeline/exchange.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from '../../src/net/tls-acceptor.ts'
-import type { Execute } from '../../src/pipeline/exchange.ts'
 import { connect, frame, listen, until } from './listening.ts'
 
 const fromMs = Date.now()

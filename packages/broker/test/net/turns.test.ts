@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Execute } from '../../src/pipeline/exchange.ts'
-import { RequestClock } from '../../src/pipeline/request-clock.ts'
+import type { Execute } from '../../src/net/pipeline/exchange.ts'
+import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { connect, frame, listen } from './listening.ts'
 
 /** Each request takes a millisecond. */

@@ -4,7 +4,7 @@ import type { TransactionState } from '../../src/coordinator/transaction/transac
 import { bindLogLines } from '../../src/observability/bind-log-lines.ts'
 import { bindReplication } from '../../src/observability/bind-replication.ts'
 import { bindTransactions } from '../../src/observability/bind-transactions.ts'
-import type { PeerState } from '../../src/partition/replication-probe.ts'
+import type { PeerState } from '../../src/replica/replication-probe.ts'
 
 test('transactions by state and by how they ended', () => {
   const metrics = createBrokerMetrics()

@@ -1,10 +1,5 @@
 // A fake of the broker state that metrics and health checks read, with values set by the test.
-import { ClassicGroup } from '../../src/coordinator/group/classic/classic-group.ts'
-import { describeClassic } from '../../src/coordinator/group/describe.ts'
-import { GroupTimelines } from '../../src/coordinator/group/timeline.ts'
-import type { HangingTransaction } from '../../src/coordinator/transaction/hanging.ts'
-import type { Transaction } from '../../src/coordinator/transaction/transaction.ts'
-import { INTERNAL_TOPICS } from '../../src/metadata/topic-names.ts'
+
 import type {
   BrokerCounts,
   BrokerStatus,
@@ -20,9 +15,15 @@ import type {
   RecoveryView,
   ReplicaCounts,
   TopicView
-} from '../../src/view/broker-view.ts'
-import { type GroupLagView, sumOf } from '../../src/view/lag/lag-view.ts'
-import type { RemoteView } from '../../src/view/remote-view.ts'
+} from '../../src/cluster-view/broker-view.ts'
+import { type GroupLagView, sumOf } from '../../src/cluster-view/lag/lag-view.ts'
+import type { RemoteView } from '../../src/cluster-view/remote-view.ts'
+import { ClassicGroup } from '../../src/coordinator/group/classic/classic-group.ts'
+import { describeClassic } from '../../src/coordinator/group/describe.ts'
+import { GroupTimelines } from '../../src/coordinator/group/timeline.ts'
+import type { HangingTransaction } from '../../src/coordinator/transaction/hanging.ts'
+import type { Transaction } from '../../src/coordinator/transaction/transaction.ts'
+import { INTERNAL_TOPICS } from '../../src/metadata/topic-names.ts'
 
 /** A view whose answers a test sets. Starts as one healthy broker with nothing in it. */
 export class FakeBrokerView implements BrokerView {

@@ -3,6 +3,7 @@ import { apiByKey, Errors } from '@streambus/protocol'
 import { ManualClock, SeededPrng } from '@streambus/testkit'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import type { RequestTrack } from '../../src/net/pipeline/request-probe.ts'
 import { bindRequests } from '../../src/observability/bind-requests.ts'
 import { bindWaits } from '../../src/observability/bind-waits.ts'
 import { type LogFields, SILENT_LOG } from '../../src/observability/log.ts'
@@ -12,7 +13,6 @@ import { RequestLines } from '../../src/observability/request-lines.ts'
 import { phasesOf } from '../../src/observability/request-phases.ts'
 import type { SpanSpec } from '../../src/observability/request-spans.ts'
 import type { SpanIds, SpanSink } from '../../src/observability/span-exporter.ts'
-import type { RequestTrack } from '../../src/pipeline/request-probe.ts'
 
 const PRODUCE = 0
 const FETCH = 1

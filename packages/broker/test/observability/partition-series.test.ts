@@ -1,12 +1,12 @@
 import { createBrokerMetrics, type Family, type Gauge, OVERFLOW_LABEL, SeriesBudget } from '@streambus/metrics'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import type { TopicView } from '../../src/cluster-view/broker-view.ts'
 import { patternOfSetting } from '../../src/config/name-pattern.ts'
 import { bindTopics } from '../../src/observability/bind-topics.ts'
 import { PARTITION_GAUGES, TOPIC_GAUGES } from '../../src/observability/partition-gauges.ts'
 import { TopicChoice } from '../../src/observability/topic-choice.ts'
 import { TopicSlots } from '../../src/observability/topic-slots.ts'
-import type { TopicView } from '../../src/view/broker-view.ts'
 import { FakeBrokerView, topic } from './fake-broker-view.ts'
 import { ManualClock } from './manual-clock.ts'
 

@@ -2,7 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
 import { replicationLines, uncleanElectionLines } from '../../src/observability/replication-lines.ts'
-import { newReplica } from '../replication/replicas.ts'
+import { newReplica } from '../replica/replication/replicas.ts'
 import { capturedLog } from './captured-log.ts'
 
 test('what contradicts a replica is an error, an unclean election a warning, and a cut is news', () => {

@@ -1,7 +1,7 @@
 import { Errors, fetchApi, produceApi } from '@streambus/protocol'
 import { MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
-import type { DirectoryState } from '../../src/log-dirs/directory-state.ts'
+import type { DirectoryState } from '../../src/replica/log-dirs/directory-state.ts'
 import { batchOf, type DataPlane, openDataPlane, valuesIn } from '../data-plane.ts'
 
 /** What happened, counted by the test from what it sent and what it was answered. */

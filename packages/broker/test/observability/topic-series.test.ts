@@ -7,7 +7,7 @@ import { bindPartitions } from '../../src/observability/bind-partitions.ts'
 import { TopicChoice } from '../../src/observability/topic-choice.ts'
 import { foldTopic } from '../../src/observability/topic-series.ts'
 import { TopicSlots } from '../../src/observability/topic-slots.ts'
-import type { TopicProbe } from '../../src/partition/partition-probe.ts'
+import type { TopicProbe } from '../../src/replica/partition-probe.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', '__internal'] as const
 

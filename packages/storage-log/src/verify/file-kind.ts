@@ -70,9 +70,9 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   ['.journal-1', 'other'],
   ['.health', 'other'],
   [SOLE_REPLICAS_FILE, 'other'],
-  // The ids of a broker's log directories: broker/src/log-dirs/mount-check.ts.
+  // The ids of a broker's log directories: broker/src/replica/log-dirs/mount-check.ts.
   ['.log-dirs', 'other'],
-  // The time that retention trusted last: broker/src/partition/trusted-time-file.ts.
+  // The time that retention trusted last: broker/src/replica/trusted-time-file.ts.
   ['retention-clock-checkpoint', 'other']
 ])
 

@@ -122,7 +122,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'auditLastEvent'
   ],
   'broker/test/observability/bind-quotas.test.ts': ['quotas', 'quotaThrottled', 'quotaThrottle'],
-  'broker/test/replication/purge-wait.test.ts': ['compactionPurgeHeld'],
+  'broker/test/replica/replication/purge-wait.test.ts': ['compactionPurgeHeld'],
   'broker/test/observability/bind-cleaner.test.ts': [
     'compactionFailures',
     'compactionUncleanable',
@@ -130,8 +130,8 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'compactionBacklog',
     'compactionInProgress'
   ],
-  'broker/test/admin/server.test.ts': ['httpRequestsInFlight'],
-  'broker/test/admin/connections.test.ts': ['httpRateLimited'],
+  'broker/test/http/server.test.ts': ['httpRequestsInFlight'],
+  'broker/test/http/connections.test.ts': ['httpRateLimited'],
   'testkit/test/tracing.test.ts': ['otelSpans', 'otelExport'],
   'broker/test/observability/span-exporter.test.ts': ['otelQueueSize', 'otelExportErrors'],
   'broker/test/observability/bind-awaited.test.ts': [

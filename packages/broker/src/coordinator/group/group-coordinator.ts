@@ -1,8 +1,8 @@
 // The group coordinator as request handlers use it, with one method for each kind of request.
 import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import type { JoinAnswer, SyncAnswer } from './classic/classic-member.ts'
 import type { JoinRequest, Leaver, SyncRequest } from './classic/classic-verbs.ts'

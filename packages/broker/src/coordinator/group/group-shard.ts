@@ -2,7 +2,7 @@
 import { type Prng, unreachable } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import {
   type CoordinatorShard,
   type Decision,

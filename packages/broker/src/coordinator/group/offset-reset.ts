@@ -1,7 +1,7 @@
 // Reads and resets the committed offsets of a group on its coordinator, for an administrator on any broker.
 import type { ErrorName } from '@streambus/protocol'
-import type { RpcHandlers } from '../../inter-broker/table.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
 import type { Groups } from './groups.ts'
 
 /** Commits without a member id are rejected while the group has members. */

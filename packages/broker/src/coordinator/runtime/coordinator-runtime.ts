@@ -1,11 +1,11 @@
 // Manages all shards of a coordinator, and finds the shard that is responsible for a key.
 import type { Clock } from '@streambus/base'
+import { runSliced } from '@streambus/base/scheduling'
 import type { ErrorName } from '@streambus/protocol'
 import type { EndMarker } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
-import type { Leadership } from '../../partition/leadership.ts'
-import { runSliced } from '../../scheduling/time-slices.ts'
+import type { Leadership } from '../../replica/leadership.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorShard, Decision } from './shard.ts'
 import { type HostOptions, ShardHost } from './shard-host.ts'
 

@@ -10,7 +10,7 @@ import {
   readProducerId,
   walkBatches
 } from '@streambus/protocol/records'
-import type { Replica } from '../../partition/replica.ts'
+import type { Replica } from '../../replica/replica.ts'
 import type { RecordFormat } from './shard.ts'
 
 const READ_BYTES = 256 * 1024

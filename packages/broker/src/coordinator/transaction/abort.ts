@@ -1,9 +1,9 @@
 // Aborts the transaction that an administrator has seen, and never a later one of the same producer.
 import { type Clock, DiskError } from '@streambus/base'
 import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
-import type { RpcHandlers } from '../../inter-broker/table.ts'
-import type { PartitionSet } from '../../partition/partition-set.ts'
+import type { PartitionSet } from '../../replica/replica-manager.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
 import type { Transactions } from './transactions.ts'
 
 /** Both resolve with false if the transaction is no longer open, and reject with CoordinatorError. */

@@ -1,6 +1,6 @@
 // Finds transactions that hang in partitions led here when other brokers coordinate some of the transactional ids.
 import type { Clock } from '@streambus/base'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { HangingTransaction } from './hanging.ts'
 
 /** A transaction hangs for ever, and brokers have other things to do. */

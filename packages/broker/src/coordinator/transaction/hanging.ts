@@ -1,5 +1,5 @@
 // Finds hanging transactions: those that are open in a partition but unknown to their coordinator.
-import type { Replica } from '../../partition/replica.ts'
+import type { Replica } from '../../replica/replica.ts'
 import { isEnding, type Partitions, type Transaction } from './transaction.ts'
 
 /** One that its coordinator does not know, as the partition sees it. */

@@ -1,7 +1,7 @@
 // The transaction coordinator as request handlers use it, with one method for each kind of request.
 import type { Clock } from '@streambus/base'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import type { InternalTopic } from '../runtime/internal-topic.ts'
 import type { Decision } from '../runtime/shard.ts'

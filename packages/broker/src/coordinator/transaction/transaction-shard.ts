@@ -1,6 +1,6 @@
 // Manages the transactional ids that are stored in one partition of __transaction_state.
 import type { ErrorName } from '@streambus/protocol'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { type CoordinatorShard, type Decision, nothing, type ShardTimers } from '../runtime/shard.ts'
 import {
   hasAll,

@@ -1,7 +1,7 @@
 // Sends a partition leader's transaction requests to the coordinator, which may be on another broker.
 import { AppendRefused } from '@streambus/storage-log'
-import { CoordinatorError } from '../../inter-broker/coordinator-error.ts'
-import type { OtherBrokers, Services } from '../../inter-broker/other-brokers.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { OtherBrokers, Services } from '../../rpc/other-brokers.ts'
 import type { TransactionCoordinator } from './transaction-coordinator.ts'
 
 const NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const

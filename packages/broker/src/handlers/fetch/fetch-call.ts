@@ -1,12 +1,12 @@
 // Decides when a consumer's Fetch request gets its response, and parks it until then.
 
 import type { Timer } from '@streambus/base'
+import { afterTurn } from '@streambus/base/scheduling'
 import type { FetchResponse, Input } from '@streambus/protocol'
-import { remoteRange } from '../../partition/across-tiers.ts'
-import type { ParkedFetches } from '../../partition/parked-fetches.ts'
-import { RemoteMiss } from '../../partition/remote-tier.ts'
-import type { Isolation, Replica } from '../../partition/replica.ts'
-import { afterTurn } from '../../scheduling/after-turn.ts'
+import { remoteRange } from '../../replica/across-tiers.ts'
+import type { ParkedFetches } from '../../replica/parked-fetches.ts'
+import { RemoteMiss } from '../../replica/remote-tier.ts'
+import type { Isolation, Replica } from '../../replica/replica.ts'
 import type { WaitResult } from '../handler.ts'
 import { divergence, type FetchPartition, isOutOfRange } from './fetch-partition.ts'
 import type { ParkedFetch } from './fetch-scope.ts'

@@ -2,10 +2,10 @@
 
 import type { ErrorName, FetchRequest } from '@streambus/protocol'
 import type { EpochEnd } from '@streambus/storage-log'
-import { remoteEpochEnd } from '../../partition/across-tiers.ts'
-import type { FetchWatcher } from '../../partition/fetch-watchers.ts'
-import type { ReplicaReader } from '../../partition/follower-reader.ts'
-import type { Replica } from '../../partition/replica.ts'
+import { remoteEpochEnd } from '../../replica/across-tiers.ts'
+import type { FetchWatcher } from '../../replica/fetch-watchers.ts'
+import type { ReplicaReader } from '../../replica/follower-reader.ts'
+import type { Replica } from '../../replica/replica.ts'
 
 /** A request has the name up to v12, and the id from v13. */
 export interface FetchTopic {

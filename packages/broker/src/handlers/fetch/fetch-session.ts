@@ -1,7 +1,7 @@
 // One consumer's incremental fetch session (KIP-227): its partitions, and which of them a request has to read.
 import type { Clock } from '@streambus/base'
 import { Errors, type FetchRequest } from '@streambus/protocol'
-import type { Isolation } from '../../partition/replica.ts'
+import type { Isolation } from '../../replica/replica.ts'
 import type { RequestContext } from '../handler.ts'
 import { FetchPartition, type FetchTopic, type PartitionListener, type PartitionRequest } from './fetch-partition.ts'
 import type { FetchScope, ParkedFetch, PartitionResponse } from './fetch-scope.ts'

@@ -1,9 +1,9 @@
 // Finds the replica that serves each partition of a consumer's Fetch request, and checks the consumer's ACLs.
 import type { ErrorName, FetchRequest } from '@streambus/protocol'
-import { DEBUGGING_REPLICA_ID, type ReplicaReader } from '../../partition/follower-reader.ts'
-import type { Leadership } from '../../partition/leadership.ts'
-import type { PartitionSet } from '../../partition/partition-set.ts'
-import type { Isolation } from '../../partition/replica.ts'
+import { DEBUGGING_REPLICA_ID, type ReplicaReader } from '../../replica/follower-reader.ts'
+import type { Leadership } from '../../replica/leadership.ts'
+import type { Isolation } from '../../replica/replica.ts'
+import type { PartitionSet } from '../../replica/replica-manager.ts'
 import type { RequestContext } from '../handler.ts'
 import type { FetchPartition, FetchTopic } from './fetch-partition.ts'
 

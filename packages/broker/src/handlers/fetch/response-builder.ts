@@ -1,10 +1,10 @@
 // Builds the response to a consumer's Fetch request, time-sliced if it has many partitions.
 
+import { resultSoon } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
-import { Leadership } from '../../partition/leadership.ts'
-import type { PartitionProbe } from '../../partition/partition-probe.ts'
-import type { Replica } from '../../partition/replica.ts'
-import { resultSoon } from '../../scheduling/time-slices.ts'
+import { Leadership } from '../../replica/leadership.ts'
+import type { PartitionProbe } from '../../replica/partition-probe.ts'
+import type { Replica } from '../../replica/replica.ts'
 import { confirmLeaders, type Unconfirmed } from '../confirm-leaders.ts'
 import { isMoved, type LeaderName, type TellLeaders, whenHeard } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'

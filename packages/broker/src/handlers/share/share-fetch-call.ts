@@ -1,8 +1,8 @@
 // Acquires the records of one ShareFetch request, and parks it until there are some.
 import type { Timer } from '@streambus/base'
 import type { ShareFetchRequest } from '@streambus/protocol'
-import type { SharePartitionId } from '../../inter-broker/share-state.ts'
-import type { ParkedFetches } from '../../partition/parked-fetches.ts'
+import type { ParkedFetches } from '../../replica/parked-fetches.ts'
+import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { ShareError } from '../../share/acknowledge.ts'
 import type { Grant } from '../../share/dispatcher.ts'
 import type { JobWaiter, SharePartition } from '../../share/share-partition.ts'

@@ -1,8 +1,8 @@
 // What ShareFetch and ShareAcknowledge have in common: topic ACLs, acknowledgements, and the parts of their responses.
 import type { Clock } from '@streambus/base'
 import { Errors, type ShareAcknowledgeRequest } from '@streambus/protocol'
-import type { SharePartitionId } from '../../inter-broker/share-state.ts'
-import type { PartitionSet } from '../../partition/partition-set.ts'
+import type { PartitionSet } from '../../replica/replica-manager.ts'
+import type { SharePartitionId } from '../../rpc/share-state.ts'
 import { type AcknowledgementBatch, malformed, type ShareError } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 import { isMoved, type LeaderName, type NodeEndpoint, type TellLeaders, whenHeard } from '../current-leaders.ts'

@@ -1,7 +1,7 @@
 // The partitions that one member of a share group fetches from this broker (KIP-932).
 import type { ShareFetchRequest } from '@streambus/protocol'
-import type { SharePartitionId } from '../../inter-broker/share-state.ts'
-import type { NotLed } from '../../partition/commit-queue.ts'
+import type { NotLed } from '../../replica/commit-queue.ts'
+import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { Session } from '../../security/session.ts'
 import { fingerprint } from '../../share/job.ts'
 import type { SharePartition } from '../../share/share-partition.ts'

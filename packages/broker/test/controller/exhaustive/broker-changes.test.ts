@@ -1,8 +1,8 @@
 import { describe } from 'vitest'
 import { changeBroker, type ElectionRules, registerBroker } from '../../../src/controller/broker-changes.ts'
-import { LOG_COMPARISON_VERSION } from '../../../src/inter-broker/table.ts'
 import { MetadataState, type PartitionImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
+import { LOG_COMPARISON_VERSION } from '../../../src/rpc/table.ts'
 import {
   type Cluster,
   complete,

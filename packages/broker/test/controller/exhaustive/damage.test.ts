@@ -1,7 +1,7 @@
 import { describe } from 'vitest'
 import { alterInSync } from '../../../src/controller/alter-partition.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
-import { type DamagedReplica, type DamageStep, damageStep } from '../../../src/partition/damage.ts'
+import { type DamagedReplica, type DamageStep, damageStep } from '../../../src/replica/corruption.ts'
 import { complete, EPOCHS, electorateOf, MIN_ISRS, minIsr, REPLICAS, statesOf } from './partitions.ts'
 import { BOOLEANS, except, product, testAll } from './properties.ts'
 

@@ -1,7 +1,7 @@
 import { describe } from 'vitest'
 import { electByLogs } from '../../../src/controller/log-election.ts'
-import type { LogCondition, LogReport } from '../../../src/inter-broker/log-report.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
+import type { LogCondition, LogReport } from '../../../src/rpc/log-report.ts'
 import {
   committedOf,
   commonPrefix,

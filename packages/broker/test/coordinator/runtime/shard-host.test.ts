@@ -2,7 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { type CoordinatorShard, nothing } from '../../../src/coordinator/runtime/shard.ts'
 import { ShardHost } from '../../../src/coordinator/runtime/shard-host.ts'
-import { CoordinatorError } from '../../../src/inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../src/rpc/coordinator-error.ts'
 import { openDataPlane } from '../../data-plane.ts'
 
 class Shard implements CoordinatorShard<string> {

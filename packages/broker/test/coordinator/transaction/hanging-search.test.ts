@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { HangingSearch, type KnownPlaces, placeOf } from '../../../src/coordinator/transaction/hanging-search.ts'
-import { CoordinatorError } from '../../../src/inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../src/rpc/coordinator-error.ts'
 
 const OPEN = { topic: 't', partition: 1, producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, lastTimestampMs: 0 }
 

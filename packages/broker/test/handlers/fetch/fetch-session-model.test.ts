@@ -1,7 +1,7 @@
 // The model of a session is the sessionless fetch: both must leave a consumer with the same records and offsets.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Leadership } from '../../../src/partition/leadership.ts'
+import type { Leadership } from '../../../src/replica/leadership.ts'
 import { batchOf, type DataPlane, valuesIn } from '../../data-plane.ts'
 import {
   applyRoles,

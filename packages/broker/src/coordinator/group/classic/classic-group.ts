@@ -1,7 +1,7 @@
 // The state of a group that uses the classic protocol: its members, generation and assignment.
 import { assert } from '@streambus/base'
 import type { ClassicGroupValue, GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { Group, OffsetCaller } from '../group.ts'
 import { ClassicMember, type MemberProtocol } from './classic-member.ts'
 import { subscribedTopics } from './subscription.ts'

@@ -2,7 +2,7 @@
 import { assert, type Prng } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { type Decision, nothing } from '../../runtime/shard.ts'
 import type { MemberEvent } from '../group-probe.ts'
 import type { ClassicGroup } from './classic-group.ts'

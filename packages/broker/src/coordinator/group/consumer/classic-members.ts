@@ -2,7 +2,7 @@
 import { DecodeError, type ErrorName, Errors } from '@streambus/protocol'
 import { type ConsumerSubscription, decodeSubscription, encodeAssignment } from '@streambus/protocol/consumer-protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { type Decision, nothing } from '../../runtime/shard.ts'
 import { type JoinAnswer, newMemberId, type SyncAnswer } from '../classic/classic-member.ts'
 import { type JoinRequest, KNOWN_MEMBER_ID_VERSION, type Leaver, type SyncRequest } from '../classic/classic-verbs.ts'

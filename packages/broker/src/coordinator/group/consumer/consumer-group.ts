@@ -6,7 +6,7 @@ import type {
   OffsetRecord,
   ShareRecord
 } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { CommitJudge, Group, OffsetCaller } from '../group.ts'
 import { type ConsumerMember, newConsumerMember, withAssignment, withMetadata } from './consumer-member.ts'
 import { PartitionOwners } from './partition-owners.ts'

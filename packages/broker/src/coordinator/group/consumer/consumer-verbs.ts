@@ -1,8 +1,8 @@
 // Handles heartbeats from members of consumer protocol groups, including those that join or leave.
 import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 import { randomUuid } from '../../../metadata/uuid.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { Decision, ShardTimers } from '../../runtime/shard.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'

@@ -1,5 +1,5 @@
 // Types for consumer protocol heartbeats, and the checks that every heartbeat must pass.
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { IsVisible } from './pattern-matching.ts'
 import type { TopicPartitions } from './topic-partitions.ts'
 

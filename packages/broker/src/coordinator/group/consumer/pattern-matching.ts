@@ -1,5 +1,5 @@
 // Matches regular expressions against all topic names, in small steps that do not block the event loop.
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { PatternCompiler, TopicPattern } from './subscription-regex.ts'
 
 /** Names matched in one turn of the event loop: each takes microseconds, the worst half a millisecond. */

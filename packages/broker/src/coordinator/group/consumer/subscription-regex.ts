@@ -1,6 +1,6 @@
 // Compiles the regular expressions of subscriptions, and rejects invalid ones with Kafka's error.
 import { compilePattern, type NamePattern, PatternError, type PatternLimits } from '../../../config/name-pattern.ts'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 
 /** A pattern of topic names, in the syntax of RE2 as with Kafka. */
 export type TopicPattern = NamePattern

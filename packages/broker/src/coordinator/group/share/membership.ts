@@ -1,7 +1,7 @@
 // Handles the heartbeats and session timeouts of share group members. Every member gets all its topics' partitions.
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 import type { TopicImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { GroupTopics } from '../consumer/subscriptions.ts'

@@ -1,8 +1,8 @@
 // The coordinator of share groups as request handlers use it, with one method for each kind of request.
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
-import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../inter-broker/table.ts'
 import type { MetadataImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
 import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
 import type { Decision } from '../../runtime/shard.ts'
 import type { HeartbeatAnswer } from '../consumer/heartbeat.ts'

@@ -5,7 +5,7 @@ import type {
   ShareGroupRecord,
   ShareMemberRecord
 } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from '../consumer/topic-partitions.ts'
 import type { Group } from '../group.ts'
 import type { ShareStateStore } from './state-store.ts'

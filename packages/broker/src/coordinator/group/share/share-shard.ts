@@ -1,7 +1,7 @@
 // The share groups of one shard: replays their records, and decides their heartbeats and offset administration.
 import type { GroupRecord, ShareRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
 import type { TopicImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { type Decision, nothing } from '../../runtime/shard.ts'
 import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { Group } from '../group.ts'

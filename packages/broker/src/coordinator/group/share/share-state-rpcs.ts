@@ -1,9 +1,9 @@
 // Serves the RPCs by which a partition's leader loads and writes share state on the group's coordinator.
 import type { ErrorName } from '@streambus/protocol'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
-import type { ShareLoad, ShareLoaded, ShareWrite } from '../../../inter-broker/share-state.ts'
-import type { RpcHandlers } from '../../../inter-broker/table.ts'
 import type { MetadataImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import type { ShareLoad, ShareLoaded, ShareWrite } from '../../../rpc/share-state.ts'
+import type { RpcHandlers } from '../../../rpc/table.ts'
 import { errorNameOf } from '../group-coordinator.ts'
 import type { Groups } from '../groups.ts'
 

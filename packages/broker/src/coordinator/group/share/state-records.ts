@@ -1,7 +1,7 @@
 // Builds the records that store the state of a share partition.
 import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
-import type { SharePage, SharePartitionId } from '../../../inter-broker/share-state.ts'
 import type { TopicImage } from '../../../metadata/image.ts'
+import type { SharePage, SharePartitionId } from '../../../rpc/share-state.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import type { ShareGroup } from './share-group.ts'
 import type { SharePartitionState, ShareStateStore } from './state-store.ts'

@@ -1,6 +1,6 @@
 // The state of the share partitions in one shard, built from its records.
 import type { SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
-import type { SharePartitionId, ShareProgress } from '../../../inter-broker/share-state.ts'
+import type { SharePartitionId, ShareProgress } from '../../../rpc/share-state.ts'
 
 export interface SharePartitionState extends SharePartitionId {
   readonly progress: ShareProgress

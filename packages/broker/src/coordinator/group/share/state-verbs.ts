@@ -1,14 +1,8 @@
 // Decides the loads and writes of share state by partition leaders, and deletes the state that is obsolete.
 import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
-import { CoordinatorError } from '../../../inter-broker/coordinator-error.ts'
-import type {
-  ShareLoad,
-  ShareLoaded,
-  SharePage,
-  SharePartitionId,
-  ShareWrite
-} from '../../../inter-broker/share-state.ts'
 import type { MetadataImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import type { ShareLoad, ShareLoaded, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
 import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import { firstBatch, pageRecord, progressRecord, progressTombstone } from './state-records.ts'
 import type { SharePartitionState, ShareStateStore } from './state-store.ts'

@@ -4,7 +4,7 @@ import {
   loadPatternCompiler,
   type TopicPattern
 } from '../../../../src/coordinator/group/consumer/subscription-regex.ts'
-import { CoordinatorError } from '../../../../src/inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../../src/rpc/coordinator-error.ts'
 
 function matchingTopics(pattern: TopicPattern, topics: Iterable<string>): string[] {
   return [...topics].filter(topic => pattern.matches(topic)).sort()

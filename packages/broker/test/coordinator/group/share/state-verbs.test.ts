@@ -6,7 +6,7 @@ import { progressTombstone, startRecord } from '../../../../src/coordinator/grou
 import { ShareStateStore } from '../../../../src/coordinator/group/share/state-store.ts'
 import { StateVerbs } from '../../../../src/coordinator/group/share/state-verbs.ts'
 import type { Decision, TimerDecision } from '../../../../src/coordinator/runtime/shard.ts'
-import { CoordinatorError } from '../../../../src/inter-broker/coordinator-error.ts'
+import { CoordinatorError } from '../../../../src/rpc/coordinator-error.ts'
 import type {
   ShareLoad,
   ShareLoaded,
@@ -14,7 +14,7 @@ import type {
   SharePartitionId,
   ShareProgress,
   ShareWrite
-} from '../../../../src/inter-broker/share-state.ts'
+} from '../../../../src/rpc/share-state.ts'
 
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const IDS = ['a', 'a 0'].map(groupId => ({ groupId, topicId: TOPIC_ID, partition: 0 }))

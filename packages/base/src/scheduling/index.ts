@@ -1,0 +1,6 @@
+export { afterTurn } from './after-turn.ts'
+export { PauseDetector } from './pause-detector.ts'
+export { SharedResult } from './shared-result.ts'
+export { atMost, backoffMs, Sleeper, sleep } from './sleep.ts'
+export { SlicedWork } from './sliced-work.ts'
+export { inStep, resultSoon, runSliced, slicedResult, turnKeeper } from './time-slices.ts'

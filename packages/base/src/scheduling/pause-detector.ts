@@ -1,0 +1,31 @@
+// Detects pauses of this process, during which the silence of other brokers means nothing.
+import type { Clock } from '../clock.ts'
+
+/** A longer gap between two ticks is a pause. */
+const PAUSE_MS_MIN = 500
+
+/**
+ * A process that was stopped or starved of CPU runs its timers before it reads its sockets, so all peers would appear
+ * to have been silent for the length of the pause.
+ */
+export class PauseDetector {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  #checkedMs: number
+  #sinceMs: number
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+    this.#clock = clock
+    this.#sinceMs = this.#checkedMs = clock.monotonicMs()
+  }
+
+  /** Called several times a second. */
+  tick(): void {
+    const nowMs = this.#clock.monotonicMs()
+    if (nowMs - this.#checkedMs > PAUSE_MS_MIN) this.#sinceMs = nowMs
+    this.#checkedMs = nowMs
+  }
+
+  get sinceMs(): number {
+    return this.#sinceMs
+  }
+}

@@ -1,0 +1,110 @@
+// Splits long work, such as opening thousands of partitions, over several turns of the event loop.
+import type { Clock } from '../clock.ts'
+import type { DiskWork } from '../disk.ts'
+
+/** Long enough to create a typical topic within one turn. */
+const BUDGET_MS = 20
+/** The budget per turn for the steps between fsyncs. */
+const STEP_MS = 5
+/** Concurrent fsyncs. The other half of the thread pool stays available for producers. */
+const SYNCS_MAX = 8
+
+/**
+ * Runs `work` synchronously for `budgetMs`, and the rest in later turns of the event loop. A turn ends with the step
+ * that exceeds the budget. Returns null if the work is already complete. Throws or rejects with a step's error.
+ */
+export function runSliced(clock: Clock, work: Iterator<void, void>, budgetMs = BUDGET_MS): Promise<void> | null {
+  if (isDoneInOneTurn(clock, work, budgetMs)) return null
+  return new Promise((resolve, reject) => {
+    const turn = (): void => {
+      try {
+        if (isDoneInOneTurn(clock, work, budgetMs)) resolve()
+        else clock.after(0, turn)
+      } catch (error) {
+        reject(error)
+      }
+    }
+    clock.after(0, turn)
+  })
+}
+
+/**
+ * For asynchronous work: call the result between steps. It returns null while the turn has time left, and otherwise a
+ * promise for the next turn.
+ */
+export function turnKeeper(clock: Clock, budgetMs: number): () => Promise<void> | null {
+  let untilMs = clock.monotonicMs() + budgetMs
+  return () => {
+    if (clock.monotonicMs() < untilMs) return null
+    return new Promise(resolve => {
+      clock.after(0, () => {
+        untilMs = clock.monotonicMs() + budgetMs
+        resolve()
+      })
+    })
+  }
+}
+
+/**
+ * Runs all `works` in lockstep: each takes one step (time-sliced), then their disk waits run concurrently, and so on.
+ * Rejects with the error of any of them.
+ */
+export async function inStep(clock: Clock, works: Iterable<DiskWork>): Promise<void> {
+  const pause = turnKeeper(clock, STEP_MS)
+  let left: Waiting[] = Array.from(works, work => ({ work, wait: () => Promise.resolve(), error: null }))
+  while (left.length > 0) {
+    const waiting: Waiting[] = []
+    for (const { work, error } of left) {
+      const step = error === null ? work.next() : work.throw(error)
+      if (step.done !== true) waiting.push({ work, wait: step.value, error: null })
+      const next = pause()
+      if (next !== null) await next
+    }
+    const queue = waiting.values()
+    const lane = async (): Promise<void> => {
+      for (const each of queue) await each.wait().catch((error: unknown) => (each.error = error))
+    }
+    await Promise.all(Array.from({ length: SYNCS_MAX }, lane))
+    left = waiting
+  }
+}
+
+interface Waiting {
+  readonly work: DiskWork
+  readonly wait: () => Promise<void>
+  /** The error of the wait, or null. */
+  error: unknown
+}
+
+/** `runSliced` for work with a result. Never throws synchronously. */
+export async function slicedResult<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): Promise<T> {
+  const results: T[] = []
+  function* kept(): Generator<void, void> {
+    results.push(yield* work)
+  }
+  await runSliced(clock, kept(), budgetMs)
+  return results[0] as T
+}
+
+/**
+ * Returns the result synchronously if one turn suffices, as it usually does, and otherwise a promise. Work that does
+ * not yield never reads the clock.
+ */
+export function resultSoon<T>(clock: Clock, work: Generator<void, T>, budgetMs = BUDGET_MS): T | Promise<T> {
+  let step = work.next()
+  if (step.done === true) return step.value
+  const untilMs = clock.monotonicMs() + budgetMs
+  while (clock.monotonicMs() < untilMs) {
+    step = work.next()
+    if (step.done === true) return step.value
+  }
+  return new Promise((resolve, reject) => {
+    clock.after(0, () => void slicedResult(clock, work, budgetMs).then(resolve, reject))
+  })
+}
+
+function isDoneInOneTurn(clock: Clock, work: Iterator<void, void>, budgetMs: number): boolean {
+  const untilMs = clock.monotonicMs() + budgetMs
+  while (work.next().done !== true) if (clock.monotonicMs() >= untilMs) return false
+  return true
+}

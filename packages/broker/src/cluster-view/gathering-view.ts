@@ -1,0 +1,228 @@
+// Implements ClusterView by gathering the reports of the brokers that own each part.
+
+import { SharedResult, turnKeeper } from '@streambus/base/scheduling'
+import { TIMELINE_LIMITS, type TimelineEvent } from '../coordinator/group/timeline.ts'
+import { partitionFor } from '../coordinator/runtime/coordinator-runtime.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
+import { BrokerCalls, type BrokerCallsOptions } from './broker-calls.ts'
+import type { BrokerView, GroupDetails, GroupView, TopicView } from './broker-view.ts'
+import type { ClusterTopic, ClusterTransactions, ClusterView, Gathered } from './cluster-view.ts'
+import type { GroupLagView } from './lag/lag-view.ts'
+import { fromLeaders, ownersOf, type TopicLookup } from './leader-requests.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import { type RemoteStatus, type RemoteStatusView, remoteStatusOf } from './remote-status.ts'
+import type { BrokerReport, CoordinatorPage, ViewServices } from './view-services.ts'
+
+/** A coordinator may itself wait for a slow leader, and a health check for a slow disk. */
+const TIMEOUT_MS = 4_500
+/** Earlier events are not worth a long wait for a broker that has nothing else to contribute. */
+const EVENTS_TIMEOUT_MS = 500
+const SLICE_MS = 5
+
+export interface GatheringViewOptions extends Pick<BrokerCallsOptions<ViewServices>, 'clock' | 'local' | 'others'> {
+  readonly view: Pick<BrokerView, 'brokerId' | 'cluster' | 'topic'> & RemoteStatusView
+  /** False below the protocol version that has them: no broker has any, and some may lack the RPCs. */
+  readonly hasShareGroups: () => boolean
+}
+
+export class GatheringView implements ClusterView {
+  readonly #options: GatheringViewOptions
+  readonly #brokers: BrokerCalls<ViewServices>
+  readonly #formerCoordinators: BrokerCalls<ViewServices>
+  /** Concurrent callers share one round of RPCs. The coordinators cache the lag itself. */
+  readonly #groups: SharedResult<Gathered<readonly GroupLagView[]>>
+
+  constructor(options: GatheringViewOptions) {
+    this.#options = options
+    this.#brokers = new BrokerCalls({ ...options, nodeId: options.view.brokerId, timeoutMs: TIMEOUT_MS })
+    this.#formerCoordinators = new BrokerCalls({
+      ...options,
+      nodeId: options.view.brokerId,
+      timeoutMs: EVENTS_TIMEOUT_MS
+    })
+    this.#groups = new SharedResult({ clock: options.clock, youngMs: 0, compute: () => this.#gatherGroups() })
+  }
+
+  groups(): Promise<Gathered<readonly GroupLagView[]>> {
+    return this.#groups.get().finally(() => this.#groups.dropOld())
+  }
+
+  async group(groupId: string): Promise<Gathered<GroupView | null>> {
+    const result = await this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeGroupLag', groupId))
+    if (result.value === null) return result
+    const missingBrokers = this.#missingLeaders([result.value.lag])
+    return { value: { ...result.value, events: await this.#timeline(groupId, result.value.events) }, missingBrokers }
+  }
+
+  /** Each broker keeps the events of its own time as the group's coordinator. */
+  async #timeline(groupId: string, current: readonly TimelineEvent[]): Promise<TimelineEvent[]> {
+    const { value } = await this.#fromBrokers(id => this.#formerCoordinators.call(id, 'listGroupEvents', groupId))
+    const byId = new Map([...value.flat(), ...current].map(event => [event.id, event]))
+    return [...byId.values()].sort((a, b) => a.id - b.id).slice(-TIMELINE_LIMITS.eventsPerGroup)
+  }
+
+  groupDetails(groupId: string): Promise<Gathered<GroupDetails | null>> {
+    return this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeGroupMembers', groupId))
+  }
+
+  async queues(): Promise<Gathered<readonly QueueView[]>> {
+    if (!this.#options.hasShareGroups()) return { value: [], missingBrokers: [] }
+    const { value, missingBrokers } = await this.#fromCoordinators(
+      OFFSETS_TOPIC,
+      (id, after) => this.#brokers.call(id, 'listQueues', after),
+      ({ groupId }) => groupId
+    )
+    return { value, missingBrokers: union(missingBrokers, this.#unmeasuredLeaders(value)) }
+  }
+
+  async queue(groupId: string): Promise<Gathered<QueueDetails | null>> {
+    if (!this.#options.hasShareGroups()) return { value: null, missingBrokers: [] }
+    const result = await this.#fromCoordinator(groupId, id => this.#brokers.call(id, 'describeQueue', groupId))
+    return result.value === null ? result : { ...result, missingBrokers: this.#unmeasuredLeaders([result.value]) }
+  }
+
+  async topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopic[]>> {
+    const { view, clock } = this.#options
+    const byName = new Map<string, TopicView>()
+    const pause = turnKeeper(clock, SLICE_MS)
+    for (const name of names) {
+      const topic = view.topic(name)
+      if (topic !== null) byName.set(name, topic)
+      await pause()
+    }
+    const topics = [...byName.values()]
+    const lookup = { topicByName: (name: string) => byName.get(name) }
+    const ids = topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ index }) => ({ topic: name, partition: index }))
+    )
+    const logs = await fromLeaders(lookup, ids, (leader, page) =>
+      this.#brokers.call(leader, 'describeLeaderLogs', page)
+    )
+    let next = 0
+    const withLogs = (topic: TopicView): ClusterTopic => ({
+      ...topic,
+      partitions: topic.partitions.map(partition => ({ ...partition, log: logs[next++] ?? null }))
+    })
+    const unknown = ids.filter((_, at) => logs[at] === null)
+    return { value: topics.map(withLogs), missingBrokers: ownersOf(lookup, unknown) }
+  }
+
+  async transactions(): Promise<Gathered<ClusterTransactions>> {
+    const [all, hanging] = await Promise.all([
+      this.#fromCoordinators(
+        TRANSACTIONS_TOPIC,
+        (id, after) => this.#brokers.call(id, 'listTransactions', after),
+        ({ transactionalId }) => transactionalId
+      ),
+      this.#fromBrokers(id => this.#brokers.call(id, 'listHangingTransactions'))
+    ])
+    // A fenced broker leads nothing, so it hides no hanging transaction that a consumer could meet.
+    const silent = hanging.missingBrokers.filter(id => this.#liveBrokers().includes(id))
+    return {
+      value: { all: all.value, hanging: hanging.value.flat() },
+      missingBrokers: union(all.missingBrokers, silent)
+    }
+  }
+
+  brokers({ withChecks }: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReport[]>> {
+    return this.#fromBrokers(id => this.#brokers.call(id, 'describeBroker', withChecks))
+  }
+
+  async remoteStorage(): Promise<Gathered<RemoteStatus | null>> {
+    const { value: reports, missingBrokers } = await this.brokers({ withChecks: false })
+    return { value: remoteStatusOf(this.#options.view, reports), missingBrokers }
+  }
+
+  async #gatherGroups(): Promise<Gathered<readonly GroupLagView[]>> {
+    const { value, missingBrokers } = await this.#fromCoordinators(
+      OFFSETS_TOPIC,
+      (id, after) => this.#brokers.call(id, 'listGroupLags', after),
+      ({ group }) => group.groupId
+    )
+    return { value, missingBrokers: union(missingBrokers, this.#missingLeaders(value)) }
+  }
+
+  #missingLeaders(groups: readonly GroupLagView[]): number[] {
+    const unknown = groups.flatMap(({ lag, partitions }) =>
+      lag === null ? partitions.filter(each => each.lag === null) : []
+    )
+    return ownersOf(this.#lookup(), unknown)
+  }
+
+  #unmeasuredLeaders(queues: readonly QueueView[]): number[] {
+    const unknown = queues.flatMap(({ partitions }) => partitions.filter(({ measure }) => measure === null))
+    return ownersOf(this.#lookup(), unknown)
+  }
+
+  async #fromCoordinator<T>(
+    groupId: string,
+    request: (brokerId: number) => Promise<{ readonly found: T | null } | null>
+  ): Promise<Gathered<T | null>> {
+    const lookup = this.#lookup()
+    const partitions = lookup.topicByName(OFFSETS_TOPIC)?.partitions ?? []
+    const partition = partitionFor(groupId, partitions.length)
+    const leader = partitions[partition]?.leader
+    if (leader === undefined) return { value: null, missingBrokers: [] }
+    const response = leader < 0 ? null : await request(leader)
+    const missingBrokers = response === null ? ownersOf(lookup, [{ topic: OFFSETS_TOPIC, partition }]) : []
+    return { value: response?.found ?? null, missingBrokers }
+  }
+
+  /** Takes each item from the leader of its shard only: a deposed coordinator may still report it. */
+  async #fromCoordinators<Item>(
+    topic: string,
+    request: (brokerId: number, after: string | null) => Promise<CoordinatorPage<Item> | null>,
+    idOf: (item: Item) => string
+  ): Promise<Gathered<Item[]>> {
+    const lookup = this.#lookup()
+    const leaders = (lookup.topicByName(topic)?.partitions ?? []).map(({ leader }) => leader)
+    const missing = new Set(Array.from(leaders.keys()).filter(shard => leaders[shard] === -1))
+    const items: Item[] = []
+    const collect = async (brokerId: number): Promise<void> => {
+      let after: string | null = null
+      do {
+        const page: CoordinatorPage<Item> | null = await request(brokerId, after)
+        const loaded = new Set(page?.shards)
+        for (const [shard, leader] of leaders.entries())
+          if (leader === brokerId && !loaded.has(shard)) missing.add(shard)
+        for (const item of page?.items ?? []) {
+          if (leaders[partitionFor(idOf(item), leaders.length)] === brokerId) items.push(item)
+        }
+        after = page?.nextAfter ?? null
+      } while (after !== null)
+    }
+    await Promise.all([...new Set(leaders)].filter(id => id >= 0).map(collect))
+    const shards = Array.from(missing, partition => ({ topic, partition }))
+    return { value: items.sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1)), missingBrokers: ownersOf(lookup, shards) }
+  }
+
+  async #fromBrokers<T>(request: (brokerId: number) => Promise<T | null>): Promise<Gathered<T[]>> {
+    const ids = union(this.#options.view.cluster().brokers.map(({ id }) => id))
+    const live = this.#liveBrokers()
+    const responses = await Promise.all(ids.map(async id => (live.includes(id) ? request(id) : null)))
+    return {
+      value: responses.filter(response => response !== null),
+      missingBrokers: ids.filter((_, at) => responses[at] === null)
+    }
+  }
+
+  #liveBrokers(): number[] {
+    const { view } = this.#options
+    return view.cluster().brokers.flatMap(({ id, isFenced }) => (isFenced && id !== view.brokerId ? [] : [id]))
+  }
+
+  /** The metadata of one moment, for one request. */
+  #lookup(): TopicLookup {
+    const known = new Map<string, TopicView | null>()
+    return {
+      topicByName: name => {
+        if (!known.has(name)) known.set(name, this.#options.view.topic(name))
+        return known.get(name) ?? undefined
+      }
+    }
+  }
+}
+
+function union(...lists: readonly (readonly number[])[]): number[] {
+  return [...new Set(lists.flat())].sort((a, b) => a - b)
+}

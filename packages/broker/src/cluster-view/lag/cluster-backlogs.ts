@@ -1,0 +1,69 @@
+// Gets backlogs and offsets from the leaders of their partitions, wherever those are.
+import type {
+  Backlog,
+  BacklogQuery,
+  MeasureOptions,
+  PartitionBounds,
+  PartitionId
+} from '../../partition-access/backlog/backlog.ts'
+import type { LocalBacklogs } from '../../partition-access/backlog/local-backlogs.ts'
+import { BrokerCalls, type BrokerCallsOptions } from '../broker-calls.ts'
+import { fromLeaders, partitionIn, type TopicLookup } from '../leader-requests.ts'
+
+/** Below the timeout of `describeGroups`, so that a hung leader costs only its own partitions. */
+const TIMEOUT_MS = 2_500
+/** Log reading for one remote request. Several coordinators may be waiting for the same leader. */
+const REMOTE_BUDGET_MS = 500
+
+export interface BacklogServices {
+  measureBacklogs(queries: readonly BacklogQuery[], options: MeasureOptions): Promise<readonly (Backlog | null)[]>
+  partitionBounds(partitions: readonly PartitionId[]): Promise<readonly (PartitionBounds | null)[]>
+}
+
+export interface ClusterBacklogsOptions extends Omit<BrokerCallsOptions<BacklogServices>, 'local' | 'timeoutMs'> {
+  readonly image: TopicLookup
+  readonly local: Pick<LocalBacklogs, 'measure' | 'bounds'>
+}
+
+/** Every result is null while the partition has no leader, or its leader does not respond. */
+export class ClusterBacklogs {
+  /** What this broker serves to the others. */
+  readonly services: BacklogServices
+  readonly #options: ClusterBacklogsOptions
+  readonly #brokers: BrokerCalls<BacklogServices>
+
+  constructor(options: ClusterBacklogsOptions) {
+    const { local } = options
+    this.#options = options
+    this.services = {
+      measureBacklogs: (queries, how) => local.measure(queries, how),
+      partitionBounds: async partitions => partitions.map(id => local.bounds(id))
+    }
+    this.#brokers = new BrokerCalls({ ...options, local: this.services, timeoutMs: TIMEOUT_MS })
+  }
+
+  exists(id: PartitionId): boolean {
+    return partitionIn(this.#options.image, id) !== undefined
+  }
+
+  /** Each leader reads its logs for `budgetMs` at most, in the order of the queries. */
+  measure(queries: readonly BacklogQuery[], { withAges, budgetMs }: MeasureOptions): Promise<(Backlog | null)[]> {
+    const { image, nodeId, clock } = this.#options
+    const deadlineMs = clock.monotonicMs() + budgetMs
+    return fromLeaders(image, queries, (leader, page) => {
+      const leftMs = Math.min(deadlineMs - clock.monotonicMs(), leader === nodeId ? budgetMs : REMOTE_BUDGET_MS)
+      return this.#brokers.call(leader, 'measureBacklogs', page, { withAges, budgetMs: leftMs })
+    })
+  }
+
+  bounds(partitions: readonly PartitionId[]): Promise<(PartitionBounds | null)[]> {
+    return fromLeaders(this.#options.image, partitions, (leader, page) =>
+      this.#brokers.call(leader, 'partitionBounds', page)
+    )
+  }
+
+  /** Without waiting; null unless this broker is the leader. */
+  localBounds(id: PartitionId): PartitionBounds | null {
+    return this.#options.local.bounds(id)
+  }
+}

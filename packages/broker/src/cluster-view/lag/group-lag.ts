@@ -1,0 +1,219 @@
+// Computes the lag of the groups that this broker coordinates, from their offsets and the leaders' backlogs.
+import type { Clock } from '@streambus/base'
+import { runSliced, SharedResult, slicedResult } from '@streambus/base/scheduling'
+import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import type { GroupListener, GroupPartition } from '../../coordinator/group/offsets/offset-listener.ts'
+import type { CommittedOffset } from '../../coordinator/group/offsets/offset-store.ts'
+import type { Backlog, MeasureOptions } from '../../partition-access/backlog/backlog.ts'
+import type { ClusterBacklogs } from './cluster-backlogs.ts'
+import { CommitTracker } from './commit-tracker.ts'
+import { type GroupLagView, type GroupSummary, type PartitionLagView, sumOf } from './lag-view.ts'
+import { deletedLag, noteIfAllRead, type Pair, pairLag } from './pair-lag.ts'
+import { LagSamples, trendOf } from './trend.ts'
+
+const SLICE_MS = 5
+/** Thousands of moving groups must not make a scrape time out. */
+const FULL: MeasureOptions = { withAges: true, budgetMs: 2_000 }
+/** For the trend, every few seconds. */
+const RECORDS_ONLY: MeasureOptions = { withAges: false, budgetMs: 200 }
+/** Callers within this time share one result. */
+const YOUNG_MS = 1_000
+
+export interface GroupLagOptions {
+  readonly shards: () => Iterable<GroupShard>
+  /** Null: another broker coordinates the group, or its shard is loading. */
+  readonly shardOf: (groupId: string) => GroupShard | null
+  readonly backlogs: ClusterBacklogs
+  readonly clock: Clock
+}
+
+interface Snapshot {
+  readonly group: GroupSummary
+  readonly memberCount: number
+  readonly pairs: readonly Pair[]
+}
+
+interface Measured extends Snapshot {
+  readonly backlogs: readonly (Backlog | null)[]
+}
+
+interface Round {
+  /** The shards that were loaded when it began. */
+  readonly shards: WeakSet<GroupShard>
+  readonly views: readonly GroupLagView[]
+}
+
+/** Lag is computed on demand and time-sliced. */
+export class GroupLag implements GroupListener {
+  readonly #options: GroupLagOptions
+  readonly #commits: CommitTracker
+  readonly #samples = new Map<string, LagSamples>()
+  readonly #round: SharedResult<Round>
+  /** The next round starts with this group, because the last round's budget ended there. */
+  #first: string | null = null
+  #isSampling = false
+
+  constructor(options: GroupLagOptions) {
+    const { clock, backlogs } = options
+    this.#options = options
+    this.#commits = new CommitTracker(clock, backlogs)
+    this.#round = new SharedResult({ clock, youngMs: YOUNG_MS, compute: () => this.#computeRound() })
+  }
+
+  offsetStored(
+    id: GroupPartition,
+    committed: CommittedOffset,
+    { isLive, before }: { readonly isLive: boolean; readonly before: CommittedOffset | undefined }
+  ): void {
+    if (isLive) this.#commits.committed(id, committed, before)
+    else this.#commits.replayed(id, committed)
+  }
+
+  offsetDeleted(id: GroupPartition): void {
+    this.#commits.windows.forget(id)
+  }
+
+  groupDeleted(groupId: string): void {
+    this.#commits.windows.forgetGroup(groupId)
+    this.#samples.delete(groupId)
+  }
+
+  /** Call every few seconds: the samples give the trend. */
+  sample(): void {
+    this.#round.dropOld()
+    if (this.#isSampling) return
+    this.#isSampling = true
+    void this.#measure(this.#groupIds(), RECORDS_ONLY)
+      .then(groups => runSliced(this.#options.clock, this.#sampleSteps(groups), SLICE_MS))
+      .finally(() => (this.#isSampling = false))
+  }
+
+  stop(): void {
+    this.#commits.stop()
+  }
+
+  /** Up to a second old, but with every shard that is loaded now, and without the groups that have left since. */
+  async all(): Promise<readonly GroupLagView[]> {
+    const { shards, views } = await this.#round.get()
+    if (!Array.from(this.#options.shards()).every(shard => shards.has(shard))) {
+      this.#round.drop()
+      return this.all()
+    }
+    const isHere = ({ group }: GroupLagView): boolean => this.#isHere(group.groupId)
+    return views.every(isHere) ? views : views.filter(isHere)
+  }
+
+  /** Null: this broker has no such group. */
+  async one(groupId: string): Promise<GroupLagView | null> {
+    const [view = null] = await this.#viewsOf(await this.#measure([groupId], FULL))
+    return this.#isHere(groupId) ? view : null
+  }
+
+  get offsetCount(): number {
+    let count = 0
+    for (const { store } of this.#options.shards()) count += store.count
+    return count
+  }
+
+  async #computeRound(): Promise<Round> {
+    const shards = new WeakSet(this.#options.shards())
+    const ids = this.#groupIds()
+    const from = Math.max(0, this.#first === null ? 0 : ids.indexOf(this.#first))
+    const groups = await this.#measure([...ids.slice(from), ...ids.slice(0, from)], FULL)
+    const cutShort = groups.findIndex(({ backlogs }) => backlogs.some(backlog => backlog?.isEstimate))
+    // A group that is too large for one round must not starve the others.
+    this.#first = groups[cutShort === 0 ? 1 : cutShort]?.group.groupId ?? null
+    return { shards, views: await this.#viewsOf(groups) }
+  }
+
+  async #measure(groupIds: readonly string[], options: MeasureOptions): Promise<Measured[]> {
+    const { clock, backlogs } = this.#options
+    const groups = await slicedResult(clock, this.#snapshotSteps(groupIds), SLICE_MS)
+    const queries = groups.flatMap(({ pairs }) =>
+      pairs.map(({ group, topic, partition, committedOffset }) => ({ group, topic, partition, committedOffset }))
+    )
+    const all = await backlogs.measure(queries, options)
+    let end = 0
+    return groups.map(each => ({ ...each, backlogs: all.slice(end, (end += each.pairs.length)) }))
+  }
+
+  *#snapshotSteps(groupIds: readonly string[]): Generator<void, Snapshot[]> {
+    const groups: Snapshot[] = []
+    for (const group of groupIds) {
+      const shard = this.#options.shardOf(group)
+      const found = shard?.find(group)
+      // A share group has no committed offsets, so a lag of 0 would be wrong.
+      if (shard === null || found === undefined || found.type === 'share') continue
+      const pairs: Pair[] = []
+      for (const [topic, offsets] of shard.store.of(group)) {
+        for (const [partition, { offset: committedOffset, metadata, commitMs }] of offsets) {
+          pairs.push({ group, topic, partition, committedOffset, metadata, commitMs })
+        }
+      }
+      const { groupId, type, stateName, protocolName, protocolTypeName, members } = found
+      groups.push({
+        group: { groupId, type, stateName, protocolName, protocolTypeName },
+        memberCount: members.size,
+        pairs
+      })
+      yield
+    }
+    return groups
+  }
+
+  #viewsOf(groups: readonly Measured[]): Promise<GroupLagView[]> {
+    return slicedResult(this.#options.clock, this.#viewSteps(groups), SLICE_MS)
+  }
+
+  *#viewSteps(groups: readonly Measured[]): Generator<void, GroupLagView[]> {
+    const views: GroupLagView[] = []
+    for (const { group, memberCount, pairs, backlogs } of groups) {
+      const partitions: PartitionLagView[] = []
+      for (const [at, pair] of pairs.entries()) {
+        partitions.push(this.#viewOf(pair, backlogs[at] ?? null))
+        yield
+      }
+      const trend = trendOf(this.#samples.get(group.groupId)?.samples() ?? [])
+      views.push({ group, memberCount, ...sumOf(partitions), trend, partitions })
+    }
+    return views
+  }
+
+  #viewOf(pair: Pair, backlog: Backlog | null): PartitionLagView {
+    if (!this.#options.backlogs.exists(pair)) return deletedLag(pair)
+    const [window, nowMs] = [this.#commits.windows.find(pair), this.#options.clock.wallMs()]
+    if (backlog !== null) noteIfAllRead(pair, backlog, window, nowMs)
+    return pairLag(pair, backlog, window, nowMs)
+  }
+
+  *#sampleSteps(groups: readonly Measured[]): Generator<void, void> {
+    const timeMs = this.#options.clock.wallMs()
+    for (const { group, pairs, backlogs } of groups) {
+      let lag = 0
+      for (const [at, pair] of pairs.entries()) {
+        const backlog = backlogs[at]
+        if (backlog) noteIfAllRead(pair, backlog, this.#commits.windows.find(pair), timeMs)
+        lag += backlog?.records ?? (this.#options.backlogs.exists(pair) ? Number.NaN : 0)
+      }
+      if (!Number.isNaN(lag)) this.#samplesOf(group.groupId).add({ timeMs, lag })
+      yield
+    }
+    for (const groupId of this.#samples.keys()) if (!this.#isHere(groupId)) this.#samples.delete(groupId)
+  }
+
+  #groupIds(): string[] {
+    const ids: string[] = []
+    for (const shard of this.#options.shards()) for (const { groupId } of shard.groups()) ids.push(groupId)
+    return ids
+  }
+
+  #isHere(groupId: string): boolean {
+    return this.#options.shardOf(groupId)?.find(groupId) !== undefined
+  }
+
+  #samplesOf(groupId: string): LagSamples {
+    let samples = this.#samples.get(groupId)
+    if (samples === undefined) this.#samples.set(groupId, (samples = new LagSamples()))
+    return samples
+  }
+}

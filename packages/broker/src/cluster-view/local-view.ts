@@ -1,0 +1,452 @@
+// Gives metrics, health checks and the admin API read-only access to the running broker.
+import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
+import { runSliced } from '@streambus/base/scheduling'
+import type { IndexFiles, Log, LogDirectory } from '@streambus/storage-log'
+import type { Peers } from '../cluster/peers.ts'
+import type { Commands } from '../controller/controller.ts'
+import type { MetadataQuorum, QuorumStatus } from '../controller/quorum/metadata-quorum.ts'
+import type { MetadataStore } from '../controller/quorum/metadata-store.ts'
+import type { Coordinators } from '../coordinator/coordinators.ts'
+import type { GroupTimelines, TimelineEvent } from '../coordinator/group/timeline.ts'
+import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
+import type { Transaction } from '../coordinator/transaction/transaction.ts'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { explicitConfigs, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import type { PartitionId } from '../partition-access/backlog/backlog.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { DiskWatch } from '../replica/log-dirs/disk-watch.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import type {
+  BrokerCounts,
+  BrokerStatus,
+  BrokerView,
+  ClusterSummary,
+  CoordinatorView,
+  GroupDetails,
+  GroupView,
+  ListenerView,
+  LogDirectoryView,
+  LogView,
+  OfflinePartition,
+  PartitionHealth,
+  PartitionView,
+  QuorumView,
+  RecoveryView,
+  ReplicaCounts,
+  TopicView
+} from './broker-view.ts'
+import { clientListeners } from './client-listeners.ts'
+import type { GroupLag } from './lag/group-lag.ts'
+import type { GroupLagView } from './lag/lag-view.ts'
+import type { GroupQueues } from './queues/group-queues.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import { type RemoteSource, type RemoteView, remoteLogViewOf, remoteViewOf } from './remote-view.ts'
+import { countPartitions, countReplicas, type Observer } from './replica-counts.ts'
+
+/** What exists only once the start has come that far. */
+export interface LocalParts {
+  readonly controller: Commands
+  readonly metadata: MetadataStore
+  readonly quorum: MetadataQuorum
+  readonly peers: Pick<Peers, 'isInContact' | 'mayBeFenced' | 'network'>
+  readonly settingsOf: (topic: TopicImage) => { readonly minInsyncReplicas: MinInSyncSetting }
+  readonly partitions: PartitionSet
+  readonly directories: readonly LogDirectory[]
+  readonly failedDirectories: readonly { readonly path: string; readonly error: string }[]
+  /** Paths of those that had no data before this start. */
+  readonly begun: ReadonlySet<string>
+  readonly diskWatch: DiskWatch
+  readonly coordinators: Coordinators
+  readonly lag: { readonly groups: GroupLag }
+  readonly queues: GroupQueues
+  readonly timelines: GroupTimelines
+  readonly remote: { readonly source: RemoteSource } | null
+}
+
+export interface LocalViewOptions {
+  readonly brokerId: number
+  readonly rack: string | null
+  readonly version: string
+  readonly revision: string
+  readonly environment: string
+  readonly startedWallMs: number
+  readonly startedMonotonicMs: number
+  readonly clock: Clock
+  readonly disk: Disk
+  readonly listeners: () => readonly (ListenerView & { readonly pendingCount: number })[]
+}
+
+const NO_QUORUM: QuorumView = {
+  state: 'unattached',
+  voters: 0,
+  votersReachable: 0,
+  lastIndex: -1,
+  appliedIndex: -1,
+  entries: 0,
+  sizeBytes: 0,
+  pending: 0,
+  lagMs: 0
+}
+const NO_COUNTS: Omit<BrokerCounts, 'pendingRequests'> = {
+  topics: 0,
+  partitions: 0,
+  replicas: 0,
+  segments: 0,
+  pendingDeletion: { topics: 0, replicas: 0 }
+}
+const NO_REPLICAS: ReplicaCounts = {
+  damaged: 0,
+  led: 0,
+  offline: 0,
+  underReplicated: 0,
+  underMinIsr: 0,
+  atMinIsr: 0,
+  preferred: 0,
+  preferredLed: 0,
+  behind: 0,
+  laggingBrokers: new Set()
+}
+const NOTHING_YET: ClusterSummary = { clusterId: '', controllerId: -1, brokers: [], term: 0, commitIndex: 0 }
+
+/** Of one turn of the event loop. */
+const MEASURE_MS = 5
+
+/** The read-only face of a broker for metrics, health and the admin API. */
+export class LocalView implements BrokerView {
+  readonly brokerId: number
+  readonly rack: string | null
+  readonly version: string
+  readonly revision: string
+  readonly environment: string
+  readonly roles = 'broker,controller'
+  readonly startedWallMs: number
+  readonly startedMonotonicMs: number
+  readonly #options: LocalViewOptions
+  #status: BrokerStatus = 'starting'
+  #parts: LocalParts | null = null
+  #recovery: () => readonly RecoveryView[] = () => []
+  readonly #spaces = new Map<string, SpaceAnswer>()
+
+  constructor(options: LocalViewOptions) {
+    this.#options = options
+    this.brokerId = options.brokerId
+    this.rack = options.rack
+    this.version = options.version
+    this.revision = options.revision
+    this.environment = options.environment
+    this.startedWallMs = options.startedWallMs
+    this.startedMonotonicMs = options.startedMonotonicMs
+  }
+
+  /** Null also while this broker may be fenced: its groups and leader logs would be stale, and its lag too low. */
+  get #authoritative(): LocalParts | null {
+    return this.#parts?.peers.mayBeFenced() ? null : this.#parts
+  }
+
+  groups(): Promise<readonly GroupLagView[]> {
+    return this.#authoritative?.lag.groups.all() ?? Promise.resolve([])
+  }
+
+  async group(groupId: string): Promise<GroupView | null> {
+    const lag = (await this.#authoritative?.lag.groups.one(groupId)) ?? null
+    const details = await this.groupDetails(groupId)
+    return lag && details && { ...details, lag }
+  }
+
+  async groupDetails(groupId: string): Promise<GroupDetails | null> {
+    const { coordinators } = this.#parts ?? {}
+    const description = coordinators?.groups.describe(groupId) ?? null
+    return description && { description, events: this.groupEvents(groupId) }
+  }
+
+  groupEvents(groupId: string): readonly TimelineEvent[] {
+    return this.#parts?.timelines.eventsOf(groupId) ?? []
+  }
+
+  queues(): Promise<readonly QueueView[]> {
+    return this.#authoritative?.queues.all() ?? Promise.resolve([])
+  }
+
+  queue(groupId: string): Promise<QueueDetails | null> {
+    return this.#authoritative?.queues.one(groupId) ?? Promise.resolve(null)
+  }
+
+  coordinatesGroup(groupId: string): boolean {
+    return (this.#authoritative?.coordinators.groups.runtime.shardOf(groupId) ?? null) !== null
+  }
+
+  loadedShards(): ReturnType<BrokerView['loadedShards']> {
+    const { groups, transactions } = this.#authoritative?.coordinators ?? {}
+    return {
+      groups: groups?.runtime.activePartitions() ?? [],
+      transactions: transactions?.runtime.activePartitions() ?? []
+    }
+  }
+
+  leaderLog({ topic, partition }: PartitionId): LogView | null {
+    const leader = this.#authoritative?.partitions.leader(topic, partition)
+    return typeof leader === 'object' ? this.#logView(leader.replica, true) : null
+  }
+
+  committedOffsets(): number {
+    return this.#parts?.lag.groups.offsetCount ?? 0
+  }
+
+  coordinator(): CoordinatorView {
+    return this.#parts?.coordinators.groups.runtime.counts() ?? { shards: 0, loading: 0, failed: 0 }
+  }
+
+  transactions(): Iterable<Transaction> {
+    return this.#parts?.coordinators.transactions.all() ?? []
+  }
+
+  hangingTransactions(): readonly HangingTransaction[] {
+    return this.#parts?.coordinators.transactions.hanging() ?? []
+  }
+
+  /** Asked from now on how far the check of the logs is. */
+  recovering(progress: () => readonly RecoveryView[]): void {
+    this.#recovery = progress
+  }
+
+  recovery(): readonly RecoveryView[] {
+    return this.#recovery()
+  }
+
+  attach(parts: LocalParts): void {
+    this.#parts = parts
+  }
+
+  setStatus(status: BrokerStatus): void {
+    this.#status = status
+  }
+
+  status(): BrokerStatus {
+    return this.#status
+  }
+
+  counts(): BrokerCounts {
+    const pendingRequests = clientListeners(this.#options.listeners()).reduce((sum, each) => sum + each.pendingCount, 0)
+    if (this.#parts === null) return { ...NO_COUNTS, pendingRequests }
+    const { controller, partitions } = this.#parts
+    let replicas = 0
+    for (const topic of controller.image.topics())
+      for (const { replicas: nodes } of topic.partitions) replicas += nodes.length
+    let segments = 0
+    for (const { log } of partitions.all()) segments += log.segmentCount
+    const { topicCount, partitionCount } = controller.image
+    const { pendingDeletion } = partitions
+    return {
+      topics: topicCount,
+      partitions: partitionCount,
+      replicas,
+      segments,
+      pendingRequests,
+      pendingDeletion
+    }
+  }
+
+  listeners(): readonly ListenerView[] {
+    return this.#options.listeners()
+  }
+
+  logDirectories(): readonly LogDirectoryView[] {
+    if (this.#parts === null) return []
+    const { directories, failedDirectories, begun, partitions, quorum, diskWatch } = this.#parts
+    const opened = directories.map(directory => {
+      const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
+      let usedBytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
+      for (const { log } of partitions.in(directory)) usedBytes += log.sizeBytes + log.indexFiles.indexFileBytes
+      const { refusal, failing, warning, isStalled } = diskWatch.stateOf(directory)
+      const { space, error } = this.#spaceOf(directory.path, isStalled)
+      const { path } = directory
+      const state = { refusal: refusal ?? failing, warning, isStalled }
+      return { path, isNew: begun.has(path), usedBytes, space, error, ...state }
+    })
+    const failed = failedDirectories.map(({ path, error }) => {
+      return { path, usedBytes: 0, space: null, error, refusal: null, warning: null, isStalled: false }
+    })
+    return [...opened, ...failed]
+  }
+
+  async measureFiles(): Promise<void> {
+    if (this.#parts !== null) await runSliced(this.#options.clock, measureSteps(this.#parts), MEASURE_MS)
+  }
+
+  /** Those of all partitions. */
+  *logs(): IterableIterator<Log> {
+    for (const { log } of this.#parts?.partitions.all() ?? []) yield log
+  }
+
+  /** What waits in partitions. */
+  *waitCounts(): IterableIterator<Leadership['waitCounts']> {
+    for (const { waitCounts } of this.#parts?.partitions.leaderships() ?? []) yield waitCounts
+  }
+
+  offlinePartitions(): readonly OfflinePartition[] {
+    return this.#parts === null ? [] : [...this.#parts.partitions.offline()]
+  }
+
+  cluster(): ClusterSummary {
+    if (this.#parts === null) return NOTHING_YET
+    const { image } = this.#parts.controller
+    const { term, leader, commitIndex } = this.#parts.quorum.status
+    const brokers = [...image.brokers.values()].map(({ nodeId, host, port, rack, isFenced }) => {
+      return { id: nodeId, host, port, rack, isFenced }
+    })
+    return {
+      clusterId: image.clusterId,
+      controllerId: leader?.nodeId ?? -1,
+      brokers,
+      term,
+      commitIndex: Math.max(commitIndex, 0)
+    }
+  }
+
+  quorum(): QuorumView {
+    if (this.#parts === null) return NO_QUORUM
+    const { metadata, quorum, peers } = this.#parts
+    const { voters, lastIndex, entryCount: entries, pendingCount: pending } = quorum.status
+    const { unappliedSinceMs } = metadata
+    // The store never sees Raft's own entries, so its index stays behind after an election.
+    const appliedIndex = unappliedSinceMs === null ? quorum.status.appliedIndex : metadata.appliedIndex
+    const lagMs = unappliedSinceMs === null ? 0 : this.#options.clock.monotonicMs() - unappliedSinceMs
+    return {
+      state: stateOf(quorum.status, this.brokerId),
+      voters: voters.length,
+      votersReachable: voters.filter(({ nodeId }) => nodeId === this.brokerId || peers.isInContact(nodeId)).length,
+      lastIndex,
+      appliedIndex,
+      entries,
+      sizeBytes: quorum.files?.sizeBytes ?? 0,
+      pending,
+      lagMs
+    }
+  }
+
+  replicas(): ReplicaCounts {
+    if (this.#parts === null) return NO_REPLICAS
+    const { controller, partitions } = this.#parts
+    return countReplicas(controller.image.topics(), partitions, observerOf(this.#parts, this.brokerId))
+  }
+
+  partitionHealth(): PartitionHealth {
+    if (this.#parts === null) return { total: 0, offline: 0, underMinIsr: 0, underReplicated: 0 }
+    const { controller, partitions, settingsOf } = this.#parts
+    return countPartitions(controller.image.topics(), partitions, {
+      ...observerOf(this.#parts, this.brokerId),
+      minInSyncOf: topic => settingsOf(topic).minInsyncReplicas
+    })
+  }
+
+  remote(): RemoteView | null {
+    if (this.#parts === null) return null
+    const { controller, partitions, remote } = this.#parts
+    return remoteViewOf({
+      image: controller.image,
+      source: remote?.source ?? null,
+      ledReplicas: () => this.#authoritative && Array.from(partitions.leaderships(), ({ replica }) => replica),
+      wallMs: () => this.#options.clock.wallMs()
+    })
+  }
+
+  topicNames(): readonly string[] {
+    return [...(this.#parts?.controller.image.topics() ?? [])].map(({ name }) => name).sort()
+  }
+
+  topic(name: string): TopicView | null {
+    const topic = this.#parts?.controller.image.topicByName(name)
+    if (topic === undefined) return null
+    const partitions = topic.partitions.map(partition => this.#partition(name, partition))
+    return { name, id: topic.id, isInternal: INTERNAL_TOPICS.has(name), configs: explicitConfigs(topic), partitions }
+  }
+
+  /** Asking a filesystem whose device is silent may block as long as the device is: then, what it said last. */
+  #spaceOf(path: string, isStalled: boolean): SpaceAnswer {
+    const known = this.#spaces.get(path)
+    if (isStalled && known !== undefined) return known
+    const answer = spaceOf(this.#options.disk, path)
+    this.#spaces.set(path, answer)
+    return answer
+  }
+
+  #partition(topic: string, { index, leader, leaderEpoch, replicas, isr }: PartitionImage): PartitionView {
+    const replica = this.#parts?.partitions.find(topic, index)
+    const local = replica === undefined ? null : this.#logView(replica, leader === this.brokerId)
+    return { index, leader, leaderEpoch, replicas, isr, local }
+  }
+
+  #logView(replica: Replica, isLeader: boolean): LogView {
+    const remote = remoteLogViewOf(replica, this.#parts?.remote?.source ?? null, isLeader)
+    return remote === null ? logViewOf(replica) : { ...logViewOf(replica), remote }
+  }
+}
+
+function logViewOf({ log, clientLogStart, highWatermark, lastStableOffset, lastAppendMs }: Replica): LogView {
+  const { logEndOffset: endOffset, sizeBytes, segmentCount: segments } = log
+  return {
+    logStartOffset: clientLogStart,
+    highWatermark,
+    lastStableOffset,
+    lastAppendMs,
+    endOffset,
+    sizeBytes,
+    segments
+  }
+}
+
+function observerOf({ quorum, peers }: LocalParts, nodeId: number): Observer {
+  const { role, leader } = quorum.status
+  const exited = quorum.members.filter(({ id }) => peers.network?.lastContactOf(id) === 'gone')
+  const exitedWithoutController = leader === null ? new Set(exited.map(({ id }) => Number.parseInt(id, 10))) : null
+  return { nodeId, isController: role === 'leader', exitedWithoutController }
+}
+
+function stateOf({ role, leader, voters }: QuorumStatus, brokerId: number): QuorumView['state'] {
+  if (role === 'leader') return 'leader'
+  if (role !== 'follower') return 'candidate'
+  if (leader === null) return 'unattached'
+  return voters.some(({ nodeId }) => nodeId === brokerId) ? 'follower' : 'observer'
+}
+
+interface SpaceAnswer {
+  readonly space: DiskSpace | null
+  readonly error: string | null
+}
+
+function spaceOf(disk: Disk, path: string): SpaceAnswer {
+  try {
+    return { space: disk.space(path), error: null }
+  } catch (error) {
+    if (error instanceof DiskError) return { space: null, error: error.message }
+    throw error
+  }
+}
+
+/**
+ * Looks at the index files that were written since the last time: after a start all of them, later those of segments
+ * that ended. A device that is silent may keep whoever asks it, so its files stay what they were.
+ */
+function* measureSteps(parts: LocalParts): Generator<void, void> {
+  const { directories, quorum, diskWatch } = parts
+  for (const directory of directories) {
+    const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
+    const all: IndexFiles[] = metadata === null ? [] : [metadata.indexFiles]
+    for (const { log } of parts.partitions.in(directory)) all.push(log.indexFiles)
+    for (const files of all) {
+      if (diskWatch.stateOf(directory).isStalled) break
+      yield* measured(files)
+    }
+  }
+}
+
+/** What cannot be looked at stays what it was. */
+function* measured(files: IndexFiles): Generator<void, void> {
+  try {
+    yield* files.measureIndexFiles()
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+  }
+}

@@ -1,0 +1,110 @@
+// Gathers the backlog of the share groups that this broker coordinates from the leaders of their partitions.
+
+import { SharedResult, slicedResult } from '@streambus/base/scheduling'
+import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import { BrokerCalls, type BrokerCallsOptions } from '../broker-calls.ts'
+import { fromLeaders } from '../leader-requests.ts'
+import type { QueueQuery } from './leader-queues.ts'
+import type { QueueDetails, QueueMeasure, QueueSetting, QueueView } from './queue-view.ts'
+
+/** Below the timeout of the cluster view, so that a hung leader costs only its own partitions. */
+const TIMEOUT_MS = 2_500
+/** Callers within this time share one result. */
+const YOUNG_MS = 1_000
+const SLICE_MS = 5
+
+export interface QueueServices {
+  measureQueues(queries: readonly QueueQuery[]): Promise<readonly (QueueMeasure | null)[]>
+}
+
+export interface GroupQueuesOptions extends Omit<BrokerCallsOptions<QueueServices>, 'timeoutMs'> {
+  readonly image: Pick<MetadataImage, 'topicByName' | 'topicById'>
+  readonly shards: () => Iterable<GroupShard>
+  /** Null: another broker coordinates the group, or its shard is loading. */
+  readonly shardOf: (groupId: string) => GroupShard | null
+  readonly settingsOf: (groupId: string) => readonly QueueSetting[]
+}
+
+interface Snapshot extends Omit<QueueView, 'partitions'> {
+  readonly queries: readonly QueueQuery[]
+}
+
+interface Round {
+  /** The shards that were loaded when it began. */
+  readonly shards: WeakSet<GroupShard>
+  readonly views: readonly QueueView[]
+}
+
+export class GroupQueues {
+  readonly #options: GroupQueuesOptions
+  readonly #brokers: BrokerCalls<QueueServices>
+  readonly #round: SharedResult<Round>
+
+  constructor(options: GroupQueuesOptions) {
+    this.#options = options
+    this.#brokers = new BrokerCalls({ ...options, timeoutMs: TIMEOUT_MS })
+    this.#round = new SharedResult({ clock: options.clock, youngMs: YOUNG_MS, compute: () => this.#computeRound() })
+  }
+
+  /** Up to a second old, but with every shard that is loaded now, and without the groups that have left since. */
+  async all(): Promise<readonly QueueView[]> {
+    const { shards, views } = await this.#round.get()
+    if (Array.from(this.#options.shards()).every(shard => shards.has(shard)))
+      return views.filter(({ groupId }) => this.#find(groupId) !== null)
+    this.#round.drop()
+    return this.all()
+  }
+
+  /** Null: this broker has no such share group. */
+  async one(groupId: string): Promise<QueueDetails | null> {
+    const [view] = await this.#measure([groupId])
+    const group = this.#find(groupId)
+    if (view === undefined || group === null) return null
+    const workers = Array.from(group.members.values(), ({ memberId, clientId, clientHost, subscribedTopics }) => {
+      return { memberId, clientId, clientHost, topics: subscribedTopics }
+    })
+    return { ...view, workerCount: workers.length, workers, settings: this.#options.settingsOf(groupId) }
+  }
+
+  async #computeRound(): Promise<Round> {
+    const shards = [...this.#options.shards()]
+    const ids: string[] = []
+    for (const shard of shards) for (const { type, groupId } of shard.groups()) if (type === 'share') ids.push(groupId)
+    return { shards: new WeakSet(shards), views: await this.#measure(ids) }
+  }
+
+  async #measure(groupIds: readonly string[]): Promise<QueueView[]> {
+    const { clock, image } = this.#options
+    const groups = await slicedResult(clock, this.#snapshotSteps(groupIds), SLICE_MS)
+    const all = groups.flatMap(({ queries }) => queries)
+    const measures = await fromLeaders(image, all, (leader, page) => this.#brokers.call(leader, 'measureQueues', page))
+    let next = 0
+    return groups.map(({ queries, ...group }) => ({
+      ...group,
+      partitions: queries.map(({ topic, partition }) => ({ topic, partition, measure: measures[next++] ?? null }))
+    }))
+  }
+
+  *#snapshotSteps(groupIds: readonly string[]): Generator<void, Snapshot[]> {
+    const snapshots: Snapshot[] = []
+    for (const groupId of groupIds) {
+      const [group, shard] = [this.#find(groupId), this.#options.shardOf(groupId)]
+      if (group === null || shard === null) continue
+      const queries: QueueQuery[] = []
+      for (const { topicId, partition, ownerId } of shard.share.store.partitionsOf(groupId)) {
+        const topic = this.#options.image.topicById(topicId)?.name
+        if (topic !== undefined) queries.push({ group: groupId, topic, topicId, partition, ownerId })
+      }
+      queries.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+      snapshots.push({ groupId, state: group.stateName, workerCount: group.members.size, queries })
+      yield
+    }
+    return snapshots
+  }
+
+  #find(groupId: string) {
+    const group = this.#options.shardOf(groupId)?.find(groupId)
+    return group?.type === 'share' ? group : null
+  }
+}

@@ -1,0 +1,118 @@
+// Measures the share partitions that this broker leads: their jobs, plus the records that they have not read yet.
+import type { Clock } from '@streambus/base'
+import { turnKeeper } from '@streambus/base/scheduling'
+import type { ShareGroupSettings } from '../../config/share-group.ts'
+import { DataAccessError } from '../../partition-access/access-error.ts'
+import type { Backlog, BacklogQuery, PartitionId } from '../../partition-access/backlog/backlog.ts'
+import type { LocalBacklogs } from '../../partition-access/backlog/local-backlogs.ts'
+import type { SharePartitions } from '../../share/share-partitions.ts'
+import type { QueueName, QueueStats } from '../../share/share-probe.ts'
+import type { JobTotals, QueueMeasure } from './queue-view.ts'
+
+/** A share partition that takes longer to load is reported as unknown. The load continues. */
+const LOAD_MS = 1_500
+/** Log reading for one request. */
+const BUDGET_MS = 500
+const SLICE_MS = 5
+
+export interface QueueQuery extends PartitionId {
+  readonly group: string
+  readonly topicId: string
+  /** The owner of the share partition's state, according to the coordinator. */
+  readonly ownerId: string | null
+}
+
+export interface LeaderQueuesOptions {
+  readonly clock: Clock
+  readonly backlogs: Pick<LocalBacklogs, 'measure' | 'headroomSeconds' | 'lastStableOffset'>
+  readonly shares: Pick<SharePartitions, 'stats' | 'settingsOf'>
+  readonly totals: (name: QueueName) => JobTotals
+}
+
+interface Loaded {
+  readonly query: QueueQuery
+  readonly stats: QueueStats
+  readonly settings: ShareGroupSettings
+}
+
+export class LeaderQueues {
+  readonly #options: LeaderQueuesOptions
+
+  constructor(options: LeaderQueuesOptions) {
+    this.#options = options
+  }
+
+  /** One result for each query; null where this broker is not the leader or cannot load the share partition. */
+  async measure(queries: readonly QueueQuery[]): Promise<(QueueMeasure | null)[]> {
+    const { backlogs, clock } = this.#options
+    const loaded = await this.#load(queries)
+    const unread = loaded.map(each => backlogQuery(each, each.stats.nextOffset))
+    const unstable = loaded.map(each => backlogQuery(each, this.#unstableOffset(each)))
+    const [tails, held] = await Promise.all([
+      backlogs.measure(unread, { withAges: true, budgetMs: BUDGET_MS }),
+      backlogs.measure(unstable, { withAges: false, budgetMs: BUDGET_MS })
+    ])
+    const measures = new Map<QueueQuery, QueueMeasure>()
+    const pause = turnKeeper(clock, SLICE_MS)
+    for (const [at, each] of loaded.entries()) {
+      const [tail, behindTransaction] = [tails[at], held[at]]
+      if (tail && behindTransaction) measures.set(each.query, this.#combine(each, tail, behindTransaction.records))
+      await pause()
+    }
+    return queries.map(query => measures.get(query) ?? null)
+  }
+
+  /** The share partitions that are loaded in time. */
+  async #load(queries: readonly QueueQuery[]): Promise<Loaded[]> {
+    const { clock } = this.#options
+    const timeout = Promise.withResolvers<null>()
+    const timer = clock.after(LOAD_MS, () => timeout.resolve(null))
+    const pause = turnKeeper(clock, SLICE_MS)
+    const loads: Promise<Loaded | null>[] = []
+    for (const query of queries) {
+      loads.push(Promise.race([this.#loadOne(query), timeout.promise]))
+      await pause()
+    }
+    const loaded = await Promise.all(loads).finally(() => timer.cancel())
+    return loaded.filter(each => each !== null)
+  }
+
+  async #loadOne(query: QueueQuery): Promise<Loaded | null> {
+    const { group: groupId, topicId, partition, ownerId } = query
+    const { shares } = this.#options
+    try {
+      const stats = await shares.stats({ groupId, topicId, partition }, ownerId)
+      return { query, stats, settings: shares.settingsOf(groupId) }
+    } catch (error) {
+      if (error instanceof DataAccessError) return null
+      throw error
+    }
+  }
+
+  /** The first unread offset that an open transaction holds back; Infinity: none is held back. */
+  #unstableOffset({ query, stats, settings }: Loaded): number {
+    const offset = settings.isReadCommitted ? this.#options.backlogs.lastStableOffset(query) : null
+    return Math.max(stats.nextOffset, offset ?? Number.POSITIVE_INFINITY)
+  }
+
+  #combine({ query, stats, settings }: Loaded, tail: Backlog, heldRecords: number): QueueMeasure {
+    const { backlogs, totals } = this.#options
+    const { startOffset, nextOffset, inFlight, delayed, backingOff, deadLettersPending } = stats
+    const held = stats.isFull ? tail.records : Math.min(heldRecords, tail.records)
+    // An unread record may be delayed, so its timestamp is not its age. `stats` reads ahead to the jobs that are due.
+    const tailSeconds = settings.isDelayEnabled && !stats.isFull ? 0 : tail.lagSeconds
+    const [ready, blocked] = [stats.ready + tail.records - held, stats.blockedByKey + held]
+    return {
+      startOffset,
+      endOffset: tail.endOffset,
+      jobs: { ready, inFlight, delayed, backingOff, blocked, deadLettersPending },
+      totals: totals({ groupId: query.group, topic: query.topic, partition: query.partition }),
+      oldestAgeSeconds: tailSeconds === null ? null : Math.max(tailSeconds, (stats.oldestAgeMs ?? 0) / 1000),
+      headroomSeconds: startOffset < nextOffset ? backlogs.headroomSeconds(query, startOffset) : tail.headroomSeconds
+    }
+  }
+}
+
+function backlogQuery({ query: { group, topic, partition }, settings }: Loaded, offset: number): BacklogQuery {
+  return { group, topic, partition, committedOffset: offset, withAborted: !settings.isReadCommitted }
+}

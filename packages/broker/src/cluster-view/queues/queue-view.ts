@@ -1,0 +1,128 @@
+// The jobs of a share group, as metrics, the admin API and the console show them. Null always means unknown.
+import type { PartitionId } from '../../partition-access/backlog/backlog.ts'
+
+/** Every unfinished job is in exactly one state. */
+export interface JobCounts {
+  /** Available to a worker now. Includes the records that the leader has not read yet. */
+  readonly ready: number
+  readonly inFlight: number
+  /** Waiting for the time in their delay header. */
+  readonly delayed: number
+  readonly backingOff: number
+  /** Waiting for an earlier job with the same key, for an open transaction, or for room in a full share partition. */
+  readonly blocked: number
+  readonly deadLettersPending: number
+}
+
+/** Events since the partition's leader loaded the share partition; a failover resets them. */
+export interface JobTotals {
+  readonly delivered: number
+  readonly completed: number
+  readonly retried: number
+  readonly deadLettered: number
+  readonly discarded: number
+  readonly deleted: number
+}
+
+/** What the leader reports about one share partition. */
+export interface QueueMeasure {
+  /** The offset of the first unfinished job. */
+  readonly startOffset: number
+  /** The high watermark. */
+  readonly endOffset: number
+  readonly jobs: JobCounts
+  readonly totals: JobTotals
+  /** Age of the oldest job, counted from the end of its delay; 0: no job is due. */
+  readonly oldestAgeSeconds: number | null
+  /** Time until retention may delete an unfinished job, delayed ones included. Infinity: never. */
+  readonly headroomSeconds: number | null
+}
+
+export interface QueuePartitionView extends PartitionId {
+  /** Null: the partition is offline, or its leader did not respond or could not load the state. */
+  readonly measure: QueueMeasure | null
+}
+
+export interface QueueView {
+  readonly groupId: string
+  readonly state: string
+  readonly workerCount: number
+  /** Sorted by topic and partition. */
+  readonly partitions: readonly QueuePartitionView[]
+  /** The number of further partitions, whose topics the caller may not describe. They count as unknown. */
+  readonly hiddenPartitions?: number
+}
+
+export interface QueueWorker {
+  readonly memberId: string
+  readonly clientId: string
+  readonly clientHost: string
+  readonly topics: readonly string[]
+}
+
+export interface QueueSetting {
+  readonly name: string
+  readonly value: string
+  /** The group overrides the default. */
+  readonly isOwn: boolean
+}
+
+export interface QueueDetails extends QueueView {
+  readonly workers: readonly QueueWorker[]
+  /** Null: the caller may not describe the group's settings. */
+  readonly settings: readonly QueueSetting[] | null
+}
+
+/** Several partitions together. A value is unknown if it is unknown in any of them. */
+export interface QueueSum {
+  readonly jobs: JobCounts | null
+  readonly backlog: number | null
+  /** The backlog of the measured partitions: a lower bound. */
+  readonly knownBacklog: number
+  /** Ready and in-flight jobs: the work that an autoscaler should provide workers for. */
+  readonly runnable: number | null
+  readonly totals: JobTotals | null
+  readonly oldestAgeSeconds: number | null
+  /** A finite headroom is reported even while another partition is unknown, so that the risk is not hidden. */
+  readonly headroomSeconds: number | null
+  readonly unknownPartitions: number
+}
+
+const NO_JOBS: JobCounts = { ready: 0, inFlight: 0, delayed: 0, backingOff: 0, blocked: 0, deadLettersPending: 0 }
+
+export const NO_TOTALS: JobTotals = {
+  delivered: 0,
+  completed: 0,
+  retried: 0,
+  deadLettered: 0,
+  discarded: 0,
+  deleted: 0
+}
+
+export function queueSum(partitions: readonly QueuePartitionView[], hiddenPartitions = 0): QueueSum {
+  const measures = partitions.flatMap(({ measure }) => measure ?? [])
+  const unknownPartitions = partitions.length - measures.length + hiddenPartitions
+  const isKnown = unknownPartitions === 0
+  const jobs = measures.reduce((sum, each) => added(sum, each.jobs), NO_JOBS)
+  const knownBacklog = Object.values(jobs).reduce((sum, count) => sum + count, 0)
+  const ageSeconds = measures.reduce((most, each) => Math.max(most, each.oldestAgeSeconds ?? 0), 0)
+  const never = Number.POSITIVE_INFINITY
+  const headroomSeconds = measures.reduce((least, each) => Math.min(least, each.headroomSeconds ?? never), never)
+  const allHave = (key: keyof QueueMeasure): boolean => isKnown && measures.every(each => each[key] !== null)
+  return {
+    jobs: isKnown ? jobs : null,
+    backlog: isKnown ? knownBacklog : null,
+    knownBacklog,
+    runnable: isKnown ? jobs.ready + jobs.inFlight : null,
+    totals: isKnown ? measures.reduce((sum, each) => added(sum, each.totals), NO_TOTALS) : null,
+    oldestAgeSeconds: allHave('oldestAgeSeconds') ? ageSeconds : null,
+    headroomSeconds: allHave('headroomSeconds') || headroomSeconds < never ? headroomSeconds : null,
+    unknownPartitions
+  }
+}
+
+function added<Counts extends Record<keyof Counts, number>>(a: Counts, b: Counts): Counts {
+  const sum: Record<keyof Counts, number> = { ...a }
+  for (const key in a) sum[key] += b[key]
+  return sum as Counts
+}

@@ -1,0 +1,168 @@
+// One broker's view of the object store: its state, the remote logs, the upload lag and the last cut.
+import type { MetadataImage } from '../metadata/image.ts'
+import type { RemoteLog } from '../metadata/remote-table.ts'
+import type { Replica } from '../replica/replica.ts'
+
+/** A cut is overdue after two intervals and this much time. The alert BackupStale uses the same limit. */
+const CUT_GRACE_MS = 60_000
+
+/** The data that is due for upload and not committed, and how long the oldest of it has been due. */
+export interface UploadLag {
+  readonly bytes: number
+  readonly ms: number
+}
+
+/** The requests of one operation since the broker started, retries included. */
+export interface RequestCounts {
+  readonly operation: string
+  readonly count: number
+  readonly failed: number
+  readonly bytes: number
+}
+
+export interface StoreView {
+  /** `usable`, `checking`, `unconfigured`, or the kind of the StoreError that the last check failed with. */
+  readonly state: string
+  /** Null: the broker has none, or the caller may not see it. */
+  readonly url: string | null
+  /** The error of the last check, which may contain the URL. */
+  readonly problem: string | null
+  /** 0: the continuous backup is off. Null: the broker has no URL. */
+  readonly backupIntervalMs: number | null
+  readonly cacheBytes: number
+  readonly requests: readonly RequestCounts[]
+}
+
+export interface RemoteSize {
+  readonly sizeBytes: number
+  readonly segments: number
+  /** Segments that a restored cluster has yet to copy to its own prefix. */
+  readonly originSegments: number
+}
+
+export interface RemoteLogView extends RemoteSize {
+  readonly localStartOffset: number
+  /** Null: unknown, because the broker has no URL or is a follower. */
+  readonly uploadLag: UploadLag | null
+}
+
+export interface RemoteReport extends StoreView {
+  /** The total of the partitions that the broker leads. Null: unknown. */
+  readonly uploadLag: UploadLag | null
+}
+
+export interface BackupView {
+  /** 0: the continuous backup is off. Null: unknown. */
+  readonly intervalMs: number | null
+  /** Null: the store has no cut. */
+  readonly lastCutMs: number | null
+  readonly ageMs: number | null
+  readonly isOverdue: boolean
+}
+
+export interface RemoteView {
+  store(): StoreView
+  /** The remote segments of the whole cluster, according to the metadata. */
+  size(): RemoteSize
+  /** The tiered partitions that this broker leads. Null while it may be fenced. */
+  ledLogs(): readonly (RemoteLogView & { readonly topic: string })[] | null
+  /** A cluster without a cut is overdue only when `startedWallMs` is long enough ago. */
+  backup(intervalMs: number | null, startedWallMs: number): BackupView
+}
+
+/** Implemented by the code that is loaded only with `remote.storage.url`. */
+export interface RemoteSource {
+  store(): StoreView
+  /** Null: the partition is not tiered. */
+  uploadLagOf(replica: Replica): UploadLag | null
+}
+
+export interface RemoteViewOptions {
+  readonly image: Pick<MetadataImage, 'remote'>
+  /** Null without `remote.storage.url`. */
+  readonly source: RemoteSource | null
+  readonly ledReplicas: () => readonly Replica[] | null
+  readonly wallMs: () => number
+}
+
+export const UNCONFIGURED: StoreView = {
+  state: 'unconfigured',
+  url: null,
+  problem: 'the cluster has an object store, but this broker has no remote.storage.url: set it as on the other brokers',
+  backupIntervalMs: null,
+  cacheBytes: 0,
+  requests: []
+}
+
+/** Null if neither this broker nor the cluster's metadata has an object store. */
+export function remoteViewOf({ image, source, ledReplicas, wallMs }: RemoteViewOptions): RemoteView | null {
+  if (source === null && image.remote.store === null && image.remote.all().next().done === true) return null
+  return {
+    store: () => source?.store() ?? UNCONFIGURED,
+    size: () => totalSize(Array.from(image.remote.all(), ({ log }) => sizeOf(log))),
+    ledLogs: () =>
+      ledReplicas()?.flatMap(replica => {
+        const log = remoteLogViewOf(replica, source, true)
+        return log === null ? [] : [{ ...log, topic: replica.topic }]
+      }) ?? null,
+    backup(intervalMs, startedWallMs) {
+      const { store } = image.remote
+      const lastCutMs = store?.isCutExpired === true ? null : (store?.lastCutMs ?? null)
+      const waitedMs = Math.max(0, wallMs() - (lastCutMs ?? startedWallMs))
+      const isOverdue = intervalMs !== null && intervalMs > 0 && waitedMs > 2 * intervalMs + CUT_GRACE_MS
+      return { intervalMs, lastCutMs, ageMs: lastCutMs === null ? null : waitedMs, isOverdue }
+    }
+  }
+}
+
+/** Null: the partition is not tiered and has no remote segments. */
+export function remoteLogViewOf(
+  replica: Replica,
+  source: RemoteSource | null,
+  isLeader: boolean
+): RemoteLogView | null {
+  const lag = source?.uploadLagOf(replica) ?? null
+  const { remote } = replica
+  if (lag === null && (remote === null || remote.segments.length === 0)) return null
+  return {
+    ...(remote === null ? totalSize([]) : sizeOf(remote)),
+    localStartOffset: replica.log.logStartOffset,
+    uploadLag: isLeader && source !== null ? (lag ?? totalLag([])) : null
+  }
+}
+
+export function remoteReportOf(view: RemoteView): RemoteReport {
+  const store = view.store()
+  const logs = store.url === null ? null : view.ledLogs()
+  return { ...store, uploadLag: logs && totalLag(logs.map(({ uploadLag }) => uploadLag)) }
+}
+
+export function totalSize(sizes: readonly RemoteSize[]): RemoteSize {
+  const sum = (name: keyof RemoteSize): number => sizes.reduce((total, size) => total + size[name], 0)
+  return { sizeBytes: sum('sizeBytes'), segments: sum('segments'), originSegments: sum('originSegments') }
+}
+
+/** All bytes and the longest time. Null if any part is unknown. */
+export function totalLag(lags: readonly (UploadLag | null)[]): UploadLag | null {
+  const total = { bytes: 0, ms: 0 }
+  for (const lag of lags) {
+    if (lag === null) return null
+    total.bytes += lag.bytes
+    total.ms = Math.max(total.ms, lag.ms)
+  }
+  return total
+}
+
+/** A remote log is immutable, so its segments are counted once rather than at every scrape. */
+const SIZES = new WeakMap<RemoteLog, RemoteSize>()
+
+function sizeOf(log: RemoteLog): RemoteSize {
+  const { sizeBytes, segments } = log
+  const size = SIZES.get(log) ?? {
+    sizeBytes,
+    segments: segments.length,
+    originSegments: segments.filter(({ origin }) => origin !== undefined).length
+  }
+  SIZES.set(log, size)
+  return size
+}

@@ -1,0 +1,87 @@
+// Counts offline, under-replicated and under-min-ISR partitions from the metadata, for this broker and for the cluster.
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { PartitionHealth, ReplicaCounts } from './broker-view.ts'
+
+export interface Observer {
+  readonly nodeId: number
+  readonly isController: boolean
+  /**
+   * Set while this broker knows no active controller, so that no failover can be recorded: the brokers whose process
+   * has exited. Brokers that are merely silent do not count, because this broker may be the isolated one.
+   */
+  readonly exitedWithoutController?: ReadonlySet<number> | null
+}
+
+/** The share of broker `nodeId` in the cluster's counts. */
+export function countReplicas(
+  topics: Iterable<TopicImage>,
+  partitions: PartitionSet,
+  observer: Observer
+): ReplicaCounts {
+  const { nodeId, isController, exitedWithoutController = null } = observer
+  const isOffline = offlineTest(partitions, observer)
+  const countsOthers = isController || exitedWithoutController !== null
+  // Offline replicas are counted separately.
+  const damaged = [...partitions.damaged()].filter(({ replica }) => replica?.damage != null).length
+  const ofLeader = { led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
+  const counts = { ...ofLeader, preferred: 0, preferredLed: 0, behind: 0, damaged, laggingBrokers: new Set<number>() }
+  for (const topic of topics) {
+    for (const state of topic.partitions) {
+      const { index, leader, replicas, isr } = state
+      const isLed = leader === nodeId
+      if ((isLed || countsOthers) && isOffline(topic, state)) counts.offline++
+      if (replicas[0] === nodeId) {
+        counts.preferred++
+        if (isLed) counts.preferredLed++
+      }
+      if (leader >= 0 && !isLed && replicas.includes(nodeId) && !isr.includes(nodeId)) counts.behind++
+      if (leader >= 0 && isr.length < replicas.length) {
+        for (const id of replicas) if (!isr.includes(id) && !state.adding?.includes(id)) counts.laggingBrokers.add(id)
+      }
+      if (!isLed) continue
+      const partition = partitions.find(topic.name, index)
+      if (partition !== undefined) counts.led++
+      if (isr.length < replicas.length) counts.underReplicated++
+      const minIsr = partition === undefined ? 1 : effectiveMinInSync(partition.settings.minInsyncReplicas, state)
+      if (isr.length < minIsr) counts.underMinIsr++
+      else if (isr.length === minIsr && replicas.length > 1) counts.atMinIsr++
+    }
+  }
+  return counts
+}
+
+/** All partitions of the cluster. An offline partition is in no other count. */
+export function countPartitions(
+  topics: Iterable<TopicImage>,
+  partitions: PartitionSet,
+  observer: Observer & { readonly minInSyncOf: (topic: TopicImage) => MinInSyncSetting }
+): PartitionHealth {
+  const isOffline = offlineTest(partitions, observer)
+  const counts = { total: 0, offline: 0, underMinIsr: 0, underReplicated: 0 }
+  for (const topic of topics) {
+    counts.total += topic.partitions.length
+    let setting: MinInSyncSetting | undefined
+    for (const state of topic.partitions) {
+      if (isOffline(topic, state)) counts.offline++
+      else if (state.isr.length < state.replicas.length) {
+        counts.underReplicated++
+        if (setting === undefined) setting = observer.minInSyncOf(topic)
+        if (state.isr.length < effectiveMinInSync(setting, state)) counts.underMinIsr++
+      }
+    }
+  }
+  return counts
+}
+
+function offlineTest(
+  partitions: PartitionSet,
+  { nodeId, exitedWithoutController }: Observer
+): (topic: TopicImage, partition: PartitionImage) => boolean {
+  const unusable = new Set([...partitions.offline()].map(({ topic, index }) => `${topic}-${index}`))
+  return ({ name }, { index, leader }) =>
+    leader === nodeId
+      ? unusable.has(`${name}-${index}`)
+      : leader === -1 || exitedWithoutController?.has(leader) === true
+}

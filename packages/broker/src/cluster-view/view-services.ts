@@ -1,0 +1,178 @@
+// What each broker reports about its own groups, partitions, transactions and health to any broker's ClusterView.
+import type { TimelineEvent } from '../coordinator/group/timeline.ts'
+import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
+import type { PartitionId } from '../partition-access/backlog/backlog.ts'
+import { PAGE_ROWS, rowsOf } from './broker-calls.ts'
+import type { BrokerView, GroupDetails, GroupView, LogView, TransactionView } from './broker-view.ts'
+import { clientListeners } from './client-listeners.ts'
+import type { GroupLagView } from './lag/lag-view.ts'
+import type { QueueDetails, QueueView } from './queues/queue-view.ts'
+import { type RemoteReport, remoteReportOf } from './remote-view.ts'
+
+/** Items of one coordinator in the order of their ids. */
+export interface CoordinatorPage<Item> {
+  /** The partitions of the internal topic that are loaded here. */
+  readonly shards: readonly number[]
+  readonly items: readonly Item[]
+  /** Request the next page with this id; null: this is the last one. */
+  readonly nextAfter: string | null
+}
+
+export interface CheckResult {
+  readonly name: string
+  readonly state: 'ok' | 'warning' | 'degraded' | 'error'
+  readonly message: string
+}
+
+/** Counters since the broker started. */
+export interface Traffic {
+  readonly recordsIn: number
+  readonly recordsOut: number
+  readonly bytesIn: number
+  readonly bytesOut: number
+  /** Counts by bucket of the latency histograms. */
+  readonly produceBuckets: readonly number[]
+  readonly fetchBuckets: readonly number[]
+}
+
+export interface BrokerReport {
+  readonly id: number
+  readonly version: string
+  readonly startedWallMs: number
+  readonly connections: number
+  /** Null: metrics are disabled. */
+  readonly traffic: Traffic | null
+  /** Empty unless they were requested. */
+  readonly checks: readonly CheckResult[]
+  /** Partitions that it leads, and how many of those lack in-sync replicas. */
+  readonly led: number
+  readonly underReplicated: number
+  readonly underMinIsr: number
+  readonly directories: readonly {
+    readonly path: string
+    readonly usedBytes: number
+    readonly availableBytes: number | null
+    readonly totalBytes: number | null
+    readonly problem: string | null
+  }[]
+  /** Only if the broker or the cluster has an object store. */
+  readonly remote?: RemoteReport
+}
+
+/** The response of a coordinator that has loaded the group's shard. */
+interface Found<T> {
+  /** Null: there is no such group. */
+  readonly found: T | null
+}
+
+/** A response is null while the broker is starting or stopping, or does not own what was requested. */
+export interface ViewServices {
+  listGroupLags(after: string | null): Promise<CoordinatorPage<GroupLagView> | null>
+  describeGroupLag(groupId: string): Promise<Found<GroupView> | null>
+  describeGroupMembers(groupId: string): Promise<Found<GroupDetails> | null>
+  /** The events that this broker recorded while it coordinated the group. */
+  listGroupEvents(groupId: string): Promise<readonly TimelineEvent[] | null>
+  listQueues(after: string | null): Promise<CoordinatorPage<QueueView> | null>
+  describeQueue(groupId: string): Promise<Found<QueueDetails> | null>
+  listTransactions(after: string | null): Promise<CoordinatorPage<TransactionView> | null>
+  listHangingTransactions(): Promise<readonly HangingTransaction[] | null>
+  describeLeaderLogs(partitions: readonly PartitionId[]): Promise<readonly (LogView | null)[] | null>
+  describeBroker(withChecks: boolean): Promise<BrokerReport | null>
+}
+
+export interface ViewServicesOptions {
+  readonly view: BrokerView
+  readonly checks: () => Promise<readonly CheckResult[]>
+  readonly traffic: () => Traffic | null
+}
+
+export function viewServices(options: ViewServicesOptions): ViewServices {
+  const { view } = options
+  const whileRunning =
+    <Request extends unknown[], Response>(serve: (...request: Request) => Response | Promise<Response>) =>
+    async (...request: Request): Promise<Response | null> =>
+      view.status() === 'running' ? serve(...request) : null
+  const ofGroup = <T>(describe: (groupId: string) => Promise<T | null>) =>
+    whileRunning(async (groupId: string) => {
+      const found = await describe(groupId)
+      return view.coordinatesGroup(groupId) ? { found } : null
+    })
+  return {
+    listGroupLags: whileRunning(async (after: string | null) => {
+      const groups = await view.groups()
+      const page = pageOf(groups, after, each => [each.group.groupId, rowsOfGroup(each)])
+      return { ...page, shards: view.loadedShards().groups }
+    }),
+    describeGroupLag: ofGroup(groupId => view.group(groupId)),
+    describeGroupMembers: ofGroup(groupId => view.groupDetails(groupId)),
+    listGroupEvents: whileRunning((groupId: string) => view.groupEvents(groupId)),
+    listQueues: whileRunning(async (after: string | null) => {
+      const page = pageOf(await view.queues(), after, ({ groupId: id, partitions }) => [
+        id,
+        rowsOf(id.length) + partitions.length
+      ])
+      return { ...page, shards: view.loadedShards().groups }
+    }),
+    describeQueue: ofGroup(groupId => view.queue(groupId)),
+    listTransactions: whileRunning((after: string | null) => {
+      const page = pageOf([...view.transactions()], after, ({ transactionalId: id, partitions }) => [
+        id,
+        rowsOf(id.length) + partitions.size
+      ])
+      return { ...page, shards: view.loadedShards().transactions }
+    }),
+    listHangingTransactions: whileRunning(() => view.hangingTransactions()),
+    describeLeaderLogs: whileRunning((ids: readonly PartitionId[]) => ids.map(id => view.leaderLog(id))),
+    describeBroker: whileRunning((withChecks: boolean) => reportOf(options, withChecks))
+  }
+}
+
+function rowsOfGroup({ group: { groupId }, partitions }: GroupLagView): number {
+  return partitions.reduce(
+    (rows, { metadata }) => rows + rowsOf(groupId.length + metadata.length),
+    rowsOf(groupId.length)
+  )
+}
+
+function pageOf<Item>(
+  all: readonly Item[],
+  after: string | null,
+  describe: (item: Item) => [id: string, rows: number]
+): Omit<CoordinatorPage<Item>, 'shards'> {
+  const left = all
+    .map(item => ({ item, key: describe(item) }))
+    .filter(({ key: [id] }) => after === null || id > after)
+    .sort((a, b) => (a.key[0] < b.key[0] ? -1 : 1))
+  let rows = 0
+  const last = left.findIndex(({ key }) => (rows += key[1]) >= PAGE_ROWS)
+  const page = last < 0 ? left : left.slice(0, last + 1)
+  return {
+    items: page.map(({ item }) => item),
+    nextAfter: page.length < left.length ? (left[last]?.key[0] ?? null) : null
+  }
+}
+
+async function reportOf({ view, checks, traffic }: ViewServicesOptions, withChecks: boolean): Promise<BrokerReport> {
+  const results = withChecks ? await checks() : []
+  const { led, underReplicated, underMinIsr } = view.replicas()
+  const remote = view.remote()
+  return {
+    id: view.brokerId,
+    version: view.version,
+    startedWallMs: view.startedWallMs,
+    connections: clientListeners(view.listeners()).reduce((sum, { connections }) => sum + connections, 0),
+    traffic: traffic(),
+    checks: results.map(({ name, state, message }) => ({ name, state, message })),
+    led,
+    underReplicated,
+    underMinIsr,
+    directories: view.logDirectories().map(({ path, usedBytes, space, error, refusal, warning }) => ({
+      path,
+      usedBytes,
+      availableBytes: space?.availableBytes ?? null,
+      totalBytes: space?.totalBytes ?? null,
+      problem: error ?? refusal ?? warning
+    })),
+    ...(remote && { remote: remoteReportOf(remote) })
+  }
+}

@@ -1,0 +1,146 @@
+// Derives from the quorum's connections which brokers are alive, and when each was last in contact.
+
+import { type Clock, mark } from '@streambus/base'
+import { PauseDetector } from '@streambus/base/scheduling'
+import type { LocalMetadata } from '../cluster/peers.ts'
+import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
+import { sendRpc } from '../rpc/rpc.ts'
+import type { QuorumMember } from './quorum/metadata-quorum.ts'
+import { peerIdOf } from './quorum/peer-id.ts'
+import type { QuorumNetwork } from './quorum/quorum-network.ts'
+
+/** An election takes less than this, and a connection may close while both brokers are alive. */
+const FAILOVER_WAIT_MS = 500
+
+/** What the membership components of one broker share. */
+export interface MemberContext extends LocalMetadata {
+  readonly clock: Clock
+  readonly nodeId: number
+  readonly memberId: PeerId
+  readonly network: QuorumNetwork
+  /** [broker.session.timeout.ms] A process that has exited is detected without waiting for it. */
+  readonly sessionTimeoutMs: () => number
+}
+
+/** The controller's round trips to one unfenced broker. */
+interface Probes {
+  nextMs: number
+  /** When the first probe since the last response was sent, and how many have failed since; null: none is open. */
+  unanswered: { readonly sinceMs: number; failedCount: number } | null
+}
+
+export class BrokerLiveness {
+  readonly pauses: PauseDetector
+  readonly #context: MemberContext
+  readonly #probes = new Map<number, Probes>()
+  #controllerSinceMs = 0
+
+  constructor(context: MemberContext) {
+    this.#context = context
+    this.pauses = new PauseDetector(context.clock)
+  }
+
+  /** Called while this broker is not the controller: a new controller gives each broker a full session timeout. */
+  resetSessions(nowMs: number): void {
+    this.#controllerSinceMs = nowMs
+    this.#probes.clear()
+  }
+
+  /**
+   * Called on each tick of the active controller. Requests and responses use different connections, so a broker can
+   * send signs of life although it gets no metadata, or cannot propose an ISR change. Only a round trip shows both.
+   */
+  probe(nowMs: number): void {
+    const { store, nodeId: ownId, network, sessionTimeoutMs } = this.#context
+    for (const nodeId of this.#probes.keys())
+      if (store.image.brokers.get(nodeId)?.isFenced !== false) this.#probes.delete(nodeId)
+    for (const { nodeId, isFenced } of store.image.brokers.values()) {
+      const probes = this.#probes.get(nodeId) ?? { nextMs: 0, unanswered: null }
+      if (isFenced || nodeId === ownId || nowMs < probes.nextMs) continue
+      this.#probes.set(nodeId, probes)
+      probes.nextMs = nowMs + sessionTimeoutMs() / 2
+      const unanswered = (probes.unanswered ??= { sinceMs: nowMs, failedCount: 0 })
+      sendRpc(network.calls, this.memberOf(nodeId) ?? '', { name: 'wallClock', args: [] }, 2 * sessionTimeoutMs()).then(
+        () => (probes.unanswered = null),
+        (error: unknown) => {
+          if (!(error instanceof PeerCallFailed)) throw error
+          if (error.peerVersion === null) unanswered.failedCount++
+          else probes.unanswered = null
+        }
+      )
+    }
+  }
+
+  /** Twice the session timeout, because a busy broker responds later than its connections show life. */
+  #isUnreachable(nodeId: number, nowMs: number): boolean {
+    const { sinceMs = nowMs, failedCount = 0 } = this.#probes.get(nodeId)?.unanswered ?? {}
+    const silentMs = nowMs - Math.max(sinceMs, this.pauses.sinceMs)
+    if (failedCount < 2 || silentMs <= 2 * this.#context.sessionTimeoutMs()) return false
+    mark('a broker sends signs of life but no responses')
+    return true
+  }
+
+  /** A broker's id in the quorum; null if it is not a member. */
+  memberOf(brokerId: number): PeerId | null {
+    const { quorum, network } = this.#context
+    const { voters, learners } = quorum.status
+    const ids = [...learners, ...voters].filter(({ nodeId }) => nodeId === brokerId).map(peerIdOf)
+    // With a new disk a broker is a new member, and the old member may not have been removed yet.
+    return ids.find(id => typeof network.lastContactOf(id) === 'number') ?? ids[0] ?? null
+  }
+
+  /** The quorum leader; null if there is none, or if it is this broker. */
+  remoteLeader(): PeerId | null {
+    const { leader } = this.#context.quorum.status
+    return leader === null || leader.nodeId === this.#context.nodeId ? null : peerIdOf(leader)
+  }
+
+  /** Null if the member was never in contact, or its process has exited. */
+  lastContactMs(member: QuorumMember): number | null {
+    const contact = this.#context.network.lastContactOf(peerIdOf(member))
+    return typeof contact === 'number' ? contact : null
+  }
+
+  /** Null if no controller is known. */
+  lastControllerContactMs(): number | null {
+    const { queue, clock, quorum } = this.#context
+    const { leader } = quorum.status
+    if (queue.isActive) return clock.monotonicMs()
+    return leader === null ? null : this.lastContactMs(leader)
+  }
+
+  isSessionExpired(nodeId: number, nowMs: number): boolean {
+    const { network, quorum, sessionTimeoutMs } = this.#context
+    const { voters, learners } = quorum.status
+    const member = [...voters, ...learners].find(each => each.nodeId === nodeId)
+    if (member === undefined) return true
+    const contact = network.lastContactOf(peerIdOf(member))
+    if (contact === 'gone') return true
+    return (
+      nowMs - Math.max(contact ?? this.#controllerSinceMs, this.pauses.sinceMs) > sessionTimeoutMs() ||
+      this.#isUnreachable(nodeId, nowMs)
+    )
+  }
+
+  /** Whether all unfenced brokers except `failedId` are alive. */
+  isOnlyFailure(failedId: number, nowMs: number): boolean {
+    const { store, network, nodeId: ownId } = this.#context
+    return [...store.image.brokers.values()].every(({ nodeId, isFenced }) => {
+      if (isFenced || nodeId === failedId || nodeId === ownId) return true
+      return (
+        typeof network.lastContactOf(this.memberOf(nodeId) ?? '') === 'number' && !this.isSessionExpired(nodeId, nowMs)
+      )
+    })
+  }
+
+  /** An unfenced broker has just lost its connection, so its partitions may be about to fail over. */
+  get isFailoverPending(): boolean {
+    const { store, nodeId, network, clock } = this.#context
+    const sinceMs = clock.monotonicMs() - FAILOVER_WAIT_MS
+    for (const broker of store.image.brokers.values()) {
+      if (broker.isFenced || broker.nodeId === nodeId) continue
+      if ((network.lostSinceMs(this.memberOf(broker.nodeId) ?? '') ?? -1) > sinceMs) return true
+    }
+    return false
+  }
+}

@@ -1,0 +1,101 @@
+// The active controller's background work: decommissioning, preferred leader elections and reassignments.
+
+import type { Clock } from '@streambus/base'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { ClusterCommands } from './cluster-commands.ts'
+import type { Controller } from './controller.ts'
+import { LeaderBalance } from './leader-balance.ts'
+import type { MetadataQuorum, QuorumMember } from './quorum/metadata-quorum.ts'
+import { peerIdOf } from './quorum/peer-id.ts'
+import type { QuorumAdmin } from './quorum/quorum-admin.ts'
+import { spareVoter } from './quorum/quorum-size.ts'
+import { ReplicaGrowth } from './replica-growth.ts'
+
+export interface ReconcileRules {
+  /** The internal topics, with the replication factor that each would get if it were created now. */
+  readonly internalTopics: () => ReadonlyMap<string, number>
+  /** See Electorate. */
+  readonly clientBackoffMs: (nodeId: number) => number
+  /** [auto.leader.rebalance.enable], and the interval of preferred leader elections. */
+  readonly isRebalanceEnabled: () => boolean
+  readonly rebalanceIntervalMs: () => number
+}
+
+export interface ClusterReconcilerOptions extends ReconcileRules {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly image: MetadataImage
+  /** The last known index of the metadata log. It changes whenever the image may have. */
+  readonly knownIndex: () => number
+  readonly quorum: Pick<MetadataQuorum, 'status' | 'changeMembers' | 'handOver'>
+  readonly quorumAdmin: Pick<QuorumAdmin, 'tick'>
+  readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'reassign' | 'finishReassignments'>
+  readonly controller: Pick<Controller, 'alignMinInSync'>
+  /** The member is connected and responsive. */
+  readonly isAlive: (member: QuorumMember) => boolean
+}
+
+/** A joining broker is briefly unregistered, and may not be connected yet. */
+const DOWN_MS_MAX = 5_000
+
+export class ClusterReconciler {
+  readonly #options: ClusterReconcilerOptions
+  readonly #balance: LeaderBalance
+  readonly #growth: ReplicaGrowth
+  #reconciledIndex = -1
+  /** Since when each unregistered or replaced member has been down. */
+  #downSinceMs: ReadonlyMap<string, number> = new Map()
+
+  constructor(options: ClusterReconcilerOptions) {
+    const { isRebalanceEnabled: isEnabled, rebalanceIntervalMs: intervalMs, internalTopics: wanted } = options
+    this.#options = options
+    this.#balance = new LeaderBalance({ ...options, isEnabled, intervalMs })
+    this.#growth = new ReplicaGrowth({ ...options, wanted })
+  }
+
+  /** Called while another broker is the active controller. */
+  reset(): void {
+    this.#reconciledIndex = -1
+  }
+
+  /** Rejects with ProposalRefused if this broker is no longer the active controller. */
+  async tick(): Promise<void> {
+    const { clock, quorumAdmin, knownIndex, cluster, controller } = this.#options
+    quorumAdmin.tick()
+    await this.#removeDecommissioned()
+    await this.#balance.tick(clock.monotonicMs())
+    const index = knownIndex()
+    if (index === this.#reconciledIndex) return
+    await this.#growth.tick()
+    await controller.alignMinInSync()
+    await cluster.finishReassignments()
+    this.#reconciledIndex = index
+  }
+
+  /**
+   * Removes decommissioned brokers from the quorum: each is demoted, then exits, and is then removed. A broker that
+   * exited as a voter would count against the majority.
+   */
+  async #removeDecommissioned(): Promise<void> {
+    const { quorum, image, isAlive, clock } = this.#options
+    const { voters, learners, leader } = quorum.status
+    const nowMs = clock.monotonicMs()
+    const members = [...voters, ...learners]
+    // The join requests of two processes of one broker can both succeed, if each has taken a new directory id.
+    const isReplaced = ({ nodeId }: QuorumMember): boolean =>
+      members.some(each => each.nodeId === nodeId && isAlive(each))
+    const away = members
+      .filter(member => member.nodeId !== leader?.nodeId && !isAlive(member))
+      .filter(member => !image.brokers.has(member.nodeId) || isReplaced(member))
+      .map(member => [peerIdOf(member), this.#downSinceMs.get(peerIdOf(member)) ?? nowMs] as const)
+    this.#downSinceMs = new Map(away)
+    const [out] = away.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []
+    if (out !== undefined) return quorum.changeMembers({ kind: 'remove', id: out })
+    const isRegistered = ({ nodeId }: QuorumMember): boolean => image.brokers.has(nodeId)
+    const isLeader = (member: QuorumMember): boolean => leader !== null && peerIdOf(member) === peerIdOf(leader)
+    const rackOf = ({ nodeId }: QuorumMember): string | null => image.brokers.get(nodeId)?.rack ?? null
+    const spare = spareVoter({ voters, learners, isRegistered, isAlive, rackOf }, isLeader)
+    if (spare !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(spare) })
+    const hasLeft = leader !== null && !isRegistered(leader)
+    if (hasLeft && voters.some(member => isRegistered(member) && isAlive(member))) await quorum.handOver()
+  }
+}

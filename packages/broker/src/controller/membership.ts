@@ -1,0 +1,237 @@
+// The periodic membership check. The active controller fences failed brokers and maintains the quorum's members.
+
+import type { Timer } from '@streambus/base'
+import { sendRpc } from '../rpc/rpc.ts'
+import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
+import { ClusterReconciler, type ReconcileRules } from './cluster-reconciler.ts'
+import { LeaderRecovery } from './leader-recovery.ts'
+import type { QuorumMember } from './quorum/metadata-quorum.ts'
+import { ProposalRefused } from './quorum/metadata-stream.ts'
+import { peerIdOf } from './quorum/peer-id.ts'
+import type { QuorumAdmin } from './quorum/quorum-admin.ts'
+import { QuorumLossDetector } from './quorum/quorum-loss-detector.ts'
+import { nextVoter } from './quorum/quorum-size.ts'
+
+const TICK_MS = 100
+/**
+ * After so many checks without progress in applying metadata, a controller transfers its leadership, and a broker
+ * refuses clients. A process pause adds only one check.
+ */
+const STALL = { checkMs: 500, transferChecks: 4, refuseChecks: 6 }
+/** Without contact for this long, a member is down even if its connection is open. */
+const MEMBER_TIMEOUT_MS = 30_000
+
+export interface MembershipOptions extends MemberContext {
+  readonly liveness: BrokerLiveness
+  readonly quorumAdmin: QuorumAdmin
+  readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
+  /** This broker has lost contact with the controller, and the others have probably fenced it. */
+  readonly onQuorumLost: () => void
+  /** This broker cannot apply committed metadata, so it may name former leaders. False: it can again. */
+  readonly onMetadataStalled: (isStalled: boolean) => void
+}
+
+export class Membership {
+  readonly #options: MembershipOptions
+  readonly #reconciler: ClusterReconciler
+  readonly #recovery: LeaderRecovery
+  readonly #quorumLoss: QuorumLossDetector
+  #timer: Timer | null = null
+  #stallTimer: Timer | null = null
+  #controllerIndex = -1
+  #isPromoting = false
+  #isStopped = false
+
+  constructor(options: MembershipOptions) {
+    const { clock, network, store, liveness } = options
+    this.#options = options
+    this.#reconciler = new ClusterReconciler({
+      ...options,
+      ...options.rules,
+      ...options.balance,
+      image: store.image,
+      knownIndex: () => store.knownIndex,
+      quorumAdmin: options.quorumAdmin,
+      isAlive: member =>
+        clock.monotonicMs() - (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) < MEMBER_TIMEOUT_MS
+    })
+    this.#recovery = new LeaderRecovery(options)
+    this.#quorumLoss = new QuorumLossDetector({
+      ...options,
+      pauses: liveness.pauses,
+      lastContactMs: () => liveness.lastControllerContactMs(),
+      mayHaveOthers: () =>
+        options.quorum.members.some(
+          ({ id }) => id !== options.memberId && typeof network.lastContactOf(id) === 'number'
+        )
+    })
+  }
+
+  /** See Peers. */
+  get mayBeFenced(): boolean {
+    if (!this.#quorumLoss.isLost) return false
+    const { quorum, network, memberId } = this.#options
+    const { voters } = quorum.status
+    const others = voters.map(peerIdOf).filter(id => id !== memberId && network.lastContactOf(id) !== 'gone')
+    return others.length > voters.length / 2
+  }
+
+  start(): void {
+    // A new cluster tolerates no failure until its learners are voters, so their promotion does not wait for a tick.
+    this.#options.store.onImage(() => {
+      if (this.#options.queue.isActive && !this.#isStopped) this.#promote().catch(ignoreRefusal)
+      return null
+    })
+    this.#scheduleTick()
+    this.#watchStall(-1, 0)
+  }
+
+  /**
+   * The other voters can commit an entry that this broker has not fsynced. It cannot apply that entry, so it serves
+   * stale metadata, and on the controller all further commands wait. A single broker commits only what it has fsynced.
+   * This has its own timer because `reconcile` waits for commands, too.
+   */
+  #watchStall(lastAppliedIndex: number, stalledChecks: number, lastSyncChecks = 0): void {
+    const { clock, quorum, onMetadataStalled } = this.#options
+    this.#stallTimer = clock.after(STALL.checkMs, () => {
+      const { role, appliedIndex, commitIndex } = quorum.status
+      const isStalled =
+        appliedIndex < Math.max(commitIndex, this.#pollControllerIndex()) && appliedIndex === lastAppliedIndex
+      const checks = isStalled ? stalledChecks + 1 : 0
+      const syncChecks = this.#blocksCommit() ? (appliedIndex === lastAppliedIndex ? lastSyncChecks : 0) + 1 : 0
+      this.#watchStall(appliedIndex, checks, syncChecks)
+      const blockedChecks = isStalled ? checks : syncChecks
+      if (role === 'leader' && blockedChecks > 0 && blockedChecks % STALL.transferChecks === 0) void quorum.handOver()
+      if (checks === STALL.refuseChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
+      else if (!isStalled && stalledChecks >= STALL.refuseChecks) onMetadataStalled(false)
+    })
+  }
+
+  /**
+   * The index that the controller last reported while an fsync of the metadata log hangs; otherwise −1. Raft tells a
+   * follower of no commit until it has acknowledged its first entry from that leader.
+   */
+  #pollControllerIndex(): number {
+    const { network, liveness } = this.#options
+    if (this.#syncRunningMs < STALL.checkMs) return -1
+    const leader = liveness.remoteLeader()
+    if (leader !== null) {
+      sendRpc(network.calls, leader, { name: 'catchUp', args: [] }, STALL.checkMs).then(
+        ({ index }) => (this.#controllerIndex = index),
+        // The next check repeats the request.
+        () => {}
+      )
+    }
+    return this.#controllerIndex
+  }
+
+  /**
+   * The next commit lacks only this leader's own fsync, as when it reaches a bare majority. If the followers' disks are
+   * just as slow, a leadership transfer would not help, and each successor would repeat it.
+   */
+  #blocksCommit(): boolean {
+    if (this.#syncRunningMs < STALL.checkMs) return false
+    const { quorum } = this.#options
+    const { voters, commitIndex } = quorum.status
+    // The leader's own index includes the entries that it has not fsynced.
+    return voters.filter(voter => quorum.lastIndexOf(voter) > commitIndex).length > voters.length / 2
+  }
+
+  get #syncRunningMs(): number {
+    const { clock, quorum } = this.#options
+    return quorum.files?.syncRunningMs(clock.monotonicMs()) ?? 0
+  }
+
+  /** A full disk can still be read, and the consumers of a partition with one replica have no other broker. */
+  #servesFromFullDisk(): boolean {
+    const { quorum, store, nodeId } = this.#options
+    if (!quorum.isOutOfSpace) return false
+    return [...store.image.topics()].some(({ partitions }) =>
+      partitions.some(({ leader, replicas }) => leader === nodeId && replicas.length === 1)
+    )
+  }
+
+  #scheduleTick(): void {
+    this.#timer = this.#options.clock.after(TICK_MS, () => {
+      this.#options.liveness.pauses.tick()
+      this.#quorumLoss.tick()
+      void this.reconcile().then(() => {
+        if (!this.#isStopped) this.#scheduleTick()
+      })
+    })
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+    this.#stallTimer?.cancel()
+  }
+
+  /** Does nothing unless this broker is the active controller. */
+  async reconcile(): Promise<void> {
+    const { queue, store, clock, cluster, nodeId, liveness } = this.#options
+    const nowMs = clock.monotonicMs()
+    if (!queue.isActive) {
+      liveness.resetSessions(nowMs)
+      this.#reconciler.reset()
+      return
+    }
+    liveness.probe(nowMs)
+    try {
+      for (const broker of store.image.brokers.values()) {
+        if (broker.nodeId === nodeId || broker.isFenced || !liveness.isSessionExpired(broker.nodeId, nowMs)) continue
+        const state = { nodeId: broker.nodeId, isFenced: true, isStopping: broker.isStopping }
+        await cluster.changeBroker({ ...state, isOnlyFailure: liveness.isOnlyFailure(broker.nodeId, nowMs) })
+      }
+      this.#recovery.tick()
+      await this.#recordAddresses()
+      await this.#reconciler.tick()
+      // Last, because it is rejected until the learner has caught up.
+      await this.#promote()
+    } catch (error) {
+      ignoreRefusal(error)
+    }
+  }
+
+  /** Stores changed addresses in the quorum, so that members find each other after a full restart. */
+  async #recordAddresses(): Promise<void> {
+    const { quorum, network } = this.#options
+    if (quorum.members.length < 2) return
+    for (const { id, address } of quorum.members) {
+      const now = network.addressOf(id)
+      if (now !== null && now !== address) await quorum.changeMembers({ kind: 'move', member: { id, address: now } })
+    }
+  }
+
+  /** One at a time, because each choice depends on the voters that the previous one left. */
+  async #promote(): Promise<void> {
+    if (this.#isPromoting) return
+    this.#isPromoting = true
+    try {
+      for (let next = this.#nextVoter(); next !== null && !this.#isStopped; next = this.#nextVoter()) {
+        await this.#options.quorum.changeMembers({ kind: 'promote', id: peerIdOf(next) })
+      }
+    } finally {
+      this.#isPromoting = false
+    }
+  }
+
+  #nextVoter(): QuorumMember | null {
+    const { quorum, store, clock, sessionTimeoutMs, liveness } = this.#options
+    const { voters, learners } = quorum.status
+    const sinceMs = clock.monotonicMs() - sessionTimeoutMs()
+    const isAlive = (member: QuorumMember): boolean =>
+      member.nodeId === this.#options.nodeId || (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) >= sinceMs
+    const isRegistered = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
+    const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
+    // A fenced learner has not completed its startup. If that fails, it must not cost the quorum its majority.
+    const isAble = (member: QuorumMember): boolean =>
+      isAlive(member) && (voters.includes(member) || store.image.brokers.get(member.nodeId)?.isFenced === false)
+    return nextVoter({ voters, learners, isRegistered, isAlive: isAble, rackOf })
+  }
+}
+
+/** The next tick or the next controller continues the work. */
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof ProposalRefused)) throw error
+}

@@ -1,0 +1,199 @@
+// Turns a copy of a broker's data into a separate cluster, so that it is never mistaken for the original broker.
+import type { Clock, Disk, Prng } from '@streambus/base'
+import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
+import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
+import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
+import { piecesOf } from '../../metadata/record-pieces.ts'
+import { type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
+import { randomUuid } from '../../metadata/uuid.ts'
+import { type MetaProperties, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
+import { enablesTiering, type PartitionRemoteLog, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
+
+export { withOrigin } from './restored-remote-logs.ts'
+export type { PartitionRemoteLog }
+
+export interface CopiedMetadataOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  /** All log directories of the copy. No other process may use them. */
+  readonly directories: readonly string[]
+  /** The remote logs that the copy keeps, each segment with an origin. Undefined: none, and tiering is disabled. */
+  readonly remoteLogs?: readonly PartitionRemoteLog[] | undefined
+}
+
+export interface CopiedRemote {
+  /** The original had claimed an object store. */
+  readonly hadStore: boolean
+  readonly logs: readonly PartitionRemoteLog[]
+}
+
+export interface OwnCluster {
+  readonly clusterId: string
+  /** The other brokers of the original cluster, which the copy no longer knows. */
+  readonly others: readonly number[]
+  /** Partitions that had no replica on this broker. */
+  readonly missing: readonly string[]
+  /** Setting `log.dirs.lost` to this id recreates those partitions empty. Until then they are offline. */
+  readonly missingId: string
+}
+
+/** Null: the data is from a release without clusters. Throws if the metadata is unreadable. */
+export async function remoteOfCopy(options: CopiedMetadataOptions): Promise<CopiedRemote | null> {
+  const { home } = findDirectories(options)
+  if (home === undefined) return null
+  const { state } = await read(options, home)
+  return { hadStore: state.remote.store !== null, logs: remoteLogsOf(state) }
+}
+
+/**
+ * The copy gets new directory ids, which make it a new Raft member: it cannot know how the original has voted since. A
+ * copy of a broker with peers also gets a new cluster id, because the peers may continue without it. The copy
+ * loses the claim of the original's object store, so it neither writes nor deletes there.
+ *
+ * Null: the data is from a release without clusters. Throws, without changing anything, if the metadata is unreadable.
+ */
+export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<OwnCluster | null> {
+  const { disk, prng, remoteLogs } = options
+  const { found, home } = findDirectories(options)
+  if (home === undefined) return null
+  const { nodeId, clusterId: formerId } = home.properties
+  const { state, members, last } = await read(options, home)
+  const others = new Set([...members, ...state.brokers.keys()].filter(id => id !== nodeId))
+  const clusterId = others.size === 0 ? formerId : randomUuid(prng)
+  const ids = new Map(found.map(({ properties }) => [properties.directoryId, randomUuid(prng)]))
+  const missingId = randomUuid(prng)
+  const missing: string[] = []
+  for (const id of others) state.apply({ type: 'broker-removed', nodeId: id, epoch: state.lastBrokerEpoch })
+  state.remote.clear()
+  state.applyAll(remoteRecordsOf(remoteLogs ?? []))
+  const records = state.records().flatMap((record): readonly MetadataRecord[] => {
+    if (record.type === 'cluster') return [{ ...record, clusterId }]
+    if (remoteLogs === undefined && enablesTiering(record)) return []
+    // A stored default belongs to the former replication factor.
+    if (others.size > 0 && record.type === 'config' && record.isAutomatic === true) return []
+    if (record.type !== 'partition') return [record]
+    if (others.size === 0) return [{ ...record, ...moved(record, ids) }]
+    const { type, topicId, index, replicas } = record
+    if (!replicas.includes(nodeId)) missing.push(`${state.topicById(topicId)?.name}-${index}`)
+    return [{ type, topicId, ...alone(record, { nodeId, ids, missingId }) }]
+  })
+  const directoryId = ids.get(home.properties.directoryId) as string
+  const own = { ...home.properties, clusterId, directoryId }
+  const place = `${home.path}/${METADATA_DIRECTORY}`
+  await write(options, { directory: `${place}.new`, own, records, last })
+  for (const { path, properties } of found) {
+    const id = ids.get(properties.directoryId) as string
+    writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: id })
+  }
+  disk.removeDirectory(place)
+  disk.rename(`${place}.new`, place)
+  disk.syncDirectory(home.path)
+  return { clusterId, others: [...others].toSorted((a, b) => a - b), missing, missingId }
+}
+
+interface Home {
+  readonly path: string
+  readonly properties: MetaProperties
+}
+
+interface Position {
+  readonly index: number
+  readonly term: number
+}
+
+function findDirectories({ disk, directories }: CopiedMetadataOptions): { found: Home[]; home: Home | undefined } {
+  const found = directories.flatMap(path => {
+    const properties = readMetaProperties(disk, path)
+    return properties === null ? [] : [{ path, properties }]
+  })
+  return { found, home: found.find(({ path }) => disk.exists(`${path}/${METADATA_LOG}`)) }
+}
+
+async function read(options: CopiedMetadataOptions, { path, properties }: Home) {
+  const { nodeId, clusterId, directoryId } = properties
+  const directory = `${path}/${METADATA_DIRECTORY}`
+  const identity = { cluster: clusterId, id: `${nodeId}-${directoryId}` }
+  const { storage, stored, pieces } = await DiskStorage.open({
+    ...options,
+    directory,
+    identity,
+    onFatal,
+    isBackup: true
+  })
+  storage.closeUnclean()
+  if (stored.recoverTo !== null) throw new Error(`${directory} lacks entries that only other brokers have`)
+  const codec = new RecordCodec()
+  const state = new MetadataState()
+  state.restore(pieces.flatMap(piece => codec.decodeAll(piece)))
+  for (const entry of stored.entries) if (entry.kind === 'command') state.applyAll(codec.decodeAll(entry.command))
+  return { state, members: membersOf(stored), last: lastOf(stored) }
+}
+
+function membersOf({ entries, snapshot }: OpenedStorage['stored']): readonly number[] {
+  const latest = entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
+  return [...latest.voters, ...latest.learners].map(({ id }) => Number.parseInt(id, 10))
+}
+
+/** The highest index and term so far. The copy continues above them, so that neither decreases for an observer. */
+function lastOf({ entries, snapshot, vote }: OpenedStorage['stored']): Position {
+  const { index, term } = entries.at(-1) ?? snapshot
+  return { index, term: Math.max(term, vote.term) }
+}
+
+/** Writes the log of a new cluster up to its first leader entry, which commits the entries before it. */
+async function write(
+  { disk, clock }: CopiedMetadataOptions,
+  of: {
+    readonly directory: string
+    readonly own: MetaProperties
+    readonly records: readonly MetadataRecord[]
+    readonly last: Position
+  }
+): Promise<void> {
+  const { directory, own, records, last } = of
+  const codec = new RecordCodec()
+  const commands = Array.from(piecesOf(records), piece => codec.encodeAll(piece))
+  const id = `${own.nodeId}-${own.directoryId}`
+  const at = { index: last.index + 1, term: last.term + 1 }
+  const founding = () => ({ commands, at })
+  const identity = { cluster: own.clusterId, id }
+  const { storage, stored } = await DiskStorage.open({ disk, clock, directory, identity, founding, onFatal })
+  const index = (stored.entries.at(-1)?.index ?? last.index) + 1
+  const term = stored.vote.term + 1
+  await new Promise<void>(resolve => {
+    const entries = [{ kind: 'leader', index, term }] as const
+    storage.write({ sequence: 0, vote: { term, vote: id }, restart: null, entries }, resolve)
+  })
+  await storage.close()
+}
+
+function moved({ directories }: PartitionImage, ids: ReadonlyMap<string, string>): Pick<PartitionImage, 'directories'> {
+  return directories === undefined ? {} : { directories: directories.map(id => ids.get(id) ?? id) }
+}
+
+/** Makes this broker the partition's only replica. Later records of the other replicas are not in the copy. */
+function alone(
+  partition: PartitionImage,
+  of: { readonly nodeId: number; readonly ids: ReadonlyMap<string, string>; readonly missingId: string }
+): PartitionImage {
+  const { index, leaderEpoch, partitionEpoch, replicas, directories, uncleanEpoch } = partition
+  const { nodeId, ids, missingId } = of
+  const at = replicas.indexOf(nodeId)
+  const directory = at === -1 ? missingId : (directories?.[at] ?? '')
+  return {
+    index,
+    leader: nodeId,
+    leaderEpoch: leaderEpoch + 1,
+    partitionEpoch: partitionEpoch + 1,
+    replicas: [nodeId],
+    isr: [nodeId],
+    directories: [ids.get(directory) ?? directory],
+    // The leader may still have to compare its log with the remote one after that election.
+    ...(uncleanEpoch !== undefined && { uncleanEpoch })
+  }
+}
+
+function onFatal(error: Error): never {
+  throw error
+}

@@ -1,0 +1,432 @@
+// This broker's member of the metadata quorum: its Raft log, vote and snapshots.
+import { type Clock, type Disk, DiskError, microtask, type Prng, type Timer } from '@streambus/base'
+import {
+  changeMembers,
+  DiskStorage,
+  Driver,
+  type Founding,
+  type Member,
+  type Membership,
+  type MembershipChange,
+  type NodeId,
+  type NodeMessage,
+  type OpenedStorage,
+  type Outcome,
+  type Role,
+  type SnapshotProbe,
+  type StateMachine
+} from '@streambus/raft/embedded'
+import { LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import { piecesOf } from '../../metadata/record-pieces.ts'
+import { type MetadataRecord, NewerMetadata, RecordCodec } from '../../metadata/records.ts'
+import { readFormerMetadata } from './former-metadata.ts'
+import { withoutLostVoters } from './lost-voters.ts'
+import type { MetadataHome } from './metadata-home.ts'
+import { withRemedy } from './metadata-replay.ts'
+import { type MetadataDecider, type MetadataFollower, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
+import { QuorumWatch, type QuorumWatchProbe } from './quorum-watch.ts'
+import { SentSnapshots } from './sent-snapshots.ts'
+
+/** The log after the last snapshot is read at each start and kept in memory. */
+const SNAPSHOT_AFTER_BYTES = 1024 * 1024
+/** A broker's failover is one entry, with 230 to 300 bytes for each of up to 100,000 partitions. */
+const ENTRY_BYTES_MAX = 48 * 1024 * 1024
+/** A release of protocol version 0 exits on an entry whose batch exceeds a segment of its metadata log. */
+const VERSION_0_ENTRY_BYTES_MAX = 16 * 1024 * 1024 - 1024
+const TICK_MS = 50
+const TRANSFER_TIMEOUT_MS = 1_000
+const TRANSFER_POLL_MS = 5
+
+/** The transport to the other members. */
+export interface MemberNetwork {
+  /** This broker's advertised address. */
+  readonly address: string
+  attach(listener: Pick<Driver<void>, 'receive' | 'peerConnected' | 'peerGone'>): void
+  send(message: NodeMessage): void
+  /** Called when the membership changes. */
+  follow(members: readonly Member[]): void
+}
+
+export interface MetadataQuorumOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly home: MetadataHome
+  readonly nodeId: number
+  readonly clusterId: string
+  /** The id of the log directory that holds the metadata. With a new disk, a broker is a new member (KIP-853). */
+  readonly directoryId: string
+  readonly probe: LogProbe
+  readonly quorumProbe?: QuorumProbe
+  /** Releases the ballast when the disk is full. False if there is none. */
+  readonly makeRoom?: () => boolean
+  /** Reports corruption that was repaired from a redundant copy. */
+  readonly onDamage?: (what: string) => void
+  readonly onFatal: (error: DiskError) => void
+  /** Default: the quorum can have no other members. */
+  readonly network?: MemberNetwork | null
+  /** A new broker waits to be added to an existing cluster. Default: it creates one. */
+  readonly isJoining?: boolean
+  /** The current protocol version of the cluster. Default: 0. */
+  readonly protocolVersion?: () => number
+  /** The directory ids of permanently lost members [cluster.voters.lost]. */
+  readonly lostVoters?: ReadonlySet<string>
+}
+
+/** What the quorum reports; durations in milliseconds. */
+export interface QuorumProbe extends QuorumWatchProbe {
+  /** This broker has become the quorum leader. */
+  elected(): void
+  /** `send`: to another member. */
+  snapshot(op: 'write' | 'send' | 'load', durationMs: number, bytes: number): void
+  /** The disk had no space for a snapshot. The log grows until it has. */
+  snapshotFailed(error: Error): void
+}
+
+/** A broker with a new disk is a new member (KIP-853). */
+export interface QuorumMember {
+  readonly nodeId: number
+  readonly directoryId: string
+}
+
+export interface QuorumStatus {
+  readonly role: Role
+  readonly term: number
+  /** Null: there is none, or this broker does not know it. */
+  readonly leader: QuorumMember | null
+  readonly voters: readonly QuorumMember[]
+  /** Members that replicate the log but do not vote. */
+  readonly learners: readonly QuorumMember[]
+  readonly commitIndex: number
+  /** Counts Raft's own entries too: the no-op of each election, and membership changes. */
+  readonly appliedIndex: number
+  readonly lastIndex: number
+  /** Entries after the last snapshot. */
+  readonly entryCount: number
+  readonly snapshotIndex: number
+  /** Proposals that are not committed yet. */
+  readonly pendingCount: number
+}
+
+const NOT_STARTED: QuorumStatus = {
+  role: 'follower',
+  term: 0,
+  leader: null,
+  voters: [],
+  learners: [],
+  commitIndex: 0,
+  appliedIndex: 0,
+  lastIndex: 0,
+  entryCount: 0,
+  snapshotIndex: 0,
+  pendingCount: 0
+}
+
+interface Running {
+  readonly storage: DiskStorage
+  readonly driver: Driver<void>
+}
+
+/** A single broker is a quorum of one. It has the same log, but needs neither a port nor timers. */
+export class MetadataQuorum implements MetadataStream {
+  readonly #options: MetadataQuorumOptions
+  readonly #codec = new RecordCodec()
+  #running: Running | null = null
+  #ticking: Timer | null = null
+  #pendingCount = 0
+  #isClosed = false
+  #hasRemovedLostVoters = false
+
+  constructor(options: MetadataQuorumOptions) {
+    this.#options = options
+  }
+
+  /**
+   * A sole member resolves when `follower` has all committed records; a cluster member, as soon as it can receive
+   * messages. Rejects with LogCorrupt, naming the file and a remedy, if data is missing that no other member has.
+   */
+  async start({ follower, decider }: { follower: MetadataFollower; decider: MetadataDecider }): Promise<void> {
+    const { disk, home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
+    const opened = await this.#open()
+    this.#refuseIfLost(opened)
+    const own = { id: opened.identity.id, address: network?.address ?? '' }
+    const stored = await withoutLostVoters({ ...opened, disk, directory: home.directory, own, lost })
+    this.#hasRemovedLostVoters = stored !== opened.stored
+    const started = Promise.withResolvers<void>()
+    let isStarted = false
+    const machine = this.#machine(follower, error => {
+      this.#running?.driver.stop()
+      if (isStarted) this.#fatal(error)
+      else started.reject(error)
+    })
+    this.#load(opened.stored.snapshot.index, opened.pieces, follower)
+    const watch = quorumProbe === undefined ? null : new QuorumWatch(this.#options.clock, quorumProbe)
+    const sent = new SentSnapshots(this.#options.clock, (...of) => quorumProbe?.snapshot('send', ...of))
+    const driver = new Driver<void>({
+      id: opened.identity.id,
+      stored,
+      storage: opened.storage,
+      machine,
+      prng,
+      snapshotAfterBytes: SNAPSHOT_AFTER_BYTES,
+      keepEntries: 0,
+      limits: { commandBytesMax: ENTRY_BYTES_MAX },
+      send: message => network?.send(message),
+      onLeading(term) {
+        quorumProbe?.elected()
+        decider.onLeading(term)
+        started.resolve()
+      },
+      onDeposed: () => decider.onDeposed(),
+      onStanding: standing => watch?.noticed(standing),
+      onPieceSent: (to, piece) => sent.noticed(to, piece),
+      ...(network !== null && {
+        // One write for all messages of a packet.
+        defer: microtask,
+        onMembership: ({ voters, learners }) => network.follow([...voters, ...learners])
+      })
+    })
+    this.#running = { storage: opened.storage, driver }
+    if (network === null) this.#refuseWithoutOthers()
+    network?.attach(driver)
+    if (network !== null) this.#tick(watch)
+    const leadsAlone = isAlone(driver.raft.membership, opened.identity.id) && !driver.raft.isRecovering
+    if (network === null || leadsAlone) await started.promise
+    isStarted = true
+    // Until now the old log was the only copy.
+    home.removeFormer()
+  }
+
+  /** Changes the quorum's membership; only on its leader. Resolves when the change is committed. */
+  async changeMembers(change: MembershipChange): Promise<void> {
+    if (this.#running === null) throw refusalFor('not-leader')
+    const refusal = await changeMembers(this.#running.driver, change, this.#options.clock, () => this.#isClosed)
+    if (refusal !== null) throw refusalFor(refusal)
+  }
+
+  /**
+   * Raft's ReadIndex: resolves when all entries committed before the call are applied. Rejects with ProposalRefused
+   * unless this broker is the leader.
+   */
+  async confirm(): Promise<void> {
+    if (this.#running === null) throw refusalFor('not-leader')
+    const { driver } = this.#running
+    const outcome = await new Promise<Outcome<null>>(resolve => driver.read(resolve))
+    if (!outcome.isDone) throw refusalFor(outcome.why)
+  }
+
+  /** Leadership transfer. Resolves when another voter leads, if there is one and it responds in time. */
+  async handOver(): Promise<void> {
+    const { driver } = this.#running ?? {}
+    if (driver?.raft.role !== 'leader' || driver.raft.handOver() !== null) return
+    driver.work()
+    const { clock } = this.#options
+    const untilMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
+    while (driver.raft.role === 'leader' && clock.monotonicMs() < untilMs) {
+      await new Promise<void>(resolve => void clock.after(TRANSFER_POLL_MS, resolve))
+    }
+  }
+
+  /** Voters and learners. */
+  get members(): readonly Member[] {
+    const { voters, learners } = this.#running?.driver.raft.membership ?? { voters: [], learners: [] }
+    return [...voters, ...learners]
+  }
+
+  get status(): QuorumStatus {
+    if (this.#running === null) return NOT_STARTED
+    const { role, term, leader, membership, commitIndex, appliedIndex, log, snapshot } = this.#running.driver.raft
+    return {
+      role,
+      term,
+      leader: leader === null ? null : memberOf(leader),
+      voters: membership.voters.map(({ id }) => memberOf(id)),
+      learners: membership.learners.map(({ id }) => memberOf(id)),
+      commitIndex,
+      appliedIndex,
+      lastIndex: log.lastIndex,
+      entryCount: log.lastIndex - snapshot.index,
+      snapshotIndex: snapshot.index,
+      pendingCount: this.#pendingCount
+    }
+  }
+
+  /** The disk is too full for the next entry of the metadata log. */
+  get isOutOfSpace(): boolean {
+    return this.#running?.storage.isOutOfSpace === true
+  }
+
+  /** This start has removed all other voters as lost. */
+  get hasRemovedLostVoters(): boolean {
+    return this.#hasRemovedLostVoters
+  }
+
+  /** A member's match index; −1: unknown, as for other members when this broker is not the leader. */
+  lastIndexOf({ nodeId, directoryId }: QuorumMember): number {
+    const { raft } = this.#running?.driver ?? {}
+    const id = `${nodeId}-${directoryId}`
+    return raft?.id === id ? raft.log.lastIndex : (raft?.progressOf(id)?.matchIndex ?? -1)
+  }
+
+  get directory(): string {
+    return this.#options.home.directory
+  }
+
+  /** The underlying log; null before `start`. */
+  get files(): DiskStorage['log'] | null {
+    return this.#running?.storage.log ?? null
+  }
+
+  async propose(records: readonly MetadataRecord[]): Promise<void> {
+    if (this.#running === null) throw new ProposalRefused('NOT_CONTROLLER', 'the metadata log is not open')
+    const { driver } = this.#running
+    const command = this.#codec.encodeAll(records)
+    const isVersion0 = (this.#options.protocolVersion?.() ?? 0) === 0
+    if (isVersion0 && command.length > VERSION_0_ENTRY_BYTES_MAX) throw refusalFor('too-large')
+    this.#pendingCount++
+    try {
+      const outcome = await new Promise<Outcome<void>>(resolve => {
+        driver.propose(command, resolve)
+      })
+      if (!outcome.isDone) throw refusalFor(outcome.why)
+    } finally {
+      this.#pendingCount--
+    }
+  }
+
+  /** An unclean close writes nothing, like a crash. */
+  async close(isClean: boolean): Promise<void> {
+    this.#isClosed = true
+    if (this.#running === null) return
+    const { driver, storage } = this.#running
+    this.#ticking?.cancel()
+    driver.stop()
+    if (isClean) await storage.close()
+    else storage.closeUnclean()
+  }
+
+  #tick(watch: QuorumWatch | null): void {
+    this.#ticking = this.#options.clock.after(TICK_MS, () => {
+      this.#running?.driver.tick()
+      watch?.tick()
+      this.#tick(watch)
+    })
+  }
+
+  async #open(): Promise<OpenedStorage> {
+    const { home, nodeId, clusterId, directoryId, quorumProbe, isJoining = false } = this.#options
+    const identity = { cluster: clusterId, id: `${nodeId}-${directoryId}` }
+    try {
+      const onFatal = (error: Error): void => this.#fatal(error)
+      const snapshotProbe: SnapshotProbe = {
+        saved: (bytes, durationMs) => quorumProbe?.snapshot('write', durationMs, bytes),
+        failed: error => quorumProbe?.snapshotFailed(error)
+      }
+      const founding = isJoining ? undefined : (): Founding => this.#founding()
+      const options = { ...this.#options, directory: home.directory, identity, founding, onFatal, snapshotProbe }
+      return await DiskStorage.open(options)
+    } catch (error) {
+      throw withRemedy(home.directory, error)
+    }
+  }
+
+  /** Without its peers, this broker can neither elect a leader nor replicate. */
+  #refuseWithoutOthers(): void {
+    const others = this.members.map(({ id }) => memberOf(id).nodeId).filter(id => id !== this.#options.nodeId)
+    if (others.length === 0) return
+    throw new Error(
+      `it belongs to a cluster with broker ${others.join(', ')}, but has no inter-broker listener: set ` +
+        'cluster.listener. If clients must authenticate, brokers must too, with cluster.ssl.ca.location and ' +
+        'cluster.ssl.ca.key.location set to the same files on every broker'
+    )
+  }
+
+  /**
+   * Partitions are created after their records, so partitions without any record mean that the log is lost. A cluster
+   * member fetches it again, and opens no partition until it has caught up.
+   */
+  #refuseIfLost({ storage, stored, pieces }: OpenedStorage): void {
+    const { home, network = null, isJoining = false } = this.#options
+    const isRecovering = stored.recoverTo !== null
+    // Its vote shows that it is one of several members, or it would have created a quorum of its own.
+    const hasNoQuorum = stored.entries.length === 0 && stored.snapshot.membership.voters.length === 0
+    if (network !== null && (isJoining || isRecovering || hasNoQuorum)) return
+    try {
+      if (stored.entries.length === 0 && pieces.length === 0) home.refuseIfUsed()
+      if (isRecovering)
+        throw new Error(`${home.directory} lacks entries that only other brokers have: set cluster.listener`)
+    } catch (error) {
+      storage.closeUnclean()
+      throw error
+    }
+  }
+
+  #fatal(error: Error): void {
+    const { home, onFatal } = this.#options
+    const { message } = error
+    const damage = { code: 'EIO', operation: 'read', path: home.directory, cause: error, message }
+    onFatal(error instanceof DiskError ? error : new DiskError(damage))
+  }
+
+  /** The cluster's initial state: empty, or migrated from a log of format 1. */
+  #founding(): Founding {
+    const { home } = this.#options
+    home.refuseIfJoining()
+    const former = home.former === null ? null : readFormerMetadata(home.former, this.#options)
+    if (former === null) home.refuseIfUsed()
+    const { records, ...at } = former ?? { records: [], index: 1, term: 1 }
+    return { commands: [...this.#pieces(records)], at }
+  }
+
+  #machine(follower: MetadataFollower, fail: (error: Error) => void): StateMachine<void> {
+    return {
+      apply: (command, { index }) => {
+        try {
+          follower.onCommitted({ index, records: this.#codec.decodeAll(command) })
+        } catch (error) {
+          if (error instanceof NewerMetadata) return fail(error)
+          const reason = `entry ${index} cannot be decoded: ${(error as Error).message}`
+          const path = `${this.#options.home.directory}/log`
+          const corrupt = new LogCorrupt({ path, position: 0, reason, quarantined: null })
+          fail(withRemedy(this.#options.home.directory, corrupt) as Error)
+        }
+      },
+      snapshot: () => this.#pieces([...follower.records()]),
+      restore: pieces => {
+        this.#load(this.#running?.driver.raft.snapshot.index ?? 0, pieces, follower)
+      }
+    }
+  }
+
+  /** Encodes lazily, so that other work can run between the chunks. */
+  *#pieces(records: readonly MetadataRecord[]): Generator<Uint8Array, void> {
+    for (const piece of piecesOf(records)) yield this.#codec.encodeAll(piece)
+  }
+
+  #load(index: number, pieces: readonly Uint8Array[], follower: MetadataFollower): void {
+    const { clock, quorumProbe } = this.#options
+    const beganMs = clock.monotonicMs()
+    follower.onSnapshot({ index, records: pieces.flatMap(piece => this.#codec.decodeAll(piece)) })
+    const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0)
+    quorumProbe?.snapshot('load', clock.monotonicMs() - beganMs, bytes)
+  }
+}
+
+function isAlone({ voters, learners }: Membership, id: NodeId): boolean {
+  return voters.length === 1 && learners.length === 0 && voters[0]?.id === id
+}
+
+function memberOf(id: NodeId): QuorumMember {
+  const at = id.indexOf('-')
+  return { nodeId: Number(id.slice(0, at)), directoryId: id.slice(at + 1) }
+}
+
+function refusalFor(why: (Outcome<void> & { isDone: false })['why']): ProposalRefused {
+  if (why === 'no-room') {
+    return new ProposalRefused('KAFKA_STORAGE_ERROR', 'the disk with the metadata is full; free space and retry')
+  }
+  if (why === 'busy' || why === 'too-large') {
+    return new ProposalRefused('KAFKA_STORAGE_ERROR', `the metadata log cannot accept this proposal (${why})`)
+  }
+  return new ProposalRefused('NOT_CONTROLLER', `this broker is not the active controller (${why})`)
+}

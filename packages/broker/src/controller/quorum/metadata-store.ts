@@ -1,0 +1,122 @@
+// Holds this broker's metadata image and notifies the listeners when it changes.
+import { type Clock, delayMsAt } from '@streambus/base'
+import { type MetadataImage, MetadataState, type TopicImage } from '../../metadata/image.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import type { MetadataBatch, MetadataFollower } from './metadata-stream.ts'
+
+/**
+ * Called with the names of the changed topics. The next call waits for the returned promise, and combines all changes
+ * committed meanwhile, so a topic may have been deleted and recreated.
+ */
+export type ImageListener = (changedTopics: ReadonlySet<string>, image: MetadataImage) => Promise<void> | null
+
+/** Follows the metadata log on every broker. The image changes synchronously; listeners apply the changes later. */
+export class MetadataStore implements MetadataFollower {
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'after'>
+  readonly #state = new MetadataState()
+  readonly #listeners: ImageListener[] = []
+  #changed = new Set<string>()
+  #knownIndex = -1
+  #appliedIndex = -1
+  #unappliedSinceMs: number | null = null
+  #awaiting: (() => void)[] = []
+  #applying: Promise<void> = Promise.resolve()
+
+  constructor(clock: Pick<Clock, 'monotonicMs' | 'after'>) {
+    this.#clock = clock
+  }
+
+  /** Always the same object. */
+  get image(): MetadataState {
+    return this.#state
+  }
+
+  /** The image reflects the log up to this index; −1: it is empty. */
+  get knownIndex(): number {
+    return this.#knownIndex
+  }
+
+  /** The listeners have applied the log up to this index. */
+  get appliedIndex(): number {
+    return this.#appliedIndex
+  }
+
+  /** The monotonic time since which committed records have been waiting for the listeners; null: none are. */
+  get unappliedSinceMs(): number | null {
+    return this.#unappliedSinceMs
+  }
+
+  /** `known`: the topics as the listener last saw them. It is notified of those that have changed since. */
+  onImage(listener: ImageListener, known: readonly TopicImage[] | null = null): void {
+    this.#listeners.push(listener)
+    if (known === null) return
+    const present = new Set(this.#state.topics())
+    for (const topic of known) if (!present.delete(topic)) this.#changed.add(topic.name)
+    for (const { name } of present) this.#changed.add(name)
+    if (this.#changed.size > 0) this.#notifyListeners()
+  }
+
+  onCommitted({ index, records }: MetadataBatch): void {
+    this.#changedTo(index, this.#state.applyAll(records))
+  }
+
+  onSnapshot({ index, records }: MetadataBatch): void {
+    this.#changedTo(index, this.#state.restore(records))
+  }
+
+  records(): Iterable<MetadataRecord> {
+    return this.#state.records()
+  }
+
+  /** Resolves when the listeners have applied the log up to `index`. */
+  async reached(index: number): Promise<void> {
+    while (this.#appliedIndex < index) {
+      await (this.#unappliedSinceMs === null ? this.#nextChange() : this.applied())
+    }
+  }
+
+  /** Resolves when the listeners have applied all records committed so far. Rejects if a listener has failed. */
+  applied(): Promise<void> {
+    return this.#applying
+  }
+
+  #nextChange(): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#awaiting.push(resolve)
+    return promise
+  }
+
+  #changedTo(index: number, topics: Iterable<string>): void {
+    for (const topic of topics) this.#changed.add(topic)
+    this.#knownIndex = index
+    for (const resolve of this.#awaiting.splice(0)) resolve()
+    if (this.#listeners.length === 0) {
+      this.#changed.clear()
+      this.#appliedIndex = index
+      return
+    }
+    this.#notifyListeners()
+  }
+
+  #notifyListeners(): void {
+    if (this.#unappliedSinceMs !== null) return
+    this.#unappliedSinceMs = this.#clock.monotonicMs()
+    this.#applying = this.#execute()
+  }
+
+  async #execute(): Promise<void> {
+    try {
+      while (this.#appliedIndex < this.#knownIndex || this.#changed.size > 0) {
+        const delayMs = delayMsAt('a broker applies metadata late')
+        if (delayMs > 0) await new Promise<void>(resolve => this.#clock.after(delayMs, resolve))
+        const index = this.#knownIndex
+        const changed = this.#changed
+        this.#changed = new Set()
+        for (const listener of this.#listeners) await listener(changed, this.#state)
+        this.#appliedIndex = index
+      }
+    } finally {
+      this.#unappliedSinceMs = null
+    }
+  }
+}

@@ -1,0 +1,119 @@
+// Implements DescribeQuorum, AddRaftVoter and RemoveRaftVoter.
+import type { Clock } from '@streambus/base'
+import { Errors } from '@streambus/protocol'
+import { type Refusal, refuse } from '../command-queue.ts'
+import type { MetadataQuorum, QuorumMember, QuorumStatus } from './metadata-quorum.ts'
+
+/** A member's replication progress. Times are wall clock times; −1: unknown. */
+export interface MemberProgress extends QuorumMember {
+  /** The index of its last entry; −1: unknown. */
+  readonly lastIndex: number
+  readonly heardMs: number
+  /** When it was last caught up with the leader. */
+  readonly caughtUpMs: number
+}
+
+export interface QuorumDescription extends Pick<QuorumStatus, 'term' | 'leader' | 'commitIndex'> {
+  readonly voters: readonly MemberProgress[]
+  readonly learners: readonly MemberProgress[]
+}
+
+export interface VoterChange extends QuorumMember {
+  readonly kind: 'add' | 'remove'
+}
+
+export interface QuorumAdminOptions {
+  readonly quorum: Pick<MetadataQuorum, 'status' | 'lastIndexOf' | 'changeMembers'>
+  readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
+  /** The monotonic time of the last contact with a member; null: none, or its process has exited. */
+  readonly heardMs: (member: QuorumMember) => number | null
+}
+
+/** For RemoveRaftVoter, a member without contact for this long is down. */
+const MEMBER_TIMEOUT_MS = 3_000
+
+/** Only the quorum leader knows the other members' progress. */
+export class QuorumAdmin {
+  readonly #options: QuorumAdminOptions
+  readonly #seen = new Map<string, { readonly heardMs: number; readonly caughtUpMs: number }>()
+  #last = { atMs: -1, index: Number.POSITIVE_INFINITY }
+
+  constructor(options: QuorumAdminOptions) {
+    this.#options = options
+  }
+
+  /** Records which members are caught up. Called on each tick of the active controller. */
+  tick(): void {
+    const { quorum, clock, heardMs } = this.#options
+    const { voters, learners, lastIndex } = quorum.status
+    const atMs = clock.wallMs()
+    for (const member of [...voters, ...learners]) {
+      const key = keyOf(member)
+      const before = this.#seen.get(key) ?? { heardMs: -1, caughtUpMs: -1 }
+      const has = quorum.lastIndexOf(member)
+      const caughtUpMs = has >= lastIndex ? atMs : has >= this.#last.index ? this.#last.atMs : before.caughtUpMs
+      const heard = heardMs(member)
+      const heardWallMs = heard === null ? before.heardMs : atMs - Math.round(clock.monotonicMs() - heard)
+      this.#seen.set(key, { heardMs: heardWallMs, caughtUpMs: Math.max(before.caughtUpMs, caughtUpMs) })
+    }
+    this.#last = { atMs, index: lastIndex }
+  }
+
+  describeQuorum(): Promise<QuorumDescription> {
+    const { quorum, clock } = this.#options
+    const { term, leader, commitIndex, voters, learners, lastIndex } = quorum.status
+    const nowMs = clock.wallMs()
+    const progress = (member: QuorumMember): MemberProgress => {
+      const isLeader = leader !== null && keyOf(member) === keyOf(leader)
+      // Like Kafka, report the current time for the leader.
+      if (isLeader) return { ...member, lastIndex, heardMs: nowMs, caughtUpMs: nowMs }
+      const seen = this.#seen.get(keyOf(member)) ?? { heardMs: -1, caughtUpMs: -1 }
+      return { ...member, ...seen, lastIndex: quorum.lastIndexOf(member) }
+    }
+    return Promise.resolve({
+      term,
+      leader,
+      commitIndex,
+      voters: voters.map(progress),
+      learners: learners.map(progress)
+    })
+  }
+
+  /**
+   * The controller promotes and demotes voters automatically. An operator may still remove a voter that is down, or one
+   * that a learner can replace.
+   */
+  async changeVoter({ kind, ...member }: VoterChange): Promise<Refusal> {
+    const { quorum } = this.#options
+    const { voters, learners, leader } = quorum.status
+    const isIn = (members: readonly QuorumMember[]): boolean => members.some(each => keyOf(each) === keyOf(member))
+    const who = `broker ${member.nodeId} (directory ${member.directoryId})`
+    if (kind === 'add') {
+      if (isIn(voters)) return refuse('DUPLICATE_VOTER', `${who} is already a voter`)
+      const remedy = isIn(learners) ? 'it is promoted when a voter is needed' : 'start it with cluster.join'
+      return refuse('INVALID_REQUEST', `voters are added automatically; ${who}: ${remedy}`)
+    }
+    if (!isIn(voters)) return refuse('VOTER_NOT_FOUND', `${who} is not a voter`)
+    const id = keyOf(member)
+    if (!this.#isAlive(member)) await quorum.changeMembers({ kind: 'remove', id })
+    else if (learners.some(each => this.#isAlive(each)) && leader !== null && id !== keyOf(leader)) {
+      await quorum.changeMembers({ kind: 'demote', id })
+    } else {
+      const remedy = `\`streambus cluster leave ${member.nodeId}\` decommissions it`
+      return refuse('INVALID_REQUEST', `${who} is live, and no learner can replace it as a voter; ${remedy}`)
+    }
+    return { errorCode: Errors.NONE.code, errorMessage: '' }
+  }
+
+  #isAlive(member: QuorumMember): boolean {
+    const { quorum, clock, heardMs } = this.#options
+    const { leader } = quorum.status
+    if (leader !== null && keyOf(leader) === keyOf(member)) return true
+    const heard = heardMs(member)
+    return heard !== null && clock.monotonicMs() - heard < MEMBER_TIMEOUT_MS
+  }
+}
+
+function keyOf({ nodeId, directoryId }: QuorumMember): string {
+  return `${nodeId}-${directoryId}`
+}

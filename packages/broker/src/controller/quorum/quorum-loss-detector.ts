@@ -1,0 +1,55 @@
+// Detects that this broker is partitioned from the metadata quorum, which may continue without it.
+import type { Clock } from '@streambus/base'
+import type { PauseDetector } from '@streambus/base/scheduling'
+
+/** The time that the other brokers need to detect the failure and elect new leaders. */
+const ELECTED_MS = 300
+
+export interface QuorumLossOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly pauses: Pick<PauseDetector, 'sinceMs'>
+  /** [broker.session.timeout.ms] */
+  readonly sessionTimeoutMs: () => number
+  /** The monotonic time of the last contact with the active controller, which may be this broker; null: none. */
+  readonly lastContactMs: () => number | null
+  /** False: all other members' processes are known to have exited. */
+  readonly mayHaveOthers: () => boolean
+  /** This broker's clients should reconnect to other brokers. */
+  readonly onQuorumLost: () => void
+}
+
+export class QuorumLossDetector {
+  readonly #options: QuorumLossOptions
+  #lastContactMs: number
+  /** The time without contact at which the next report is due. It doubles, because clients may reconnect. */
+  #nextMs = 0
+  #isLost = false
+
+  constructor(options: QuorumLossOptions) {
+    this.#options = options
+    this.#lastContactMs = options.clock.monotonicMs()
+  }
+
+  /** True from the first report until there is contact with a controller again. */
+  get isLost(): boolean {
+    return this.#isLost
+  }
+
+  /** Called on each membership tick. */
+  tick(): void {
+    const { clock, pauses, sessionTimeoutMs, lastContactMs, mayHaveOthers, onQuorumLost } = this.#options
+    const nowMs = clock.monotonicMs()
+    this.#lastContactMs = Math.max(this.#lastContactMs, lastContactMs() ?? 0, pauses.sinceMs)
+    const silentMs = nowMs - this.#lastContactMs
+    if (silentMs <= sessionTimeoutMs() || !mayHaveOthers()) {
+      this.#nextMs = sessionTimeoutMs()
+      this.#isLost = false
+      return
+    }
+    // The failover is not complete before that.
+    if (silentMs < this.#nextMs + ELECTED_MS) return
+    this.#nextMs = silentMs * 2
+    this.#isLost = true
+    onQuorumLost()
+  }
+}

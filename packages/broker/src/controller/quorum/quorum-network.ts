@@ -1,0 +1,233 @@
+// The connections to the other members of the metadata quorum, for Raft messages and RPCs.
+import type { Clock, Prng } from '@streambus/base'
+import type { Member, NodeMessage } from '@streambus/raft/embedded'
+import { type Caller, type Socket, type Sockets, TcpTransport, type Welcome } from '@streambus/raft/network'
+import type { QuorumTrafficProbe } from '../../replica/replication-probe.ts'
+import { PeerCalls, type PeerCallsOptions, type PeerId } from '../../rpc/peer-calls.ts'
+import { describeCaller, expectedNodeId } from './discovery.ts'
+import { isLost } from './lost-voters.ts'
+import { QuorumTraffic } from './quorum-traffic.ts'
+
+/** Longer than the reconnect backoff. */
+const REFUSED_MS = 2_000
+/** A few members suffice as seeds. */
+const CALLERS_MAX = 16
+/** For this long after creating its cluster, a single broker stops if another cluster expects it as a member. */
+const NEW_CLUSTER_MS = 24 * 3_600_000
+
+export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
+  readonly clusterId: string
+  readonly id: PeerId
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly sockets: Sockets
+  readonly probe: { readonly quorum: QuorumTrafficProbe }
+  /** The `host:port` to bind (no host: all interfaces), and the address to advertise instead. */
+  readonly listen: string
+  readonly advertised?: string | undefined
+  /** Responds to the handshake of a broker that is not a member yet. */
+  readonly greeting: (question: string) => string
+  /** Directory ids of voters that were declared lost. They are ignored, and rejected once they are removed. */
+  readonly lostVoters: ReadonlySet<string>
+  /** This broker forms a second cluster beside its original one. `problem` has the evidence and the remedy. */
+  readonly onSecondCluster: (problem: string) => void
+  /** The wall-clock time at which this broker created its cluster on an empty disk. Default: null, unknown. */
+  readonly clusterCreatedMs?: number | null
+  /** Another cluster expects its member here, but this broker has data of its own and keeps running. */
+  readonly onForeignCaller?: (problem: string) => void
+  /** Another broker has opened a connection for Kafka requests. */
+  readonly visited: (brokerId: number, socket: Socket) => void
+  /** The peer's process has exited. */
+  readonly gone: (id: PeerId) => void
+}
+
+/** Receives the peers' messages and connection events. The Raft driver implements it. */
+export interface QuorumListener {
+  receive(message: NodeMessage): void
+  peerConnected(id: PeerId): void
+  peerGone(id: PeerId): void
+}
+
+export class QuorumNetwork {
+  readonly calls: PeerCalls
+  readonly #options: QuorumNetworkOptions
+  readonly #transport: TcpTransport
+  readonly #traffic: QuorumTraffic
+  readonly #lastContact = new Map<PeerId, number | 'gone'>()
+  /** When each disconnected peer lost its connection. */
+  readonly #lost = new Map<PeerId, number>()
+  /** When a member first and last rejected this process because it is connected to another one with the same id. */
+  readonly #refused = new Map<PeerId, { readonly sinceMs: number; readonly lastMs: number }>()
+  /** Addresses at which members have responded. They override the addresses stored in the quorum. */
+  readonly #found = new Map<PeerId, string>()
+  /** The addresses of members that dial this broker for a member id that it no longer has. */
+  readonly callers = new Set<string>()
+  #members: readonly Member[] = []
+  #listener: QuorumListener | null = null
+  #isMember = false
+  #address = ''
+
+  constructor(options: QuorumNetworkOptions) {
+    const { clock } = options
+    this.#options = options
+    this.#traffic = new QuorumTraffic(clock, options.probe.quorum)
+    this.calls = new PeerCalls({
+      clock,
+      firstId: options.prng.u32(),
+      tell: (to, bytes) => this.#transport.tell(to, bytes),
+      answer: options.answer
+    })
+    this.#transport = this.#createTransport()
+  }
+
+  #createTransport(): TcpTransport {
+    const options = this.#options
+    const { clock } = options
+    return new TcpTransport({
+      cluster: options.clusterId,
+      id: options.id,
+      incarnation: Buffer.from(options.prng.bytes(8)).toString('hex'),
+      advertised: options.advertised,
+      clock,
+      sockets: options.sockets,
+      isNew: () => !this.#isMember,
+      greeting: options.greeting,
+      receive: message => {
+        if (isLost(options.lostVoters, message.from)) return
+        this.#lastContact.set(message.from, clock.monotonicMs())
+        this.#traffic.received(message)
+        this.#listener?.receive(message)
+      },
+      told: (from, bytes) => {
+        if (!isLost(options.lostVoters, from)) this.calls.told(from, bytes)
+      },
+      visited: (from, socket) => options.visited(Number.parseInt(from, 10), socket),
+      connected: id => {
+        this.#lastContact.set(id, clock.monotonicMs())
+        this.#lost.delete(id)
+        this.#refused.delete(id)
+        this.#traffic.connected(id)
+        this.#listener?.peerConnected(id)
+      },
+      alive: id => void this.#lastContact.set(id, clock.monotonicMs()),
+      lost: id => void this.#lost.set(id, clock.monotonicMs()),
+      gone: id => {
+        this.#lastContact.set(id, 'gone')
+        this.calls.gone(id)
+        this.#listener?.peerGone(id)
+        options.gone(id)
+      },
+      refusedAsCopy: id => {
+        const lastMs = clock.monotonicMs()
+        const earlier = this.#refused.get(id)
+        // A rejection that is read after a pause of this process does not show that the other process still runs.
+        const isContinued = earlier !== undefined && lastMs - earlier.lastMs < REFUSED_MS
+        this.#refused.set(id, { sinceMs: isContinued ? earlier.sinceMs : lastMs, lastMs })
+      },
+      isLost: id =>
+        isLost(options.lostVoters, id) && this.#members.length > 0 && !this.#members.some(each => each.id === id),
+      refusedAsLost: ({ address }) => {
+        const evidence = `this broker was named in cluster.voters.lost, and ${address} has continued without it`
+        options.onSecondCluster(`${evidence}: move its data away, and start it with cluster.join=${address}`)
+      },
+      misdialed: caller => this.#onMisdialed(caller)
+    })
+  }
+
+  #onMisdialed(caller: Caller): void {
+    const { id, clusterId, clock, clusterCreatedMs = null, onSecondCluster, onForeignCaller } = this.#options
+    if (expectedNodeId(caller) !== Number.parseInt(id, 10)) return
+    if (this.#isMember && this.#members.length === 1) {
+      const evidence = `${describeCaller(caller)}, but this broker is a cluster of its own, as after a disk loss`
+      const rejoin = `to rejoin, move its data away and start it with cluster.join=${caller.address}`
+      // An established or restored broker may only have an address that the other cluster has used before.
+      const isNew = clusterCreatedMs !== null && Math.abs(clock.wallMs() - clusterCreatedMs) < NEW_CLUSTER_MS
+      const report = isNew ? onSecondCluster : onForeignCaller
+      report?.(`${evidence}: ${rejoin}; to keep it separate, change cluster.listener`)
+    } else if (caller.cluster === clusterId && this.callers.size < CALLERS_MAX) this.callers.add(caller.address)
+  }
+
+  /** Whether the first attempt to connect to some member is still in progress. */
+  get isDialing(): boolean {
+    return this.#transport.isDialing
+  }
+
+  /** The advertised address; '' before `listen`. */
+  get address(): string {
+    return this.#address
+  }
+
+  /** The address that a connected peer advertises; null: it is not connected. */
+  addressOf(id: PeerId): string | null {
+    return id === this.#options.id ? this.#address : this.#transport.addressOf(id)
+  }
+
+  /** Rejects if the address is in use. */
+  async listen(isAnyPort = false): Promise<void> {
+    const { listen } = this.#options
+    this.#address = await this.#transport.listen(isAnyPort ? listen.replace(/:\d+$/, ':0') : listen)
+  }
+
+  stopListening(): void {
+    this.#transport.stopListening()
+    this.#address = ''
+  }
+
+  attach(listener: QuorumListener): void {
+    this.#listener = listener
+  }
+
+  send(message: NodeMessage): void {
+    this.#traffic.sent(message)
+    this.#transport.send(message)
+  }
+
+  /** Keeps connections to `members` open. */
+  follow(members: readonly Member[]): void {
+    this.#members = members
+    this.#isMember = members.some(({ id }) => id === this.#options.id)
+    this.#transport.follow(members.map(({ id, address }) => ({ id, address: this.#found.get(id) ?? address })))
+  }
+
+  /** Records that a member responds at this address. */
+  found({ id, address }: Member): void {
+    if (this.#found.get(id) === address) return
+    this.#found.set(id, address)
+    this.follow(this.#members)
+  }
+
+  /** Opens a connection for Kafka requests to another broker. Rejects if it is unreachable. */
+  visit(id: PeerId): Promise<Socket> {
+    return this.#transport.visit(id)
+  }
+
+  /** The monotonic time of the last contact with a member. `gone`: its process has exited since. Null: none yet. */
+  lastContactOf(id: PeerId): number | 'gone' | null {
+    return this.#lastContact.get(id) ?? null
+  }
+
+  /** The monotonic time at which a member disconnected; null: it is connected, or never was. */
+  lostSinceMs(id: PeerId): number | null {
+    return this.#lost.get(id) ?? null
+  }
+
+  /**
+   * How long a member has been connected to another process with this broker's id; null: none is. After a restart, that
+   * is the previous process until its connections are detected as closed.
+   */
+  duplicateDetectedMs(): number | null {
+    const nowMs = this.#options.clock.monotonicMs()
+    const now = [...this.#refused.values()].filter(({ lastMs }) => nowMs - lastMs < REFUSED_MS)
+    return now.length === 0 ? null : Math.max(...now.map(({ sinceMs, lastMs }) => lastMs - sinceMs))
+  }
+
+  /** Performs a handshake with an address. Rejects if there is no response, or one from another cluster. */
+  meet(address: string): Promise<Welcome> {
+    return this.#transport.meet(address)
+  }
+
+  close(): void {
+    this.calls.close()
+    this.#transport.close()
+  }
+}

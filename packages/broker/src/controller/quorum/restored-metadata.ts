@@ -1,0 +1,203 @@
+// The metadata of a cluster that is restored from a cluster backup: its plan, and the files of each broker.
+import { createHash } from 'node:crypto'
+import type { Clock, Disk, Prng } from '@streambus/base'
+import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
+import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
+import { piecesOf } from '../../metadata/record-pieces.ts'
+import { type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
+import { randomUuid } from '../../metadata/uuid.ts'
+import { SEEDED } from '../../security/sasl/first-users.ts'
+import { placeReplicas } from '../placement.ts'
+import { originalReplicas } from '../reassignment.ts'
+import { markerOf, writeMetaProperties } from './meta-properties.ts'
+import {
+  enablesTiering,
+  type PartitionRemoteLog,
+  remoteLogsOf,
+  remoteRecordsOf,
+  withOrigin
+} from './restored-remote-logs.ts'
+
+export { urlsOf } from '../../metadata/remote-table.ts'
+export type { PartitionRemoteLog }
+
+/** The new cluster has its own records of these types. It must not claim the old cluster's store. */
+const REPLACED = ['cluster', 'broker', 'broker-state', 'broker-removed', 'producer-ids', 'remote-store', 'remote-log']
+/** Producers that outlive the old cluster have ids that were assigned after the backup; new ones must not get them. */
+const SKIPPED_PRODUCER_IDS = 2 ** 32
+
+export interface RestoreRequest {
+  /** As ExportMetadata returned them. */
+  readonly records: Uint8Array
+  readonly brokerIds: readonly number[]
+  /** The ids of the new cluster are derived from it, so that each broker can be restored on its own machine. */
+  readonly seed: string
+  /** The URL of the old cluster's store. Undefined: the backup holds all records, so tiering is disabled. */
+  readonly origin?: string | undefined
+  /** A user whose credentials are left out, so that `scram.users.file` can set new ones. */
+  readonly droppedUser?: string | undefined
+}
+
+export interface RestorePlan {
+  readonly clusterId: string
+  /** The only voter at first. The others join it. */
+  readonly founder: { readonly nodeId: number; readonly directoryId: string }
+  /** The id of a broker's first log directory. A broker that starts with another one has lost its replicas. */
+  directoryIdOf(nodeId: number): string
+  readonly brokerEpoch: number
+  /** For the clean shutdown marker of each restored directory. */
+  readonly cleanMarker: number
+  readonly records: readonly MetadataRecord[]
+  /** Partitions with fewer replicas than they had. */
+  readonly reducedCount: number
+  /** Brokers whose own dynamic settings are left out, because the new cluster has none with that id. */
+  readonly droppedSettings: readonly string[]
+  /** Every segment has an origin. */
+  readonly remoteLogs: readonly PartitionRemoteLog[]
+  /** Topics that are no longer tiered, because the request has no origin. */
+  readonly untieredTopics: readonly string[]
+  /** The SCRAM users of the old cluster. */
+  readonly users: ReadonlySet<string>
+  readonly hasAcls: boolean
+  replicasOf(topicId: string, index: number): readonly number[]
+}
+
+/** Pure. Replicas stay where they were if the broker ids are the same. Throws UnknownMetadataRecord. */
+export function planRestore(request: RestoreRequest): RestorePlan {
+  const { brokerIds, seed, origin, droppedUser } = request
+  const state = new MetadataState()
+  state.restore(new RecordCodec().decodeAll(request.records))
+  const isSame = state.brokers.size === brokerIds.length && brokerIds.every(id => state.brokers.has(id))
+  const derive = (purpose: string): string => uuidOf([purpose, seed, state.clusterId, brokerIds])
+  const clusterId = derive('cluster')
+  const directoryIdOf = (nodeId: number): string =>
+    derive(nodeId === brokerIds[0] ? 'directory' : `directory ${nodeId}`)
+  const brokerEpoch = state.lastBrokerEpoch + 1
+  const brokers = brokerIds.map(nodeId => ({ nodeId, rack: null }))
+  const placed = new Map<string, readonly number[]>()
+  const keptResources = ['', SEEDED, ...brokerIds.map(String)]
+  const droppedSettings = new Set<string>()
+  let reducedCount = 0
+  const all = state.records()
+  const switches = new Set(origin === undefined ? all.filter(enablesTiering) : [])
+  const kept = all.flatMap((record): MetadataRecord[] => {
+    const { type } = record
+    if (REPLACED.includes(type) || switches.has(record)) return []
+    if (type === 'scram-user' && record.user === droppedUser) return []
+    if (type === 'config' && record.resource === 'broker' && !keptResources.includes(record.name)) {
+      droppedSettings.add(record.name)
+      return []
+    }
+    if (type !== 'partition') return [record]
+    const had = originalReplicas(record)
+    const replicationFactor = Math.min(had.length, brokerIds.length)
+    const [replicas = had] =
+      isSame && had.every(id => brokerIds.includes(id))
+        ? []
+        : placeReplicas({ brokers, start: placed.size, count: 1, replicationFactor })
+    if (replicas.length < had.length) reducedCount++
+    placed.set(`${record.topicId}/${record.index}`, replicas)
+    const directories = replicas.map(directoryIdOf)
+    return [{ type, topicId: record.topicId, ...restored(record, replicas, brokerIds.length === 1), directories }]
+  })
+  const remoteLogs = origin === undefined ? [] : withOrigin(remoteLogsOf(state), origin)
+  const records: MetadataRecord[] = [
+    { type: 'cluster', clusterId },
+    ...brokerIds.flatMap(nodeId => brokerRecords(nodeId, { brokerEpoch, state, isAlone: brokerIds.length === 1 })),
+    ...kept,
+    ...remoteRecordsOf(remoteLogs),
+    { type: 'producer-ids', next: state.nextProducerId + SKIPPED_PRODUCER_IDS }
+  ]
+  return {
+    clusterId,
+    founder: { nodeId: brokerIds[0] as number, directoryId: derive('directory') },
+    directoryIdOf,
+    brokerEpoch,
+    cleanMarker: markerOf(brokerEpoch),
+    records,
+    reducedCount,
+    droppedSettings: [...droppedSettings],
+    remoteLogs,
+    untieredTopics: [...switches].flatMap(each =>
+      each.type === 'config' && each.resource === 'topic' ? each.name : []
+    ),
+    users: new Set(Array.from(state.scramUsers.all(), ({ user }) => user)),
+    hasAcls: kept.some(({ type }) => type === 'acl'),
+    replicasOf: (topicId, index) => placed.get(`${topicId}/${index}`) ?? []
+  }
+}
+
+/**
+ * The state after a clean shutdown of all brokers. The higher leader epoch lets consumers detect the truncation. It has
+ * no unclean epoch, because all replicas are equal and continue the remote log.
+ */
+function restored(was: PartitionImage, replicas: readonly number[], isAlone: boolean): PartitionImage {
+  const roles = isAlone ? { leader: replicas[0] as number, isr: replicas } : { leader: -1, isr: [], eligible: replicas }
+  const epochs = { leaderEpoch: was.leaderEpoch + 1, partitionEpoch: was.partitionEpoch + 1 }
+  return { index: was.index, replicas, ...epochs, ...roles }
+}
+
+/** Each broker registers its address when it starts, and is fenced until then. */
+function brokerRecords(
+  nodeId: number,
+  of: { readonly brokerEpoch: number; readonly state: MetadataState; readonly isAlone: boolean }
+): MetadataRecord[] {
+  const { protocolVersion } = of.state
+  const version = protocolVersion > 0 && { maxVersion: protocolVersion }
+  const unknown = { host: '', port: 0, rack: null }
+  const broker = { type: 'broker', nodeId, ...unknown, epoch: of.brokerEpoch, isClean: true, ...version } as const
+  return of.isAlone ? [broker] : [broker, { type: 'broker-state', nodeId, isFenced: true, isStopping: false }]
+}
+
+/** Never with "-" first, like randomUuid. */
+function uuidOf(parts: readonly unknown[]): string {
+  const bytes = createHash('sha256').update(JSON.stringify(parts)).digest().subarray(0, 16)
+  bytes[0] = (bytes[0] as number) & 0x7f
+  return bytes.toString('base64url')
+}
+
+export interface RestoredBroker {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly plan: RestorePlan
+  readonly nodeId: number
+  /** Its log directories; the first gets the metadata log. */
+  readonly directories: readonly string[]
+}
+
+/** Every broker gets the same Raft log, in which the founder is the only member. Durable when it resolves. */
+export async function writeRestoredMetadata(options: RestoredBroker): Promise<void> {
+  const { disk, clock, prng, plan, nodeId, directories } = options
+  const { clusterId, founder } = plan
+  const ids = directories.map((_, at) => (at === 0 ? plan.directoryIdOf(nodeId) : randomUuid(prng)))
+  for (const [at, path] of directories.entries())
+    writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: ids[at] as string })
+  const home = directories[0] as string
+  const directory = `${home}/${METADATA_DIRECTORY}.new`
+  const identity = { cluster: clusterId, id: `${nodeId}-${ids[0]}` }
+  const written = Promise.withResolvers<void>()
+  const { storage } = await DiskStorage.open({ disk, clock, directory, identity, onFatal: written.reject })
+  const founderId = `${founder.nodeId}-${founder.directoryId}`
+  const vote = { term: 1, vote: founderId }
+  storage.write({ sequence: 0, vote, restart: null, entries: entriesOf(plan, founderId) }, written.resolve)
+  await written.promise
+  await storage.close()
+  disk.rename(directory, `${home}/${METADATA_DIRECTORY}`)
+  disk.syncDirectory(home)
+}
+
+/** The log of a broker that creates a cluster with this state: entries of term 0, then its first leader entry. */
+function entriesOf({ records }: RestorePlan, founderId: string): OpenedStorage['stored']['entries'] {
+  const codec = new RecordCodec()
+  const membership = { voters: [{ id: founderId, address: '' }], learners: [] }
+  const commands = Array.from(piecesOf(records), (piece, at) => {
+    return { kind: 'command', command: codec.encodeAll(piece), index: at + 2, term: 0 } as const
+  })
+  return [
+    { kind: 'membership', membership, index: 1, term: 0 },
+    ...commands,
+    { kind: 'leader', index: commands.length + 2, term: 1 }
+  ]
+}

@@ -1,0 +1,44 @@
+// The remote logs of a restored cluster, whose segments stay in the store of the cluster that wrote them.
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import { type RemoteLog, RemoteTable } from '../../metadata/remote-table.ts'
+
+const TIERING_SWITCHES = ['remote.storage.enable', 'remote.log.storage.system.enable']
+
+export interface PartitionRemoteLog {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  readonly log: RemoteLog
+}
+
+export function remoteLogsOf(image: MetadataImage): PartitionRemoteLog[] {
+  return Array.from(image.remote.all(), each => ({ topic: image.topicById(each.topicId)?.name ?? '', ...each }))
+}
+
+/** Points the segments to the store `origin`. Those that the cluster had not copied yet also keep their origin. */
+export function withOrigin(logs: readonly PartitionRemoteLog[], origin: string): PartitionRemoteLog[] {
+  return logs.map(({ log, ...partition }) => {
+    const segments = log.segments.map(segment => ({
+      ...segment,
+      origin: segment.origin === undefined ? origin : `${origin} ${segment.origin}`
+    }))
+    return { ...partition, log: { ...log, segments } }
+  })
+}
+
+/** The records of these logs, without the claim of a store. Segments below a log's start offset are left out. */
+export function remoteRecordsOf(logs: readonly PartitionRemoteLog[]): MetadataRecord[] {
+  const table = new RemoteTable()
+  for (const { topicId, index, log } of logs) {
+    const { segments, sizeBytes: _, ...bounds } = log
+    const added = segments.filter(({ endOffset }) => endOffset > log.startOffset)
+    table.apply({ type: 'remote-log', topicId, index, ...bounds, added })
+  }
+  return [...table.records()]
+}
+
+/** A cluster that is restored without a store drops these settings: its local retention would wait for uploads. */
+export function enablesTiering(record: MetadataRecord): boolean {
+  return record.type === 'config' && TIERING_SWITCHES.includes(record.key) && /true/i.test(record.value ?? '')
+}

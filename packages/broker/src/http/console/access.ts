@@ -1,0 +1,62 @@
+// Gives the console the ACLs, SCRAM users and quotas, and the authorizer's decision on a hypothetical request.
+import type { AccessFacts } from '@streambus/console'
+import type { ConfigValues } from '../../config/schema.ts'
+import { superUsersOf } from '../../config/settings/access.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import {
+  CLUSTER_NAME,
+  OPERATION_CODES,
+  type Operation,
+  RESOURCE_CODES,
+  type ResourceType
+} from '../../security/acl/terms.ts'
+import { lower, principalOf, verdictText } from '../../security/acl/words.ts'
+import type { QuotaEntity } from '../../security/quota/quota-table.ts'
+import { authorizerOf } from '../../server/wiring/access.ts'
+
+const OPERATIONS = (Object.keys(OPERATION_CODES) as (Operation | 'ALL')[]).filter(word => word !== 'ALL')
+const TYPES = Object.keys(RESOURCE_CODES) as ResourceType[]
+/** An address that no ACL names. */
+const ANYWHERE = 'anywhere'
+
+type Image = Pick<MetadataImage, 'acls' | 'scramUsers' | 'quotas'>
+
+/** Uses the same authorizer as the request handlers, but does not count or log denials. */
+export function consoleAccess(values: ConfigValues, { acls, scramUsers, quotas }: Image): AccessFacts {
+  const authorizer = authorizerOf(values, acls)
+  return {
+    isOn: authorizer !== null,
+    superUsers: [...superUsersOf(values['super.users'])],
+    allowsUnruled: values['allow.everyone.if.no.acl.found'],
+    operations: OPERATIONS.map(lower),
+    rules: () => acls.all(),
+    *users() {
+      for (const name of scramUsers.names()) yield { name, mechanisms: scramUsers.mechanismsOf(name) }
+    },
+    *quotas() {
+      for (const { entity, values: limits } of quotas.all()) {
+        yield { holder: holderOf(entity), entity, limits: Object.fromEntries(limits) }
+      }
+    },
+    decide(question) {
+      const operation = OPERATIONS.find(word => lower(word) === question.operation)
+      const type = TYPES.find(word => lower(word) === question.type)
+      if (authorizer === null || operation === undefined || type === undefined) return null
+      const principal = principalOf(question.principal)
+      const resource = { type, name: type === 'CLUSTER' ? CLUSTER_NAME : question.name }
+      const decision = authorizer.decide({ principal, host: question.host || ANYWHERE }, operation, resource)
+      const text = verdictText({ principal, operation, resource, decision })
+      return { isAllowed: decision.isAllowed, text }
+    }
+  }
+}
+
+function holderOf({ user, clientId }: QuotaEntity): string {
+  const parts = [
+    ['user', user],
+    ['client id', clientId]
+  ] as const
+  return parts
+    .flatMap(([kind, name]) => (name === undefined ? [] : [name === null ? `default ${kind}` : `${kind} ${name}`]))
+    .join(', ')
+}

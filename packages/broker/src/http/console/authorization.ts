@@ -1,0 +1,133 @@
+// Restricts the data sources of the console to what the ACLs allow one caller, with the operations of the Kafka APIs.
+import type { ConsoleSources } from '@streambus/console'
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import { visibleCluster, visibleTo } from '../../cluster-view/visible-view.ts'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
+import type { HttpAccess } from '../../security/acl/http-access.ts'
+import type { RuleSet } from '../../security/acl/rule-set.ts'
+import { CLUSTER_NAME, type Operation, type ResourceType } from '../../security/acl/terms.ts'
+import { lower } from '../../security/acl/words.ts'
+import { consoleQueues } from './queues.ts'
+
+/** A sentence for the user, or null when the operation is allowed. */
+type Refusal = (operation: Operation, type: ResourceType, name: string) => string | null
+type Catalogue = NonNullable<Awaited<ReturnType<ConsoleSources['catalogue']>>>
+
+const CONTEXT = /^:\.[^:]*:/
+
+interface Contents {
+  readonly type: ResourceType
+  /** The operations on `type` that reading or writing the topic's records amounts to. */
+  readonly READ: readonly Operation[]
+  readonly WRITE: readonly Operation[]
+}
+
+/** The topics that store other resources. Produce rejects writes to those of the coordinators. */
+const CONTENTS: ReadonlyMap<string, Contents> = new Map([
+  [SCHEMAS_TOPIC, { type: 'SUBJECT', READ: ['READ', 'DESCRIBE'], WRITE: ['WRITE', 'DELETE', 'ALTER_CONFIGS'] }],
+  [OFFSETS_TOPIC, { type: 'GROUP', READ: ['DESCRIBE'], WRITE: [] }],
+  [TRANSACTIONS_TOPIC, { type: 'TRANSACTIONAL_ID', READ: ['DESCRIBE'], WRITE: [] }]
+])
+
+export interface RestrictionOptions {
+  readonly view: BrokerView
+  readonly cluster: ClusterView
+  readonly settings: () => { readonly 'admin.acl.required': boolean }
+  readonly running: () => { readonly controller: { readonly image: { readonly acls: RuleSet } } } | null
+}
+
+export function restrictedSources(
+  sources: ConsoleSources,
+  options: RestrictionOptions,
+  access: HttpAccess
+): ConsoleSources {
+  const { view, cluster } = options
+  const refusal: Refusal = (operation, type, name) => {
+    if (access.isAllowed(operation, type, name)) return null
+    return `The ACLs do not allow you to ${lower(operation)} ${type === 'CLUSTER' ? 'the cluster' : `${lower(type)} ${name}`}.`
+  }
+  return {
+    ...sources,
+    facts: visibleTo(view, access),
+    cluster: visibleCluster(cluster, access),
+    queues: consoleQueues(visibleCluster(cluster, access)),
+    topicRefusal: (operation, topic) =>
+      refusal(operation, 'TOPIC', topic) ?? contentsRefusal(options, access, operation, topic),
+    schemas: () => restrictedDecoder(sources, access),
+    clusterRefusal: () => refusal('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
+    // Not counted as a denial: the Access page polls, and shows its other parts.
+    quotasRefusal: () =>
+      access.wouldAllow('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)
+        ? null
+        : 'The ACLs do not allow you to describe-configs on the cluster, which is required to see quotas.',
+    topicSettings: (own, topic) =>
+      access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', topic) ? sources.topicSettings(own, topic) : [],
+    async catalogue() {
+      const catalogue = await sources.catalogue()
+      return catalogue && restrictedCatalogue(catalogue, access)
+    },
+    async commitOffsets(groupId, offsets) {
+      const refusals = offsets.map(({ topic }) => refusal('READ', 'GROUP', groupId) ?? refusal('READ', 'TOPIC', topic))
+      const allowed = offsets.filter((_, at) => refusals[at] === null)
+      const results = (allowed.length === 0 ? [] : await sources.commitOffsets(groupId, allowed)).values()
+      return refusals.map(each => each ?? results.next().value ?? null)
+    },
+    async abortTransaction(target) {
+      const refused =
+        target.kind === 'known'
+          ? refusal('WRITE', 'TRANSACTIONAL_ID', target.id)
+          : (refusal('ALTER', 'CLUSTER', CLUSTER_NAME) ?? refusal('WRITE', 'TOPIC', target.topic))
+      return refused ?? sources.abortTransaction(target)
+    }
+  }
+}
+
+/** Where a role stands in for an ALLOW on an internal topic, it must not bypass a DENY on what the topic stores. */
+function contentsRefusal(
+  { settings, running }: RestrictionOptions,
+  access: HttpAccess,
+  operation: 'READ' | 'WRITE',
+  topic: string
+): string | null {
+  const contents = CONTENTS.get(topic)
+  if (contents === undefined || settings()['admin.acl.required']) return null
+  const { type } = contents
+  for (const { rule } of running()?.controller.image.acls.ofType(type) ?? []) {
+    if (rule.permission !== 'DENY') continue
+    const denied = contents[operation].find(each => !access.wouldAllow(each, type, rule.resourceName))
+    if (denied !== undefined && !access.isAllowed(denied, type, rule.resourceName))
+      return `The ACLs do not allow you to ${lower(denied)} every ${lower(type)} that topic ${topic} stores.`
+  }
+  return null
+}
+
+/** As in the registry, a schema id needs READ on one of its subjects. Other records are shown undecoded. */
+async function restrictedDecoder(sources: ConsoleSources, access: HttpAccess): ReturnType<ConsoleSources['schemas']> {
+  const decoder = await sources.schemas()
+  const { literals, prefixes } = access.registryRights()
+  const readsAll = [...literals, ...prefixes].every(([, operations]) => operations.includes('READ'))
+  if (decoder === null || decoder.problem !== undefined || readsAll) return decoder
+  const catalogue = await sources.catalogue()
+  // Each context has its own ids, and the decoder uses those of the default context.
+  const subjects = [...(catalogue?.subjects ?? [])].filter(name => !CONTEXT.test(name) && mayReadSubject(access, name))
+  const ids = new Set(subjects.flatMap(subject => catalogue?.versions(subject) ?? []).map(({ id }) => id))
+  return { jsonOf: (id, bytes) => (ids.has(id) ? decoder.jsonOf(id, bytes) : null) }
+}
+
+function mayReadSubject(access: HttpAccess, subject: string): boolean {
+  return access.wouldAllow('READ', 'SUBJECT', subject.replace(CONTEXT, ''))
+}
+
+function restrictedCatalogue(catalogue: Catalogue, access: HttpAccess): Catalogue {
+  const mayRead = (subject: string): boolean => mayReadSubject(access, subject)
+  return {
+    problem: catalogue.problem,
+    subjects: [...catalogue.subjects].filter(mayRead),
+    versions: subject => (mayRead(subject) ? catalogue.versions(subject) : []),
+    levelOf: subject => catalogue.levelOf(subject),
+    referrers: version => catalogue.referrers(version).filter(({ subject }) => mayRead(subject)),
+    compare: (subject, versions) => catalogue.compare(subject, versions)
+  }
+}

@@ -1,0 +1,30 @@
+// Gives the console the cluster's job queues, summed over their partitions.
+import type { ConsoleSources } from '@streambus/console'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import { type QueueDetails, type QueueView, queueSum } from '../../cluster-view/queues/queue-view.ts'
+
+export function consoleQueues(cluster: ClusterView): NonNullable<ConsoleSources['queues']> {
+  return {
+    async all() {
+      const { value, missingBrokers } = await cluster.queues()
+      return { value: value.map(summary), missingBrokers }
+    },
+    async one(id) {
+      const { value, missingBrokers } = await cluster.queue(id)
+      return { value: value && details(value), missingBrokers }
+    }
+  }
+}
+
+function summary({ groupId: id, workerCount, partitions, hiddenPartitions = 0 }: QueueView) {
+  const topics = [...new Set(partitions.map(({ topic }) => topic))]
+  return { id, workerCount, topics, hiddenPartitions, ...queueSum(partitions, hiddenPartitions) }
+}
+
+function details(queue: QueueDetails) {
+  const partitions = queue.partitions.map(each => {
+    const { topic, partition, measure } = each
+    return { topic, partition, startOffset: measure?.startOffset ?? null, ...queueSum([each]) }
+  })
+  return { ...summary(queue), workers: queue.workers, settings: queue.settings, partitions }
+}

@@ -1,0 +1,135 @@
+// The console's RecordStore: reads and writes records anywhere in the cluster, with the ACLs of one caller.
+import type { Clock } from '@streambus/base'
+import type { NewRecord, RecordStore } from '@streambus/console'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { Commands } from '../../controller/controller.ts'
+import { ProposalRefused } from '../../controller/quorum/metadata-stream.ts'
+import { asOutcome, DataAccessError, type Outcome } from '../../partition-access/access-error.ts'
+import type { HttpAccess } from '../../security/acl/http-access.ts'
+import { type CoordinatorParts, NOT_RUNNING } from './offsets.ts'
+
+/** A new block of producer ids needs the metadata quorum. */
+const PRODUCER_ID_TIMEOUT_MS = 5_000
+
+/** Errors that are caused by the records of a batch, so that other records may succeed. */
+const RECORD_ERRORS: ReadonlySet<string> = new Set([
+  'INVALID_RECORD',
+  'MESSAGE_TOO_LARGE',
+  'RECORD_LIST_TOO_LARGE',
+  'CORRUPT_MESSAGE'
+])
+
+type Parts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
+type Method<Name extends keyof RecordStore> = RecordStore[Name]
+
+export interface ConsoleLogsOptions {
+  readonly clock: Clock
+  readonly settings: () => ConfigValues
+  /** Null while the broker starts or stops. */
+  readonly running: () => Parts | null
+}
+
+export class ConsoleLogs implements RecordStore {
+  readonly #options: ConsoleLogsOptions
+  readonly #access: HttpAccess | undefined
+
+  /** Without `access` there is no authorizer. */
+  constructor(options: ConsoleLogsOptions, access?: HttpAccess) {
+    this.#options = options
+    this.#access = access
+  }
+
+  partitionCount(topic: string): number | null {
+    return this.#options.running()?.controller.image.topicByName(topic)?.partitions.length ?? null
+  }
+
+  topicId(topic: string): string | null {
+    return this.#running().controller.image.topicByName(topic)?.id ?? null
+  }
+
+  producerExpirationMs(): number {
+    return this.#options.settings()['producer.id.expiration.ms']
+  }
+
+  readonly offsets: Method<'offsets'> = async (topic, partitions, { timeMs = null, timeoutMs } = {}) => {
+    const { reader } = this.#authorized('READ', topic).data
+    const options = { allowsFollower: true, ...(timeoutMs !== undefined && { timeoutMs }) }
+    return (await reader.offsets({ topic, partitions, timestamp: timeMs }, options)).map(orMessage)
+  }
+
+  readonly read: Method<'read'> = async ({ timeoutMs, ...request }) => {
+    const { reader } = this.#authorized('READ', request.topic).data
+    const options = { allowsFollower: true, ...(timeoutMs !== undefined && { timeoutMs }) }
+    return orMessage(await reader.read(request, options).catch(asOutcome))
+  }
+
+  async newProducerId(): Promise<number | null> {
+    const { producerIds } = this.#running().coordinators.transactions
+    const expired = Promise.withResolvers<null>()
+    const timer = this.#options.clock.after(PRODUCER_ID_TIMEOUT_MS, () => expired.resolve(null))
+    try {
+      return await Promise.race([producerIds.take(), expired.promise])
+    } catch (error) {
+      if (error instanceof ProposalRefused) return null
+      throw error
+    } finally {
+      timer.cancel()
+    }
+  }
+
+  readonly append: Method<'append'> = async ({ topic, partition, records, producer, isCompressed = false }) => {
+    const { writer } = this.#authorized('WRITE', topic).data
+    const builder = this.#build(records)
+    const options = producer === null ? {} : { ...producer, producerEpoch: 0 }
+    const batch = isCompressed ? builder.buildWithin(builder.sizeInBytes - 1, options) : builder.build(options)
+    const outcome = await writer.append({ topic, partition, batch }).catch(asOutcome)
+    if (!(outcome instanceof DataAccessError)) return { kind: 'written', baseOffset: outcome }
+    const { errorName, isUncertain } = outcome
+    const reason = `${outcome.message.replace(/\.$/, '')} (${errorName})`
+    if (errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER') return { kind: 'out-of-sequence', reason }
+    if (isUncertain) return { kind: 'unconfirmed', reason }
+    return { kind: RECORD_ERRORS.has(errorName) ? 'invalid' : 'failed', reason }
+  }
+
+  readonly producerPositions: Method<'producerPositions'> = async (topic, partitions, producerId) => {
+    const { writer } = this.#authorized('WRITE', topic).data
+    return (await writer.producerPositions({ topic, partitions, producerId })).map(orMessage)
+  }
+
+  /** Needs WRITE only: the redrive reads its own last record back, and returns none of it. */
+  readonly readBack: Method<'readBack'> = async (topic, partition, fromOffset) => {
+    const { reader } = this.#authorized('WRITE', topic).data
+    return orMessage(await reader.read({ topic, partition, fromOffset, isReadCommitted: false }).catch(asOutcome))
+  }
+
+  #build(records: readonly NewRecord[]): RecordBatchBuilder {
+    const timestamp = this.#options.clock.wallMs()
+    const builder = new RecordBatchBuilder()
+    for (const record of records) builder.append({ ...record, timestamp })
+    return builder
+  }
+
+  /** Checked for every operation, so that a new DENY also ends a live tail or a redrive. */
+  #authorized(operation: 'READ' | 'WRITE', topic: string): Parts {
+    const access = this.#access
+    // `isAllowed` counts and audits the denial.
+    if (
+      access === undefined ||
+      access.wouldAllow(operation, 'TOPIC', topic) ||
+      access.isAllowed(operation, 'TOPIC', topic)
+    )
+      return this.#running()
+    throw new Error(`The ACLs do not allow you to ${operation.toLowerCase()} topic ${topic}.`)
+  }
+
+  #running(): Parts {
+    const running = this.#options.running()
+    if (running === null) throw new Error(NOT_RUNNING)
+    return running
+  }
+}
+
+function orMessage<T>(outcome: Outcome<T>): T | string {
+  return outcome instanceof DataAccessError ? outcome.message : outcome
+}

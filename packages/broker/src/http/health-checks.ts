@@ -1,0 +1,182 @@
+// The health checks of the broker, its storage and its cluster.
+import type { Clock } from '@streambus/base'
+import type { BrokerView, LogDirectoryView } from '../cluster-view/broker-view.ts'
+import type { DiskProbe } from './disk-probe.ts'
+import { type CheckResult, type HealthCheck, worse } from './health.ts'
+import { remoteProblems } from './remote-check.ts'
+
+const OK: CheckResult = { state: 'ok', message: '' }
+
+/** Free space below which no write can work, whatever the settings keep free. */
+const FREE_BYTES_MIN = 64 * 1024
+/** How many partitions a message names. */
+const OFFLINE_NAMED = 5
+/** A slower test write is a warning; the disk watch decides when it is an error. */
+const SLOW_WRITE_MS = 1_000
+/** Fractions of a limit at which a check warns. */
+const CONNECTIONS_WARN = 0.9
+const HEAP_WARN = 0.9
+
+export interface HealthSources {
+  readonly view: BrokerView
+  readonly clock: Clock
+  readonly disk: Pick<DiskProbe, 'probe' | 'runningMs'>
+  /** Heap in use, and the limit at which the process crashes. */
+  readonly heap: () => { readonly usedBytes: number; readonly limitBytes: number }
+  /** Partitions whose compaction keeps failing. */
+  readonly uncleanablePartitions: () => number
+  /** Users and ACLs of the cluster that this broker does not enforce. */
+  readonly accessGaps: () => readonly string[]
+  /** Why `metadata.version` should be raised now, or null. */
+  readonly versionWarning: () => string | null
+}
+
+/**
+ * Liveness probes may use these checks, so only a failure of this broker is an error.
+ * A lost quorum is `degraded`, or Kubernetes would restart every broker and none would find a quorum.
+ */
+export function brokerChecks(sources: HealthSources): readonly HealthCheck[] {
+  const { view } = sources
+  return [
+    { name: 'broker', partOf: 'broker', run: () => checkBroker(view) },
+    { name: 'storage', partOf: 'storage', run: () => checkStorage(sources) },
+    { name: 'cluster', partOf: 'cluster', run: () => checkCluster(sources) },
+    { name: 'network', partOf: 'broker', run: () => checkNetwork(view) },
+    { name: 'coordinator', partOf: 'broker', run: () => checkCoordinator(view) },
+    { name: 'compaction', partOf: 'storage', run: () => checkCompaction(sources.uncleanablePartitions()) },
+    { name: 'memory', partOf: 'broker', run: () => checkMemory(sources.heap()) },
+    { name: 'access', partOf: 'broker', run: () => joined(sources.accessGaps().map(warn)) }
+  ]
+}
+
+function checkBroker(view: BrokerView): CheckResult {
+  const status = view.status()
+  return status === 'running' ? OK : { state: 'error', message: `broker is ${status}`, isOutage: true }
+}
+
+/** `lost`: this directory cannot be used; the others may serve what is in them. */
+type DirectoryState = CheckResult['state'] | 'lost'
+
+async function checkStorage(sources: HealthSources): Promise<CheckResult> {
+  const { view } = sources
+  const found = await Promise.all(view.logDirectories().map(directory => checkDirectory(directory, sources)))
+  const isServing = found.some(({ state }) => state !== 'lost')
+  const problems: CheckResult[] = found
+    .filter(({ state }) => state !== 'ok')
+    .map(({ state, message }) => ({ state: state === 'lost' ? (isServing ? 'degraded' : 'error') : state, message }))
+  const error = problems.find(({ state }) => state === 'error')
+  if (error === undefined) return joined([...offlinePartitions(view), ...problems, ...remoteProblems(view)])
+  // A directory that rejects writes still serves reads, and the requests that free space.
+  return found.every(({ isGone = false }) => isGone) ? { ...error, isOutage: true } : error
+}
+
+async function checkDirectory(
+  directory: LogDirectoryView,
+  sources: HealthSources
+): Promise<{ readonly state: DirectoryState; readonly message: string; readonly isGone?: boolean }> {
+  const { path, space, error, refusal, warning, isStalled } = directory
+  if (error !== null)
+    return { state: 'lost', message: error.includes(path) ? error : `${path}: ${error}`, isGone: true }
+  if (refusal !== null) return { state: 'error', message: refusal }
+  if (space !== null && space.availableBytes < Math.min(FREE_BYTES_MIN, space.totalBytes / 100)) {
+    return {
+      state: 'error',
+      message: `${path}: the disk is full, writes are rejected; free space or shorten retention`
+    }
+  }
+  // The warning is about that; another write would block the event loop.
+  if (isStalled) return warn(warning ?? `${path}: an fsync is stalled`)
+  const written = await testWrite(path, sources)
+  if (written.state !== 'ok') return written
+  if (warning !== null) return warn(warning)
+  return space === null ? warn(`${path}: free space is unknown`) : OK
+}
+
+/** Does not wait for a device that hangs. */
+async function testWrite(
+  path: string,
+  { disk, clock }: HealthSources
+): Promise<{ readonly state: 'ok' | 'warning' | 'lost'; readonly message: string }> {
+  const slow = Promise.withResolvers<'slow'>()
+  const timer = clock.after(SLOW_WRITE_MS, () => slow.resolve('slow'))
+  const ended = await Promise.race([disk.probe(path), slow.promise])
+  timer.cancel()
+  if (ended === null) return { state: 'ok', message: '' }
+  if (ended !== 'slow')
+    return { state: 'lost', message: `${path}: a test write failed: ${ended.message}; check its disk (dmesg)` }
+  const seconds = (disk.runningMs(path, clock.monotonicMs()) / 1000).toFixed(1)
+  return { state: 'warning', message: `${path}: a test write has been running for ${seconds} s` }
+}
+
+/** Not an error: the other partitions are served, and a restart would not repair the log. */
+function offlinePartitions(view: BrokerView): CheckResult[] {
+  const offline = view.offlinePartitions()
+  if (offline.length === 0) return []
+  const count = offline.length === 1 ? '1 partition is' : `${offline.length} partitions are`
+  const names = offline.slice(0, OFFLINE_NAMED).map(({ topic, index }) => `${topic}-${index}`)
+  if (offline.length > OFFLINE_NAMED) names.push('…')
+  return [{ state: 'degraded', message: `${count} offline: ${names.join(', ')}. See the broker log for the cause` }]
+}
+
+/** Null while this broker knows an active controller. */
+export function quorumProblem(view: Pick<BrokerView, 'cluster' | 'quorum'>): string | null {
+  if (view.cluster().controllerId !== -1) return null
+  const { voters, votersReachable } = view.quorum()
+  if (voters === 0) return 'no active controller: this broker has not joined the metadata quorum yet'
+  const majority = Math.floor(voters / 2) + 1
+  if (votersReachable >= majority) return 'no active controller: an election is in progress'
+  return `no metadata quorum: ${votersReachable} of ${voters} voters reachable, ${majority} required`
+}
+
+function checkCluster({ view, versionWarning }: HealthSources): CheckResult {
+  const problem = quorumProblem(view)
+  if (problem !== null) return { state: 'degraded', message: problem }
+  const { brokers } = view.cluster()
+  if (!brokers.some(({ id, isFenced }) => id === view.brokerId && !isFenced)) {
+    return { state: 'degraded', message: `broker ${view.brokerId} is fenced or not registered` }
+  }
+  const warning = versionWarning()
+  return warning === null ? OK : warn(warning)
+}
+
+function checkNetwork(view: BrokerView): CheckResult {
+  const listeners = view.listeners()
+  if (listeners.length === 0) return { state: 'error', message: 'no listener is open', isOutage: true }
+  const problems = listeners.map(({ name, isListening, connections, connectionsMax }): CheckResult => {
+    if (!isListening) return { state: 'error', message: `listener ${name} is closed` }
+    const message = `listener ${name} has ${connections} of at most ${connectionsMax} connections`
+    if (connections >= connectionsMax) return { state: 'degraded', message: `${message}: new connections are rejected` }
+    return connections >= connectionsMax * CONNECTIONS_WARN ? warn(message) : OK
+  })
+  const result = joined(problems.filter(({ state }) => state !== 'ok'))
+  return listeners.some(({ isListening }) => isListening) ? result : { ...result, isOutage: true }
+}
+
+function checkCoordinator(view: BrokerView): CheckResult {
+  const { shards, loading, failed } = view.coordinator()
+  const problems: CheckResult[] = []
+  const of = (count: number, what: string): string => `${count} of ${shards} __consumer_offsets partitions ${what}`
+  if (failed > 0) problems.push({ state: 'degraded', message: of(failed, 'cannot be read (see the broker log)') })
+  if (loading > 0) problems.push({ state: 'degraded', message: of(loading, 'are loading') })
+  return joined(problems)
+}
+
+function checkCompaction(uncleanable: number): CheckResult {
+  if (uncleanable === 0) return OK
+  return warn(`compaction has failed for ${uncleanable} uncleanable partitions, and is retried (see the broker log)`)
+}
+
+function checkMemory({ usedBytes, limitBytes }: ReturnType<HealthSources['heap']>): CheckResult {
+  if (usedBytes < limitBytes * HEAP_WARN) return OK
+  const mib = (bytes: number): number => Math.round(bytes / 2 ** 20)
+  return warn(`${mib(usedBytes)} of ${mib(limitBytes)} MiB of heap are in use; the process crashes at the limit`)
+}
+
+function warn(message: string): CheckResult {
+  return { state: 'warning', message }
+}
+
+function joined(problems: readonly CheckResult[]): CheckResult {
+  const state = problems.reduce<CheckResult['state']>((worst, problem) => worse(worst, problem.state), 'ok')
+  return { state, message: problems.map(({ message }) => message).join('; ') }
+}

@@ -1,0 +1,121 @@
+// Opens the history store on demand and contains its failures: they lose history, are logged once, and never throw.
+import type { Clock } from '@streambus/base'
+import type { Log } from '../../observability/log.ts'
+import { type HistoryBackend, HistoryCorrupt, HistoryUnsupported } from './database.ts'
+import { HistoryStore } from './history-store.ts'
+
+export const RETRY_MS = 10 * 60_000
+/** LevelDB's own log file and its manifest grow until the database is reopened. */
+const REOPEN_MS = 24 * 3_600_000
+
+export interface GuardedStoreOptions {
+  readonly backend: HistoryBackend
+  readonly directory: string
+  readonly clock: Clock
+  readonly log: Log
+  /** Why the disk must not be written to; null: it may be. */
+  readonly diskProblem: () => string | null
+  /** Runs after each open, before any other work. */
+  readonly onOpen: (store: HistoryStore) => Promise<void>
+}
+
+export class GuardedStore {
+  readonly #options: GuardedStoreOptions
+  #store: HistoryStore | null = null
+  #queue: Promise<unknown> = Promise.resolve()
+  #openedMs = 0
+  #retryMs = Number.NEGATIVE_INFINITY
+  #resetMs = Number.NEGATIVE_INFINITY
+  #isFailing = false
+  #isClosed = false
+
+  constructor(options: GuardedStoreOptions) {
+    this.#options = options
+  }
+
+  /** Runs `work` after all earlier work. Null: the store is unavailable. */
+  read<T>(work: (store: HistoryStore) => Promise<T>): Promise<T | null> {
+    const result = this.#queue.then(() => this.#attempt(work))
+    this.#queue = result
+    return result
+  }
+
+  /** Like `read`. False: the store is unavailable. */
+  async write(work: (store: HistoryStore) => Promise<void>): Promise<boolean> {
+    const { diskProblem, log, directory } = this.#options
+    const problem = diskProblem()
+    if (problem !== null) {
+      this.#report(problem)
+      return false
+    }
+    if ((await this.read(work)) === null) return false
+    if (this.#isFailing) log.info('console history is stored again', { event: 'history_resumed', path: directory })
+    this.#isFailing = false
+    return true
+  }
+
+  /** Waits for running work. Work that has not started is dropped. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#queue
+    await this.#closeStore()
+  }
+
+  async #attempt<T>(work: (store: HistoryStore) => Promise<T>): Promise<T | null> {
+    const { clock, diskProblem } = this.#options
+    if (this.#isClosed || clock.monotonicMs() < this.#retryMs) return null
+    // Opening writes, too.
+    const mayOpen = diskProblem() === null
+    if (mayOpen && clock.monotonicMs() - this.#openedMs > REOPEN_MS) await this.#closeStore()
+    if (!mayOpen && this.#store === null) return null
+    try {
+      return await work(this.#store ?? (await this.#open()))
+    } catch (error) {
+      // After a failed write, LevelDB rejects all further ones until it is reopened.
+      await this.#closeStore()
+      this.#recover(error as Error)
+      return null
+    }
+  }
+
+  async #open(): Promise<HistoryStore> {
+    const { backend, directory, clock, onOpen } = this.#options
+    this.#store = new HistoryStore(await backend.open(directory))
+    this.#openedMs = clock.monotonicMs()
+    await onOpen(this.#store)
+    return this.#store
+  }
+
+  #recover(error: Error): void {
+    const { backend, directory, clock, log } = this.#options
+    const nowMs = clock.monotonicMs()
+    // A new store that is corrupt again indicates a failing disk, and is not reset in a loop.
+    if (error instanceof HistoryCorrupt && nowMs - this.#resetMs > REOPEN_MS) {
+      this.#resetMs = nowMs
+      try {
+        backend.destroy(directory)
+      } catch (failure) {
+        return this.#recover(failure as Error)
+      }
+      const fields = { event: 'history_reset', path: directory, reason: error.message }
+      return log.warn('the console history was corrupt and has been deleted; no other data is affected', fields)
+    }
+    this.#retryMs = error instanceof HistoryUnsupported ? Number.POSITIVE_INFINITY : nowMs + RETRY_MS
+    this.#report(error.message)
+  }
+
+  #report(reason: string): void {
+    if (this.#isFailing) return
+    this.#isFailing = true
+    const { log, directory } = this.#options
+    const message =
+      'console history cannot be stored: the last 24 hours are kept in memory, and nothing else is affected'
+    log.warn(message, { event: 'history_unavailable', path: directory, reason })
+  }
+
+  async #closeStore(): Promise<void> {
+    const store = this.#store
+    this.#store = null
+    await store?.close().catch(() => {})
+  }
+}

@@ -1,0 +1,122 @@
+// Keeps seven days of console history and the group timelines on disk, and restores them after a restart.
+import {
+  type Archive,
+  DAY_MS,
+  type GroupSample,
+  type History,
+  type LagPoints,
+  MEMORY_GROUPS_MAX,
+  type Points,
+  type Sample,
+  type SeriesName,
+  type TimeRange,
+  WEEK_MS
+} from '@streambus/console/history'
+import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
+import { GuardedStore, type GuardedStoreOptions } from './guarded-store.ts'
+import type { HistoryStore } from './history-store.ts'
+import { hourOf, MINUTE_MS } from './hour-block.ts'
+
+/** The resolution of the sparklines in group lists. */
+const SPARKLINE_POINTS = 96
+/** A disk that hangs must not delay a shutdown. */
+const CLOSE_MS_MAX = 2_000
+
+export interface ArchiveOptions extends Omit<GuardedStoreOptions, 'onOpen'> {
+  readonly timelines: GroupTimelines
+  readonly bytesMax: number
+  /** An fsync in this log directory is overdue, so the store is not touched. */
+  readonly isStalled: () => boolean
+}
+
+/** No method rejects. */
+export class HistoryArchive implements Archive {
+  readonly #options: ArchiveOptions
+  readonly #store: GuardedStore
+  #areTimelinesRestored = false
+  #expiredHour = Number.NaN
+  /** While a write is slow, further samples are dropped instead of queued. */
+  #writing: Promise<unknown> | null = null
+
+  constructor(options: ArchiveOptions) {
+    this.#options = options
+    this.#store = new GuardedStore({ ...options, onOpen: store => this.#onOpen(store) })
+    options.timelines.markChanged(options.timelines.groups())
+  }
+
+  /** Fills an empty `history` with the last 24 hours. A store that does not exist is created by the first write. */
+  async restore(history: History): Promise<void> {
+    const { backend, directory, clock } = this.#options
+    if (!backend.exists(directory)) return
+    const day = { fromMs: clock.wallMs() - DAY_MS, toMs: clock.wallMs() }
+    await this.#store.read(async store => {
+      history.restore(await store.clusterPoints({ ...day, pointsMax: DAY_MS / MINUTE_MS }))
+      for (const groupId of await store.laggiestGroups(day, MEMORY_GROUPS_MAX)) {
+        const { lagSeconds } = await store.lagPoints(groupId, { ...day, pointsMax: SPARKLINE_POINTS })
+        history.restoreGroup(groupId, lagSeconds)
+      }
+    })
+  }
+
+  /** Also saves the changed timelines, and expires old data once an hour. */
+  async addCluster(timeMs: number, sample: Sample): Promise<void> {
+    const { timelines, bytesMax, isStalled } = this.#options
+    if (this.#writing !== null || isStalled()) return
+    this.#writing = this.#store.write(async store => {
+      if (this.#expiredHour !== hourOf(timeMs)) {
+        timelines.expire(timeMs - WEEK_MS)
+        await store.expire(timeMs, bytesMax)
+        this.#expiredHour = hourOf(timeMs)
+      }
+      await store.addCluster(timeMs, sample)
+      await this.#saveTimelines(store)
+    })
+    await this.#writing
+    this.#writing = null
+  }
+
+  async addGroups(timeMs: number, groups: readonly GroupSample[]): Promise<void> {
+    if (groups.length === 0 || this.#options.isStalled()) return
+    await this.#store.write(store => store.addGroups(timeMs, groups))
+  }
+
+  clusterPoints(range: TimeRange): Promise<Record<SeriesName, Points> | null> {
+    return this.#read(store => store.clusterPoints(range))
+  }
+
+  lagPoints(groupId: string, range: TimeRange): Promise<LagPoints | null> {
+    return this.#read(store => store.lagPoints(groupId, range))
+  }
+
+  async close(isClean: boolean): Promise<void> {
+    const { timelines, clock } = this.#options
+    const closing = async (): Promise<void> => {
+      if (isClean && timelines.hasChanges) await this.#store.write(store => this.#saveTimelines(store))
+      await this.#store.close()
+    }
+    const late = Promise.withResolvers<void>()
+    const timer = clock.after(CLOSE_MS_MAX, late.resolve)
+    await Promise.race([closing(), late.promise])
+    timer.cancel()
+  }
+
+  async #read<T>(work: (store: HistoryStore) => Promise<T>): Promise<T | null> {
+    return this.#options.isStalled() ? null : this.#store.read(work)
+  }
+
+  async #onOpen(store: HistoryStore): Promise<void> {
+    const { timelines, clock } = this.#options
+    const stored = await store.timelines()
+    if (!this.#areTimelinesRestored) timelines.restore(stored)
+    this.#areTimelinesRestored = true
+    timelines.expire(clock.wallMs() - WEEK_MS)
+    // The store may be new, or may have missed changes while it was failing.
+    timelines.markChanged([...stored.keys(), ...timelines.groups()])
+  }
+
+  async #saveTimelines(store: HistoryStore): Promise<void> {
+    const { timelines } = this.#options
+    if (!timelines.hasChanges) return
+    await store.saveTimelines(timelines.takeChanges().map(groupId => [groupId, timelines.eventsOf(groupId)]))
+  }
+}

@@ -1,0 +1,192 @@
+// Lays out the console history in an ordered key-value store.
+//
+//   h/<hour>/c          the cluster's series, as an HourBlock with the columns of CLUSTER_COLUMNS
+//   h/<hour>/g/<group>  a group's lag in seconds and in records, as an HourBlock
+//   t/<group>           a group's timeline, as a JSON array
+//
+// <hour> is the hours since 1970, in eight digits. Keys begin with the time, so expiry deletes one range.
+import {
+  type GroupSample,
+  type LagPoints,
+  type Points,
+  type Sample,
+  SERIES,
+  type SeriesName,
+  type TimeRange,
+  WEEK_MS
+} from '@streambus/console/history'
+import type { TimelineEvent } from '../../coordinator/group/timeline.ts'
+import { HistoryCorrupt, type HistoryDatabase, type KeyRange } from './database.ts'
+import { combined, downsample, HourBlock, hourOf, MINUTE_MS } from './hour-block.ts'
+
+/** Part of the stored format: a new series needs a key of its own. */
+const CLUSTER_COLUMNS: readonly SeriesName[] = [
+  'recordsIn',
+  'recordsOut',
+  'bytesIn',
+  'bytesOut',
+  'produceP99',
+  'fetchP99',
+  'diskUsed',
+  'diskFree'
+]
+const LAG_COLUMNS = ['max', 'max'] as const
+/** Groups per hour. Those with the most lag get a place first. */
+export const GROUPS_MAX = 2_000
+/** Clients choose group ids of up to 32 KiB. A longer one has no stored history. */
+const GROUP_ID_LENGTH_MAX = 512
+const TIMELINES: KeyRange = { gte: 't/', lt: 't0' }
+
+/** Calls must not overlap. */
+export class HistoryStore {
+  readonly #database: HistoryDatabase
+  /** The blocks of the hour that is being written, by key. */
+  #open: { readonly hour: number; readonly blocks: Map<string, HourBlock> } | null = null
+  #minute: { readonly index: number; readonly samples: Sample[] } = { index: -1, samples: [] }
+
+  constructor(database: HistoryDatabase) {
+    this.#database = database
+  }
+
+  async addCluster(timeMs: number, sample: Sample): Promise<void> {
+    const index = Math.floor(timeMs / MINUTE_MS)
+    if (this.#minute.index !== index) this.#minute = { index, samples: [] }
+    const { samples } = this.#minute
+    samples.push(sample)
+    const row = CLUSTER_COLUMNS.map(name =>
+      combined(
+        samples.map(each => each[name]),
+        SERIES[name]
+      )
+    )
+    const blocks = await this.#blocksOf(hourOf(timeMs))
+    await this.#database.write([setRow(blocks, clusterKey(hourOf(timeMs)), timeMs, row)])
+  }
+
+  async addGroups(timeMs: number, groups: readonly GroupSample[]): Promise<void> {
+    const hour = hourOf(timeMs)
+    const blocks = await this.#blocksOf(hour)
+    let free = GROUPS_MAX - blocks.size + (blocks.has(clusterKey(hour)) ? 1 : 0)
+    const changes: [string, Uint8Array][] = []
+    for (const { groupId, lagSeconds, lag } of groups.toSorted((a, b) => (b.lag ?? 0) - (a.lag ?? 0))) {
+      const key = groupKey(hour, groupId)
+      if (groupId.length > GROUP_ID_LENGTH_MAX || (!blocks.has(key) && free-- <= 0)) continue
+      changes.push(setRow(blocks, key, timeMs, [lagSeconds ?? Number.NaN, lag ?? Number.NaN]))
+    }
+    await this.#database.write(changes)
+  }
+
+  async clusterPoints(range: TimeRange): Promise<Record<SeriesName, Points>> {
+    const blocks = await this.#read(range, clusterKey, CLUSTER_COLUMNS.length)
+    const points = downsample(
+      blocks,
+      range,
+      CLUSTER_COLUMNS.map(name => SERIES[name])
+    )
+    return Object.fromEntries(CLUSTER_COLUMNS.map((name, column) => [name, points[column]])) as Record<
+      SeriesName,
+      Points
+    >
+  }
+
+  async lagPoints(groupId: string, range: TimeRange): Promise<LagPoints> {
+    const blocks = await this.#read(range, hour => groupKey(hour, groupId), LAG_COLUMNS.length)
+    const [lagSeconds, lag] = downsample(blocks, range, LAG_COLUMNS) as [Points, Points]
+    return { lagSeconds, lag }
+  }
+
+  /** The groups of the latest hour in the range that has any, by their highest lag in seconds in that hour. */
+  async laggiestGroups({ fromMs, toMs }: Omit<TimeRange, 'pointsMax'>, count: number): Promise<string[]> {
+    for (let hour = hourOf(toMs); hour >= hourOf(fromMs); hour--) {
+      const prefix = groupKey(hour, '')
+      const entries = await this.#database.entries({ gte: prefix, lt: hourKey(hour + 1) })
+      if (entries.length === 0) continue
+      const peaks = entries.map(([key, value]) => {
+        const block = new HourBlock(LAG_COLUMNS.length, value)
+        const seconds = Array.from({ length: 60 }, (_, minute) => block.get(minute * MINUTE_MS, 0))
+        return { groupId: key.slice(prefix.length), peak: combined(seconds, 'max') || 0 }
+      })
+      return peaks
+        .sort((a, b) => b.peak - a.peak)
+        .slice(0, count)
+        .map(({ groupId }) => groupId)
+    }
+    return []
+  }
+
+  async timelines(): Promise<Map<string, readonly TimelineEvent[]>> {
+    const entries = await this.#database.entries(TIMELINES)
+    return new Map(entries.map(([key, value]) => [key.slice(TIMELINES.gte.length), parseEvents(value)]))
+  }
+
+  /** An empty timeline is deleted. */
+  saveTimelines(timelines: readonly (readonly [string, readonly TimelineEvent[]])[]): Promise<void> {
+    const storable = timelines.filter(([groupId]) => groupId.length <= GROUP_ID_LENGTH_MAX)
+    return this.#database.write(
+      storable.map(([groupId, events]) => [
+        TIMELINES.gte + groupId,
+        events.length === 0 ? null : Buffer.from(JSON.stringify(events))
+      ])
+    )
+  }
+
+  /** Deletes the hours older than a week, and then the oldest ones until the rest fits. The current hour stays. */
+  async expire(nowMs: number, bytesMax: number): Promise<void> {
+    // Each block of the last hour was written up to 60 times.
+    await this.#database.compact({ gte: hourKey(hourOf(nowMs) - 1), lt: TIMELINES.lt })
+    let first = hourOf(nowMs - WEEK_MS)
+    const sizeFrom = (hour: number): Promise<number> =>
+      this.#database.sizeBytes({ gte: hourKey(hour), lt: TIMELINES.lt })
+    while (first < hourOf(nowMs) && (await sizeFrom(first)) > bytesMax) first++
+    const expired = { gte: 'h/', lt: hourKey(first) }
+    await this.#database.clear(expired)
+    await this.#database.compact(expired)
+  }
+
+  close(): Promise<void> {
+    return this.#database.close()
+  }
+
+  /** The hour may have blocks already: after a restart, or when the clock was set back. */
+  async #blocksOf(hour: number): Promise<Map<string, HourBlock>> {
+    if (this.#open?.hour === hour) return this.#open.blocks
+    const entries = await this.#database.entries({ gte: hourKey(hour), lt: hourKey(hour + 1) })
+    const columnsOf = (key: string): number => (key === clusterKey(hour) ? CLUSTER_COLUMNS : LAG_COLUMNS).length
+    this.#open = { hour, blocks: new Map(entries.map(([key, value]) => [key, new HourBlock(columnsOf(key), value)])) }
+    return this.#open.blocks
+  }
+
+  async #read(range: TimeRange, keyOf: (hour: number) => string, columns: number): Promise<Map<number, HourBlock>> {
+    const first = hourOf(range.fromMs)
+    const hours = Array.from({ length: hourOf(range.toMs) - first + 1 }, (_, index) => first + index)
+    const values = await this.#database.getMany(hours.map(keyOf))
+    return new Map(values.flatMap((value, index) => (value ? [[first + index, new HourBlock(columns, value)]] : [])))
+  }
+}
+
+function hourKey(hour: number): string {
+  return `h/${String(Math.max(0, hour)).padStart(8, '0')}/`
+}
+
+function clusterKey(hour: number): string {
+  return `${hourKey(hour)}c`
+}
+
+function groupKey(hour: number, groupId: string): string {
+  return `${hourKey(hour)}g/${groupId}`
+}
+
+function setRow(blocks: Map<string, HourBlock>, key: string, timeMs: number, row: number[]): [string, Uint8Array] {
+  const block = blocks.get(key) ?? new HourBlock(row.length)
+  blocks.set(key, block)
+  block.set(timeMs, row)
+  return [key, block.encode()]
+}
+
+function parseEvents(value: Uint8Array): TimelineEvent[] {
+  try {
+    return JSON.parse(Buffer.from(value).toString()) as TimelineEvent[]
+  } catch {
+    throw new HistoryCorrupt('a group timeline is not JSON')
+  }
+}

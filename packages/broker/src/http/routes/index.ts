@@ -1,0 +1,117 @@
+// Assembles all routes of the admin port.
+import type { Clock } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import type { BrokerView, OpenPort } from '../../cluster-view/broker-view.ts'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import { visibleCluster, visibleTo } from '../../cluster-view/visible-view.ts'
+import type { Log, LogControl } from '../../observability/log.ts'
+import type { Health } from '../health.ts'
+import { type AdminResponse, failure, json, type Route } from '../route.ts'
+import { clusterRoute } from './cluster.ts'
+import { diagnosticsRoutes } from './diagnostics.ts'
+import { groupRoute } from './group.ts'
+import { groupsRoute } from './groups.ts'
+import { healthRoute } from './health.ts'
+import { healthClusterRoute } from './health-cluster.ts'
+import { healthLiveRoute } from './health-live.ts'
+import { getLogLevelRoute, putLogLevelRoute } from './log-level.ts'
+import { metricsRoute } from './metrics.ts'
+import { metricsDetailedRoute } from './metrics-detailed.ts'
+import { monitoringHealthRoute } from './monitoring-health.ts'
+import { monitoringMetricsRoute } from './monitoring-metrics.ts'
+import { queueRoute, queuesRoute } from './queues.ts'
+import { readyRoute, recoveryOf } from './ready.ts'
+import { remoteStorageRoute } from './remote-storage.ts'
+import { runbookRoutes } from './runbooks.ts'
+import { topicRoute } from './topic.ts'
+import { topicsRoute } from './topics.ts'
+import { transactionsRoute } from './transactions.ts'
+
+export interface AdminRoutesOptions {
+  readonly view: BrokerView
+  readonly cluster: ClusterView
+  readonly health: Health
+  readonly metrics: BrokerMetrics
+  readonly clock: Clock
+  readonly log: Log
+  readonly logControl: LogControl
+  /** Default: none are listed. */
+  readonly ports?: () => readonly OpenPort[]
+  readonly heapSnapshotBytesMax: () => number
+  /** What a browser gets at `/`, by its `Accept-Encoding`. Default: the list that programs get. */
+  readonly page?: (acceptEncoding: string | undefined) => Promise<AdminResponse>
+}
+
+/** The routes whose content depends on the caller's ACLs. */
+const FILTERED_ROUTES = [
+  remoteStorageRoute,
+  topicsRoute,
+  topicRoute,
+  groupsRoute,
+  groupRoute,
+  queuesRoute,
+  queueRoute,
+  transactionsRoute
+]
+
+/** Every route of the admin port. */
+export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
+  const { view, cluster, health, metrics, clock, log, logControl } = options
+  const routes: readonly Route[] = [
+    metricsRoute(metrics),
+    metricsDetailedRoute({ view, clock, isEnabled: metrics.isEnabled }),
+    healthRoute({ health, view, clock }),
+    healthClusterRoute(view, clock),
+    healthLiveRoute(),
+    readyRoute(health, view, '/health/ready'),
+    readyRoute(health, view, '/ready'),
+    monitoringHealthRoute(health),
+    monitoringMetricsRoute(metrics, view),
+    clusterRoute(view, cluster, options.ports),
+    ...FILTERED_ROUTES.map(create =>
+      onceStarted(view, {
+        ...create(options),
+        handle(request) {
+          const { access } = request
+          return create({ view: visibleTo(view, access), cluster: visibleCluster(cluster, access), clock }).handle(
+            request
+          )
+        }
+      })
+    ),
+    ...runbookRoutes(),
+    getLogLevelRoute(logControl),
+    putLogLevelRoute(logControl, log),
+    ...diagnosticsRoutes({ ...options, brokerId: view.brokerId })
+  ]
+  const home: Route = homeRoute(options, () => [home, ...routes])
+  return [home, ...routes]
+}
+
+/** Before all logs are open, an empty list would say that there is nothing. */
+function onceStarted(view: BrokerView, route: Route): Route {
+  return {
+    ...route,
+    handle(request) {
+      if (view.status() !== 'starting') return route.handle(request)
+      const message = 'the broker is starting; /health/ready reports its progress'
+      return { ...failure(503, 'starting', message, recoveryOf(view)), headers: { 'Retry-After': '1' } }
+    }
+  }
+}
+
+/** Browsers name HTML among what they accept; curl and other programs do not. */
+function homeRoute({ view, page }: AdminRoutesOptions, routes: () => readonly Route[]): Route {
+  return {
+    method: 'GET',
+    path: '/',
+    summary: 'this list',
+    handle({ accept = '', acceptEncoding }) {
+      if (page !== undefined && accept.includes('text/html')) return page(acceptEncoding)
+      const endpoints = routes().map(({ method, path, summary, access = 'open' }) => {
+        return { method, path, summary, access }
+      })
+      return json(200, { service: 'streambus', version: view.version, broker_id: view.brokerId, endpoints })
+    }
+  }
+}

@@ -1,0 +1,72 @@
+// GET /api/v1/transactions: the cluster's transactional ids, page by page, and its hanging transactions.
+import type { Clock } from '@streambus/base'
+import type { TransactionView } from '../../cluster-view/broker-view.ts'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import type { HangingTransaction } from '../../coordinator/transaction/hanging.ts'
+import { isEnding, isTransactionState } from '../../coordinator/transaction/transaction.ts'
+import { PAGE_LIMIT_MAX, pageLimit } from '../page-limit.ts'
+import { failure, json, type Route } from '../route.ts'
+
+/** On every page, and so no more than so many. */
+const HANGING_MAX = 100
+/** Producers date their records, and some mean nanoseconds. */
+const DATE_MS_MAX = 8.64e15
+
+export function transactionsRoute({ cluster, clock }: { readonly cluster: ClusterView; readonly clock: Clock }): Route {
+  return {
+    method: 'GET',
+    path: '/api/v1/transactions',
+    summary: `transactional ids and hanging transactions; ?state=Ongoing, ?after=ID&limit=1…${PAGE_LIMIT_MAX} for pages`,
+    async handle({ query }) {
+      const limit = pageLimit(query)
+      if (typeof limit !== 'number') return limit
+      const state = query.get('state')
+      if (state !== null && !isTransactionState(state)) {
+        return failure(
+          400,
+          'invalid_state',
+          'state must be a Kafka transaction state, such as Ongoing or CompleteCommit'
+        )
+      }
+      const after = query.get('after') ?? ''
+      const { value, missingBrokers } = await cluster.transactions()
+      const all = value.all.filter(each => state === null || each.state === state)
+      const left = all.filter(({ transactionalId }) => transactionalId > after)
+      const page = left.slice(0, limit)
+      const { hanging } = value
+      return json(200, {
+        transactions: page.map(each => summarise(each, clock.wallMs())),
+        total: all.length,
+        next_after: left.length > limit ? (page.at(-1)?.transactionalId ?? null) : null,
+        hanging: hanging.slice(0, HANGING_MAX).map(summariseHanging),
+        hanging_total: hanging.length,
+        missing_brokers: missingBrokers
+      })
+    }
+  }
+}
+
+function summarise(transaction: TransactionView, nowMs: number): object {
+  const { transactionalId, state, startedMs, timeoutMs, producerId, producerEpoch, partitions } = transaction
+  const isOpen = state === 'Ongoing' || isEnding(transaction)
+  return {
+    transactional_id: transactionalId,
+    state,
+    open_seconds: isOpen ? Math.max(0, nowMs - startedMs) / 1000 : null,
+    timeout_seconds: timeoutMs / 1000,
+    producer_id: producerId,
+    producer_epoch: producerEpoch,
+    partitions: Object.fromEntries(Array.from(partitions, ([topic, indexes]) => [topic, [...indexes]]))
+  }
+}
+
+function summariseHanging({ topic, partition, producerId, producerEpoch, ...of }: HangingTransaction): object {
+  return {
+    topic,
+    partition,
+    first_offset: of.firstOffset,
+    last_write_at: of.lastTimestampMs > DATE_MS_MAX ? null : new Date(of.lastTimestampMs).toISOString(),
+    producer_id: producerId,
+    producer_epoch: producerEpoch
+  }
+}

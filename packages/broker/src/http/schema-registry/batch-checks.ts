@@ -1,0 +1,145 @@
+// Rejects batches whose records lack a schema id of their subject, or do not match that schema.
+import { assert, type Clock } from '@streambus/base'
+import { turnKeeper } from '@streambus/base/scheduling'
+import { Errors } from '@streambus/protocol'
+import {
+  type BatchRecord,
+  BatchRefused,
+  computeCrc,
+  DecompressedTooLarge,
+  type RecordError,
+  readCrc,
+  readRecords
+} from '@streambus/protocol/records'
+import type { RecordCheck, SchemaTask } from '@streambus/schema-registry'
+import type { SchemaRules } from '../../config/topic.ts'
+
+/** Larger batches are validated in time slices. */
+const AT_ONCE_BYTES_MAX = 64 * 1024
+/** A batch that takes longer is validated again in time slices. */
+const AT_ONCE_MS_MAX = 20
+const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024
+/** The length of a time slice. */
+const TURN_MS = 5
+/** Record errors in one response, which should not be larger than its request. */
+const ERRORS_MAX = 1000
+
+export interface BatchChecksOptions {
+  readonly clock: Clock
+  /** Null while the registry has something to read first, or is not loaded. */
+  readonly checkNow: () => RecordCheck | null
+  /** False: a schema that `checkNow` does not know may have been registered at another broker a moment ago. */
+  readonly isLatest: () => boolean
+  /** Rejects when the registry cannot be used. */
+  readonly check: () => Promise<RecordCheck>
+  /** Validates large and costly records. Null: the event loop does. */
+  readonly worker: { run(task: SchemaTask): Promise<readonly string[]> } | null
+  readonly probe: BatchChecksProbe
+}
+
+export interface BatchChecksProbe {
+  batchChecked(topic: string, isValid: boolean): void
+}
+
+export class BatchChecks {
+  readonly #options: BatchChecksOptions
+
+  constructor(options: BatchChecksOptions) {
+    this.#options = options
+  }
+
+  checkNow(topic: string, rules: SchemaRules, batch: Buffer): boolean {
+    const check = batch.length > AT_ONCE_BYTES_MAX ? null : this.#options.checkNow()
+    if (check === null) return false
+    const errors: RecordError[] = []
+    const { clock } = this.#options
+    const untilMs = clock.monotonicMs() + AT_ONCE_MS_MAX
+    for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
+      if (clock.monotonicMs() >= untilMs) return false
+      const problem = this.#problemOrTask(check, field)
+      if (problem === null) continue
+      if (typeof problem !== 'string') return false
+      if (errors.push({ index, message: `${name}: ${problem}` }) === ERRORS_MAX) break
+    }
+    if (errors.length > 0 && !this.#options.isLatest()) return false
+    this.#decide(topic, errors)
+    return true
+  }
+
+  async checkLater(topic: string, rules: SchemaRules, batch: Buffer): Promise<void> {
+    const errors: RecordError[] = []
+    const check = await this.#options.check().catch((error: Error) => {
+      throw new BatchRefused(Errors.KAFKA_STORAGE_ERROR, `its schemas cannot be read: ${error.message}`)
+    })
+    const pause = turnKeeper(this.#options.clock, TURN_MS)
+    for (const { index, name, field } of fieldsOf({ topic, rules, batch })) {
+      const next = pause()
+      if (next !== null) await next
+      const found = this.#problemOrTask(check, field)
+      const problem = found === null || typeof found === 'string' ? found : await this.#run(found)
+      if (problem !== null && errors.push({ index, message: `${name}: ${problem}` }) === ERRORS_MAX) break
+    }
+    this.#decide(topic, errors)
+  }
+
+  #problemOrTask(check: RecordCheck, field: CheckedField): string | SchemaTask | null {
+    return this.#options.worker === null ? check.problemOf(field) : check.problemOrTask(field)
+  }
+
+  async #run(task: SchemaTask): Promise<string | null> {
+    const { worker } = this.#options
+    assert(worker !== null, 'only a broker with a worker thread gets tasks')
+    const [problem = null] = await worker.run(task).catch((error: Error) => {
+      throw new BatchRefused(Errors.KAFKA_STORAGE_ERROR, `its records could not be validated: ${error.message}`)
+    })
+    return problem
+  }
+
+  #decide(topic: string, errors: readonly RecordError[]): void {
+    const [first] = errors
+    this.#options.probe.batchChecked(topic, first === undefined)
+    if (first === undefined) return
+    const count = errors.length === ERRORS_MAX ? `${ERRORS_MAX} or more` : String(errors.length)
+    const message = `${count} of its records do not match the schema that the topic requires; record ${first.index}: ${first.message}`
+    throw new BatchRefused(Errors.INVALID_RECORD, message, errors)
+  }
+}
+
+interface CheckedBatch {
+  readonly topic: string
+  readonly rules: SchemaRules
+  readonly batch: Buffer
+}
+
+type CheckedField = Parameters<RecordCheck['problemOf']>[0]
+
+interface BatchField {
+  readonly index: number
+  readonly name: 'key' | 'value'
+  readonly field: CheckedField
+}
+
+function* fieldsOf({ topic, rules, batch }: CheckedBatch): Generator<BatchField, void> {
+  for (const [index, record] of recordsOf(batch).entries()) {
+    for (const name of ['key', 'value'] as const) {
+      const bytes = record[name]
+      // A record without a value deletes its key in a compacted topic.
+      if (rules[name] === 'none' || bytes === null) continue
+      const header = record.headers.find(({ key }) => key === `__${name}_schema_id`)?.value ?? null
+      const field = { subject: `${topic}-${name}`, bytes, header, checksPayload: rules[name] === 'payload' }
+      yield { index, name, field }
+    }
+  }
+}
+
+/** Empty for a malformed batch, which the log rejects with a more precise error. */
+function recordsOf(batch: Buffer): readonly BatchRecord[] {
+  if (readCrc(batch, 0) !== computeCrc(batch, 0, batch.length)) return []
+  try {
+    return readRecords(batch, { decompressedBytesMax: DECOMPRESSED_BYTES_MAX })
+  } catch (error) {
+    // Producers split the batch and retry.
+    if (error instanceof DecompressedTooLarge) throw new BatchRefused(Errors.MESSAGE_TOO_LARGE, error.message)
+    return []
+  }
+}

@@ -1,0 +1,97 @@
+// Locates the leader of `_schemas`, creates the topic on first use, and connects it to this broker's replica.
+import type { Clock } from '@streambus/base'
+import { errorByCode } from '@streambus/protocol'
+import { SCHEMAS_TOPIC, SchemaLogError } from '@streambus/schema-registry/log'
+import type { Peers } from '../../cluster/peers.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import { topicSettings } from '../../config/topic.ts'
+import type { Commands } from '../../controller/controller.ts'
+import type { PartitionReader } from '../../partition-access/partition-reader.ts'
+import type { PartitionSet } from '../../replica/replica-manager.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { AskSchemas, SchemaPlace } from './anywhere-log.ts'
+import { checkCompacted, checkPartitionCount, SchemaTopic } from './topic-log.ts'
+
+export const NOT_RUNNING = 'the broker is starting or shutting down: try again'
+
+export interface TopicLocatorOptions {
+  readonly clock: Clock
+  /** The effective settings. */
+  readonly settings: () => ConfigValues
+  /** Null while the broker starts or stops. */
+  readonly running: () => {
+    readonly controller: Commands
+    readonly partitions: Pick<PartitionSet, 'leader'>
+    readonly peers: Peers
+    readonly data: { readonly reader: PartitionReader }
+  } | null
+}
+
+export class TopicLocator {
+  /** Usable while this broker is the leader. */
+  readonly local: SchemaTopic
+  readonly #options: TopicLocatorOptions
+
+  constructor(options: TopicLocatorOptions) {
+    this.#options = options
+    this.local = this.#openLocal()
+  }
+
+  place(): SchemaPlace {
+    const { controller, partitions, peers } = this.#options.running() ?? {}
+    const partition = controller?.image.topicByName(SCHEMAS_TOPIC)?.partitions[0]
+    // Without replication there is no other leader, so the local log reports its own error.
+    if (!peers?.replication || partition === undefined || typeof partitions?.leader(SCHEMAS_TOPIC, 0) !== 'string')
+      return 'here'
+    return peers.leaderOf(SCHEMAS_TOPIC, 0) ?? 'offline'
+  }
+
+  reader(): PartitionReader {
+    const running = this.#options.running()
+    if (running === null) throw new SchemaLogError(NOT_RUNNING)
+    const topic = running.controller.image.topicByName(SCHEMAS_TOPIC)
+    if (topic === undefined) throw new SchemaLogError('it was deleted')
+    checkPartitionCount(topic.partitions.length)
+    checkCompacted(topicSettings(topic.configs, this.#options.settings()))
+    return running.data.reader
+  }
+
+  async ask(...rpc: Parameters<AskSchemas>): Promise<unknown> {
+    try {
+      return await this.#options.running()?.peers.ask(...rpc)
+    } catch (error) {
+      if (!(error instanceof CoordinatorError)) throw error
+      return null
+    }
+  }
+
+  #openLocal(): SchemaTopic {
+    const { clock, running, settings } = this.#options
+    return new SchemaTopic({
+      clock,
+      leader: () => running()?.partitions.leader(SCHEMAS_TOPIC, 0) ?? 'NOT_LEADER_OR_FOLLOWER',
+      partitionCount: () => running()?.controller.image.topicByName(SCHEMAS_TOPIC)?.partitions.length ?? 0,
+      catchUp: async () => (await running()?.peers.isUpToDate()) ?? true,
+      ensure: () => this.#ensureTopic(),
+      commitTimeoutMs: () => settings()['offsets.commit.timeout.ms']
+    })
+  }
+
+  /** Resolves with null, or with why the topic cannot be created. */
+  async #ensureTopic(): Promise<string | null> {
+    const running = this.#options.running()
+    if (running === null) return NOT_RUNNING
+    const { controller } = running
+    if (controller.image.topicByName(SCHEMAS_TOPIC) !== undefined) return null
+    const configs = new Map([
+      ['cleanup.policy', 'compact'],
+      // Whatever the cluster's default: a leader without the last records would assign their ids again.
+      ['unclean.leader.election.enable', 'false']
+    ])
+    const topic = { name: SCHEMAS_TOPIC, partitionCount: 1, replicationFactor: -1, assignments: null, configs }
+    const [created] = await controller.createTopics([topic], { validateOnly: false })
+    if (created === undefined || !('errorMessage' in created)) return null
+    const errorName = errorByCode(created.errorCode)?.name
+    return errorName === 'TOPIC_ALREADY_EXISTS' ? null : `it cannot be created: ${created.errorMessage}`
+  }
+}

@@ -1,0 +1,227 @@
+// The topic `_schemas` as the schema registry sees it: committed records in order, and appends that are committed.
+import { type Clock, DiskError } from '@streambus/base'
+import { runSliced } from '@streambus/base/scheduling'
+import { forEachRecord, HEADER_BYTES, isControl, RecordBatchBuilder, walkBatches } from '@streambus/protocol/records'
+import {
+  type LogPosition,
+  type NewRecord,
+  type SchemaLog,
+  SchemaLogError,
+  type StoredRecord,
+  WriterFenced
+} from '@streambus/schema-registry/log'
+import { AppendRefused, isUnreadable } from '@streambus/storage-log'
+import type { CommitWaiter, NotLed } from '../../replica/commit-queue.ts'
+import type { Leadership } from '../../replica/leadership.ts'
+import type { Replica } from '../../replica/replica.ts'
+
+const READ_BYTES = 256 * 1024
+
+export interface SchemaTopicOptions {
+  readonly clock: Clock
+  /** This broker's leadership of the partition, or why it has none. */
+  readonly leader: () => Leadership | NotLed
+  /** 0 when there is no topic. */
+  readonly partitionCount: () => number
+  /** Creates the topic if necessary. Resolves with null, or with why that failed. */
+  readonly ensure: () => Promise<string | null>
+  readonly commitTimeoutMs: () => number
+  /** Catches up with the cluster's metadata; false when the controller does not respond. Default: a single broker. */
+  readonly catchUp?: () => Promise<boolean>
+}
+
+/** The response to the RPC `schemaPage`, which brokers of earlier releases send. */
+export interface SchemaPage {
+  readonly incarnation: string
+  readonly endOffset: number
+  readonly records: readonly StoredRecord[]
+  readonly nextOffset: number
+}
+
+export class SchemaTopic implements SchemaLog {
+  readonly #options: SchemaTopicOptions
+  readonly #builder = new RecordBatchBuilder()
+
+  constructor(options: SchemaTopicOptions) {
+    this.#options = options
+  }
+
+  get incarnation(): string {
+    const leader = this.#found()
+    return leader === null ? '' : incarnationOf(leader.replica.topicId, leader.epoch)
+  }
+
+  get endOffset(): number {
+    return this.#found()?.replica.highWatermark ?? 0
+  }
+
+  /** False until a new leader has committed the records that the previous leader may have acknowledged. */
+  get isEndKnown(): boolean {
+    const leader = this.#options.leader()
+    return typeof leader === 'string' || leader.isEndKnown
+  }
+
+  /** Waits for `isEndKnown`, at most for the commit timeout. What is committed can be served either way. */
+  async awaitEnd(): Promise<void> {
+    if (this.isEndKnown) return
+    try {
+      await this.settle()
+    } catch (error) {
+      if (!(error instanceof SchemaLogError)) throw error
+    }
+  }
+
+  /** False when another broker may have acknowledged records that this one does not have. */
+  async isComplete(): Promise<boolean> {
+    const leader = this.#options.leader()
+    if (typeof leader !== 'string') return leader.isEndKnown && (await leader.confirmLeadership()) === null
+    // The first registration may have created the topic on other brokers a moment ago.
+    return ((await this.#options.catchUp?.()) ?? true) && this.#options.leader() === 'UNKNOWN_TOPIC_OR_PARTITION'
+  }
+
+  async settle(): Promise<void> {
+    const leader = this.#found()
+    if (leader === null || leader.isAllCommitted) return
+    if (leader.inSyncCount < leader.minInSync) throw new SchemaLogError('it has too few in-sync replicas')
+    await committed('an earlier write is not committed', waiter =>
+      leader.whenAllCommitted(this.#options.commitTimeoutMs(), waiter)
+    )
+  }
+
+  async read(fromOffset: number, onRecord: (record: StoredRecord) => void): Promise<number> {
+    const { replica } = this.#leader()
+    const untilOffset = replica.highWatermark
+    try {
+      await runSliced(this.#options.clock, readSteps(replica, { fromOffset, untilOffset }, onRecord))
+    } catch (error) {
+      if (isUnreadable(error)) throw new SchemaLogError(error.message)
+      throw error
+    }
+    return untilOffset
+  }
+
+  /** Throws SchemaLogError, also when this broker does not lead the topic. */
+  page(fromOffset: number): SchemaPage {
+    const leader = this.#leader()
+    const { replica } = leader
+    const [endOffset, incarnation] = [replica.highWatermark, incarnationOf(replica.topicId, leader.epoch)]
+    const offset = Math.max(fromOffset, replica.sharedLogStart)
+    const records: StoredRecord[] = []
+    if (offset >= endOffset) return { incarnation, endOffset, records, nextOffset: offset }
+    try {
+      const read = replica.read({ fromOffset: offset, untilOffset: endOffset, bytesMax: READ_BYTES, minOneBatch: true })
+      // The buffer goes back to its pool.
+      const keep = (bytes: Uint8Array | null): Uint8Array | null => (bytes === null ? null : Buffer.from(bytes))
+      const onRecord = (record: StoredRecord): void =>
+        void records.push({ ...record, key: keep(record.key), value: keep(record.value) })
+      if (read.buffer !== null) readBatches(read.buffer, offset, onRecord)
+      read.release()
+      return { incarnation, endOffset, records, nextOffset: read.nextOffset }
+    } catch (error) {
+      if (isUnreadable(error)) throw new SchemaLogError(error.message)
+      throw error
+    }
+  }
+
+  async append(records: readonly NewRecord[], expected?: LogPosition): Promise<void> {
+    const problem = await this.#options.ensure()
+    if (problem !== null) throw new SchemaLogError(problem)
+    const leader = this.#leader()
+    // Nothing is awaited between this check and the append.
+    if (expected !== undefined && !endsAt(leader, expected)) throw new WriterFenced()
+    const { refusal } = leader.replica.directory
+    if (refusal !== null) throw new SchemaLogError(refusal)
+    const timestamp = this.#options.clock.wallMs()
+    this.#builder.reset()
+    for (const { key, value } of records) {
+      this.#builder.append({
+        key: Buffer.from(key),
+        value: value === null ? null : Buffer.from(value),
+        headers: [],
+        timestamp
+      })
+    }
+    await this.#commit(leader, this.#builder.build())
+  }
+
+  /** Null when there is no topic. An unreadable topic must not look like an empty one. */
+  #found(): Leadership | null {
+    checkPartitionCount(this.#options.partitionCount())
+    const leader = this.#options.leader()
+    if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return null
+    if (typeof leader === 'string') throw new SchemaLogError(`its partition cannot be used (${leader})`)
+    return leader
+  }
+
+  #leader(): Leadership {
+    const leader = this.#found()
+    if (leader === null) throw new SchemaLogError('it was deleted')
+    checkCompacted(leader.replica.settings)
+    return leader
+  }
+
+  #commit(leader: Leadership, batch: Buffer): Promise<void> {
+    const { maxMessageBytes } = leader.replica.settings
+    if (batch.length > maxMessageBytes) {
+      const message = `${batch.length} bytes; max.message.bytes is ${maxMessageBytes}`
+      throw new SchemaLogError(message, true)
+    }
+    try {
+      const appended = leader.appendOwn(batch)
+      return committed('the write is not acknowledged and may still take effect', waiter =>
+        leader.whenCommitted(appended, this.#options.commitTimeoutMs(), waiter)
+      )
+    } catch (error) {
+      if (error instanceof AppendRefused || error instanceof DiskError) throw new SchemaLogError(error.message)
+      throw error
+    }
+  }
+}
+
+export function checkPartitionCount(count: number): void {
+  if (count > 1) throw new SchemaLogError(`it has ${count} partitions; it must have one`)
+}
+
+/** Retention would delete schemas that records still refer to. */
+export function checkCompacted({ isCompacted }: { readonly isCompacted: boolean }): void {
+  if (!isCompacted) throw new SchemaLogError('it must have cleanup.policy=compact')
+}
+
+/** With the leader epoch: after an unclean election the same offsets may hold other records. */
+export function incarnationOf(topicId: string, leaderEpoch: number): string {
+  return `${topicId}:${leaderEpoch}`
+}
+
+function endsAt({ replica, epoch }: Leadership, { incarnation, endOffset }: LogPosition): boolean {
+  return incarnationOf(replica.topicId, epoch) === incarnation && replica.log.logEndOffset === endOffset
+}
+
+function committed(problem: string, wait: (waiter: CommitWaiter) => void): Promise<void> {
+  return new Promise((resolve, reject) =>
+    wait({ committed: resolve, failed: error => reject(new SchemaLogError(`${problem} (${error})`)) })
+  )
+}
+
+function* readSteps(
+  replica: Replica,
+  { fromOffset, untilOffset }: { readonly fromOffset: number; readonly untilOffset: number },
+  onRecord: (record: StoredRecord) => void
+): Generator<void, void> {
+  let offset = Math.max(fromOffset, replica.sharedLogStart)
+  while (offset < untilOffset) {
+    const read = replica.read({ fromOffset: offset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    if (read.buffer !== null) readBatches(read.buffer, offset, onRecord)
+    offset = read.nextOffset
+    read.release()
+    yield
+  }
+}
+
+export function readBatches(buffer: Buffer, fromOffset: number, onRecord: (record: StoredRecord) => void): void {
+  walkBatches(buffer, (at, sizeBytes) => {
+    if (sizeBytes <= HEADER_BYTES || isControl(buffer, at)) return
+    forEachRecord(buffer.subarray(at, at + sizeBytes), {}, ({ key, value, offset, timestamp }) => {
+      if (offset >= fromOffset) onRecord({ key, value, offset, timestampMs: timestamp })
+    })
+  })
+}

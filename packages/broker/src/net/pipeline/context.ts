@@ -1,0 +1,101 @@
+// The context object that accompanies each request through the pipeline, its handler and the probes.
+import type { RequestContext, WaitResult } from '../../handlers/handler.ts'
+import type { Access } from '../../security/access.ts'
+import type { Quotas } from '../../security/quota/quotas.ts'
+import type { Session } from '../../security/session.ts'
+import type { Exchange, SentListener } from './exchange.ts'
+import type { RequestClock } from './request-clock.ts'
+import type { RequestProbe, RequestTrack } from './request-probe.ts'
+
+export interface ContextOptions {
+  readonly apiKey: number
+  readonly apiVersion: number
+  readonly correlationId: number
+  readonly clientId: string
+  readonly session: Session
+  readonly access: Access
+  readonly quotas: Quotas | null
+  readonly requestBytes: number
+  readonly receivedMs: number
+  readonly exchange: Exchange
+  readonly probe: RequestProbe
+  readonly clock: RequestClock
+}
+
+/** The one shape of a request's context. Handlers see the RequestContext part of it, probes the RequestTrack. */
+export class PipelineContext implements RequestContext, RequestTrack, SentListener {
+  readonly apiKey: number
+  readonly apiVersion: number
+  readonly correlationId: number
+  readonly clientId: string
+  readonly session: Session
+  readonly access: Access
+  readonly requestBytes: number
+  readonly arrivedMs: number
+  readonly receivedMs: number
+  readonly exchange: Exchange
+  readonly #probe: RequestProbe
+  readonly #clock: RequestClock
+  readonly #quotas: Quotas | null
+  /** The client has to wait so long for what it wanted to change. */
+  throttledMs = 0
+  responseBytes = 0
+  handledMs = -1
+  parkedMs = 0
+  waitResult: WaitResult | null = null
+  readyMs = 0
+  note: object | null = null
+  holdsBack = false
+
+  constructor(options: ContextOptions) {
+    this.apiKey = options.apiKey
+    this.apiVersion = options.apiVersion
+    this.correlationId = options.correlationId
+    this.clientId = options.clientId
+    this.session = options.session
+    this.access = options.access
+    this.requestBytes = options.requestBytes
+    this.arrivedMs = options.exchange.arrivedMs
+    this.receivedMs = options.receivedMs
+    this.exchange = options.exchange
+    this.#probe = options.probe
+    this.#clock = options.clock
+    this.#quotas = options.quotas
+  }
+
+  get bytesAtOnce(): number {
+    return this.exchange.bytesAtOnce
+  }
+
+  get fetchBytesMax(): number {
+    return this.#quotas?.fetchBytesMax(this) ?? Number.POSITIVE_INFINITY
+  }
+
+  mayChange(partitionCount: number, isErrorKnown: boolean): boolean {
+    if (this.#quotas === null) return true
+    const options = { isRefusable: isErrorKnown, nowMs: this.#clock.arrive() }
+    const waitMs = this.#quotas.chargeChange(this, partitionCount, options)
+    this.throttledMs = Math.max(this.throttledMs, waitMs)
+    return waitMs === 0 || !isErrorKnown
+  }
+
+  holdBack(): void {
+    this.holdsBack = true
+  }
+
+  unpark(): void {
+    this.parkedMs = this.#clock.read() - this.handledMs
+  }
+
+  afterWrite(run: () => void): void {
+    this.exchange.afterWrite = run
+  }
+
+  endConnection(detail: string): void {
+    this.afterWrite(() => this.exchange.close('policy', detail))
+  }
+
+  sent(flushedMs: number, sentMs: number): void {
+    this.#probe.sent(this, flushedMs, sentMs)
+  }
+}

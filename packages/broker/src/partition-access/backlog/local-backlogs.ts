@@ -1,0 +1,292 @@
+// Measures the backlog after a committed offset in the partitions that this broker leads.
+
+import type { Clock } from '@streambus/base'
+import { runSliced, slicedResult } from '@streambus/base/scheduling'
+import { isUnreadable, type RetainedSegment, type Unread } from '@streambus/storage-log'
+import { remoteRange } from '../../replica/across-tiers.ts'
+import type { Replica } from '../../replica/replica.ts'
+import type { PartitionSet } from '../../replica/replica-manager.ts'
+import {
+  type Backlog,
+  type BacklogQuery,
+  type MeasureOptions,
+  type PartitionBounds,
+  type PartitionId,
+  RECENT_MS
+} from './backlog.ts'
+import { EndOffsetHistory } from './end-offset-history.ts'
+import { lagOf } from './partition-lag.ts'
+import { RemoteAges } from './remote-ages.ts'
+import { withRemoteSegments } from './remote-segments.ts'
+import { type HeadroomQuestion, retentionHeadroomSeconds } from './retention-headroom.ts'
+import { StartOffsetHistory } from './start-offset-history.ts'
+import { UnreadAges, type UnreadQuestion } from './unread-ages.ts'
+
+/** Work per event-loop turn. A log read that has started finishes in its turn. */
+const SLICE_MS = 5
+/** Limit for counting one backlog. In a long backlog of transactions, the next measurement continues the count. */
+const COUNT_MS = 200
+/** Pairs of group and partition whose oldest unread record is cached. */
+const CACHED_MAX = 100_000
+/** A cached record is dropped when no coordinator has needed it for one to two such periods. */
+const CACHE_PERIOD_MS = 300_000
+
+const NO_RECORDS = { records: 0, isExact: true }
+
+export interface LocalBacklogsOptions {
+  readonly partitions: Pick<PartitionSet, 'leader' | 'all'>
+  readonly clock: Clock
+  /** The clock that retention uses. */
+  readonly retentionNowMs: () => number
+}
+
+interface Budget {
+  leftMs: number
+}
+
+interface Range {
+  readonly logStartOffset: number
+  readonly endOffset: number
+}
+
+interface History {
+  readonly ends: EndOffsetHistory
+  readonly starts: StartOffsetHistory
+}
+
+interface Search extends UnreadQuestion<Unread> {
+  readonly partition: Replica
+}
+
+export class LocalBacklogs {
+  readonly #options: LocalBacklogsOptions
+  readonly #ages = new UnreadAges<Unread>({ entriesMax: CACHED_MAX })
+  readonly #remoteAges = new RemoteAges()
+  readonly #histories = new WeakMap<Replica, History>()
+  #cacheSweptMs: number
+  #isSampling = false
+  #isStopped = false
+
+  constructor(options: LocalBacklogsOptions) {
+    this.#options = options
+    this.#cacheSweptMs = options.clock.monotonicMs()
+  }
+
+  /** Time-sliced. Null for a partition that this broker does not lead. */
+  measure(queries: readonly BacklogQuery[], options: MeasureOptions): Promise<(Backlog | null)[]> {
+    return slicedResult(this.#options.clock, this.#measureAll(queries, options), SLICE_MS)
+  }
+
+  /** Null for a partition that this broker does not lead. */
+  bounds(id: PartitionId): PartitionBounds | null {
+    const replica = this.#led(id)
+    if (replica === null) return null
+    const { dataEndOffset, lastDeletion } = replica
+    const nowMs = this.#options.clock.monotonicMs()
+    return {
+      logStartOffset: replica.clientLogStart,
+      endOffset: replica.highWatermark,
+      dayAgoStartOffset: this.#historyOf(replica).starts.dayAgoOffset,
+      dataEndOffset,
+      lastDeletion: lastDeletion && { previousStartOffset: lastDeletion.startOffset, agoMs: nowMs - lastDeletion.atMs }
+    }
+  }
+
+  /** Time until retention may delete the record at `offset`. Infinity: never. Null: unknown. */
+  headroomSeconds(id: PartitionId, offset: number): number | null {
+    const replica = this.#led(id)
+    return replica && this.#headroom(replica, offset, this.#historyOf(replica).ends)
+  }
+
+  /** Null for a partition that this broker does not lead. */
+  lastStableOffset(id: PartitionId): number | null {
+    return this.#led(id)?.lastStableOffset ?? null
+  }
+
+  /** Call every few seconds. Followers are sampled too, so that a new leader knows its partition's growth rate. */
+  sample(): void {
+    if (this.#isSampling) return
+    this.#isSampling = true
+    void runSliced(this.#options.clock, this.#sampleSteps(), SLICE_MS)
+  }
+
+  /** Call before the logs are closed. */
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  *#sampleSteps(): Generator<void, void> {
+    const { clock, partitions } = this.#options
+    for (const replica of partitions.all()) {
+      if (this.#isStopped) return
+      if (replica.log.logEndOffset > 0 || this.#histories.has(replica)) {
+        const { ends, starts } = this.#historyOf(replica)
+        ends.add(clock.wallMs(), endsOf(replica))
+        starts.add(clock.wallMs(), replica.clientLogStart)
+      }
+      yield
+    }
+    this.#isSampling = false
+    if (clock.monotonicMs() - this.#cacheSweptMs < CACHE_PERIOD_MS) return
+    this.#cacheSweptMs = clock.monotonicMs()
+    this.#ages.endRound()
+    this.#remoteAges.endRound()
+  }
+
+  *#measureAll(queries: readonly BacklogQuery[], options: MeasureOptions): Generator<void, (Backlog | null)[]> {
+    const budget = { leftMs: options.budgetMs }
+    const backlogs: (Backlog | null)[] = []
+    for (const query of queries) {
+      const replica = this.#led(query)
+      const steps = replica && this.#measureOne(replica, query, options.withAges, budget)
+      backlogs.push(steps && (yield* whileTrue(() => this.#led(query) === replica, steps)))
+      yield
+    }
+    return backlogs
+  }
+
+  /** Each step reads the log at most once. */
+  *#measureOne(replica: Replica, query: BacklogQuery, withAges: boolean, budget: Budget): Generator<void, Backlog> {
+    const { group, committedOffset, withAborted = false } = query
+    const range = rangeOf(replica)
+    const { logStartOffset, endOffset } = range
+    const offsets = lagOf({ committedOffset, logStartOffset, endOffset })?.records ?? 0
+    const nowMs = this.#options.clock.wallMs()
+    const { ends, starts } = this.#historyOf(replica)
+    const search = { group, partition: replica, committedOffset, withAborted, nowMs, times: ends }
+    const remote = offsets === 0 ? null : remoteRange(replica, committedOffset)
+    const remoteOffsets = remote === null ? 0 : remote.endOffset - remote.startOffset
+    const remoteAge = remote !== null && withAges ? this.#remoteAges.ageOf(search, remote) : null
+    const remoteCount = remote === null ? NO_RECORDS : replica.tier.countRecords(remote, withAborted)
+    const searchesLog = offsets > 0 && withAges && remoteAge === null
+    const knownSeconds = offsets === 0 ? 0 : (remoteAge?.seconds ?? null)
+    const lagSeconds = searchesLog ? yield* this.#ageSeconds(search, budget) : knownSeconds
+    const next = offsets === 0 ? 'nothing' : searchesLog ? this.#whatFollows(search, range) : 'records'
+    const records =
+      next === 'nothing'
+        ? 0
+        : remoteCount.records + (yield* this.#countRecords(search, range, offsets - remoteOffsets, budget))
+    const unreadOffset = lagSeconds === 0 ? null : Math.max(committedOffset, range.logStartOffset)
+    return {
+      logStartOffset,
+      endOffset,
+      dayAgoStartOffset: starts.dayAgoOffset,
+      recentEndOffset: ends.watermarksSince(nowMs - RECENT_MS)[0] ?? range.endOffset,
+      records,
+      hasTransactions: replica.hasTransactions || remoteCount.records < remoteOffsets,
+      isHeldBack: next === 'open-transaction',
+      lagSeconds,
+      headroomSeconds: withAges ? this.#headroom(replica, unreadOffset, ends) : null,
+      isEstimate: budget.leftMs <= 0 || !remoteCount.isExact || remoteAge?.isEstimate === true
+    }
+  }
+
+  /** `nothing`: only markers, aborted or deleted records follow the committed offset. */
+  #whatFollows(search: Search, { logStartOffset, endOffset }: Range): 'nothing' | 'open-transaction' | 'records' {
+    const unread = this.#ages.foundFor(search)
+    const { clientLogStart, highWatermark, lastStableOffset } = search.partition
+    // Records that were deleted meanwhile are still inside the measured range.
+    if (unread === null || clientLogStart !== logStartOffset) return 'records'
+    const { record, nextOffset, untilOffset } = unread
+    // The search may be an earlier one, which says nothing about the records appended since.
+    if (nextOffset >= endOffset && (record !== null || nextOffset >= untilOffset)) return 'nothing'
+    const isOpen = lastStableOffset < highWatermark && nextOffset >= lastStableOffset
+    return isOpen && record !== null ? 'open-transaction' : 'records'
+  }
+
+  /** Subtracts the markers, aborted records and compaction gaps found so far from the last `offsets` offsets. */
+  *#countRecords(search: Search, range: Range, offsets: number, budget: Budget): Generator<void, number> {
+    const { partition: replica, withAborted } = search
+    if (!replica.hasTransactions && !replica.settings.isCompacted) return offsets
+    const { clock } = this.#options
+    const { logStartOffset } = replica.log
+    // Local retention may have passed the first of the offsets since the range was taken.
+    if (replica.remote !== null && range.endOffset - offsets < logStartOffset) return offsets
+    let records = offsets
+    for (let leftMs = Math.min(COUNT_MS, budget.leftMs); leftMs > 0; ) {
+      const startedMs = clock.monotonicMs()
+      const count = replica.countRecords(range.endOffset - offsets, range.endOffset, withAborted)
+      const tookMs = clock.monotonicMs() - startedMs
+      budget.leftMs -= tookMs
+      leftMs -= tookMs
+      if (count === null) return records
+      records = count.records
+      if (count.isDone) return records
+      yield
+      if (replica.log.logStartOffset !== logStartOffset) return records
+    }
+    return records
+  }
+
+  /** A long search continues in the next step for as long as it makes progress. */
+  *#ageSeconds(search: Search, budget: Budget): Generator<void, number | null> {
+    const { clock } = this.#options
+    let reached = -1
+    while (budget.leftMs > 0) {
+      const startedMs = clock.monotonicMs()
+      const seconds = this.#ages.secondsOf(search)
+      budget.leftMs -= clock.monotonicMs() - startedMs
+      const searchedTo = this.#ages.searchedTo(search) ?? -1
+      if (seconds !== null || searchedTo <= reached) return seconds
+      reached = searchedTo
+      yield
+    }
+    return this.#ages.estimateOf(search)
+  }
+
+  #headroom(replica: Replica, unreadOffset: number | null, ends: EndOffsetHistory): number | null {
+    if (unreadOffset === null) return Number.POSITIVE_INFINITY
+    const { log, settings } = replica
+    const { logStartOffset, logEndOffset, sizeBytes } = log
+    const recordsPerSecond = ends.recordsPerSecondSince(this.#options.clock.wallMs() - RECENT_MS)
+    const question = (segments: readonly RetainedSegment[]): HeadroomQuestion => ({
+      segments: withRemoteSegments(replica, segments),
+      config: settings.retentionDeletes ? settings.log : { ...settings.log, retentionMs: -1, retentionBytes: -1 },
+      logStartOffset: replica.remote === null ? logStartOffset : replica.clientLogStart,
+      committedOffset: unreadOffset,
+      unreadOffset,
+      bytesPerSecond: recordsPerSecond * (sizeBytes / Math.max(1, logEndOffset - logStartOffset)),
+      nowMs: this.#options.retentionNowMs()
+    })
+    try {
+      return log.lookUp(({ all }) => retentionHeadroomSeconds(question(all)))
+    } catch (error) {
+      if (isUnreadable(error)) return null
+      throw error
+    }
+  }
+
+  /** A new leader's high watermark may be below the previous one until its followers have fetched. */
+  #led({ topic, partition }: PartitionId): Replica | null {
+    const leader = this.#options.partitions.leader(topic, partition)
+    return this.#isStopped || typeof leader === 'string' || !leader.isEndKnown ? null : leader.replica
+  }
+
+  #historyOf(replica: Replica): History {
+    let history = this.#histories.get(replica)
+    if (history !== undefined) return history
+    const nowMs = this.#options.clock.wallMs()
+    history = { ends: new EndOffsetHistory(), starts: new StartOffsetHistory(nowMs, replica.clientLogStart) }
+    history.ends.add(nowMs, endsOf(replica))
+    this.#histories.set(replica, history)
+    return history
+  }
+}
+
+/** Null if the condition stops holding between two steps. */
+function* whileTrue<T>(condition: () => boolean, steps: Generator<void, T>): Generator<void, T | null> {
+  do {
+    const { done, value } = steps.next()
+    if (done === true) return value
+    yield
+  } while (condition())
+  return null
+}
+
+function rangeOf({ clientLogStart, highWatermark }: Replica): Range {
+  return { logStartOffset: clientLogStart, endOffset: highWatermark }
+}
+
+function endsOf({ log, highWatermark }: Replica): { logEndOffset: number; highWatermark: number } {
+  return { logEndOffset: log.logEndOffset, highWatermark }
+}

@@ -1,0 +1,153 @@
+// The PartitionReader and PartitionWriter for the whole cluster: they pick the local or the peer implementation.
+import { readProducerId } from '@streambus/protocol/records'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import { DataAccessError, type Outcome } from './access-error.ts'
+import { InFlightLimit } from './in-flight-limit.ts'
+import { readReplica, replicaOffsets } from './local-reader.ts'
+import type {
+  OffsetsRequest,
+  PartitionBatches,
+  PartitionOffsets,
+  PartitionReader,
+  ReadOptions,
+  ReadRequest
+} from './partition-reader.ts'
+import type { AppendRequest, PartitionWriter, ProducerPosition, ProducerRequest } from './partition-writer.ts'
+import { type PeerCall, PeerReader, PeerWriter } from './peer-access.ts'
+import type { Router } from './router.ts'
+
+/** Both cover two RPC timeouts, which is longer than the failover of a broker that hangs. */
+const READ_TIMEOUT_MS = 12_000
+export const WRITE_TIMEOUT_MS = 15_000
+/** A write also waits for an election that compares logs. */
+export const WRITE_LEADERLESS_MS = 2_000
+/** Reads, and separately appends, in flight to one peer. */
+const PEER_REQUESTS_MAX = 4
+
+type Topics = Pick<MetadataImage, 'topicByName'>
+
+export interface ClusterAccessOptions {
+  readonly nodeId: number
+  readonly image: Topics
+  readonly router: Router
+  readonly peer: (brokerId: number) => PeerCall
+}
+
+export class ClusterReader implements PartitionReader {
+  readonly #options: ClusterAccessOptions
+  readonly #local: PartitionReader
+  readonly #partitions: Pick<PartitionSet, 'copy'>
+  readonly #limitOf: ReturnType<typeof peerLimits>
+
+  constructor(options: ClusterAccessOptions, local: PartitionReader, partitions: Pick<PartitionSet, 'copy'>) {
+    this.#options = options
+    this.#local = local
+    this.#partitions = partitions
+    this.#limitOf = peerLimits(options.nodeId)
+  }
+
+  async offsets(request: OffsetsRequest, options: ReadOptions = {}): Promise<readonly Outcome<PartitionOffsets>[]> {
+    const { image, router } = this.#options
+    const { topic, timestamp } = request
+    const outcomes = await router.each(
+      request.partitions,
+      { locate: partition => leaderOf(image, topic, partition), timeoutMs: options.timeoutMs ?? READ_TIMEOUT_MS },
+      (brokerId, partitions) => this.#on(brokerId).offsets({ topic, partitions, timestamp })
+    )
+    return outcomes.map((outcome, at) => {
+      const follower = this.#fallback(outcome, { topic, partition: request.partitions[at] as number }, options)
+      return follower === null ? outcome : replicaOffsets(follower.replica, timestamp)
+    })
+  }
+
+  async read(request: ReadRequest, options: ReadOptions = {}): Promise<PartitionBatches> {
+    const { image, router } = this.#options
+    const locate = (): Outcome<number> => leaderOf(image, request.topic, request.partition)
+    const route = { locate, timeoutMs: options.timeoutMs ?? READ_TIMEOUT_MS, limitOf: this.#limitOf }
+    try {
+      return await router.one(route, brokerId => this.#on(brokerId).read(request))
+    } catch (error) {
+      const follower = this.#fallback(error, request, options)
+      if (follower === null) throw error
+      return readReplica(follower.replica, follower.leaderEpoch, request)
+    }
+  }
+
+  #on(brokerId: number): PartitionReader {
+    return brokerId === this.#options.nodeId ? this.#local : new PeerReader(this.#options.peer(brokerId))
+  }
+
+  /** During a rolling upgrade. A follower outside the ISR could present a part of the log as all of it. */
+  #fallback(
+    outcome: unknown,
+    { topic, partition }: Pick<ReadRequest, 'topic' | 'partition'>,
+    { allowsFollower = false }: ReadOptions
+  ): { readonly replica: Replica; readonly leaderEpoch: number } | null {
+    if (!allowsFollower || !(outcome instanceof DataAccessError) || outcome.errorName !== 'UNSUPPORTED_VERSION')
+      return null
+    const state = this.#options.image.topicByName(topic)?.partitions[partition]
+    if (state === undefined || !state.isr.includes(this.#options.nodeId)) return null
+    const follower = this.#partitions.copy(topic, partition)
+    return typeof follower === 'string' ? null : { replica: follower.replica, leaderEpoch: state.leaderEpoch }
+  }
+}
+
+export class ClusterWriter implements PartitionWriter {
+  readonly #options: ClusterAccessOptions
+  readonly #local: PartitionWriter
+  readonly #limitOf: ReturnType<typeof peerLimits>
+
+  constructor(options: ClusterAccessOptions, local: PartitionWriter) {
+    this.#options = options
+    this.#local = local
+    this.#limitOf = peerLimits(options.nodeId)
+  }
+
+  /** Every attempt sends the same producer id and sequence, so the leader recognizes a retry. */
+  append(request: AppendRequest): Promise<number> {
+    const { topic, partition, batch } = request
+    const route = {
+      locate: () => leaderOf(this.#options.image, topic, partition),
+      timeoutMs: WRITE_TIMEOUT_MS,
+      leaderlessMs: WRITE_LEADERLESS_MS,
+      isIdempotent: readProducerId(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 0) >= 0,
+      limitOf: this.#limitOf
+    }
+    return this.#options.router.one(route, brokerId => this.#on(brokerId).append(request))
+  }
+
+  producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {
+    const { image, router } = this.#options
+    const locate = (partition: number): Outcome<number> => leaderOf(image, request.topic, partition)
+    return router.each(
+      request.partitions,
+      { locate, timeoutMs: WRITE_TIMEOUT_MS, leaderlessMs: WRITE_LEADERLESS_MS },
+      (brokerId, partitions) => this.#on(brokerId).producerPositions({ ...request, partitions })
+    )
+  }
+
+  #on(brokerId: number): PartitionWriter {
+    return brokerId === this.#options.nodeId ? this.#local : new PeerWriter(this.#options.peer(brokerId))
+  }
+}
+
+export function leaderOf(image: Topics, topic: string, partition: number): Outcome<number> {
+  const state = image.topicByName(topic)?.partitions[partition]
+  // Not UNKNOWN_TOPIC_OR_PARTITION, which is retried because a leader may not have opened a new partition yet.
+  if (state === undefined) return new DataAccessError('INVALID_TOPIC_EXCEPTION', 'it does not exist')
+  if (state.leader >= 0) return state.leader
+  const brokers = `${state.replicas.length === 1 ? 'broker' : 'brokers'} ${state.replicas.join(', ')}`
+  return new DataAccessError('LEADER_NOT_AVAILABLE', `it has no leader; it is assigned to ${brokers}`)
+}
+
+function peerLimits(nodeId: number): (brokerId: number) => InFlightLimit | null {
+  const limits = new Map<number, InFlightLimit>()
+  return brokerId => {
+    if (brokerId === nodeId) return null
+    const limit = limits.get(brokerId) ?? new InFlightLimit(PEER_REQUESTS_MAX)
+    limits.set(brokerId, limit)
+    return limit
+  }
+}

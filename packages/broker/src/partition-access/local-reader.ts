@@ -1,0 +1,164 @@
+// The PartitionReader for the replicas on this broker.
+
+import { isTransactional, readProducerId, walkBatches } from '@streambus/protocol/records'
+import { isUnreadable } from '@streambus/storage-log'
+import { isLoading, localOffset, offsetForTimestamp, readRemote, whenLoaded } from '../replica/across-tiers.ts'
+import { untilAllCommitted } from '../replica/all-committed.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { RemoteBatches } from '../replica/remote-tier.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import { asOutcome, DataAccessError, type Outcome } from './access-error.ts'
+import { confirmLeaderships, leaderError } from './leader-checks.ts'
+import {
+  type LogOffsets,
+  type OffsetsRequest,
+  type PartitionBatches,
+  type PartitionOffsets,
+  type PartitionReader,
+  READ_BYTES_MAX,
+  type ReadRequest,
+  type UncommittedTransaction
+} from './partition-reader.ts'
+
+/** How long a request waits for earlier appends to be committed. */
+const COMMIT_WAIT_MS = 1_000
+/** How long a read waits for the high watermark of a new leader; below the timeout of an inter-broker RPC. */
+const NEW_LEADER_WAIT_MS = 4_000
+/** How long an attempt waits for the object store. The router retries, and the download continues meanwhile. */
+const REMOTE_WAIT_MS = 3_000
+
+/** Reads the partitions that this broker leads. */
+export class LocalReader implements PartitionReader {
+  readonly #partitions: Pick<PartitionSet, 'leader'>
+
+  constructor(partitions: Pick<PartitionSet, 'leader'>) {
+    this.#partitions = partitions
+  }
+
+  async offsets({ topic, partitions, timestamp }: OffsetsRequest): Promise<readonly Outcome<PartitionOffsets>[]> {
+    const leaders = partitions.map(index => this.#partitions.leader(topic, index))
+    const led = leaders.filter(leader => typeof leader !== 'string')
+    // As in ListOffsets: the end offset includes what was acknowledged with acks=1.
+    await untilAllCommitted(
+      led.filter(leader => !leader.isShortOfReplicas),
+      COMMIT_WAIT_MS
+    )
+    const outcomes = await Promise.all(
+      leaders.map(async leader =>
+        typeof leader === 'string'
+          ? leaderError(leader)
+          : loaded(leader, () => leaderOffsets(leader, timestamp)).catch(asOutcome)
+      )
+    )
+    if (timestamp === null) return outcomes
+    // A newer leader may have a record for the timestamp.
+    return confirmLeaderships(leaders, outcomes, found => found.timestampOffset === null)
+  }
+
+  async read(request: ReadRequest): Promise<PartitionBatches> {
+    const leader = this.#partitions.leader(request.topic, request.partition)
+    if (typeof leader === 'string') throw leaderError(leader)
+    // What is committed is served even if a new leader's high watermark does not catch up in time.
+    if (!leader.isEndKnown && leader.inSyncCount >= leader.minInSync)
+      await untilAllCommitted([leader], NEW_LEADER_WAIT_MS)
+    return loaded(leader, () => batchesOf(leader.replica, leader.epoch, request))
+  }
+}
+
+function leaderOffsets(leader: Leadership, timestamp: number | null): PartitionOffsets {
+  if (leader.isEndKnown) return offsetsOf(leader.replica, timestamp)
+  throw new DataAccessError('OFFSET_NOT_AVAILABLE', 'its new leader has not established the high watermark yet')
+}
+
+/** Waits for the remote data that `read` needs, as long as the leadership lasts. */
+function loaded<T>(leader: Leadership, read: () => T): Promise<T> {
+  const attempt = (): T => {
+    if (leader.endedBy !== null) throw leaderError(leader.endedBy)
+    return read()
+  }
+  return whenLoaded(leader.replica.clock, REMOTE_WAIT_MS, attempt).catch(throwAccessError)
+}
+
+export function replicaOffsets(replica: Replica, timestamp: number | null): Outcome<PartitionOffsets> {
+  try {
+    return readable(() => offsetsOf(replica, timestamp))
+  } catch (error) {
+    return asOutcome(error)
+  }
+}
+
+export function readReplica(replica: Replica, leaderEpoch: number, request: ReadRequest): PartitionBatches {
+  return readable(() => batchesOf(replica, leaderEpoch, request))
+}
+
+function offsetsOf(replica: Replica, timestamp: number | null): PartitionOffsets {
+  const found = timestamp === null ? null : offsetForTimestamp(replica, timestamp)
+  const timestampOffset = found !== null && found.offset < replica.highWatermark ? found.offset : null
+  return { ...logOffsets(replica), timestampOffset }
+}
+
+function batchesOf(replica: Replica, leaderEpoch: number, request: ReadRequest): PartitionBatches {
+  const offsets = { topicId: replica.topicId, leaderEpoch, ...logOffsets(replica) }
+  const wantedOffset = Math.max(request.fromOffset, offsets.logStartOffset)
+  const untilOffset = replica.endFor(request.isReadCommitted ? 'committed' : 'uncommitted')
+  if (wantedOffset >= untilOffset)
+    return { ...offsets, batches: Buffer.alloc(0), nextOffset: wantedOffset, uncommitted: [] }
+  const limits = { bytesMax: READ_BYTES_MAX, minOneBatch: true }
+  const remote = readRemote(replica, wantedOffset, limits)
+  if (remote !== null) {
+    const { batches, nextOffset, aborted } = remote
+    return { ...offsets, batches: Buffer.from(batches), nextOffset, uncommitted: aborted.map(asUncommitted) }
+  }
+  const fromOffset = localOffset(replica, wantedOffset)
+  const read = replica.read({ fromOffset, untilOffset, ...limits })
+  const { nextOffset } = read
+  // The read buffer returns to its pool.
+  const batches = Buffer.from(read.buffer ?? [])
+  read.release()
+  return { ...offsets, batches, nextOffset, uncommitted: uncommittedIn(replica, batches, fromOffset, nextOffset) }
+}
+
+function logOffsets({ clientLogStart, highWatermark, lastStableOffset }: Replica): LogOffsets {
+  return { logStartOffset: clientLogStart, highWatermark, lastStableOffset }
+}
+
+function asUncommitted({
+  producerId,
+  firstOffset,
+  lastOffset
+}: RemoteBatches['aborted'][number]): UncommittedTransaction {
+  return { producerId, firstOffset, abortedAt: lastOffset }
+}
+
+function uncommittedIn(
+  { log }: Replica,
+  batches: Buffer,
+  fromOffset: number,
+  untilOffset: number
+): UncommittedTransaction[] {
+  const producerIds = new Set<number>()
+  walkBatches(batches, at => {
+    if (isTransactional(batches, at)) producerIds.add(readProducerId(batches, at))
+  })
+  if (producerIds.size === 0) return []
+  const aborted = log.abortedTransactions(fromOffset, untilOffset).map(asUncommitted)
+  const open = Array.from(log.openTransactions(), ({ producerId, txnFirstOffset }) => {
+    return { producerId, firstOffset: txnFirstOffset, abortedAt: null }
+  })
+  return [...aborted, ...open].filter(({ producerId }) => producerIds.has(producerId))
+}
+
+function readable<T>(read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    return throwAccessError(error)
+  }
+}
+
+function throwAccessError(error: unknown): never {
+  if (!isUnreadable(error)) throw error
+  const { message } = error
+  throw new DataAccessError(isLoading(error) ? 'REQUEST_TIMED_OUT' : 'KAFKA_STORAGE_ERROR', message)
+}

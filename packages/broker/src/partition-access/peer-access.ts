@@ -1,0 +1,89 @@
+// The PartitionReader and PartitionWriter for another broker, and the RPC handlers that serve them.
+import type { ErrorName } from '@streambus/protocol'
+import type { RpcHandlers, RpcName, RpcRequest, RpcResponse } from '../rpc/table.ts'
+import { asOutcome, DataAccessError, type Outcome, unwrap } from './access-error.ts'
+import type {
+  OffsetsRequest,
+  PartitionBatches,
+  PartitionOffsets,
+  PartitionReader,
+  ReadRequest
+} from './partition-reader.ts'
+import type { AppendRequest, PartitionWriter, ProducerPosition, ProducerRequest } from './partition-writer.ts'
+
+/** Batches share the connection with Raft, whose send queue holds 64 MiB. */
+export const PEER_BATCH_BYTES_MAX = 12 * 1024 * 1024
+
+/** Sends an RPC to one broker. Rejects with DataAccessError. */
+export type PeerCall = <Name extends RpcName>(name: Name, request: RpcRequest<Name>) => Promise<RpcResponse<Name>>
+
+interface WireOutcome<T> {
+  readonly value?: T | undefined
+  readonly error?: { readonly name: string; readonly message: string; readonly isUncertain: boolean } | undefined
+}
+
+export class PeerReader implements PartitionReader {
+  readonly #call: PeerCall
+
+  constructor(call: PeerCall) {
+    this.#call = call
+  }
+
+  async offsets(request: OffsetsRequest): Promise<readonly Outcome<PartitionOffsets>[]> {
+    return (await this.#call('partitionOffsets', [request])).map(fromWire)
+  }
+
+  read(request: ReadRequest): Promise<PartitionBatches> {
+    return this.#call('readPartition', [request])
+  }
+}
+
+export class PeerWriter implements PartitionWriter {
+  readonly #call: PeerCall
+
+  constructor(call: PeerCall) {
+    this.#call = call
+  }
+
+  async append(request: AppendRequest): Promise<number> {
+    checkSize(request.batch)
+    return unwrap(fromWire(await this.#call('appendPartition', [request])))
+  }
+
+  async producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {
+    return (await this.#call('producerPositions', [request])).map(fromWire)
+  }
+}
+
+export function partitionRpcHandlers(
+  reader: PartitionReader,
+  writer: PartitionWriter
+): RpcHandlers<'partitionOffsets' | 'readPartition' | 'appendPartition' | 'producerPositions'> {
+  return {
+    partitionOffsets: async request => (await reader.offsets(request)).map(toWire),
+    async readPartition(request) {
+      const read = await reader.read(request)
+      checkSize(read.batches)
+      return read
+    },
+    appendPartition: async request => toWire(await writer.append(request).catch(asOutcome)),
+    producerPositions: async request => (await writer.producerPositions(request)).map(toWire)
+  }
+}
+
+function checkSize({ length }: Uint8Array): void {
+  if (length <= PEER_BATCH_BYTES_MAX) return
+  const message = `a batch has ${length} bytes, and brokers forward at most ${PEER_BATCH_BYTES_MAX}: connect to its leader`
+  throw new DataAccessError('MESSAGE_TOO_LARGE', message)
+}
+
+function toWire<T>(outcome: Outcome<T>): WireOutcome<T> {
+  if (!(outcome instanceof DataAccessError)) return { value: outcome }
+  return { error: { name: outcome.errorName, message: outcome.message, isUncertain: outcome.isUncertain } }
+}
+
+function fromWire<T>({ value, error }: WireOutcome<T>): Outcome<T> {
+  return error === undefined
+    ? (value as T)
+    : new DataAccessError(error.name as ErrorName, error.message, error.isUncertain)
+}

@@ -1,0 +1,49 @@
+// Reads the sizes of any broker's replicas, leaders and followers alike.
+
+import type { MetadataImage } from '../metadata/image.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
+
+type PartitionIds = readonly { readonly topicId: string; readonly index: number }[]
+
+export interface ReplicaSizeReaderOptions {
+  readonly nodeId: number
+  readonly image: MetadataImage
+  readonly partitions: PartitionSet
+  readonly peers: OtherBrokers
+}
+
+export class ReplicaSizeReader {
+  readonly #options: ReplicaSizeReaderOptions
+
+  constructor(options: ReplicaSizeReaderOptions) {
+    this.#options = options
+  }
+
+  /** Bytes per partition, or null where the broker has no open replica. Null: the broker did not respond. */
+  async of(brokerId: number, wanted: PartitionIds): Promise<(number | null)[] | null> {
+    const { nodeId, image, peers } = this.#options
+    if (brokerId === nodeId) return this.#local(wanted)
+    // A request to a fenced broker would only wait for its timeout.
+    if (image.brokers.get(brokerId)?.isFenced !== false) return null
+    try {
+      return (await peers.ask(brokerId, 'replicaSizes', [wanted])) as (number | null)[]
+    } catch (error) {
+      if (!(error instanceof CoordinatorError)) throw error
+      return null
+    }
+  }
+
+  services(): Services {
+    return new Map([['replicaSizes', async (wanted: PartitionIds) => this.#local(wanted)]])
+  }
+
+  #local(wanted: PartitionIds): (number | null)[] {
+    const { image, partitions } = this.#options
+    return wanted.map(({ topicId, index }) => {
+      const topic = image.topicById(topicId)
+      return (topic && partitions.find(topic.name, index)?.log.sizeBytes) ?? null
+    })
+  }
+}

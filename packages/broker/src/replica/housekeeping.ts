@@ -1,0 +1,196 @@
+// Runs the periodic work of all partitions: request timeouts, flush.ms, retention, snapshots and checkpoints.
+import { type Clock, type Disk, DiskError, type Timer } from '@streambus/base'
+import { runSliced, SlicedWork } from '@streambus/base/scheduling'
+import { isShortage, type LogDirectory } from '@streambus/storage-log'
+import type { Replica } from './replica.ts'
+import type { PartitionSet } from './replica-manager.ts'
+import type { RetentionClock } from './retention-clock.ts'
+import { writeTrustedTime } from './trusted-time-file.ts'
+
+/** The resolution of acks=all timeouts. */
+const WAITS_MS = 250
+/** The resolution of `flush.ms` on an idle log. */
+const FLUSH_MS = 250
+/** How soon a jump of the wall clock is detected. */
+const CLOCK_MS = 10_000
+/** The retry interval for a partition that could not be opened for lack of disk space. */
+const RETRY_MS = 5_000
+/** Bounds how much of a log a restart must read to rebuild the producer state. */
+const SNAPSHOT_MS = 600_000
+
+export interface HousekeepingOptions {
+  readonly clock: Clock
+  readonly disk: Disk
+  readonly partitions: PartitionSet
+  readonly directories: readonly LogDirectory[]
+  /** The clock by which records age. */
+  readonly retentionClock: RetentionClock
+  readonly retentionCheckMs: () => number
+  readonly checkpointMs: () => number
+  /** An fsync on a stalled disk would block the event loop, so its directory is skipped until the next round. */
+  readonly isStalled: (directory: LogDirectory) => boolean
+  /** Background work failed for lack of disk space, and is retried in the next round. */
+  readonly onShortage: (error: DiskError) => void
+  /** Any other disk error. */
+  readonly onFatal: (error: DiskError) => void
+}
+
+/** Each task has one timer for all partitions, so that an idle partition costs nothing. Long tasks are time-sliced. */
+export class Housekeeping {
+  readonly #options: HousekeepingOptions
+  readonly #timers = new Map<string, Timer>()
+  readonly #sliced: SlicedWork
+  /** Replicas that have segments to delete before the next retention check. */
+  readonly #deletable = new Set<Replica>()
+
+  constructor(options: HousekeepingOptions) {
+    this.#options = options
+    this.#sliced = new SlicedWork({ clock: options.clock, onError: error => this.#failed(error) })
+  }
+
+  start(): void {
+    const { clock, partitions, retentionClock, retentionCheckMs, checkpointMs } = this.#options
+    this.#every(WAITS_MS, 'waits', () => partitions.expireWaits(clock.monotonicMs()))
+    this.#every(FLUSH_MS, 'flush', () => partitions.flushIfDue())
+    this.#every(CLOCK_MS, 'clock', () => void retentionClock.nowMs())
+    this.#every(RETRY_MS, 'offline', () => partitions.retryOffline())
+    this.#inSlices(retentionCheckMs, 'retention', directory => this.#retain(directory))
+    this.#inSlices(SNAPSHOT_MS, 'snapshot', directory => this.#each(directory, ({ log }) => log.snapshotProducers()))
+    this.#inSlices(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
+  }
+
+  /** Checkpoints what crash recovery has checked and fsynced, so that the next start need not check it again. */
+  checkpointRecovered(): void {
+    for (const directory of this.#options.directories) {
+      if (!directory.cleanStart) this.#sliced.add(`checkpoint ${directory.path}`, this.#checkpoint(directory))
+    }
+  }
+
+  /**
+   * Applies retention to `replica` within the next turns: an operator who shortens retention or deletes records on a
+   * full disk needs the space now.
+   */
+  retainSoon(replica: Replica): void {
+    this.#deletable.add(replica)
+    this.#sliced.add('deletable', this.#retainDeletable())
+  }
+
+  /** After a time skip: applies retention to every replica now. */
+  async catchUp(): Promise<void> {
+    const { clock, directories } = this.#options
+    // Retention deletes only fsynced records. The first pass rolls segments, which fsyncs them.
+    for (const directory of [...directories, ...directories]) await runSliced(clock, this.#retain(directory))
+  }
+
+  stop(): void {
+    for (const timer of this.#timers.values()) timer.cancel()
+    this.#timers.clear()
+    this.#sliced.stop()
+  }
+
+  /** Synchronous, for shutdown. Checkpoints bound what recovery has to check. */
+  saveCheckpoints(): void {
+    const { directories, partitions } = this.#options
+    for (const directory of directories) {
+      for (const { log } of partitions.in(directory)) log.saveCaches()
+      this.#writeCheckpoints(directory)
+    }
+  }
+
+  #retain(directory: LogDirectory): Generator<void, void> {
+    return this.#each(directory, replica => replica.retain(this.#options.retentionClock.nowMs()))
+  }
+
+  *#checkpoint(directory: LogDirectory): Generator<void, void> {
+    if (!this.#options.isStalled(directory)) directory.journal.turn()
+    yield* this.#each(directory, ({ log }) => log.saveCaches())
+    if (!this.#options.isStalled(directory)) this.#writeCheckpoints(directory)
+  }
+
+  /**
+   * Not time-sliced: a log that was truncated between reading and writing its offsets would get too high a checkpoint.
+   */
+  #writeCheckpoints(directory: LogDirectory): void {
+    const { disk, partitions, retentionClock } = this.#options
+    directory.saveCheckpoints(Array.from(partitions.in(directory), ({ checkpoint }) => checkpoint))
+    directory.ballast.withRoom(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
+    this.#saveSoleReplicas(directory)
+  }
+
+  /** An offline partition stays listed, or the next start would recreate a missing one empty. */
+  #saveSoleReplicas(directory: LogDirectory): void {
+    const { partitions } = this.#options
+    const { soleReplicas, ballast } = directory
+    const open = Array.from(partitions.in(directory)).filter(({ isAlone }) => isAlone)
+    const offline = soleReplicas
+      .all()
+      .filter(({ topicId, index }) => partitions.isOffline(partitions.nameOf(topicId) ?? '', index))
+    ballast.withRoom(() => soleReplicas.save([...open, ...offline]))
+  }
+
+  /** Includes the replicas that are added during the iteration. */
+  *#retainDeletable(): Generator<void, void> {
+    for (const replica of this.#deletable) {
+      this.#deletable.delete(replica)
+      yield* this.#run(() => replica.retain(this.#options.retentionClock.nowMs()))
+    }
+  }
+
+  /** Iterates over a directory's current replicas, and stops if its disk stalls. */
+  *#each(directory: LogDirectory, work: (replica: Replica) => Generator<void, void> | void): Generator<void, void> {
+    const { partitions, isStalled } = this.#options
+    for (const replica of partitions.in(directory)) {
+      if (isStalled(directory)) return
+      yield* this.#run(() => work(replica))
+    }
+  }
+
+  *#run(work: () => Generator<void, void> | void): Generator<void, void> {
+    try {
+      const steps = work()
+      if (steps !== undefined) yield* steps
+    } catch (error) {
+      if (!(error instanceof DiskError && isShortage(error))) throw error
+      // Continue, because work on the next replica may free space.
+      this.#options.onShortage(error)
+    }
+    yield
+  }
+
+  /** A full disk is not fatal, because the broker can still serve consumers. Any other disk error is. */
+  #failed(error: unknown): void {
+    if (!(error instanceof DiskError)) throw error
+    if (isShortage(error)) this.#options.onShortage(error)
+    else this.#options.onFatal(error)
+  }
+
+  #inSlices(
+    periodMs: number | (() => number),
+    name: string,
+    work: (directory: LogDirectory) => Generator<void, void>
+  ): void {
+    this.#every(periodMs, name, () => {
+      for (const directory of this.#options.directories) {
+        this.#sliced.add(`${name} ${directory.path}`, work(directory))
+      }
+    })
+  }
+
+  #every(periodMs: number | (() => number), name: string, run: () => void): void {
+    const plan = (): void => {
+      const delayMs = typeof periodMs === 'number' ? periodMs : periodMs()
+      this.#timers.set(
+        name,
+        this.#options.clock.after(delayMs, () => {
+          try {
+            run()
+          } catch (error) {
+            this.#failed(error)
+          }
+          plan()
+        })
+      )
+    }
+    plan()
+  }
+}

@@ -1,0 +1,439 @@
+// One partition while this broker leads it: appends and reads batches, and wakes the requests that wait for it.
+
+import { turnKeeper } from '@streambus/base/scheduling'
+import {
+  type BatchRules,
+  type BatchSummary,
+  buildEndMarker,
+  checkLargeBatch,
+  type EndMarker,
+  recompressBatch,
+  summaryOfBuilt,
+  validateBatch
+} from '@streambus/protocol/records'
+import {
+  AppendRefused,
+  type AppendResult,
+  isDiskFull,
+  OffsetOutOfRange,
+  type ReadOptions,
+  type ReadResult
+} from '@streambus/storage-log'
+import { CommitQueue, type CommitWaiter, type NotLed } from './commit-queue.ts'
+import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
+import { type FollowerContact, type IsrHost, IsrTracker, type LeaderEnd, type ReplicaRoles } from './isr-tracker.ts'
+import type { Isolation, Replica } from './replica.ts'
+
+/** Batches up to this size are validated within one turn of the event loop, in about 10 ms. */
+const AT_ONCE_BYTES_MAX = 4 * 1024 * 1024
+/** The budget per turn for validating larger batches. */
+const TURN_MS = 5
+/** A batch that is recompressed for `compression.type` must fit in memory. */
+const REBUILT_BYTES_MAX = 64 * 1024 * 1024
+
+/** For a producer that was not verified with its transaction coordinator. No marker has this offset. */
+const NOT_ADMITTED = -2
+
+export interface Appended {
+  readonly isDuplicate: boolean
+  readonly baseOffset: number
+  readonly lastOffset: number
+  /** −1 unless the topic stamps append time. */
+  readonly logAppendTimeMs: number
+}
+
+/** Observes the log end for followers. Consumers see only committed records. */
+export interface TailWatcher {
+  /** The log has grown. */
+  grown(): void
+  /** The high watermark or the log start has risen. */
+  committed(): void
+  /** Called a few times a second. */
+  review(): void
+  ended(): void
+}
+
+/**
+ * This broker's leadership of a partition in one epoch, with the requests that wait for its high watermark. It handles
+ * batches, not requests. Appends are synchronous from validation to offset assignment, so they need no lock.
+ */
+export class Leadership {
+  readonly replica: Replica
+  readonly epoch: number
+  readonly #commits = new CommitQueue()
+  /** DeleteRecords requests, by the last offset that they deleted. */
+  readonly #deletions = new CommitQueue()
+  readonly #watchers = new FetchWatchers()
+  readonly #onLatency: (latencyMs: number) => void
+  /** The log end offset when this epoch began. */
+  readonly #startOffset: number
+  /** The log end offset when this broker took over. No earlier leader has acknowledged more. */
+  #takeoverOffset: number
+  /** Null as long as there is no other replica. */
+  #inSync: IsrTracker | null = null
+  #tailWatchers: readonly TailWatcher[] = []
+  #endedBy: NotLed | null = null
+  #isAppendFailing = false
+  readonly #awaited: Set<Leadership>
+
+  /** This leadership adds itself to `awaited` when it has waiters, so that timeouts need not scan all partitions. */
+  constructor(replica: Replica, epoch: number, awaited = new Set<Leadership>()) {
+    this.#awaited = awaited
+    this.replica = replica
+    this.epoch = epoch
+    this.#startOffset = replica.log.logEndOffset
+    this.#takeoverOffset = this.#startOffset
+    this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
+    // No checksum covers a batch's epoch. A corrupt one outlives its deleted records, and would claim the next ones.
+    if (replica.log.latestEpoch > epoch) replica.log.retractEpoch()
+    replica.log.announceEpoch(epoch)
+    replica.onDurable = () => this.#acknowledge()
+    replica.onLogStart = () => {
+      this.#watchers.wakeAll()
+      // A follower joins the ISR only once it has reported this log start.
+      for (const watcher of this.#tailWatchers) watcher.committed()
+    }
+  }
+
+  /** The error for all further requests; null while this broker leads. */
+  get endedBy(): NotLed | null {
+    return this.#endedBy
+  }
+
+  /**
+   * Called before telling a client that this log lacks something, because another broker may have taken over and have
+   * it. Null: this broker was still the leader at the time of the call.
+   */
+  async confirmLeadership(): Promise<NotLed | null> {
+    const isKnown = this.#inSync === null || (await this.#inSync.isUpToDate())
+    return this.#endedBy ?? (isKnown ? null : 'NOT_LEADER_OR_FOLLOWER')
+  }
+
+  /** The last append has failed for a disk error. A full disk does not count: it is reported for the whole broker. */
+  get isAppendFailing(): boolean {
+    return this.#isAppendFailing
+  }
+
+  /** The ISR size, including the leader. */
+  get inSyncCount(): number {
+    return this.#inSync === null ? 1 : this.#inSync.size
+  }
+
+  /** The effective min.insync.replicas. */
+  get minInSync(): number {
+    return this.#inSync?.minInSync(this.replica.settings.minInsyncReplicas) ?? 1
+  }
+
+  /** Null: the partition has no other replica. */
+  get inSync(): IsrTracker | null {
+    return this.#inSync
+  }
+
+  /** The high watermark covers all that an earlier leader acknowledged, so the end offset may be reported (KIP-207). */
+  get isEndKnown(): boolean {
+    return this.replica.highWatermark >= this.#takeoverOffset
+  }
+
+  /** All records from before this epoch are committed, including unacknowledged ones. */
+  get isStartCommitted(): boolean {
+    return this.replica.highWatermark >= this.#startOffset
+  }
+
+  /** The ISR is below its minimum, so nothing more is committed, and the high watermark is final until it expands. */
+  get isShortOfReplicas(): boolean {
+    return this.inSyncCount < this.minInSync && this.isEndKnown
+  }
+
+  /** `previous` is this broker's last leadership. If no epoch lies between the two, no other broker has led. */
+  continueFrom(previous: Leadership): void {
+    if (previous.epoch === this.epoch - 1) this.#takeoverOffset = previous.#takeoverOffset
+  }
+
+  /** Called for each change of the partition's metadata, in order. */
+  update(roles: ReplicaRoles, host: IsrHost): void {
+    if (this.#inSync !== null) this.#inSync.update(roles)
+    else if (roles.replicas.length > 1) {
+      const { topicId, index, log } = this.replica
+      const onChange = (): void => this.#inSyncChanged()
+      this.#inSync = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
+      // An earlier leader wrote the tail, so no request would trigger its fsync.
+      log.requestSync()
+      this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
+    } else if (this.isStartCommitted) return
+    // A follower that has become the only replica commits the records that it had not seen committed.
+    else this.replica.log.requestSync()
+    this.#inSyncChanged()
+  }
+
+  /** Records that the follower has fsynced everything below `offset`, and its log start. False: it is not a replica. */
+  fetched(contact: FollowerContact, offset: number, logStartOffset = 0): boolean {
+    if (this.#inSync?.heard(contact, offset, this.#end, logStartOffset) !== true) return false
+    this.#acknowledge()
+    return true
+  }
+
+  /** Called a few times a second to detect lagging followers. */
+  reviewFollowers(): void {
+    this.#inSync?.review(this.#end)
+    if (this.replica.isDamaged && this.#inSync?.size === 1)
+      this.replica.abandonLostRanges(this.#inSync.furthestFollowerEnd)
+    for (const watcher of this.#tailWatchers) watcher.review()
+  }
+
+  /** How far behind each follower is. */
+  followerLags(): ReturnType<IsrTracker['lags']> | readonly [] {
+    return this.#inSync?.lags(this.#end) ?? []
+  }
+
+  get #end(): LeaderEnd {
+    const { log, highWatermark, sharedLogStart: logStartOffset, isDamaged } = this.replica
+    return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark, isDamaged }
+  }
+
+  /** Fails waiting producers immediately if the ISR has dropped below its minimum. */
+  #inSyncChanged(): void {
+    if (this.#endedBy !== null) return
+    this.#inSync?.releaseEligible(this.replica.settings.minInsyncReplicas)
+    this.#acknowledge()
+    if (this.inSyncCount < this.minInSync) this.#commits.failAll('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
+  }
+
+  /**
+   * Kafka's DeleteRecords; −1 means the high watermark. Returns the new log start. Throws OffsetOutOfRange or
+   * DiskError, the latter also while the disk is stalled, because the new start must be fsynced before the response.
+   */
+  deleteRecordsBefore(offset: number): number {
+    const { log, highWatermark } = this.replica
+    const target = offset === -1 ? highWatermark : offset
+    if (target < 0 || target > highWatermark) throw new OffsetOutOfRange(target, log.logStartOffset, highWatermark)
+    this.replica.moveLogStart(target)
+    return this.replica.remote === null ? log.logStartOffset : this.replica.clientLogStart
+  }
+
+  /** `waiter` is called when no replica that can be elected has a lower log start than this one has now. */
+  whenLogStartReplicated(deadlineMs: number, waiter: CommitWaiter): void {
+    if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
+    const { logStartOffset } = this.replica.log
+    if (this.#inSync === null || this.#inSync.lowWatermark >= logStartOffset) return waiter.committed()
+    this.#awaited.add(this)
+    this.#deletions.pushReader(logStartOffset - 1, deadlineMs, waiter)
+  }
+
+  /**
+   * Validates `batch` as exactly one batch from a producer and appends it, stamping its header in place.
+   * Throws BatchRefused or AppendRefused; then nothing has changed. `admission`: see Log.transactionOf.
+   */
+  appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_ADMITTED): Appended {
+    return this.#appendAs(batch, this.#rules(apiVersion), admission)
+  }
+
+  /**
+   * For a batch that `appendFromClient` rejected with UnpacksTooLarge. Validation is time-sliced, and `batch` must not
+   * change meanwhile. Resolves with an error name if the leadership has ended by then.
+   */
+  async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_ADMITTED): Promise<Appended | NotLed> {
+    const rules = { ...this.#rules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
+    const checkedMaxTimestamp = await checkLargeBatch(batch, rules, turnKeeper(this.replica.clock, TURN_MS))
+    if (this.#endedBy !== null) return this.#endedBy
+    const decompressedBytesMax = Math.min(rules.decompressedBytesMax, REBUILT_BYTES_MAX)
+    return this.#appendAs(batch, { ...this.#rules(apiVersion), checkedMaxTimestamp, decompressedBytesMax }, admission)
+  }
+
+  #appendAs(batch: Buffer, rules: BatchRules, admission: number): Appended {
+    const { settings, probe } = this.replica
+    const { flushPolicy, compressionType } = settings
+    let bytes = batch
+    let summary = validateBatch(bytes, 0, bytes.length, rules)
+    const { codec } = summary
+    if (compressionType !== 'producer' && compressionType !== codec) {
+      bytes = recompressBatch(bytes, compressionType, rules.decompressedBytesMax)
+      summary = validateBatch(bytes, 0, bytes.length, rules)
+    }
+    const result = this.#append(bytes, summary, admission)
+    const isDuplicate = result.kind === 'duplicate'
+    if (isDuplicate) probe.duplicated()
+    else {
+      this.#notifyFollowers()
+      probe.produced(summary.recordCount, batch.length, codec)
+      if (bytes !== batch) probe.recompressed()
+      this.replica.lastAppendMs = rules.nowMs
+      this.replica.dataEndOffset = result.lastOffset + 1
+    }
+    if (flushPolicy === 'os') this.#onWritten(isDuplicate)
+    const { baseOffset, lastOffset, logAppendTimeMs } = result
+    return { isDuplicate, baseOffset, lastOffset, logAppendTimeMs }
+  }
+
+  #append(bytes: Buffer, summary: BatchSummary, admission: number): AppendResult {
+    const { log, directory } = this.replica
+    try {
+      const result = log.append(bytes, 0, bytes.length, summary, {
+        leaderEpoch: this.epoch,
+        origin: 'client',
+        admission
+      })
+      this.#isAppendFailing = false
+      return result
+    } catch (error) {
+      if (error instanceof AppendRefused && isDiskFull(error.cause)) directory.writeFailed()
+      else if (error instanceof AppendRefused && error.errorName === 'KAFKA_STORAGE_ERROR') this.#isAppendFailing = true
+      throw error
+    }
+  }
+
+  /** Ends a producer's transaction here; a repeated marker is harmless. Throws AppendRefused, DiskError. */
+  appendMarker(marker: EndMarker): Appended {
+    const { log, watermark } = this.replica
+    const { firstOffset, producerEpoch } = log.transactionOf(marker.producerId)
+    if (marker.endsEpoch === true && firstOffset >= 0 && marker.producerEpoch === producerEpoch) {
+      // A late duplicate: the open transaction is the next one, which began with this epoch.
+      throw new AppendRefused('INVALID_PRODUCER_EPOCH', `epoch ${producerEpoch} has not ended`)
+    }
+    const appended = this.appendOwn(buildEndMarker(marker))
+    if (firstOffset >= 0) watermark.ending(firstOffset, appended.lastOffset)
+    return appended
+  }
+
+  /** Appends a batch that this broker has built. Throws AppendRefused, DiskError. */
+  appendOwn(batch: Buffer, admission?: number): Appended {
+    const { log, settings } = this.replica
+    const options = {
+      leaderEpoch: this.epoch,
+      origin: 'coordinator' as const,
+      ...(admission !== undefined && { admission })
+    }
+    const result = log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
+    this.#notifyFollowers()
+    if (settings.flushPolicy === 'os') this.#onWritten(false)
+    const { baseOffset, lastOffset, logAppendTimeMs } = result
+    return { isDuplicate: false, baseOffset, lastOffset, logAppendTimeMs }
+  }
+
+  /** Notifies `waiter` when `appended` is committed, possibly synchronously. */
+  whenCommitted(appended: Appended, timeoutMs: number, waiter: CommitWaiter): void {
+    const { log, highWatermark, clock } = this.replica
+    if (appended.lastOffset < highWatermark) return waiter.committed()
+    if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
+    const nowMs = clock.monotonicMs()
+    this.#awaited.add(this)
+    this.#commits.push(appended.lastOffset, nowMs, nowMs + timeoutMs, waiter)
+    log.requestSync()
+  }
+
+  /** For a batch without a waiter. It still needs an fsync, because consumers see only durable records. */
+  commitLater(appended: Appended): void {
+    const { log, highWatermark, clock } = this.replica
+    if (appended.lastOffset < highWatermark || this.#endedBy !== null) return
+    const nowMs = clock.monotonicMs()
+    this.#awaited.add(this)
+    this.#commits.push(appended.lastOffset, nowMs, nowMs, null)
+    log.requestSync()
+  }
+
+  /** Everything that is written is committed. */
+  get isAllCommitted(): boolean {
+    return this.replica.log.logEndOffset <= this.replica.highWatermark
+  }
+
+  /** Notifies `waiter` when the current log end is committed. Must not be called if `isAllCommitted`. */
+  whenAllCommitted(timeoutMs: number, waiter: CommitWaiter): void {
+    if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
+    const { log, clock } = this.replica
+    this.#awaited.add(this)
+    this.#commits.pushReader(log.logEndOffset - 1, clock.monotonicMs() + timeoutMs, waiter)
+    log.requestSync()
+  }
+
+  /** Whole batches that are committed, from the one that holds `fromOffset`. Throws OffsetOutOfRange. */
+  read(options: Omit<ReadOptions, 'untilOffset'>, isolation: Isolation): ReadResult {
+    return this.replica.read({ ...options, untilOffset: this.replica.endFor(isolation) })
+  }
+
+  watch(watcher: FetchWatcher): void {
+    this.#watchers.add(watcher)
+  }
+
+  unwatch(watcher: FetchWatcher): void {
+    this.#watchers.delete(watcher)
+  }
+
+  watchTail(watcher: TailWatcher): void {
+    this.#tailWatchers = [...this.#tailWatchers, watcher]
+  }
+
+  unwatchTail(watcher: TailWatcher): void {
+    this.#tailWatchers = this.#tailWatchers.filter(each => each !== watcher)
+  }
+
+  expireWaits(nowMs: number): void {
+    if (!this.#commits.isEmpty) this.#commits.expire(nowMs)
+    if (!this.#deletions.isEmpty) this.#deletions.expire(nowMs)
+  }
+
+  /** A batch or deletion is still waiting to be committed. */
+  get isAwaited(): boolean {
+    return !this.#commits.isEmpty || !this.#deletions.isEmpty
+  }
+
+  /** The numbers of waiting fetches and produce batches. */
+  get waitCounts(): { readonly fetch: number; readonly produce: number } {
+    return { fetch: this.#watchers.size, produce: this.#commits.waiterCount }
+  }
+
+  /** Fails all current and future waiters with `error`. */
+  end(error: NotLed): void {
+    this.#endedBy = error
+    this.replica.onDurable = null
+    this.replica.onLogStart = null
+    this.#commits.end(error)
+    this.#deletions.end(error)
+    this.#watchers.wakeAll()
+    for (const watcher of this.#tailWatchers) watcher.ended()
+  }
+
+  /** The high watermark follows what all in-sync replicas hold. */
+  #acknowledge(): void {
+    const { log, settings, watermark, clock } = this.replica
+    const ownOffset = settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset
+    const ackedOffset =
+      this.#inSync === null ? ownOffset : this.#inSync.ackedOffset(ownOffset, settings.minInsyncReplicas)
+    const hasRisen = watermark.advance(ackedOffset, log.logEndOffset)
+    if (this.#inSync !== null) this.#followersMoved(this.#inSync)
+    if (!hasRisen) return
+    this.#commits.advance(watermark.highWatermark, clock.monotonicMs(), this.#onLatency)
+    this.#watchers.wakeAll()
+    for (const watcher of this.#tailWatchers) watcher.committed()
+  }
+
+  #followersMoved(inSync: IsrTracker): void {
+    const { replica } = this
+    replica.replicatedOffset = inSync.replicatedOffset(replica.highWatermark)
+    if (!this.#deletions.isEmpty) this.#deletions.advance(inSync.lowWatermark, 0, this.#onLatency)
+  }
+
+  #notifyFollowers(): void {
+    for (const watcher of this.#tailWatchers) watcher.grown()
+  }
+
+  /** `flush.policy=os`: a write counts without an fsync. */
+  #onWritten(isDuplicate: boolean): void {
+    this.#acknowledge()
+    if (!isDuplicate) this.replica.probe.committed(0)
+  }
+
+  #rules(apiVersion: number): BatchRules {
+    const { settings, clock } = this.replica
+    return {
+      maxMessageBytes: settings.maxMessageBytes,
+      isCompacted: settings.isCompacted,
+      timestampType: settings.messageTimestampType,
+      nowMs: clock.wallMs(),
+      timestampBeforeMaxMs: settings.messageTimestampBeforeMaxMs,
+      timestampAfterMaxMs: settings.messageTimestampAfterMaxMs,
+      apiVersion,
+      checkRecords: true,
+      targetCodec: settings.compressionType,
+      decompressedBytesMax: Math.min(settings.unpackedBytesMax, AT_ONCE_BYTES_MAX)
+    }
+  }
+}

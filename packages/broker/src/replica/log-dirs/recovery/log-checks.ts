@@ -1,0 +1,176 @@
+// Decides which logs are checked before they are opened after an unclean shutdown, and tracks the progress.
+import { type Clock, type Disk, DiskError } from '@streambus/base'
+import { slicedResult } from '@streambus/base/scheduling'
+import {
+  bytesToRecover,
+  type CheckedLog,
+  type LogConfig,
+  type LogDirectory,
+  type LogProbe
+} from '@streambus/storage-log'
+import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
+import { type CheckOutcome, checkedOrThrow, type LogToCheck } from './check-protocol.ts'
+import type { LogChecker } from './worker-threads.ts'
+
+/** Checking less than this on the event loop is faster than starting a worker thread. */
+const BYTES_MIN = 32 * 1024 * 1024
+
+export interface LogChecksOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly directories: readonly LogDirectory[]
+  /** Null: each log is checked when it is opened. */
+  readonly checker: LogChecker | null
+  readonly probe: LogProbe
+  readonly configOf: (topic: TopicImage) => LogConfig
+}
+
+/** The progress in one log directory. Only each log's last segment counts, because only that one can be torn. */
+export interface CheckProgress {
+  readonly path: string
+  readonly segments: number
+  readonly bytes: number
+  readonly checkedSegments: number
+  readonly checkedBytes: number
+}
+
+type Progress = { -readonly [Name in keyof CheckProgress]: CheckProgress[Name] }
+
+interface Planned {
+  readonly directory: string
+  readonly home: LogDirectory
+  readonly topic: TopicImage
+  readonly index: number
+  /** The bytes to check. */
+  readonly bytes: number
+  checkedBytes: number
+}
+
+export class LogChecks {
+  readonly #options: LogChecksOptions
+  readonly #outcomes = new Map<string, CheckOutcome>()
+  readonly #progress = new Map<string, Progress>()
+
+  constructor(options: LogChecksOptions) {
+    this.#options = options
+  }
+
+  /** By log directory; none when nothing had to be checked. */
+  progress(): readonly CheckProgress[] {
+    return [...this.#progress.values()]
+  }
+
+  /**
+   * Called before the logs are opened. Returns early if `cancelled` is aborted. When it resolves, no worker uses a log.
+   */
+  async run(image: MetadataImage, cancelled: AbortSignal | null): Promise<void> {
+    const { clock, checker } = this.#options
+    if (checker === null) return
+    const planned = await slicedResult(clock, this.#plan(image))
+    if (cancelled?.aborted === true || totalOf(planned) < BYTES_MIN) return
+    for (const log of planned) this.#expect(log)
+    // Largest first, so that the longest check does not start last.
+    planned.sort((a, b) => b.bytes - a.bytes)
+    const stop = (): void => checker.stop()
+    cancelled?.addEventListener('abort', stop)
+    await this.#check(checker, planned)
+    cancelled?.removeEventListener('abort', stop)
+  }
+
+  async #check(checker: LogChecker, planned: readonly Planned[]): Promise<void> {
+    const { configOf, probe } = this.#options
+    const byDirectory = new Map(planned.map(log => [log.directory, log]))
+    const plannedOf = ({ directory }: LogToCheck): Planned => byDirectory.get(directory) as Planned
+    await checker.check(
+      planned.map(({ directory, home, topic, index }) => ({
+        directory,
+        config: configOf(topic),
+        ...home.checkpointOf(topic.name, index)
+      })),
+      {
+        probe,
+        lowerRecoveryPoint: (log, offset) => {
+          const { home, topic, index } = plannedOf(log)
+          home.lowerCheckpoints(topic.name, index, offset)
+        },
+        onChecked: (log, bytes) => this.#advance(plannedOf(log), bytes),
+        onOutcome: (log, outcome) => {
+          this.#outcomes.set(log.directory, outcome)
+          this.#advance(plannedOf(log), Number.POSITIVE_INFINITY).checkedSegments++
+        }
+      }
+    )
+  }
+
+  /** Returns and forgets the result for the log in `directory`; null: not checked. Rethrows the check's error. */
+  take(directory: string): CheckedLog | null {
+    const outcome = this.#outcomes.get(directory)
+    this.#outcomes.delete(directory)
+    return outcome === undefined ? null : checkedOrThrow(outcome)
+  }
+
+  *#plan(image: MetadataImage): Generator<void, Planned[]> {
+    const { directories } = this.#options
+    const planned: Planned[] = []
+    for (const home of directories.filter(({ cleanStart }) => !cleanStart)) {
+      for (const { topic: name, partition: index, path: directory } of home.partitions()) {
+        yield
+        const topic = image.topicByName(name)
+        if (topic?.partitions[index] === undefined) continue
+        const bytes = this.#activeBytes(directory)
+        if (bytes > 0) planned.push({ directory, home, topic, index, bytes, checkedBytes: 0 })
+      }
+    }
+    return totalOf(planned) < BYTES_MIN ? [] : yield* this.#withoutChecked(planned)
+  }
+
+  /** Subtracts what lies below each log's recovery point, which is usually most of a large log. */
+  *#withoutChecked(planned: readonly Planned[]): Generator<void, Planned[]> {
+    const left: Planned[] = []
+    for (const log of planned) {
+      yield
+      const { recoveryPoint = 0 } = log.home.checkpointOf(log.topic.name, log.index)
+      const bytes = this.#orNone(() => bytesToRecover(this.#options.disk, log.directory, recoveryPoint))
+      if (bytes > 0) left.push({ ...log, bytes })
+    }
+    return left
+  }
+
+  #activeBytes(directory: string): number {
+    const { disk } = this.#options
+    return this.#orNone(() => {
+      const last = disk.list(directory).findLast(({ name }) => name.endsWith('.log'))
+      return last === undefined ? 0 : (disk.sizeOf(`${directory}/${last.name}`) ?? 0)
+    })
+  }
+
+  #orNone(count: () => number): number {
+    try {
+      return count()
+    } catch (error) {
+      // Opening the log hits the same error and reports it.
+      if (error instanceof DiskError) return 0
+      throw error
+    }
+  }
+
+  #expect({ home: { path }, bytes }: Planned): void {
+    const progress = this.#progress.get(path) ?? { path, segments: 0, bytes: 0, checkedSegments: 0, checkedBytes: 0 }
+    progress.segments++
+    progress.bytes += bytes
+    this.#progress.set(path, progress)
+  }
+
+  /** Progress never exceeds the planned bytes. */
+  #advance(log: Planned, bytes: number): Progress {
+    const progress = this.#progress.get(log.home.path) as Progress
+    const more = Math.min(bytes, log.bytes - log.checkedBytes)
+    log.checkedBytes += more
+    progress.checkedBytes += more
+    return progress
+  }
+}
+
+function totalOf(planned: readonly Planned[]): number {
+  return planned.reduce((sum, { bytes }) => sum + bytes, 0)
+}

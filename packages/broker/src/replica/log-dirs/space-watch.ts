@@ -1,0 +1,126 @@
+// Monitors free disk space: warns when it is low, and rejects producers while it is almost exhausted.
+import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
+import { BALLAST_BYTES } from '@streambus/storage-log'
+import type { DiskLimits } from '../../config/disk-limits.ts'
+import type { DirectoryState } from './directory-state.ts'
+
+/** On small disks, these fractions cap the configured byte limits. */
+const WARN_SHARE_MAX = 0.15
+const REFUSE_SHARE_MAX = 0.05
+/** Hysteresis: this multiple of the limit must be free again, so that a disk at its limit does not flap. */
+const RECOVERY_FACTOR = 1.1
+/** Writes count as working again after this long without a failure, if this much space is free. */
+const QUIET_MS = 10_000
+const RECOVERED_BYTES_MIN = BALLAST_BYTES
+
+/** Producers are rejected while fewer bytes are free. */
+export function refusalLimit({ totalBytes }: DiskSpace, refuseBytes: number): number {
+  return Math.min(refuseBytes, totalBytes * REFUSE_SHARE_MAX)
+}
+
+export interface SpaceProbe {
+  /** Called when space becomes low, and with a null `warning` when it recovers. */
+  spaceLow(path: string, warning: string | null): void
+  /** Called when producers are rejected, and with null when they are accepted again. */
+  spaceRefusal(path: string, refusal: string | null): void
+  /** Called when writes fail for lack of space although no limit is reached, and with null when they recover. */
+  writesFailing(path: string, failing: string | null): void
+}
+
+export interface SpaceWatchOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly disk: Disk
+  readonly state: DirectoryState
+  readonly limits: () => Pick<DiskLimits, 'warnBytes' | 'refuseBytes'>
+  readonly probe: SpaceProbe
+}
+
+/**
+ * Reserves the last free space for metadata, checkpoints and deletions by rejecting producers. Retention,
+ * DeleteRecords, consumers and internal writes continue below every limit.
+ */
+export class SpaceWatch {
+  readonly #options: SpaceWatchOptions
+  #isLow = false
+  #isRefusing = false
+  #isFailing = false
+  #failedCount = 0
+  #failedMs = 0
+
+  constructor(options: SpaceWatchOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Returns the bytes that may still be written before producers are rejected, from which the caller derives the next
+   * interval. If the free space cannot be read, the state does not change.
+   */
+  check(): number {
+    const { state, probe, limits } = this.#options
+    const space = this.#space()
+    this.#checkWrites(space)
+    if (space === null) return Number.POSITIVE_INFINITY
+    const { warnBytes, refuseBytes } = limits()
+    const free = `${state.path}: ${space.availableBytes} of ${space.totalBytes} bytes are free`
+    const warnBelow = Math.min(warnBytes, space.totalBytes * WARN_SHARE_MAX)
+    const refuseBelow = refusalLimit(space, refuseBytes)
+    const wasLow = this.#isLow
+    const wasRefusing = this.#isRefusing
+    this.#isLow = isBelow(space, warnBelow, wasLow)
+    this.#isRefusing = isBelow(space, refuseBelow, wasRefusing)
+    const warning = this.#isLow ? `${free}, ${warningText(warnBelow)}` : null
+    const refusal = this.#isRefusing ? `${free}, ${refusalText(refuseBelow)}` : null
+    state.setSpace(warning, refusal)
+    if (this.#isLow !== wasLow) probe.spaceLow(state.path, warning)
+    if (this.#isRefusing !== wasRefusing) probe.spaceRefusal(state.path, refusal)
+    return refuseBelow === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - refuseBelow
+  }
+
+  /** A disk quota can fail writes although the file system reports free space, so failed writes are tracked too. */
+  #checkWrites(space: DiskSpace | null): void {
+    const { state, probe, clock } = this.#options
+    const nowMs = clock.monotonicMs()
+    const wasFailing = this.#isFailing
+    if (state.failedWriteCount !== this.#failedCount) {
+      this.#failedCount = state.failedWriteCount
+      this.#failedMs = nowMs
+      this.#isFailing = true
+    } else if (nowMs - this.#failedMs >= QUIET_MS && (space === null || hasSpace(space))) {
+      this.#isFailing = false
+    }
+    if (this.#isFailing === wasFailing) return
+    const advice = 'writes fail for lack of disk space; free space or shorten retention'
+    state.setFailing(this.#isFailing ? `${state.path}: ${advice}` : null)
+    probe.writesFailing(state.path, state.failing)
+  }
+
+  #space(): DiskSpace | null {
+    try {
+      return this.#options.disk.space(this.#options.state.path)
+    } catch (error) {
+      if (error instanceof DiskError) return null
+      throw error
+    }
+  }
+}
+
+function hasSpace({ availableBytes, totalBytes }: DiskSpace): boolean {
+  return availableBytes >= Math.min(RECOVERED_BYTES_MIN, totalBytes * REFUSE_SHARE_MAX)
+}
+
+function isBelow({ availableBytes }: DiskSpace, limitBytes: number, wasBelow: boolean): boolean {
+  return availableBytes < (wasBelow ? limitBytes * RECOVERY_FACTOR : limitBytes)
+}
+
+function warningText(limitBytes: number): string {
+  return `fewer than ${limitText('log.dir.free.warn.bytes', limitBytes)}: free space or shorten retention`
+}
+
+function refusalText(limitBytes: number): string {
+  const limit = limitText('log.dir.free.refuse.bytes', limitBytes)
+  return `fewer than ${limit}: writes are rejected, reads continue; free space or shorten retention`
+}
+
+function limitText(setting: string, limitBytes: number): string {
+  return `${setting} requires (${Math.floor(limitBytes)})`
+}

@@ -1,0 +1,93 @@
+// Monitors slow fsyncs: first warns, then rejects producers, and finally exits the process.
+import { DiskError } from '@streambus/base'
+import type { DiskLimits } from '../../config/disk-limits.ts'
+import type { DirectoryState } from './directory-state.ts'
+
+export interface StallWatchOptions {
+  readonly state: DirectoryState
+  /** The duration in ms of the directory's oldest pending fsync; 0 if there is none. */
+  readonly syncRunningMs: (nowMs: number) => number
+  readonly limits: () => Pick<DiskLimits, 'warnMs' | 'refuseMs' | 'exitMs'>
+  readonly probe: StallProbe
+  /** The device is unresponsive, and the process must exit. */
+  readonly onStuck: (error: DiskError) => void
+}
+
+export interface StallProbe {
+  /** Called at every check with the duration of the oldest pending fsync. */
+  syncRunning(path: string, runningMs: number): void
+  /** Once per stall, when it passes the first limit. */
+  stalled(path: string, runningMs: number): void
+  /** Called when producers are rejected, and with null when they are accepted again. */
+  stallRefusal(path: string, refusal: string | null): void
+  stallEnded(path: string): void
+}
+
+interface Pause {
+  readonly endedMs: number
+  readonly lostMs: number
+}
+
+/**
+ * Monitors the fsyncs of one directory. A device that is unresponsive for a minute has failed, so the process exits and
+ * clients fail over to another broker.
+ */
+export class StallWatch {
+  readonly #options: StallWatchOptions
+  #pauses: Pause[] = []
+  #isReported = false
+  #isRefusing = false
+
+  constructor(options: StallWatchOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Called about once a second. `lostMs`: how long the process was paused before this call (SIGSTOP, a frozen VM). That
+   * time is not counted, because an fsync may have completed during it.
+   */
+  check(nowMs: number, lostMs: number): void {
+    const { state, probe, limits } = this.#options
+    const { warnMs, refuseMs, exitMs } = limits()
+    const runningMs = this.#runningMs(nowMs, lostMs)
+    probe.syncRunning(state.path, runningMs)
+    const isOver = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
+    if (isOver(exitMs)) return this.#giveUp(runningMs, exitMs)
+    const took = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
+    const refusal = isOver(refuseMs)
+      ? `${took}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
+      : null
+    state.setStall(
+      isOver(warnMs) ? `${took}, longer than log.dir.stall.warn.ms (${warnMs}): check the disk` : null,
+      refusal
+    )
+    this.#report(runningMs, refusal)
+  }
+
+  #report(runningMs: number, refusal: string | null): void {
+    const { state, probe } = this.#options
+    if (state.isStalled && !this.#isReported) probe.stalled(state.path, runningMs)
+    if ((refusal !== null) !== this.#isRefusing) probe.stallRefusal(state.path, refusal)
+    if (!state.isStalled && this.#isReported) probe.stallEnded(state.path)
+    this.#isReported = state.isStalled
+    this.#isRefusing = refusal !== null
+  }
+
+  #runningMs(nowMs: number, lostMs: number): number {
+    const runningMs = this.#options.syncRunningMs(nowMs)
+    const startedMs = nowMs - runningMs
+    if (lostMs > 0) this.#pauses.push({ endedMs: nowMs, lostMs })
+    // Pauses that ended before the oldest pending fsync began are irrelevant.
+    this.#pauses = runningMs === 0 ? [] : this.#pauses.filter(pause => pause.endedMs > startedMs)
+    let countedMs = runningMs
+    for (const pause of this.#pauses) countedMs -= pause.lostMs
+    return Math.max(0, countedMs)
+  }
+
+  #giveUp(runningMs: number, exitMs: number): void {
+    const { path } = this.#options.state
+    const took = `${path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
+    const message = `${took}, longer than log.dir.stall.exit.ms (${exitMs}): the disk is unresponsive`
+    this.#options.onStuck(new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path, message }))
+  }
+}

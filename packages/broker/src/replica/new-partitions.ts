@@ -1,0 +1,103 @@
+// Creates the directories of new partitions, many at a time, before the partitions are opened.
+import { type Clock, type Disk, DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
+import { inStep } from '@streambus/base/scheduling'
+import { beginLog, type LogDirectory } from '@streambus/storage-log'
+import type { MetadataImage } from '../metadata/image.ts'
+import { hiddenPath, topicIdFile } from './partition-files.ts'
+
+export interface NewPartitionsOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly nodeId: number
+  readonly directories: readonly LogDirectory[]
+  /** The id in its meta.properties. */
+  readonly idOf: (directory: LogDirectory) => string
+}
+
+interface NewPartition {
+  readonly home: LogDirectory
+  readonly topic: string
+  readonly partition: number
+  readonly topicId: string
+}
+
+/**
+ * Creating a partition while opening it would block the event loop on several fsyncs. A directory is built under a
+ * temporary name, which the next start deletes, and renamed when its files are durable. If that fails, opening the
+ * partition creates it.
+ */
+export class NewPartitions {
+  readonly #options: NewPartitionsOptions
+
+  constructor(options: NewPartitionsOptions) {
+    this.#options = options
+  }
+
+  /** `isOpen`: whether this broker has the partition already. Null: there is nothing to create. */
+  create(
+    image: MetadataImage,
+    topics: Iterable<string>,
+    isOpen: (topic: string, index: number) => boolean
+  ): Promise<void> | null {
+    const { directories, idOf, nodeId } = this.#options
+    const wanted: NewPartition[] = []
+    for (const name of topics) {
+      const topic = image.topicByName(name)
+      for (const { index, replicas, directories: ids } of topic?.partitions ?? []) {
+        if (isOpen(name, index)) continue
+        const home = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])
+        if (home !== undefined) wanted.push({ home, topic: name, partition: index, topicId: topic?.id ?? '' })
+      }
+    }
+    return wanted.length === 0 ? null : this.#createAll(wanted)
+  }
+
+  async #createAll(wanted: readonly NewPartition[]): Promise<void> {
+    for (const home of new Set(wanted.map(each => each.home))) {
+      const here = wanted.filter(each => each.home === home)
+      const created: string[] = []
+      try {
+        home.forgetCheckpoints(here)
+        await this.#createIn(here, created)
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        for (const path of created) this.#drop(path)
+      }
+    }
+  }
+
+  async #createIn(wanted: readonly NewPartition[], created: string[]): Promise<void> {
+    const { disk, clock } = this.#options
+    await inStep(
+      clock,
+      wanted.map(each => this.#create(each, created))
+    )
+    const [first] = wanted
+    if (created.length > 0 && first !== undefined) await syncedDirectory(disk, first.home.path)
+  }
+
+  /** Adds the partition's path to `created`, unless it exists already or cannot be created. */
+  *#create({ home, topic, partition, topicId }: NewPartition, created: string[]): DiskWork {
+    const { disk } = this.#options
+    const path = home.partitionPath(topic, partition)
+    if (disk.exists(path)) return
+    const hidden = hiddenPath(path, topicId)
+    try {
+      if (disk.exists(hidden)) disk.removeDirectory(hidden)
+      yield* beginLog(disk, hidden, topicIdFile(topicId))
+      disk.rename(hidden, path)
+      created.push(path)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      this.#drop(hidden)
+    }
+  }
+
+  #drop(path: string): void {
+    try {
+      this.#options.disk.removeDirectory(path)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+    }
+  }
+}

@@ -1,0 +1,258 @@
+// Moves replicas between this broker's log directories while they serve clients (AlterReplicaLogDirs).
+import { type Clock, type Disk, DiskError, parentOf, syncedDirectory, type Timer } from '@streambus/base'
+import { isUnreadable, LogCopy, type LogDirectory } from '@streambus/storage-log'
+import type { DirectoryAssignment } from '../metadata/directory-assignment.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { DirectoryState } from './log-dirs/directory-state.ts'
+import { refusalLimit } from './log-dirs/space-watch.ts'
+import { findMarkers, markerPath, setAside } from './partition-files.ts'
+import type { Replica } from './replica.ts'
+import type { PartitionSet } from './replica-manager.ts'
+import type { DirectorySwitch } from './switch-directory.ts'
+
+/** The switch blocks the event loop while it copies and fsyncs the rest, which is at most this much. */
+const SWITCH_BYTES_MAX = 4 * 1024 * 1024
+/** Bounds the dirty pages that a producer's fsync on the target disk may have to wait for. */
+const SYNC_BYTES = 8 * 1024 * 1024
+const RETRY_MS = 1_000
+
+export type MoveRefusal = 'UNKNOWN_TOPIC_OR_PARTITION' | 'REPLICA_NOT_AVAILABLE' | 'KAFKA_STORAGE_ERROR'
+
+export interface ReplicaMoverOptions {
+  readonly clock: Clock
+  readonly disk: Disk
+  readonly nodeId: number
+  readonly image: MetadataImage
+  readonly partitions: PartitionSet
+  readonly directories: readonly LogDirectory[]
+  readonly idOf: (directory: LogDirectory) => string
+  readonly stateOf: (directory: LogDirectory) => DirectoryState
+  /** Asks the controller to record the assignment. Never rejects. */
+  readonly assign: (assignment: DirectoryAssignment) => Promise<unknown>
+  readonly bytesPerSecond: () => number
+  /** `log.dir.free.refuse.bytes`. */
+  readonly refuseBytes: () => number
+  /** `error` null: the replica is in `target` now. */
+  readonly onEnded: (replica: Replica, target: LogDirectory, error: Error | null) => void
+  readonly onFatal: (error: DiskError) => void
+}
+
+/**
+ * One replica is copied at a time, into a `-future` directory, which also makes the next start resume the move. A
+ * `-moved` directory stays in the old place until the metadata has the new one, so the replica never looks new there.
+ */
+export class ReplicaMover {
+  readonly #options: ReplicaMoverOptions
+  /** The pending moves, by topic id and partition. */
+  readonly #moves = new Map<string, DirectorySwitch>()
+  /** The directories with changes that `sync` has not fsynced. */
+  readonly #changed = new Set<string>()
+  #queue: Promise<void> = Promise.resolve()
+  #timer: Timer | null = null
+  #isStopped = false
+
+  constructor(options: ReplicaMoverOptions) {
+    this.#options = options
+  }
+
+  /** Resumes the moves that a restart has interrupted. Called once, when the partitions are open. */
+  start(): void {
+    const { disk, image, partitions, directories } = this.#options
+    for (const directory of directories) {
+      for (const { path, kind, topicId, index } of findMarkers(disk, directory.path)) {
+        const topic = image.topicById(topicId)?.name ?? ''
+        const replica = partitions.find(topic, index)
+        if (kind === 'future') {
+          this.move(topic, index, directory)
+          if (this.#moves.get(keyOf({ topicId, index }))?.target !== directory) this.#discard(path, topicId)
+        } else if (replica !== undefined) this.#enqueue(() => this.#removeMarker(replica, path))
+        else if (!partitions.isOffline(topic, index)) this.#discard(path, topicId)
+      }
+    }
+  }
+
+  /** The next start resumes the pending moves. */
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+  }
+
+  /** Starts a move, which replaces a pending one. A move to the replica's own directory only cancels. */
+  move(topic: string, index: number, target: LogDirectory): MoveRefusal | null {
+    const { disk, image, partitions } = this.#options
+    const replica = partitions.find(topic, index)
+    const source = replica && partitions.homeOf(replica)
+    if (replica === undefined || source === undefined || this.#isStopped) {
+      if (partitions.isOffline(topic, index)) return 'KAFKA_STORAGE_ERROR'
+      return image.topicByName(topic)?.partitions[index] ? 'REPLICA_NOT_AVAILABLE' : 'UNKNOWN_TOPIC_OR_PARTITION'
+    }
+    const pending = this.#moves.get(keyOf(replica))
+    if (pending?.replica === replica && pending.target === target) return null
+    if (pending !== undefined) this.#drop(pending)
+    if (target === source) return null
+    try {
+      const path = markerPath(target.partitionPath(topic, index), replica.topicId, 'future')
+      this.#check(replica, target, this.#bytesNeeded(replica, path))
+      disk.makeDirectory(path)
+      const move = { replica, source, target, copy: new LogCopy(disk, replica.log, path) }
+      this.#changed.add(target.path)
+      this.#moves.set(keyOf(replica), move)
+      this.#enqueue(() => this.#run(move))
+      return null
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      this.#options.onEnded(replica, target, error)
+      return 'KAFKA_STORAGE_ERROR'
+    }
+  }
+
+  /** Resolves when the moves and cancellations so far survive a power loss. A failed fsync is fatal. */
+  async sync(): Promise<void> {
+    const paths = [...this.#changed]
+    this.#changed.clear()
+    await Promise.all(paths.map(path => syncedDirectory(this.#options.disk, path))).catch(this.#options.onFatal)
+  }
+
+  /** The unfinished copies in `directory`. */
+  futuresIn(directory: LogDirectory): DirectorySwitch[] {
+    return [...this.#moves.values()].filter(({ replica, target }) => target === directory && !replica.isGone)
+  }
+
+  #enqueue(step: () => Promise<void>): void {
+    this.#queue = this.#queue.then(step)
+  }
+
+  async #run(move: DirectorySwitch): Promise<void> {
+    const { replica, source, target } = move
+    const marker = markerPath(source.partitionPath(replica.topic, replica.index), replica.topicId, 'moved')
+    let failure: Error | null = null
+    try {
+      // After a crash during the switch, the metadata decides between the two copies.
+      await this.#recordDirectory(replica)
+      // Earlier moves may have taken the space, and a copy that fills the target stops its producers.
+      if (this.#isWanted(move)) this.#check(replica, target, this.#bytesNeeded(replica, move.copy.directory))
+      while (this.#isWanted(move) && !(await this.#catchUp(move)));
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      failure = error
+    }
+    if (!this.#isWanted(move)) return this.#drop(move)
+    failure ??= this.#switch(move)
+    if (this.#isStopped) return
+    this.#drop(move)
+    this.#options.onEnded(replica, target, failure)
+    await this.#removeMarker(replica, marker)
+  }
+
+  /** One pass over the log. True: the copy is close enough for the switch. */
+  async #catchUp(move: DirectorySwitch): Promise<boolean> {
+    const { replica, source, target, copy } = move
+    const { bytesPerSecond, stateOf } = this.#options
+    const isStalled = (): boolean => stateOf(source).isStalled || stateOf(target).isStalled
+    let unsyncedBytes = 0
+    for (const bytes of isStalled() ? [] : copy.pass(() => Math.ceil(bytesPerSecond() / 10))) {
+      unsyncedBytes += bytes
+      if (unsyncedBytes >= SYNC_BYTES) await copy.sync()
+      unsyncedBytes %= SYNC_BYTES
+      await this.#pause(Math.floor((bytes * 1000) / bytesPerSecond()))
+      if (!this.#isWanted(move) || isStalled()) break
+      this.#check(replica, target, 0)
+    }
+    if (this.#isWanted(move)) await copy.sync()
+    if (!isStalled()) return replica.log.sizeBytes - copy.progress.sizeBytes <= SWITCH_BYTES_MAX
+    await this.#pause(RETRY_MS)
+    return false
+  }
+
+  #switch(move: DirectorySwitch): Error | null {
+    try {
+      this.#check(move.replica, move.target, 0)
+    } catch (error) {
+      return error as DiskError
+    }
+    try {
+      return this.#options.partitions.switchDirectory(move)
+    } catch (cause) {
+      if (!isUnreadable(cause)) throw cause
+      this.stop()
+      const { path } = move.source
+      const message = `moving a replica out of ${path} failed: ${cause.message}`
+      this.#options.onFatal(new DiskError({ code: 'EIO', operation: 'move', path, cause, message }))
+      return cause
+    }
+  }
+
+  /** What a copy may take before the directory rejects producers. */
+  #usableBytes({ path }: LogDirectory): number {
+    const space = this.#options.disk.space(path)
+    return space.availableBytes - refusalLimit(space, this.#options.refuseBytes())
+  }
+
+  /** The files of an interrupted copy in `path` are deleted before the new one begins. */
+  #bytesNeeded({ log }: Replica, path: string): number {
+    const { disk } = this.#options
+    const files = disk.exists(path) ? disk.list(path) : []
+    return files.reduce((bytes, { name }) => bytes - (disk.sizeOf(`${path}/${name}`) ?? 0), log.sizeBytes)
+  }
+
+  /** Throws DiskError if the move cannot succeed. */
+  #check(replica: Replica, target: LogDirectory, neededBytes: number): void {
+    const { stateOf } = this.#options
+    const refuse = (code: string, message: string): never => {
+      throw new DiskError({ code, operation: 'move', path: target.path, message })
+    }
+    if (replica.isDamaged || replica.log.isFailed) refuse('EIO', 'the log is corrupt: move it once it is repaired')
+    const isTooSmall = neededBytes > 0 && this.#usableBytes(target) < neededBytes
+    if (isTooSmall || stateOf(target).isOutOfSpace) refuse('ENOSPC', `${target.path} has too little free space`)
+  }
+
+  #isWanted(move: DirectorySwitch): boolean {
+    return !this.#isStopped && !move.replica.isGone && this.#moves.get(keyOf(move.replica)) === move
+  }
+
+  #drop(move: DirectorySwitch): void {
+    if (this.#isStopped || this.#moves.get(keyOf(move.replica)) !== move) return
+    this.#moves.delete(keyOf(move.replica))
+    this.#discard(move.copy.directory, move.replica.topicId)
+  }
+
+  async #removeMarker(replica: Replica, path: string): Promise<void> {
+    await this.#recordDirectory(replica)
+    if (!this.#isStopped) this.#discard(path, replica.topicId)
+  }
+
+  /** Resolves when the metadata has the replica's directory, or that no longer matters. */
+  async #recordDirectory(replica: Replica): Promise<void> {
+    const { nodeId, image, partitions, idOf, assign } = this.#options
+    const { topicId, index } = replica
+    for (let attempt = 0; !this.#isStopped; attempt++) {
+      const home = partitions.homeOf(replica)
+      const partition = image.topicById(topicId)?.partitions[index]
+      if (home === undefined || partition?.directories?.[partition.replicas.indexOf(nodeId)] === idOf(home)) return
+      await (attempt % 2 === 0 ? assign({ topicId, index, directoryId: idOf(home) }) : this.#pause(RETRY_MS))
+    }
+  }
+
+  /** What cannot be renamed now is found again by the next start. */
+  #discard(path: string, topicId: string): void {
+    const { disk, partitions } = this.#options
+    try {
+      if (!disk.exists(path)) return
+      partitions.deleteLater(setAside(disk, path, topicId, 'deleted'), topicId)
+      this.#changed.add(parentOf(path))
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+    }
+  }
+
+  /** Never resolves after `stop`. At most a second, so that a cancellation or a new rate takes effect soon. */
+  #pause(ms: number): Promise<void> {
+    return new Promise(resolve => {
+      if (!this.#isStopped) this.#timer = this.#options.clock.after(Math.min(ms, RETRY_MS), resolve)
+    })
+  }
+}
+
+function keyOf({ topicId, index }: Pick<Replica, 'topicId' | 'index'>): string {
+  return `${topicId}/${index}`
+}

@@ -1,0 +1,594 @@
+// One partition's log on this broker, with its settings and high watermark, as leader or follower.
+
+import { type Clock, type Disk, type DiskWork, mark } from '@streambus/base'
+import {
+  HEADER_BYTES,
+  readBaseOffset,
+  readLastOffset,
+  readProducerId,
+  readRecordCount
+} from '@streambus/protocol/records'
+import {
+  type CheckpointedLog,
+  type EpochEnd,
+  findUnread,
+  isUnreadable,
+  type Log,
+  LogCorrupt,
+  type LostRange,
+  type ReadOptions,
+  type ReadResult,
+  type RecordCount,
+  RecordCounts,
+  type RetentionLimits,
+  type SearchedLog,
+  type Unread
+} from '@streambus/storage-log'
+import type { TopicSettings } from '../config/topic.ts'
+import type { PartitionImage } from '../metadata/image.ts'
+import type { RemoteLog } from '../metadata/remote-table.ts'
+import type { Standing } from './corruption.ts'
+import { DiscardedRecords } from './discarded-records.ts'
+import type { DirectoryState } from './log-dirs/directory-state.ts'
+import { gapEnd } from './log-gaps.ts'
+import type { TopicProbe } from './partition-probe.ts'
+import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
+import { Watermark } from './watermark.ts'
+
+export interface ReplicaOptions {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  readonly log: Log
+  readonly settings: TopicSettings
+  readonly clock: Clock
+  readonly probe: TopicProbe
+  /** The state of its log directory. */
+  readonly directory: DirectoryState
+  /** The initial high watermark. Default: the log end, which is correct for a sole replica. */
+  readonly committedOffset?: number
+  /** Retention may have new segments to delete. Default: the next retention check finds them. */
+  readonly onDeletable?: () => void
+  /** Called each time that corruption is found. Default: it is not repaired. */
+  readonly onDamaged?: () => void
+  /** Default: reads of remote segments fail. */
+  readonly tier?: RemoteTier | undefined
+  /** The log's disk. Default: records that an unclean election gives up are not saved. */
+  readonly disk?: Disk
+}
+
+/** The last resort for unreadable records, for error messages. */
+export function deletionRemedy(offset: number): string {
+  return `accept the loss by deleting the records before offset ${offset}, which includes all intact earlier ones, local and remote`
+}
+
+/** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
+export type Isolation = 'uncommitted' | 'committed'
+
+/** What a cut of the continuous backup still needs of a leader's log. Each offset becomes Infinity when it expires. */
+export interface ReplicaPin {
+  /** Retention keeps the records from here on. */
+  readonly keptOffset: number
+  /** Compaction keeps the tombstones and markers from here on. */
+  readonly purgeLimit: number
+  /** The values at the time of the cut. Compaction must not replace a record with one that is not in the cut. */
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+}
+
+/** Lives as long as this broker has the partition open. A Leadership on top of it serves the clients. */
+export class Replica {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  /** Replaced by `continueIn`, like `directory`: do not keep either across turns of the event loop. */
+  log: Log
+  directory: DirectoryState
+  readonly clock: Clock
+  readonly probe: TopicProbe
+  readonly watermark: Watermark
+  /** Reads the remote segments; see across-tiers.ts. */
+  readonly tier: RemoteTier
+  /** The wall time of the last produced batch since startup; 0: none. */
+  lastAppendMs = 0
+  /** The end of the last produced batch since startup; 0: none. Only markers follow it. */
+  dataEndOffset = 0
+  /** The log start before the latest DeleteRecords, and the monotonic time of that request. */
+  lastDeletion: { readonly startOffset: number; readonly atMs: number } | null = null
+  /** The topic was deleted, or the partition was reassigned to other brokers. */
+  isGone = false
+  /** No other broker has a replica. */
+  isAlone = true
+  isLeader = true
+  isInIsr = true
+  /** In the ELR, and its broker has restarted without proof that its disk is unchanged. */
+  isUnverified = false
+  /** A reassignment is adding this replica. */
+  isMoving = false
+  /** Another replica is in the ISR, so a corrupt log can resync from it. */
+  isBackedUp = false
+  /** This process has had the replica in the ISR, so the log has every record that it has confirmed. */
+  wasInIsr = false
+  /** The last corruption that was found; see `isDamaged`. */
+  damage: Error | null = null
+  standing: Standing = 'silent'
+  /** The epoch of the last unclean election; −1: none. See PartitionImage. */
+  uncleanEpoch = -1
+  /** The committed segments in the object store; null: the partition was never tiered. */
+  remote: RemoteLog | null = null
+  /** Every replica that is not long gone has the committed records below. The leader computes it; 0: not known. */
+  replicatedOffset = 0
+  pin: ReplicaPin | null = null
+  /** Lets a compaction round notice that the log was truncated, reset or moved. */
+  truncationCount = 0
+  /** For the Leadership or Following: the log's durable end has moved. */
+  onDurable: (() => void) | null = null
+  /** For a FollowerReader: the high watermark or the log start has moved. */
+  onCommitted: (() => void) | null = null
+  /** For the Leadership: the log start has moved. */
+  onLogStart: (() => void) | null = null
+  readonly #disk: Disk | null
+  readonly #onDeletable: () => void
+  readonly #onDamaged: () => void
+  /** The corruption is gone once the log start reaches this offset. */
+  #damagedUntil = -1
+  /** The lost ranges that begin here or later are on no other replica either. */
+  #abandonedFrom = Number.POSITIVE_INFINITY
+  #settings: TopicSettings
+  #sawTransactions = false
+  /** The next `retain` follows a change of the remote log. If it rolled, each upload would cause another one. */
+  #isRollPostponed = false
+  /** Null until the first count. */
+  #counts: RecordCounts | null = null
+  #countsWithAborted: RecordCounts | null = null
+
+  constructor(options: ReplicaOptions) {
+    this.topic = options.topic
+    this.topicId = options.topicId
+    this.index = options.index
+    this.log = options.log
+    this.clock = options.clock
+    this.probe = options.probe
+    this.tier = options.tier ?? NO_REMOTE_TIER
+    this.directory = options.directory
+    this.#settings = options.settings
+    this.#disk = options.disk ?? null
+    this.#onDeletable = options.onDeletable ?? (() => {})
+    this.#onDamaged = options.onDamaged ?? (() => {})
+    this.watermark = watermarkOf(options)
+    options.log.onDurable(() => this.onDurable?.())
+  }
+
+  get settings(): TopicSettings {
+    return this.#settings
+  }
+
+  /** The replica's row in the checkpoints of its log directory. */
+  get checkpoint(): CheckpointedLog {
+    const { topic, index: partition, log, isAlone, highWatermark } = this
+    const { recoveryPoint, logStartOffset } = log
+    return { topic, partition, recoveryPoint, logStartOffset, ...(isAlone ? null : { highWatermark }) }
+  }
+
+  /** Switches to the reopened log after a move. Roles, the high watermark and waiting requests are not affected. */
+  continueIn(log: Log, directory: DirectoryState): void {
+    mark('a replica moves to another log directory')
+    const { logStartOffset } = this.log
+    this.log = log
+    this.directory = directory
+    this.truncationCount++
+    this.#counts = null
+    this.#countsWithAborted = null
+    log.onDurable(() => this.onDurable?.())
+    if (!this.isAlone) this.watchDamage()
+    // A DeleteRecords request had already stored its log start.
+    if (log.logStartOffset > logStartOffset) this.#recordsDeleted()
+    // Closing the old log has fsynced it.
+    this.onDurable?.()
+  }
+
+  get highWatermark(): number {
+    return this.watermark.highWatermark
+  }
+
+  get lastStableOffset(): number {
+    return this.watermark.lastStableOffset(this.log.firstUndecidedOffset)
+  }
+
+  /** Compaction keeps the tombstones and transaction markers from here on: another replica may not have them yet. */
+  get purgeLimit(): number {
+    const limit = this.isAlone ? Number.POSITIVE_INFINITY : this.replicatedOffset
+    return Math.min(limit, this.pin?.purgeLimit ?? limit)
+  }
+
+  /**
+   * Tombstones and markers below may be missing from this log, so a follower that is further behind cannot continue
+   * from it. Only committed records are ever purged, which bounds it when its file is corrupt. Throws DiskError.
+   */
+  get purgedOffset(): number {
+    return this.log.purgedOffset ?? this.highWatermark
+  }
+
+  /** The log is an unfinished copy of a compacted one. Also true while the purged offset cannot be read. */
+  get isBelowPurgedOffset(): boolean {
+    return whereReadable(() => this.log.logEndOffset < this.purgedOffset) ?? true
+  }
+
+  /**
+   * Whether compacted segments that lack the tombstones and markers below `offset` may replace the old ones; a new
+   * replica can lower the limit during a round. Throws DiskError.
+   */
+  admitPurge(offset: number): boolean {
+    if (offset > this.purgeLimit) return false
+    if (offset > 0) this.log.setPurgedOffset(Math.max(offset, this.purgedOffset))
+    return true
+  }
+
+  /** For a new leader: after an unclean election, an unfinished copy may have inherited a higher offset. */
+  limitPurgedOffset(offset: number): void {
+    whereReadable(() => this.log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
+  }
+
+  /**
+   * Where `epoch` ends. A replica that copied a compaction gap starts the next epoch where the gap begins, and a
+   * consumer whose position is inside the gap must not take that for a truncation.
+   */
+  epochEndForConsumers(epoch: number): EpochEnd {
+    const end = this.log.endOffsetForEpoch(epoch)
+    if (end.endOffset < 0) return end
+    return { epoch: end.epoch, endOffset: whereReadable(() => gapEnd(this.log, end.endOffset)) ?? end.endOffset }
+  }
+
+  /** The retained part of the log is corrupt or distrusted. */
+  get isDamaged(): boolean {
+    return this.log.logStartOffset < this.#damagedUntil
+  }
+
+  get isCorrupt(): boolean {
+    return this.isDamaged && this.damage !== null
+  }
+
+  /** A withdrawal is final, even if retention deletes the corrupt records afterwards. */
+  get needsResync(): boolean {
+    return this.isDamaged || (this.standing !== 'silent' && this.standing !== 'counted')
+  }
+
+  /** Applies the partition's metadata to this replica on broker `nodeId`. */
+  updateRoles(roles: PartitionImage, nodeId: number): void {
+    this.isAlone = roles.replicas.length === 1
+    this.isLeader = roles.leader === nodeId
+    this.isMoving = roles.adding?.includes(nodeId) === true
+    this.isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
+    this.uncleanEpoch = roles.uncleanEpoch ?? -1
+    this.isInIsr = roles.isr.includes(nodeId)
+    this.isUnverified = roles.unverified?.includes(nodeId) === true
+    this.wasInIsr ||= this.isInIsr
+    if (this.isAlone) return
+    this.watchDamage()
+    const lost = this.log.lostRanges.at(-1)
+    if (lost === undefined || this.isDamaged) return
+    const error = new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`)
+    // When the first segment is lost, the log start has already passed the range.
+    this.damaged(error, Math.max(lost.untilOffset, this.log.logStartOffset + 1))
+  }
+
+  /**
+   * From now on, records that were on the disk before the start are checked when they are first read. A corrupt batch
+   * is withheld while any other replica is assigned: one that is down or outside the ISR may still have it.
+   */
+  watchDamage(): void {
+    this.log.watchDamage((error, endOffset) => {
+      this.damaged(error, endOffset)
+      return !this.isAlone
+    })
+  }
+
+  /** Records corruption below `endOffset`. */
+  damaged(error: Error, endOffset: number): void {
+    this.damage = error
+    this.distrust(endOffset)
+  }
+
+  /** Has the log resynced like one that is corrupt below `endOffset`, but does not report a fault of the disk. */
+  distrust(endOffset: number): void {
+    this.#damagedUntil = Math.max(this.#damagedUntil, endOffset)
+    this.#onDamaged()
+  }
+
+  /**
+   * No other replica's log goes beyond `endOffset`, so nothing can repair the lost ranges from there on, and reads skip
+   * them. The replica stays damaged, and resyncs once a follower has copied what is left.
+   */
+  abandonLostRanges(endOffset: number): void {
+    this.#abandonedFrom = Math.min(this.#abandonedFrom, endOffset)
+  }
+
+  /** The lost ranges that another replica may have. */
+  get #repairableRanges(): readonly LostRange[] {
+    const { lostRanges } = this.log
+    if (lostRanges.length === 0) return lostRanges
+    return this.isAlone ? [] : lostRanges.filter(({ fromOffset }) => fromOffset < this.#abandonedFrom)
+  }
+
+  /**
+   * Reads as `Log.read` does, but never skips a lost range that another replica may have, because a reader would take
+   * it for a compaction gap: it stops before the range, and throws LogCorrupt there.
+   */
+  read(options: ReadOptions): ReadResult {
+    const { log } = this
+    const { fromOffset, untilOffset } = options
+    const lost = this.#repairableRanges.find(range => range.untilOffset > fromOffset)
+    if (lost === undefined || lost.fromOffset >= untilOffset || fromOffset < this.sharedLogStart)
+      return log.read(options)
+    if (fromOffset < lost.fromOffset && gapEnd(log, fromOffset) < lost.fromOffset) {
+      return log.read({ ...options, untilOffset: lost.fromOffset })
+    }
+    mark('a read stops at a lost range')
+    throw new LogCorrupt({
+      path: log.directory,
+      position: 0,
+      reason: `offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`,
+      quarantined: null,
+      way: `Restart another replica, or ${deletionRemedy(lost.untilOffset + 1)}`
+    })
+  }
+
+  /** The log start that others see. A lost first segment raises the log's own, but other replicas have its records. */
+  get sharedLogStart(): number {
+    const { logStartOffset } = this.log
+    return Math.min(logStartOffset, this.#repairableRanges[0]?.fromOffset ?? logStartOffset)
+  }
+
+  /** The log start that clients see. A gap between the tiers does not hide the remote segments. */
+  get clientLogStart(): number {
+    const { remote, sharedLogStart } = this
+    if (remote === null || (remote.segments.length === 0 && remote.endOffset < sharedLogStart)) return sharedLogStart
+    return Math.min(remote.startOffset, Math.max(this.highWatermark, sharedLogStart))
+  }
+
+  /** The offsets directly after the remote segments that are in neither tier. Only a leader's result is reliable. */
+  get remoteGap(): LostRange | null {
+    const { remote, log, sharedLogStart } = this
+    if (remote === null || remote.segments.length === 0) return null
+    const fromOffset = remote.endOffset
+    if (fromOffset < sharedLogStart) return { fromOffset, untilOffset: sharedLogStart }
+    const lost = log.lostRanges.find(range => range.fromOffset <= fromOffset && fromOffset < range.untilOffset)
+    if (lost === undefined || this.#repairableRanges.includes(lost)) return null
+    // The offsets of a lost tail are reused.
+    const untilOffset = Math.min(
+      whereReadable(() => gapEnd(log, fromOffset)) ?? 0,
+      lost.untilOffset,
+      this.highWatermark
+    )
+    return fromOffset < untilOffset ? { fromOffset, untilOffset } : null
+  }
+
+  updateRemote(remote: RemoteLog | null): void {
+    if (remote === this.remote) return
+    const { clientLogStart } = this
+    this.remote = remote
+    this.#isRollPostponed = true
+    if (this.clientLogStart !== clientLogStart) this.#logStartMoved()
+    this.#onDeletable()
+  }
+
+  /** The offset at which a consumer's read ends. */
+  endFor(isolation: Isolation): number {
+    return isolation === 'committed' ? this.lastStableOffset : this.highWatermark
+  }
+
+  updateSettings(settings: TopicSettings): void {
+    const isShorter = keepsLess(localRetention(settings), localRetention(this.#settings))
+    this.#settings = settings
+    this.log.updateConfig(settings.log)
+    if (!isShorter) return
+    this.#isRollPostponed = false
+    this.#onDeletable()
+  }
+
+  /** Appends what the leader of `leaderEpoch` has sent. Throws AppendRefused; see Log. */
+  appendFollowed(batches: Buffer, leaderEpoch: number): void {
+    this.#beginBelow(batches)
+    this.log.appendFollowed(batches, leaderEpoch, (firstOffset, markerOffset) => {
+      if (firstOffset >= 0) this.watermark.ending(firstOffset, markerOffset)
+    })
+  }
+
+  /**
+   * True when this log ended with a gap inside the leader's first batch and was truncated to make room for all of it.
+   * The log itself trims a filler of the leader, and an empty log is reset.
+   */
+  truncateInsideBatch(records: Buffer): boolean {
+    const { log } = this
+    const { logEndOffset } = log
+    if (records.length < HEADER_BYTES || log.sizeBytes === 0) return false
+    const baseOffset = readBaseOffset(records, 0)
+    const isInside = baseOffset < logEndOffset && logEndOffset <= readLastOffset(records, 0)
+    const isFiller = readRecordCount(records, 0) === 0 && readProducerId(records, 0) < 0
+    if (!isInside || isFiller || gapEnd(log, baseOffset) < logEndOffset) return false
+    this.truncateTo(baseOffset)
+    return true
+  }
+
+  /** The leader's log may start inside a batch. The whole batch is appended, and the log start is moved afterwards. */
+  #beginBelow(batches: Buffer): void {
+    const { sizeBytes, logStartOffset, logEndOffset } = this.log
+    const isNew = sizeBytes === 0 && logStartOffset === logEndOffset
+    if (!isNew || batches.length < HEADER_BYTES || readLastOffset(batches, 0) < logEndOffset) return
+    const baseOffset = readBaseOffset(batches, 0)
+    if (baseOffset < logEndOffset) this.restartAt(baseOffset)
+  }
+
+  /** Adopts the leader's high watermark, up to the local log end. */
+  commitFollowed(offset: number): void {
+    const { logEndOffset } = this.log
+    if (this.watermark.advance(Math.min(offset, logEndOffset), logEndOffset)) this.onCommitted?.()
+  }
+
+  /** A place for a copy of the records from `offset` on; null if this replica has none. */
+  discardFrom(offset: number): DiscardedRecords | null {
+    return this.#disk === null ? null : new DiscardedRecords(this.#disk, this, offset)
+  }
+
+  /** Truncates the log. Durable when it returns. Throws DiskError. */
+  truncateTo(offset: number): void {
+    this.truncationCount++
+    this.log.truncateTo(offset)
+    this.watermark.truncated(this.log.logEndOffset)
+  }
+
+  /** Drops all records and continues at `offset`. Durable when it returns. Throws DiskError. */
+  restartAt(offset: number): void {
+    this.truncationCount++
+    this.log.restartAt(offset)
+    this.watermark.truncated(offset)
+    this.watermark.advance(offset, offset)
+    this.#logStartMoved()
+  }
+
+  #logStartMoved(): void {
+    this.onLogStart?.()
+    this.onCommitted?.()
+  }
+
+  /** Does the disk work of `moveLogStart(offset)` in advance, off the event loop. */
+  *prepareLogStart(offset: number): DiskWork {
+    if (!this.directory.isStalled) yield* this.log.prepareDeletion(offset)
+  }
+
+  /** Throws DiskError, also while the disk is stalled, because the new start must be fsynced. */
+  moveLogStart(offset: number): void {
+    if (offset <= this.log.logStartOffset) return
+    this.directory.checkSyncs()
+    this.lastDeletion = { startOffset: this.log.logStartOffset, atMs: this.clock.monotonicMs() }
+    this.log.deleteRecordsBefore(offset)
+    this.#recordsDeleted()
+  }
+
+  #recordsDeleted(): void {
+    this.#logStartMoved()
+    // A replica that forgot the deletion could still be elected, and would serve the records again.
+    if (!this.isAlone) this.log.copyLogStart()
+    this.#onDeletable()
+  }
+
+  /**
+   * Deletes expired segments, one per step, and rolls the active one if it is due. Stops on a stalled disk. `nowMs` is
+   * the retention clock's time. Throws DiskError.
+   */
+  *retain(nowMs: number): Generator<void, void> {
+    if (this.remote !== null) yield* this.#followRemoteStart(this.remote)
+    while (!this.directory.isStalled && this.#retainStep(nowMs)) yield
+    if (this.directory.isStalled) return
+    if (!this.#isRollPostponed) this.#rollIfDue(nowMs)
+    this.#isRollPostponed = false
+    this.log.expireProducers(nowMs)
+  }
+
+  #rollIfDue(nowMs: number): void {
+    const { tiering } = this.#settings
+    if (tiering !== null) whereReadable(() => this.log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
+    this.log.maybeRoll(nowMs)
+  }
+
+  *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {
+    const keptOffset = this.pin?.keptOffset ?? Number.POSITIVE_INFINITY
+    const offset = Math.min(startOffset, this.highWatermark, this.log.durableEndOffset, keptOffset)
+    if (this.isGone || this.directory.isStalled || offset <= this.log.logStartOffset) return
+    this.log.deleteRecordsBefore(offset)
+    this.#logStartMoved()
+    yield
+  }
+
+  /** Local retention waits for the upload, and leaves no hole after remote segments. */
+  get #deletableEnd(): number {
+    const { remote, highWatermark } = this
+    if (this.#settings.tiering === null && (remote === null || remote.segments.length === 0)) return highWatermark
+    return remote === null ? 0 : Math.min(highWatermark, remote.endOffset)
+  }
+
+  /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
+  #retainStep(nowMs: number): boolean {
+    const { logStartOffset } = this.log
+    try {
+      const deletableEnd = Math.min(this.#deletableEnd, this.pin?.keptOffset ?? Number.POSITIVE_INFINITY)
+      return this.log.retainStep(nowMs, deletableEnd, localRetention(this.#settings))
+    } catch (error) {
+      if (!(error instanceof LogCorrupt)) throw error
+      if (!this.isAlone) this.damaged(error, this.log.logEndOffset)
+      return false
+    } finally {
+      if (this.log.logStartOffset !== logStartOffset) this.#logStartMoved()
+    }
+  }
+
+  /**
+   * The first record in [fromOffset, high watermark) that a consumer would receive; `earlier` if that is still valid.
+   * Null if the records cannot be read now. `withAborted`: the consumer is read_uncommitted.
+   */
+  findUnread(fromOffset: number, earlier: Unread | null, withAborted = false): Unread | null {
+    const { highWatermark: untilOffset, lastStableOffset } = this
+    const log = withAborted ? withoutAborts(this.log) : this.log
+    const found = whereReadable(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
+    this.#sawTransactions ||= found?.sawTransactions === true
+    return found
+  }
+
+  /** False: as far as is known, every offset is a record, so nothing needs counting. */
+  get hasTransactions(): boolean {
+    this.#sawTransactions ||= this.log.hasTransactions
+    return this.#sawTransactions
+  }
+
+  /**
+   * Takes one step of counting the records in [fromOffset, untilOffset) that a consumer would receive. `untilOffset` is
+   * a current or earlier high watermark. Null if they cannot be read now.
+   */
+  countRecords(fromOffset: number, untilOffset: number, withAborted = false): RecordCount | null {
+    const lastStableOffset = Math.min(this.lastStableOffset, untilOffset)
+    const counts = withAborted
+      ? (this.#countsWithAborted ??= new RecordCounts())
+      : (this.#counts ??= new RecordCounts())
+    const log = withAborted ? withoutAborts(this.log) : this.log
+    return whereReadable(() => counts.count(log, { fromOffset, untilOffset, lastStableOffset }))
+  }
+}
+
+/** The log as a read_uncommitted consumer sees it: no transaction is aborted. */
+function withoutAborts(log: Log): SearchedLog {
+  return { logStartOffset: log.logStartOffset, lookUp: find => log.lookUp(find), abortedTransactions: () => [] }
+}
+
+/** Null: corruption or a disk error. */
+function whereReadable<T>(look: () => T): T | null {
+  try {
+    return look()
+  } catch (error) {
+    if (isUnreadable(error)) return null
+    throw error
+  }
+}
+
+/**
+ * Recovery has fsynced the log, so all of a sole replica's log is committed. Otherwise, transactions with markers above
+ * the high watermark count as open until the recovered log is committed, also those that begin above it.
+ */
+function watermarkOf({ log, committedOffset = log.logEndOffset }: ReplicaOptions): Watermark {
+  const { logStartOffset, logEndOffset } = log
+  const highWatermark = Math.min(Math.max(committedOffset, logStartOffset), logEndOffset)
+  const watermark = new Watermark(highWatermark)
+  if (highWatermark === logEndOffset || !log.hasTransactions) return watermark
+  const undecidedOffset = log.undecidedAt(highWatermark)
+  watermark.recovered(undecidedOffset >= 0 ? undecidedOffset : highWatermark, logEndOffset)
+  return watermark
+}
+
+function localRetention({ tiering, log }: TopicSettings): RetentionLimits {
+  return tiering?.local ?? log
+}
+
+/** −1 means no limit. */
+function keepsLess(settings: RetentionLimits, than: RetentionLimits): boolean {
+  const isLess = (limit: number, before: number): boolean => limit >= 0 && (before < 0 || limit < before)
+  return isLess(settings.retentionMs, than.retentionMs) || isLess(settings.retentionBytes, than.retentionBytes)
+}

@@ -1,0 +1,456 @@
+// The leader's side of one follower broker's fetch session.
+import { type ByteSource, type Clock, isFaultAt, mark, type Timer } from '@streambus/base'
+import { afterTurn } from '@streambus/base/scheduling'
+import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
+import { isUnreadable, type ReadResult } from '@streambus/storage-log'
+import type { FollowerContact } from '../isr-tracker.ts'
+import type { Leadership, TailWatcher } from '../leadership.ts'
+import { gapEnd } from '../log-gaps.ts'
+import type { Replica } from '../replica.ts'
+import type { PartitionSet } from '../replica-manager.ts'
+import type { ReplicationProbe } from '../replication-probe.ts'
+import type { FollowedPartition } from './following.ts'
+import { PartitionMap } from './partition-map.ts'
+
+/** A new high watermark alone justifies a response, but not one per batch. */
+const COMMITTED_MS = 10
+const WAIT_MS_MAX = 30_000
+/** A follower sends no request while a response arrives. Its link is assumed to carry at least this. */
+const BYTES_PER_MS_MIN = 16
+const EMPTY = Buffer.alloc(0)
+
+type Response = Input<FetchResponse>
+type PartitionResponse = Response['responses'][number]['partitions'][number]
+
+export interface SessionHost {
+  readonly clock: Clock
+  readonly partitions: Pick<PartitionSet, 'leaderById'>
+  readonly probe: Pick<ReplicationProbe, 'bytesOut' | 'replicated'>
+  /** The leader cannot read the replica's log. */
+  readonly onStorageError: (replica: Replica, error: Error) => void
+}
+
+/** The part of the request context that building a response needs. */
+export interface ResponseContext {
+  /** Connections are numbered in the order in which they were accepted. */
+  readonly session?: { readonly connectionId: number }
+  /** How many bytes of records may be read into memory now. */
+  readonly bytesAtOnce: number
+  /** `run` is called when the response has been written to the socket. */
+  afterWrite(run: () => void): void
+  /** A delayed request resumes. */
+  unpark(): void
+  /** Closes the connection after the response. */
+  endConnection?(detail: string): void
+}
+
+interface Parked {
+  readonly request: FetchRequest
+  readonly context: ResponseContext
+  readonly timer: Timer
+  readonly resolve: (response: Response) => void
+}
+
+/**
+ * Partitions are examined only when they change. After a partition has sent records, it is omitted until the follower
+ * requests the next offset, which confirms that it has fsynced them.
+ */
+export class FollowerSession implements FollowerContact {
+  readonly id: number
+  readonly brokerId: number
+  readonly brokerEpoch: number
+  /** The connection that started the session. */
+  readonly connectionId: number
+  lastContactMs: number
+  /** The session epoch of the next request. */
+  nextEpoch = 1
+  readonly #host: SessionHost
+  readonly #partitions = new PartitionMap<SentPartition>()
+  /** Partitions with something to send, longest waiting first. */
+  readonly #ready = new Set<SentPartition>()
+  #parked: Parked | null = null
+  #isResponding = false
+  /** Partitions whose follower does not know the current high watermark or log start. */
+  readonly #behind = new Set<SentPartition>()
+  #behindTimer: Timer | null = null
+
+  constructor(host: SessionHost, who: Pick<FollowerSession, 'id' | 'brokerId' | 'brokerEpoch' | 'connectionId'>) {
+    this.#host = host
+    this.id = who.id
+    this.brokerId = who.brokerId
+    this.brokerEpoch = who.brokerEpoch
+    this.connectionId = who.connectionId
+    this.lastContactMs = host.clock.monotonicMs()
+  }
+
+  request(request: FetchRequest, context: ResponseContext): Response | Promise<Response> {
+    this.lastContactMs = this.#host.clock.monotonicMs()
+    this.#respondToParked()
+    for (const { topicId, partitions } of request.forgottenTopicsData) {
+      for (const index of partitions) this.#forget(topicId, index)
+    }
+    for (const { topicId, partitions } of request.topics) {
+      for (const requested of partitions) this.#name(topicId, requested)
+    }
+    if (this.#ready.size > 0 || request.maxWaitMs <= 0) return this.#respond(request, context)
+    return new Promise(resolve => {
+      const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
+      const timer = this.#host.clock.after(waitMs, () => this.#respondToParked())
+      this.#parked = { request, context, timer, resolve }
+    })
+  }
+
+  /** The follower has started a new session, or this broker is shutting down. */
+  close(): void {
+    this.#behindTimer?.cancel()
+    for (const partition of this.#partitions.values()) partition.end()
+    this.#ready.clear()
+    this.#respondToParked()
+  }
+
+  /** Responds after this event loop turn, so that all its changes share the response. */
+  ready(partition: SentPartition): void {
+    this.#ready.add(partition)
+    if (this.#parked === null || this.#isResponding) return
+    this.#isResponding = true
+    afterTurn(this.#host.clock, () => {
+      this.#isResponding = false
+      if (this.#ready.size > 0) this.#respondToParked()
+    })
+  }
+
+  /** Sends the new high watermark with the next response, or after COMMITTED_MS. */
+  committed(partition: SentPartition): void {
+    this.#behind.add(partition)
+    this.#behindTimer ??= this.#host.clock.after(COMMITTED_MS, () => {
+      this.#addBehind()
+      if (this.#ready.size > 0) this.#respondToParked()
+    })
+  }
+
+  /** The monotonic time until which the follower's silence says nothing, because it may still be receiving records. */
+  get busyUntilMs(): number {
+    let bytes = 0
+    for (const partition of this.#partitions.values()) bytes += partition.sentBytes
+    return this.lastContactMs + Math.min(bytes / BYTES_PER_MS_MIN, WAIT_MS_MAX)
+  }
+
+  get nowMs(): number {
+    return this.#host.clock.monotonicMs()
+  }
+
+  /** The follower has what was appended at `sinceMs`. */
+  replicated(sinceMs: number): void {
+    this.#host.probe.replicated(this.nowMs - sinceMs)
+  }
+
+  #addBehind(): void {
+    this.#behindTimer?.cancel()
+    this.#behindTimer = null
+    for (const partition of this.#behind) if (partition.hasNews) this.#ready.add(partition)
+    this.#behind.clear()
+  }
+
+  #name(topicId: string, requested: FollowedPartition): void {
+    let partition = this.#partitions.get(topicId, requested.partition)
+    if (partition === undefined) {
+      partition = new SentPartition(this, topicId, requested.partition)
+      this.#partitions.set(topicId, requested.partition, partition)
+    }
+    this.#ready.delete(partition)
+    if (
+      partition.onRequest(
+        requested,
+        this.#host.partitions.leaderById(topicId, requested.partition, requested.currentLeaderEpoch)
+      )
+    ) {
+      this.#ready.add(partition)
+    } else if (partition.hasNews) this.committed(partition)
+  }
+
+  #forget(topicId: string, index: number): void {
+    const partition = this.#partitions.get(topicId, index)
+    if (partition === undefined) return
+    partition.leadership?.inSync?.stuck(this.brokerId)
+    partition.end()
+    this.#ready.delete(partition)
+    this.#partitions.delete(topicId, index)
+  }
+
+  #respondToParked(): void {
+    const parked = this.#parked
+    if (parked === null) return
+    this.#parked = null
+    parked.timer.cancel()
+    parked.context.unpark()
+    parked.resolve(this.#respond(parked.request, parked.context))
+  }
+
+  #respond(request: FetchRequest, context: ResponseContext): Response {
+    this.#addBehind()
+    const reads: ReadResult[] = []
+    const byTopic = new Map<string, PartitionResponse[]>()
+    let leftBytes = request.maxBytes
+    for (const partition of this.#ready) {
+      // The remaining partitions go first in the next response.
+      if (reads.length > 0 && leftBytes <= 0) break
+      const bytesAtOnce = Math.max(0, context.bytesAtOnce - request.maxBytes + leftBytes)
+      const result = this.#read(partition, { bytesMax: leftBytes, minOneBatch: reads.length === 0, bytesAtOnce })
+      if (result === null) continue
+      this.#ready.delete(partition)
+      if (result.read !== null) {
+        reads.push(result.read)
+        leftBytes -= result.read.bytes
+        this.#host.probe.bytesOut(result.read.bytes, partition.leadership?.inSync?.isAdding(this.brokerId) === true)
+      }
+      const responses = byTopic.get(partition.topicId)
+      if (responses === undefined) byTopic.set(partition.topicId, [result.response])
+      else responses.push(result.response)
+    }
+    if (reads.length > 0) context.afterWrite(() => reads.forEach(read => read.release()))
+    const responses = [...byTopic].map(([topicId, partitions]) => ({ topicId, partitions }))
+    return { errorCode: Errors.NONE.code, sessionId: this.id, responses }
+  }
+
+  #read(partition: SentPartition, limits: ReadLimits): PartitionResult | null {
+    try {
+      return partition.read(limits)
+    } catch (error) {
+      const { leadership } = partition
+      if (!isUnreadable(error) || leadership === null) throw error
+      this.#host.onStorageError(leadership.replica, error)
+      return { response: partition.refuse('KAFKA_STORAGE_ERROR'), read: null }
+    }
+  }
+}
+
+interface PartitionResult {
+  readonly response: PartitionResponse
+  readonly read: ReadResult | null
+}
+
+interface ReadLimits {
+  readonly bytesMax: number
+  readonly minOneBatch: boolean
+  readonly bytesAtOnce: number
+}
+
+/** A lost range is no evidence that records were superseded, so a gap ends there. */
+function gapEndBeforeLoss({ log }: Replica, offset: number): number {
+  const lost = log.lostRanges.find(range => range.untilOffset > offset)
+  return Math.min(gapEnd(log, offset), Math.max(offset, lost?.fromOffset ?? log.logEndOffset))
+}
+
+/** Null for most partitions, whose responses then carry nothing extra. Throws DiskError. */
+function purgeStateOf({
+  settings,
+  replicatedOffset,
+  purgedOffset
+}: Replica): Pick<PartitionResponse, 'compaction'> | null {
+  return settings.isCompacted || purgedOffset > 0
+    ? { compaction: { purgeLimit: replicatedOffset, purgedOffset } }
+    : null
+}
+
+/** One partition of a fetch session, with the follower's latest request for it. */
+class SentPartition implements TailWatcher {
+  readonly topicId: string
+  readonly index: number
+  /** Null when `#error` says why. */
+  leadership: Leadership | null = null
+  /** The size of the last response, until the follower requests more. */
+  sentBytes = 0
+  readonly #session: FollowerSession
+  #requested: FollowedPartition | null = null
+  #error: ErrorName = 'NONE'
+  /** The follower has requested this partition and has not received records since. */
+  #isAwaited = false
+  /** The fetch offset of the last response, if that had records; otherwise −1. */
+  #sentOffset = -1
+  #sentHighWatermark = -1
+  #sentLogStart = -1
+  /** When the log grew beyond the follower's offset, and where that batch ended; −1: the follower is caught up. */
+  #grownMs = -1
+  #grownOffset = 0
+
+  constructor(session: FollowerSession, topicId: string, index: number) {
+    this.#session = session
+    this.topicId = topicId
+    this.index = index
+  }
+
+  /** True if there is something to send immediately. */
+  onRequest(requested: FollowedPartition, leader: Leadership | ErrorName): boolean {
+    this.#requested = requested
+    this.#isAwaited = true
+    if (requested.fetchOffset === this.#sentOffset) {
+      mark('a follower does not append what it was sent')
+      // Either its disk fails, or a checksum is wrong.
+      this.leadership?.inSync?.stuck(this.#session.brokerId)
+      this.leadership?.replica.log.distrust()
+    }
+    this.#sentOffset = -1
+    this.sentBytes = 0
+    this.#sentHighWatermark = requested.highWatermark
+    this.#sentLogStart = requested.logStartOffset
+    const leadership = typeof leader === 'string' ? null : leader
+    if (leadership !== this.leadership) {
+      this.end()
+      this.leadership = leadership
+      leadership?.watchTail(this)
+    }
+    this.#error = typeof leader === 'string' ? leader : this.#evaluate(leader, requested)
+    return this.#error !== 'NONE' || this.#hasRecords || this.#divergence() !== null
+  }
+
+  get hasNews(): boolean {
+    if (!this.#isAwaited || this.leadership === null) return false
+    const { highWatermark, sharedLogStart } = this.leadership.replica
+    return highWatermark > this.#sentHighWatermark || sharedLogStart > this.#sentLogStart
+  }
+
+  grown(): void {
+    if (this.#grownMs < 0) {
+      this.#grownMs = this.#session.nowMs
+      this.#grownOffset = this.leadership?.replica.log.logEndOffset ?? 0
+    }
+    if (this.#isAwaited) this.#session.ready(this)
+  }
+
+  committed(): void {
+    if (this.#isAwaited) this.#session.committed(this)
+  }
+
+  review(): void {
+    this.#reviewUnconfirmed()
+    this.#reviewLogStart()
+  }
+
+  /**
+   * A follower whose fsync hangs keeps its session alive with other partitions. It counts as stuck only once a minimum
+   * ISR has confirmed the same records, so that slow disks on all followers do not make writes fail.
+   */
+  #reviewUnconfirmed(): void {
+    if (this.#sentOffset < 0 || this.leadership?.inSync == null) return
+    const { inSync, minInSync, replica } = this.leadership
+    // Until the leader's own fsync completes, a smaller ISR would commit nothing sooner.
+    if (replica.settings.flushPolicy !== 'os' && replica.log.durableEndOffset <= this.#sentOffset) return
+    const ahead = inSync.members.filter(brokerId => inSync.endOf(brokerId) > this.#sentOffset)
+    if (ahead.length + 1 >= minInSync) inSync.stuck(this.#session.brokerId)
+  }
+
+  /** A follower of an older release, or one whose disk was stalled, reports its log start only in a new request. */
+  #reviewLogStart(): void {
+    const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
+    if (!this.#isAwaited || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
+    if (this.#requested === null || this.#requested.logStartOffset >= logStartOffset) return
+    mark('a leader asks a follower for its log start again')
+    this.#error = 'OFFSET_NOT_AVAILABLE'
+    this.#session.ready(this)
+  }
+
+  ended(): void {
+    this.#error = this.leadership?.endedBy ?? 'NOT_LEADER_OR_FOLLOWER'
+    if (this.#isAwaited) this.#session.ready(this)
+  }
+
+  end(): void {
+    this.leadership?.unwatchTail(this)
+    this.leadership = null
+  }
+
+  /** Null: there are records, but no space for them in this response. Rethrows read errors. */
+  read(limits: ReadLimits): PartitionResult | null {
+    const { leadership } = this
+    const requested = this.#requested
+    if (leadership === null || requested === null || this.#error !== 'NONE') {
+      return { response: this.refuse(this.#error), read: null }
+    }
+    const divergingEpoch = this.#divergence()
+    if (divergingEpoch !== null) {
+      const compaction = { divergingGapEnd: gapEndBeforeLoss(leadership.replica, divergingEpoch.endOffset) }
+      this.#isAwaited = false
+      return { response: { ...this.#respond('NONE', EMPTY), divergingEpoch, compaction }, read: null }
+    }
+    const purge = purgeStateOf(leadership.replica)
+    if (!this.#hasRecords) return { response: Object.assign(this.#respond('NONE', EMPTY), purge), read: null }
+    const { replica } = leadership
+    // The records were deleted while they waited for space in a response.
+    if (requested.fetchOffset < replica.sharedLogStart)
+      return { response: this.refuse('OFFSET_OUT_OF_RANGE'), read: null }
+    const read = replica.read({
+      fromOffset: requested.fetchOffset,
+      untilOffset: replica.log.logEndOffset,
+      bytesMax: isFaultAt('a leader sends one batch') ? 1 : Math.min(limits.bytesMax, requested.partitionMaxBytes),
+      minOneBatch: limits.minOneBatch,
+      bytesAtOnce: limits.bytesAtOnce
+    })
+    if (read.buffer === null) return null
+    this.#sentOffset = requested.fetchOffset
+    this.sentBytes = read.bytes
+    this.#isAwaited = false
+    return { response: Object.assign(this.#respond('NONE', read.late ?? read.buffer), purge), read }
+  }
+
+  refuse(error: ErrorName): PartitionResponse {
+    this.#isAwaited = false
+    return this.#respond(error, EMPTY)
+  }
+
+  get #hasRecords(): boolean {
+    return this.#requested !== null && (this.leadership?.replica.log.logEndOffset ?? 0) > this.#requested.fetchOffset
+  }
+
+  /** The follower's offset counts only if its log is a prefix of the leader's. */
+  #evaluate(leader: Leadership, requested: FollowedPartition): ErrorName {
+    const { fetchOffset } = requested
+    if (this.#divergence() !== null) return 'NONE'
+    const { sharedLogStart, highWatermark, log } = leader.replica
+    if (fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset) return 'OFFSET_OUT_OF_RANGE'
+    if (this.#maySkipReusedOffsets(leader, requested)) {
+      mark('an empty follower fetches after an unclean election')
+      if (leader.inSync?.isRegistered(this.#session) === false) return 'OFFSET_NOT_AVAILABLE'
+      const { brokerId, brokerEpoch } = this.#session
+      if (leader.inSync?.isUnconfirmed(brokerId, brokerEpoch, fetchOffset < highWatermark)) return 'OFFSET_OUT_OF_RANGE'
+    }
+    if (!leader.fetched(this.#session, fetchOffset, requested.logStartOffset)) return 'UNKNOWN_TOPIC_OR_PARTITION'
+    if (this.#grownMs >= 0 && fetchOffset >= this.#grownOffset) {
+      this.#session.replicated(this.#grownMs)
+      this.#grownMs = -1
+    }
+    return 'NONE'
+  }
+
+  /**
+   * An empty log has no epoch that could show a divergence. After an unclean election, the offsets that it has deleted
+   * may hold new records, so it must restart at the leader's log start.
+   */
+  #maySkipReusedOffsets({ replica }: Leadership, { fetchOffset, lastFetchedEpoch }: FollowedPartition): boolean {
+    return lastFetchedEpoch < 0 && replica.uncleanEpoch >= 0 && fetchOffset > replica.sharedLogStart
+  }
+
+  /**
+   * The end of the follower's last epoch in the leader's log, if the logs diverge before the fetch offset (KIP-279).
+   */
+  #divergence(): { readonly epoch: number; readonly endOffset: number } | null {
+    const requested = this.#requested
+    if (this.leadership === null || requested === null || requested.lastFetchedEpoch < 0) return null
+    const { epoch, endOffset } = this.leadership.replica.log.endOffsetForEpoch(requested.lastFetchedEpoch)
+    return epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset ? { epoch, endOffset } : null
+  }
+
+  #respond(error: ErrorName, records: Buffer | ByteSource): PartitionResponse {
+    const replica = this.leadership?.replica
+    this.#sentHighWatermark = replica?.highWatermark ?? -1
+    this.#sentLogStart = replica?.sharedLogStart ?? -1
+    return {
+      partitionIndex: this.index,
+      errorCode: Errors[error].code,
+      highWatermark: this.#sentHighWatermark,
+      lastStableOffset: replica?.lastStableOffset ?? -1,
+      logStartOffset: this.#sentLogStart,
+      abortedTransactions: null,
+      records
+    }
+  }
+}

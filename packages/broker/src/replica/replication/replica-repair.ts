@@ -1,0 +1,79 @@
+// Removes corrupt replicas from the ISR and resyncs them from intact ones.
+import { type Clock, mark } from '@streambus/base'
+import type { IsrProposal, IsrResponse } from '../isr-tracker.ts'
+import type { Replica } from '../replica.ts'
+import type { DamagedPartition, PartitionSet } from '../replica-manager.ts'
+
+/** The retry interval of a resignation. */
+const RETRY_MS = 1_000
+
+export interface ReplicaRepairOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly nodeId: number
+  readonly partitions: Pick<PartitionSet, 'damaged' | 'replaceDamaged'>
+  /** Proposes an ISR without `nodeId`, which also ends its leadership. */
+  readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
+  /** False: elections do not compare logs, so a leader that yields would be elected again. Default: true. */
+  readonly comparesLogs?: () => boolean
+  /** Restarts the replica's fetching. */
+  readonly follow: (replica: Replica, leader: number, leaderEpoch: number) => void
+  /** Called once per replica. `isBackedUp`: another ISR member has its records. */
+  readonly onFound: (replica: Replica, isBackedUp: boolean) => void
+}
+
+/** Executes the steps that `damageStep` decides. */
+export class ReplicaRepair {
+  readonly #options: ReplicaRepairOptions
+  readonly #found = new WeakSet<Replica>()
+  /** The earliest time of each partition's next request to the controller. */
+  readonly #retryAtMs = new Map<string, number>()
+
+  constructor(options: ReplicaRepairOptions) {
+    this.#options = options
+  }
+
+  /** Called a few times a second. */
+  review(): void {
+    const { partitions, follow, comparesLogs } = this.#options
+    for (const damaged of partitions.damaged()) {
+      const { replica, image, step } = damaged
+      if (replica !== null) this.#report(replica)
+      if (step === 'resign' || (step === 'yield' && comparesLogs?.() !== false)) this.#resign(damaged)
+      if (step !== 'withdraw' || replica === null) continue
+      mark('a corrupt follower withdraws')
+      replica.standing = 'withdrawing'
+      follow(replica, image.leader, image.leaderEpoch)
+    }
+    partitions.replaceDamaged()
+  }
+
+  #report(replica: Replica): void {
+    if (replica.damage === null || this.#found.has(replica)) return
+    this.#found.add(replica)
+    this.#options.onFound(replica, replica.isBackedUp)
+  }
+
+  #resign({ topicId, image, replica, step }: DamagedPartition): void {
+    const { clock, nodeId, alterIsr } = this.#options
+    const { index, leaderEpoch, partitionEpoch, isr } = image
+    const key = `${topicId}/${index}`
+    const nowMs = clock.monotonicMs()
+    if (nowMs < (this.#retryAtMs.get(key) ?? 0)) return
+    this.#retryAtMs.set(key, nowMs + RETRY_MS)
+    const isYielding = step === 'yield'
+    const members = isr.filter(id => isYielding || id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
+    // A resignation that precedes the withdrawal does not invalidate the leader's proposals between the two.
+    const wasWithdrawn = replica?.standing === 'withdrawn'
+    alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: members, ...(isYielding && { isYielding }) }).then(
+      ({ kind }) => {
+        // An older controller accepts a yield without any change.
+        if (kind !== 'accepted' || isYielding) return
+        mark('a corrupt replica resigns')
+        this.#retryAtMs.delete(key)
+        if (wasWithdrawn && replica.standing === 'withdrawn') replica.standing = 'resigned'
+      },
+      // There is no active controller; the next tick retries.
+      () => {}
+    )
+  }
+}

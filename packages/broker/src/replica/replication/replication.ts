@@ -1,0 +1,288 @@
+// Runs replication on one broker: its followers' fetchers, its leaders' fetch sessions, and replica repair.
+import type { Clock, Timer } from '@streambus/base'
+import { PauseDetector } from '@streambus/base/scheduling'
+import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
+import type { LogReport } from '../../rpc/log-report.ts'
+import { LOG_COMPARISON_VERSION, PURGED_OFFSET_VERSION } from '../../rpc/table.ts'
+import type { IsrProposal, IsrResponse } from '../isr-tracker.ts'
+import type { Replica } from '../replica.ts'
+import type { PartitionSet, ReplicationHost } from '../replica-manager.ts'
+import type { PeerState, ReplicationProbe } from '../replication-probe.ts'
+import { type ClusterDisks, DiskFullReporter } from './disk-full-reporter.ts'
+import { Fetcher, type LeaderLink } from './fetcher.ts'
+import type { ResponseContext } from './follower-session.ts'
+import { FollowerSessions } from './follower-sessions.ts'
+import { Following, type FollowingEvents } from './following.ts'
+import { ReassignmentThrottle } from './reassignment-throttle.ts'
+import { ReplicaRepair } from './replica-repair.ts'
+import { Scrub } from './scrub.ts'
+import { StuckLeaders } from './stuck-leaders.ts'
+
+/** The resolution of follower timeouts. */
+const TICK_MS = 250
+
+/** The maximum lag of a follower whose disk is full, which cannot catch up. */
+const FULL_LAG_MS_MAX = 500
+
+/** What replication needs of the cluster. */
+export interface ClusterPort {
+  /** This broker's epoch; −1 before it has registered. */
+  brokerEpoch(): number
+  /** A connection for fetching from broker `brokerId`. It connects on the first fetch. */
+  link(brokerId: number): LeaderLink
+  /** See IsrHost. */
+  isEligible(brokerId: number, brokerEpoch: number): boolean
+  /** Registered, not fenced, and not shutting down. Default: unknown, so a leader never yields to another replica. */
+  isLive?(brokerId: number): boolean
+  alterIsr(proposal: IsrProposal): Promise<IsrResponse>
+  isUpToDate(): Promise<boolean>
+  /** The cluster's inter-broker protocol version. Default: 0. */
+  protocolVersion?(): number
+  /** Default: no disk is ever full. */
+  readonly room?: ClusterDisks
+}
+
+export interface ReplicationEvents extends FollowingEvents {
+  /** A leader cannot read its log, so another replica should take over. */
+  unreadable(replica: Replica, error: Error): void
+  /** The replica is corrupt. `isBackedUp`: it resyncs automatically from another replica. */
+  damaged(replica: Replica, isBackedUp: boolean): void
+  /** A leader has asked the controller for a successor. */
+  yielded?(replica: Replica, reason: string): void
+}
+
+export interface ReplicationOptions {
+  readonly nodeId: number
+  readonly clock: Clock
+  readonly cluster: ClusterPort
+  readonly probe: ReplicationProbe
+  readonly events: ReplicationEvents
+  /** Must differ after each start. */
+  readonly firstSessionId: number
+  readonly limits: () => ReplicationLimits
+}
+
+export interface ReplicationLimits {
+  /** [replica.lag.time.max.ms] */
+  readonly lagMsMax: number
+  /** A follower that has not fetched for this long is removed from the ISR. */
+  readonly sessionTimeoutMs: number
+  /** [replica.fetch.response.max.bytes] */
+  readonly responseBytesMax: number
+  /** [replica.fetch.max.bytes] */
+  readonly partitionBytesMax: number
+  /** The rate limit for reassignments to this broker [follower.replication.throttled.rate]. Default: none. */
+  readonly reassignmentBytesPerSecond?: number
+  /** [log.cleaner.replica.wait.max.ms] Default, or −1: no limit. */
+  readonly purgeWaitMsMax?: number
+  /** [log.scrub.interval.ms] Default: no limit. */
+  readonly scrubPassMs?: number
+}
+
+/** Pass this to the PartitionSet's constructor, and then the PartitionSet to `start`. */
+export class Replication implements ReplicationHost {
+  readonly nodeId: number
+  readonly clock: Clock
+  readonly probe: ReplicationProbe
+  readonly #options: ReplicationOptions
+  readonly #events: ReplicationEvents
+  #partitions: PartitionSet | null = null
+  /** By broker. */
+  readonly #fetchers = new Map<number, Fetcher>()
+  readonly #followed = new Map<Replica, Following>()
+  readonly #throttle: ReassignmentThrottle
+  readonly #pauses: PauseDetector
+  #sessions: FollowerSessions | null = null
+  #scrub: Scrub | null = null
+  #timer: Timer | null = null
+
+  constructor(options: ReplicationOptions) {
+    this.#options = options
+    this.nodeId = options.nodeId
+    this.clock = options.clock
+    this.probe = options.probe
+    this.#pauses = new PauseDetector(options.clock)
+    const reassignmentBytesPerSecond = (): number =>
+      options.limits().reassignmentBytesPerSecond ?? Number.POSITIVE_INFINITY
+    this.#throttle = new ReassignmentThrottle(options.clock, reassignmentBytesPerSecond)
+    this.#events = {
+      ...options.events,
+      truncated(replica, fromOffset, toOffset) {
+        options.probe.truncated()
+        options.events.truncated(replica, fromOffset, toOffset)
+      }
+    }
+  }
+
+  start(partitions: PartitionSet): void {
+    const { clock, nodeId, cluster, firstSessionId, probe } = this.#options
+    const onStorageError = (replica: Replica, error: Error): void => this.#events.unreadable(replica, error)
+    this.#partitions = partitions
+    this.#sessions = new FollowerSessions({ clock, partitions, probe, onStorageError }, firstSessionId)
+    const damage = new ReplicaRepair({
+      clock,
+      nodeId,
+      partitions,
+      alterIsr: proposal => cluster.alterIsr(proposal),
+      comparesLogs: () => (cluster.protocolVersion?.() ?? 0) >= LOG_COMPARISON_VERSION,
+      follow: (...of) => this.follow(...of),
+      onFound: (...of) => this.#events.damaged(...of)
+    })
+    const passMs = (): number | undefined => this.#options.limits().scrubPassMs
+    this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })
+    const room =
+      cluster.room === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.room })
+    // Computed once per tick, because it looks at each partition of a silent follower.
+    const fetching = new Map<number, boolean>()
+    const stuck = new StuckLeaders({
+      clock,
+      isLive: brokerId => cluster.isLive?.(brokerId) === true,
+      isFetching: brokerId => {
+        if (!fetching.has(brokerId)) fetching.set(brokerId, this.#isFetching(brokerId))
+        return fetching.get(brokerId) === true
+      },
+      onYield: ({ replica }, reason) => this.#events.yielded?.(replica, reason)
+    })
+    const review = (): void => {
+      this.#pauses.tick()
+      fetching.clear()
+      for (const leadership of partitions.leaderships()) {
+        leadership.reviewFollowers()
+        stuck.review(leadership)
+      }
+      damage.review()
+      room?.review()
+      this.#scrub?.tick()
+      this.#timer = clock.after(TICK_MS, review)
+    }
+    this.#timer = clock.after(TICK_MS, review)
+  }
+
+  #isFetching(brokerId: number): boolean {
+    const sinceMs = this.clock.monotonicMs() - this.sessionTimeoutMs()
+    return this.#pauses.sinceMs >= sinceMs || this.#sessions?.isActiveSince(brokerId, sinceMs) === true
+  }
+
+  /** Stops fetching and serving followers. */
+  stop(): void {
+    this.#timer?.cancel()
+    this.#scrub?.stop()
+    this.#sessions?.close()
+    this.#sessions = null
+    for (const fetcher of this.#fetchers.values()) fetcher.close()
+    this.#fetchers.clear()
+    for (const following of this.#followed.values()) following.end()
+    this.#followed.clear()
+  }
+
+  /** Serves a follower whose identity the caller has verified. Null: this broker is shutting down. */
+  answer(request: FetchRequest, room: ResponseContext): Input<FetchResponse> | Promise<Input<FetchResponse>> | null {
+    return this.#sessions?.fetch(request, room) ?? null
+  }
+
+  /** Like `answer`, but null unless the request's replica id is `peerId`, the broker that opened the connection. */
+  serveFetch(request: FetchRequest, room: ResponseContext, peerId?: number | null): ReturnType<Replication['answer']> {
+    return peerId === request.replicaState.replicaId ? this.answer(request, room) : null
+  }
+
+  /** See PartitionSet.describeLog. */
+  describeLog(topicId: string, index: number): LogReport | null {
+    return this.#partitions?.describeLog(topicId, index) ?? null
+  }
+
+  /** Each follower broker's highest lag over its partitions. */
+  lags(): PeerState[] {
+    const byPeer = new Map<number, { lagMessages: number; lagMs: number }>()
+    for (const leadership of this.#partitions?.leaderships() ?? []) {
+      for (const { brokerId, messages, ms } of leadership.followerLags()) {
+        const worst = byPeer.get(brokerId) ?? { lagMessages: 0, lagMs: 0 }
+        byPeer.set(brokerId, {
+          lagMessages: Math.max(worst.lagMessages, messages),
+          lagMs: Math.max(worst.lagMs, ms)
+        })
+      }
+    }
+    return [...byPeer].map(([peer, lag]) => ({ peer, ...lag }))
+  }
+
+  lastPauseEndMs = (): number => this.#pauses.sinceMs
+
+  /** Producers wait for the ISR, so a follower with a full disk is removed quickly, unless the leader's is full too. */
+  lagMsMax = (brokerId: number): number => {
+    const { cluster, nodeId, limits } = this.#options
+    const { lagMsMax } = limits()
+    const isStuck = cluster.room?.isFull(brokerId) === true && !cluster.room.isFull(nodeId)
+    return isStuck ? Math.min(FULL_LAG_MS_MAX, lagMsMax) : lagMsMax
+  }
+
+  sessionTimeoutMs = (): number => this.#options.limits().sessionTimeoutMs
+
+  /** No limit while a broker that is down may run a release that would not resync after a purge. */
+  purgeWaitMsMax = (): number => {
+    const { cluster, limits } = this.#options
+    const { purgeWaitMsMax = -1 } = limits()
+    const isResyncCertain = (cluster.protocolVersion?.() ?? 0) >= PURGED_OFFSET_VERSION
+    return isResyncCertain && purgeWaitMsMax >= 0 ? purgeWaitMsMax : Number.POSITIVE_INFINITY
+  }
+
+  isEligible = (brokerId: number, brokerEpoch: number): boolean =>
+    this.#options.cluster.isEligible(brokerId, brokerEpoch)
+
+  alterIsr = (proposal: IsrProposal): Promise<IsrResponse> => this.#options.cluster.alterIsr(proposal)
+
+  isUpToDate = (): Promise<boolean> => this.#options.cluster.isUpToDate()
+
+  follow(replica: Replica, leader: number, leaderEpoch: number): void {
+    const present = this.#followed.get(replica)
+    const isSame = present?.leader === leader && present.leaderEpoch === leaderEpoch
+    if (isSame && present.isWithdrawn === (replica.standing !== 'counted')) return
+    // Before the old Following ends, so that a connection to the same leader stays open.
+    const fetcher = this.#fetcherOf(leader)
+    this.#end(present)
+    const onDurable = (durable: Following): void => fetcher.durable(durable)
+    const following = new Following(replica, { leader, leaderEpoch, events: this.#events, onDurable })
+    this.#followed.set(replica, following)
+    fetcher.add(following)
+    if (present !== undefined) this.#closeIdle(present.leader)
+  }
+
+  unfollow(replica: Replica): void {
+    const following = this.#followed.get(replica)
+    if (following === undefined) return
+    this.#end(following)
+    this.#closeIdle(following.leader)
+  }
+
+  #end(following: Following | undefined): void {
+    if (following === undefined) return
+    following.end()
+    this.#followed.delete(following.replica)
+    this.#fetchers.get(following.leader)?.remove(following)
+  }
+
+  #closeIdle(leader: number): void {
+    const fetcher = this.#fetchers.get(leader)
+    if (fetcher?.size !== 0) return
+    fetcher.close()
+    this.#fetchers.delete(leader)
+  }
+
+  #fetcherOf(leader: number): Fetcher {
+    const present = this.#fetchers.get(leader)
+    if (present !== undefined) return present
+    const { nodeId, clock, cluster, probe, limits } = this.#options
+    const fetcher = new Fetcher({
+      clock,
+      link: () => cluster.link(leader),
+      nodeId,
+      brokerEpoch: () => cluster.brokerEpoch(),
+      bytesMax: () => limits().responseBytesMax,
+      partitionBytesMax: () => limits().partitionBytesMax,
+      throttle: this.#throttle,
+      onFailed: error => probe.fetchFailed(leader, error),
+      onRecords: ({ replica }, byteCount) => probe.bytesIn(byteCount, replica.isMoving)
+    })
+    this.#fetchers.set(leader, fetcher)
+    return fetcher
+  }
+}

@@ -1,0 +1,139 @@
+// Continuously verifies all replicas, so that corruption is found while another replica can repair it.
+import type { Clock, Timer } from '@streambus/base'
+import type { Replica } from '../replica.ts'
+import type { ScrubProbe } from '../replication-probe.ts'
+
+/** A step reads this much, or one larger batch, and has a turn of the event loop to itself. */
+const STEP_BYTES = 256 * 1024
+/** Reads block the event loop. On a slow disk the pass becomes overdue instead of taking more of its time. */
+const BUSY_SHARE_MAX = 0.1
+/** How often the remaining work is measured again, because logs grow and shrink. */
+const ESTIMATE_MS = 60_000
+/** A pass is planned to end a little early, because its estimate is not exact. */
+const PLANNED_SHARE = 0.95
+
+export type ScrubbedReplica = Pick<Replica, 'isGone' | 'isAlone'> & {
+  readonly log: Pick<Replica['log'], 'sizeBytes' | 'segmentCount' | 'checkAll'>
+  readonly directory: Pick<Replica['directory'], 'isStalled'>
+}
+
+export interface ScrubOptions {
+  readonly clock: Clock
+  readonly partitions: { all(): Iterable<ScrubbedReplica> }
+  /** The interval at which `tick` is called. */
+  readonly tickMs: number
+  /** The time in which a pass should verify every replica [log.scrub.interval.ms]. Default: one step per tick. */
+  readonly passMs: () => number | undefined
+  readonly probe: ScrubProbe
+}
+
+/** Takes at least one step per tick, and as many more as the pass needs to end in time. */
+export class Scrub {
+  readonly #options: ScrubOptions
+  #pass: Pass | null = null
+  #timer: Timer | null = null
+  /** The event loop time that steps may still take. A slow step makes it negative, and later ticks repay that. */
+  #creditMs = 0
+
+  constructor(options: ScrubOptions) {
+    this.#options = options
+  }
+
+  tick(): void {
+    const { clock, tickMs, passMs, probe } = this.#options
+    this.stop()
+    const nowMs = clock.monotonicMs()
+    const pass = (this.#pass ??= new Pass(this.#replicas(), nowMs))
+    const lengthMs = passMs() ?? Number.POSITIVE_INFINITY
+    const elapsedMs = nowMs - pass.startedMs
+    const stepsLeft = pass.stepsLeft(nowMs)
+    const ticksLeft = Math.max(1, (lengthMs * PLANNED_SHARE - elapsedMs) / tickMs)
+    probe.progressed(pass.stepCount / (pass.stepCount + stepsLeft), Math.max(0, elapsedMs - lengthMs))
+    this.#creditMs = Math.min(this.#creditMs, 0) + tickMs * BUSY_SHARE_MAX
+    this.#run(pass, Math.ceil(stepsLeft / ticksLeft))
+  }
+
+  /** Cancels the steps that are left of this tick. */
+  stop(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+  }
+
+  #run(pass: Pass, stepCount: number): void {
+    const { clock, probe } = this.#options
+    if (this.#creditMs <= 0) return
+    const startedMs = clock.monotonicMs()
+    const byteCount = pass.step()
+    this.#creditMs -= clock.monotonicMs() - startedMs
+    if (byteCount === null) this.#pass = null
+    else {
+      probe.verified(byteCount)
+      if (stepCount > 1) this.#timer = clock.after(0, () => this.#run(pass, stepCount - 1))
+    }
+  }
+
+  /**
+   * A sole replica could not be repaired. Progress is not stored, so the first replica depends on the time of day:
+   * otherwise a broker that restarts often would never reach the last ones.
+   */
+  #replicas(): ScrubbedReplica[] {
+    const { clock, partitions, passMs } = this.#options
+    const replicas = Array.from(partitions.all()).filter(({ isAlone }) => !isAlone)
+    const lengthMs = passMs() ?? Number.POSITIVE_INFINITY
+    const first = Math.floor(((clock.wallMs() % lengthMs) / lengthMs) * replicas.length)
+    return [...replicas.slice(first), ...replicas.slice(0, first)]
+  }
+}
+
+/** One verification of the given replicas. Each reports its own corruption. */
+class Pass {
+  readonly startedMs: number
+  stepCount = 0
+  readonly #replicas: readonly ScrubbedReplica[]
+  readonly #steps: Generator<number, void>
+  /** The position of the current replica, and `stepCount` when it was begun. */
+  #current = { index: 0, stepCount: 0 }
+  #estimate = { stepCount: 0, atMs: Number.NEGATIVE_INFINITY }
+
+  constructor(replicas: readonly ScrubbedReplica[], nowMs: number) {
+    this.#replicas = replicas
+    this.startedMs = nowMs
+    this.#steps = this.#all()
+  }
+
+  /** The bytes that the step has verified; null: the pass is complete. */
+  step(): number | null {
+    return this.#steps.next().value ?? null
+  }
+
+  /** An estimate, and at least 1. */
+  stepsLeft(nowMs: number): number {
+    if (nowMs - this.#estimate.atMs >= ESTIMATE_MS) {
+      let { stepCount } = this.#current
+      for (const { isGone, log } of this.#replicas.slice(this.#current.index)) {
+        if (!isGone) stepCount += Math.floor(log.sizeBytes / STEP_BYTES) + log.segmentCount + 1
+      }
+      this.#estimate = { stepCount, atMs: nowMs }
+    }
+    return Math.max(1, this.#estimate.stepCount - this.stepCount)
+  }
+
+  *#all(): Generator<number, void> {
+    for (const [index, replica] of this.#replicas.entries()) {
+      this.#current = { index, stepCount: this.stepCount }
+      const { log } = replica
+      const checks = log.checkAll(STEP_BYTES)
+      for (let isDone = false; !isDone && !replica.isGone && !replica.isAlone && replica.log === log; ) {
+        // A read from a stalled disk would block the event loop.
+        if (replica.directory.isStalled) {
+          yield 0
+          continue
+        }
+        const next = checks.next()
+        isDone = next.done === true
+        this.stepCount++
+        yield next.value ?? 0
+      }
+    }
+  }
+}

@@ -1,0 +1,61 @@
+// Gives up the leadership of partitions that this broker cannot serve, although the controller sees it alive.
+import { type Clock, mark } from '@streambus/base'
+import type { IsrTracker } from '../isr-tracker.ts'
+import type { Leadership } from '../leadership.ts'
+
+/** A partition may be stuck for this long. The wait doubles while no other leader commits anything either. */
+const WAIT_MS = { first: 2_000, max: 60_000 }
+
+export interface StuckLeadersOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  /** Registered, not fenced, and not shutting down. */
+  readonly isLive: (brokerId: number) => boolean
+  /** The broker has fetched from this one, for any partition, within the session timeout. */
+  readonly isFetching: (brokerId: number) => boolean
+  readonly onYield: (leadership: Leadership, reason: string) => void
+}
+
+export class StuckLeaders {
+  readonly #options: StuckLeadersOptions
+  readonly #sinceMs = new WeakMap<Leadership, number>()
+  /** When this broker last gave up a replica's leadership: its high watermark, and how long it had waited. */
+  readonly #yielded = new WeakMap<object, { readonly highWatermark: number; readonly waitMs: number }>()
+
+  constructor(options: StuckLeadersOptions) {
+    this.#options = options
+  }
+
+  /** Called a few times a second for each leadership. */
+  review(leadership: Leadership): void {
+    const { inSync, replica } = leadership
+    const reason = inSync === null ? null : this.#reason(leadership, inSync)
+    if (inSync === null || reason === null) return void this.#sinceMs.delete(leadership)
+    const nowMs = this.#options.clock.monotonicMs()
+    const sinceMs = this.#sinceMs.get(leadership) ?? nowMs
+    this.#sinceMs.set(leadership, sinceMs)
+    const last = this.#yielded.get(replica)
+    const { highWatermark } = replica
+    const isRepeated = last?.highWatermark === highWatermark
+    const waitMs = isRepeated ? Math.min(2 * last.waitMs, WAIT_MS.max) : WAIT_MS.first
+    // A disk counts as stalled only after seconds.
+    if (nowMs - sinceMs < waitMs && (isRepeated || !replica.directory.isStalled)) return
+    mark('a leader that cannot serve yields')
+    this.#yielded.set(replica, { highWatermark, waitMs })
+    this.#sinceMs.delete(leadership)
+    this.#options.onYield(leadership, reason)
+    inSync.yieldLeadership()
+  }
+
+  /** Why another replica would serve the partition better; null: none would. */
+  #reason({ replica, minInSync, isAppendFailing }: Leadership, inSync: IsrTracker): string | null {
+    const { isLive, isFetching } = this.#options
+    const isFailing = isAppendFailing || replica.directory.isStalled
+    if ((!isFailing && inSync.size >= minInSync) || !inSync.electableFollowers.some(isLive)) return null
+    // A follower cannot copy past a corrupt batch, so it would never join the ISR and take over.
+    if (replica.isDamaged) return 'its log is corrupt'
+    const live = inSync.followerIds.filter(isLive)
+    if (live.length < minInSync) return null
+    if (isFailing) return 'it cannot write to its log'
+    return live.filter(isFetching).length + 1 < minInSync ? 'its followers cannot reach it' : null
+  }
+}

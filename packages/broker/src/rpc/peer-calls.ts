@@ -1,0 +1,133 @@
+// Requests and responses between brokers, over connections that may lose both. The last element of a request or error
+// frame is the sender's highest protocol version; version 0 omits and ignores it.
+import { type Clock, DiskError, type Timer } from '@streambus/base'
+import type { ErrorName } from '@streambus/protocol'
+import { Packr } from 'msgpackr/pack'
+import { Unpackr } from 'msgpackr/unpack'
+import { LATEST_VERSION } from './table.ts'
+
+/** A broker's member id in the quorum; see MetadataQuorum. */
+export type PeerId = string
+
+/**
+ * `unreachable`: the request was not sent. `unknown`: it may or may not have been executed. Any other reason is the
+ * error name in the peer's response.
+ */
+export class PeerCallFailed extends Error {
+  override readonly name = 'PeerCallFailed'
+  readonly reason: 'unreachable' | 'unknown' | ErrorName
+  /** The highest protocol version of the peer; null if it has not responded. */
+  readonly peerVersion: number | null
+
+  constructor(reason: PeerCallFailed['reason'], message: string, peerVersion: number | null = null) {
+    super(message)
+    this.reason = reason
+    this.peerVersion = peerVersion
+  }
+
+  /** The error to return to the original caller if this broker has forwarded the request. */
+  get errorName(): ErrorName {
+    return this.reason === 'unreachable' || this.reason === 'unknown' ? 'NOT_CONTROLLER' : this.reason
+  }
+}
+
+export interface PeerCallsOptions {
+  readonly clock: Clock
+  /** Differs in each process, because a response to the previous process may still arrive. */
+  readonly firstId: number
+  /** False: the message was not sent. */
+  tell(to: PeerId, bytes: Uint8Array): boolean
+  /** Handles a request. Errors are sent to the caller, except failed assertions and disk errors. */
+  answer(name: string, args: readonly unknown[], from: PeerId, peerVersion: number): Promise<unknown>
+}
+
+type Request = [name: string, args: readonly unknown[], peerVersion?: number]
+
+interface Waiting {
+  readonly to: PeerId
+  readonly timer: Timer
+  resolve(answer: unknown): void
+  reject(error: PeerCallFailed): void
+}
+
+const OPTIONS = { useRecords: true, mapsAsObjects: false, moreTypes: true } as const
+
+export class PeerCalls {
+  readonly #options: PeerCallsOptions
+  readonly #packr = new Packr(OPTIONS)
+  readonly #unpackr = new Unpackr(OPTIONS)
+  readonly #waiting = new Map<number, Waiting>()
+  #lastId: number
+
+  constructor(options: PeerCallsOptions) {
+    this.#options = options
+    this.#lastId = options.firstId
+  }
+
+  /** Arguments and responses are plain objects, arrays, maps, strings and numbers. Rejects with PeerCallFailed. */
+  call(to: PeerId, name: string, args: readonly unknown[], timeoutMs: number): Promise<unknown> {
+    const id = ++this.#lastId
+    return new Promise((resolve, reject) => {
+      if (!this.#options.tell(to, this.#packr.pack(['call', id, name, args, LATEST_VERSION]))) {
+        reject(new PeerCallFailed('unreachable', `broker ${to} cannot be reached`))
+        return
+      }
+      const timer = this.#options.clock.after(timeoutMs, () => {
+        this.#fail(id, `broker ${to} has not responded to ${name} within ${timeoutMs} ms`)
+      })
+      this.#waiting.set(id, { to, timer, resolve, reject })
+    })
+  }
+
+  /** Handles a message from another broker. */
+  told(from: PeerId, bytes: Uint8Array): void {
+    let message: unknown
+    try {
+      message = this.#unpackr.unpack(bytes)
+    } catch {
+      // The sender gets no response and times out.
+      return
+    }
+    if (!Array.isArray(message)) return
+    const [kind, id, ...rest] = message as [string, number, ...unknown[]]
+    if (kind === 'call') void this.#answer(from, id, rest as Request)
+    else this.#onResponse(from, id, { kind, rest })
+  }
+
+  /** Fails the pending calls to a peer whose process has exited. */
+  gone(peer: PeerId): void {
+    for (const [id, { to }] of this.#waiting) if (to === peer) this.#fail(id, `broker ${peer} has exited`)
+  }
+
+  close(): void {
+    for (const id of this.#waiting.keys()) this.#fail(id, 'this broker is stopping')
+  }
+
+  async #answer(from: PeerId, id: number, [name, args, peerVersion = 0]: Request): Promise<void> {
+    let answer: readonly unknown[]
+    try {
+      answer = ['answer', id, await this.#options.answer(name, args, from, peerVersion)]
+    } catch (error) {
+      if (!(error instanceof Error) || error instanceof DiskError || error.name === 'AssertionError') throw error
+      const reason = 'errorName' in error ? error.errorName : 'UNKNOWN_SERVER_ERROR'
+      answer = ['error', id, reason, error.message, LATEST_VERSION]
+    }
+    this.#options.tell(from, this.#packr.pack(answer))
+  }
+
+  #onResponse(from: PeerId, id: number, { kind, rest }: { kind: string; rest: readonly unknown[] }): void {
+    const waiting = this.#waiting.get(id)
+    if (waiting?.to !== from) return
+    this.#waiting.delete(id)
+    waiting.timer.cancel()
+    if (kind === 'answer') waiting.resolve(rest[0])
+    else waiting.reject(new PeerCallFailed(rest[0] as ErrorName, String(rest[1]), Number(rest[2] ?? 0)))
+  }
+
+  #fail(id: number, message: string): void {
+    const waiting = this.#waiting.get(id)
+    this.#waiting.delete(id)
+    waiting?.timer.cancel()
+    waiting?.reject(new PeerCallFailed('unknown', message))
+  }
+}

@@ -1,0 +1,59 @@
+// Sends and serves the RPCs of the inter-broker protocol: translates names and values by its table.
+
+import { PeerCallFailed, type PeerCalls, type PeerId } from './peer-calls.ts'
+import { ShapeMismatch } from './shape.ts'
+import { RPCS, type Rpc, type RpcName } from './table.ts'
+
+/** The envelope of every response. Its field names are on the wire. */
+export interface RpcResponse {
+  readonly answer: unknown
+  /** The metadata index that the response is based on, which the caller waits for; −1: none. */
+  readonly index: number
+}
+
+export interface RpcCall {
+  readonly name: RpcName
+  readonly args: readonly unknown[]
+}
+
+const NAMES = new Map(Object.entries(RPCS).map(([name, { wireName }]) => [wireName, name as RpcName]))
+
+/** Rejects with PeerCallFailed; its reason is UNSUPPORTED_VERSION if the peer is too old for the RPC. */
+export async function sendRpc(
+  calls: Pick<PeerCalls, 'call'>,
+  to: PeerId,
+  { name, args }: RpcCall,
+  timeoutMs: number
+): Promise<RpcResponse> {
+  const { wireName, since, request, response }: Rpc = RPCS[name]
+  try {
+    const { answer, index } = (await calls.call(
+      to,
+      wireName,
+      request.convert(args, 'encode'),
+      timeoutMs
+    )) as RpcResponse
+    return { answer: response.convert(answer, 'decode'), index }
+  } catch (error) {
+    if (error instanceof ShapeMismatch) throw new PeerCallFailed(error.errorName, `${wireName}: ${error.message}`)
+    // Version 0 responds to an unknown RPC with NOT_CONTROLLER, which callers would retry.
+    if (error instanceof PeerCallFailed && error.peerVersion !== null && error.peerVersion < since) {
+      const message = `broker ${Number.parseInt(to, 10)} runs a release without the RPC ${wireName}: upgrade it`
+      throw new PeerCallFailed('UNSUPPORTED_VERSION', message)
+    }
+    throw error
+  }
+}
+
+/** Rejects with an error whose `errorName` is sent to the caller. */
+export async function serveRpc(
+  wireName: string,
+  args: readonly unknown[],
+  handle: (call: RpcCall) => Promise<RpcResponse>
+): Promise<RpcResponse> {
+  const name = NAMES.get(wireName)
+  if (name === undefined) throw new PeerCallFailed('UNSUPPORTED_VERSION', `this release has no RPC ${wireName}`)
+  const { request, response }: Rpc = RPCS[name]
+  const { answer, index } = await handle({ name, args: request.convert(args, 'decode') })
+  return { answer: response.convert(answer, 'encode'), index }
+}

@@ -1,0 +1,112 @@
+// The settings that make a broker require TLS and authentication.
+import fs from 'node:fs'
+import os from 'node:os'
+import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, superUsersOf } from '../../config/index.ts'
+import { ADMIN, PASSWORD_MECHANISMS, type SecureFiles } from './make-files.ts'
+
+const REGISTRY = 'schema.registry.listener'
+const ADMIN_CLIENT_AUTH = 'listener.name.admin.ssl.client.auth'
+
+/** The settings that the operator has not given. Listeners without a protocol of their own get SASL_SSL. */
+export function secureSettings(config: Config, files: SecureFiles): Readonly<Record<string, string>> {
+  const { values, sources, presets, ofListeners } = config
+  // The image opens the registry's port by default, which is not the operator's choice.
+  const isGiven = (name: string): boolean =>
+    ofListeners.has(name) || (sources.has(name as never) && !(name === REGISTRY && presets.has(REGISTRY)))
+  const secured = (texts: readonly string[]): string =>
+    texts
+      .map(text => (text.includes('://') ? text.replace(/^PLAINTEXT:/i, 'SASL_SSL:') : `SASL_SSL://${text}`))
+      .join(',')
+  // A Kafka listener named ADMIN shares the prefix of the admin port, and must keep its client authentication.
+  const isShared = (name: string): boolean =>
+    name === ADMIN_CLIENT_AUTH && config.listeners.some(listener => listener.name === 'ADMIN')
+  const missing = Object.entries(settingsFor(files)).filter(([name]) => !isGiven(name) && !isShared(name))
+  const isRegistrySecured = isGiven(REGISTRY) && fs.existsSync(files.strict)
+  return {
+    ...Object.fromEntries(missing),
+    ...(isRegistrySecured && { [REGISTRY]: overTls(values[REGISTRY]) }),
+    listeners: secured(values.listeners),
+    'admin.listener': overTls(values['admin.listener']),
+    'advertised.listeners': secured(values['advertised.listeners'])
+  }
+}
+
+/**
+ * Listeners that stay unauthenticated because listener.security.protocol.map sets their protocol, each with a remedy.
+ */
+export function openListeners(config: Config): readonly string[] {
+  const { listeners, protocols } = config
+  const map = 'listener.security.protocol.map'
+  return listeners.flatMap(({ name, host, port }, i) => {
+    if (name === 'PLAINTEXT') return []
+    const text = `${name}://${host}:${port}`
+    const clientAuth = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['ssl.client.auth']
+    if (protocols[i] === 'PLAINTEXT')
+      return [`${text} has neither TLS nor authentication: map it to SASL_SSL in ${map}`]
+    const isAnybody = protocols[i] === 'SSL' && clientAuth !== 'required'
+    return isAnybody ? [`${text} does not authenticate clients: use SASL_SSL, or set ssl.client.auth=required`] : []
+  })
+}
+
+/** The principals of the generated logins that need ACLs, because the operator's own `super.users` omits them. */
+export function lackingSuperUsers({ values }: Config, files: SecureFiles): readonly string[] {
+  if (values['authorizer.class.name'] === '') return []
+  const hasUser = values['scram.users.file'] === files.users
+  const hasToken = values['admin.tokens.file'] === files.token && values['admin.acl.required']
+  const superUsers = superUsersOf(values['super.users'])
+  return [...(hasUser ? [`User:${ADMIN}`] : []), ...(hasToken ? ['Token:admin'] : [])].filter(
+    principal => !superUsers.has(principal)
+  )
+}
+
+/** A listener port and SASL mechanism for `admin`; null if no listener accepts passwords over TLS. */
+export function passwordLogin(config: Config): { readonly port: number; readonly mechanism: string } | null {
+  for (const [at, { name, port }] of config.listeners.entries()) {
+    if (config.protocols[at] !== 'SASL_SSL') continue
+    const enabled = resolveListener(config, NO_DYNAMIC_SETTINGS, name)['sasl.enabled.mechanisms']
+    const mechanism = PASSWORD_MECHANISMS.find(each => enabled.includes(each))
+    if (mechanism !== undefined) return { port, mechanism }
+  }
+  return null
+}
+
+/** Security settings that are independent of the listeners. */
+export function settingsFor(files: SecureFiles): Readonly<Record<string, string>> {
+  return {
+    'ssl.keystore.location': files.broker,
+    'cluster.ssl.ca.location': files.authority,
+    'cluster.ssl.ca.key.location': files.authorityKey,
+    'scram.users.file': files.users,
+    'super.users': `User:${ADMIN}`,
+    'admin.tokens.file': files.token,
+    'admin.users': `${ADMIN}:admin`,
+    // The registry's own port is unauthenticated; the admin port serves the same API.
+    [REGISTRY]: 'none',
+    ...(fs.existsSync(files.strict) && STRICT_SETTINGS)
+  }
+}
+
+const STRICT_SETTINGS = {
+  'super.users': `User:${ADMIN};Token:admin`,
+  'scram.users.merge': 'true',
+  'admin.acl.required': 'true',
+  'schema.registry.login.required': 'true',
+  // The browser logs in with a password, whatever the Kafka listeners require.
+  [ADMIN_CLIENT_AUTH]: 'none'
+}
+
+/** A listener with an explicit scheme, or a disabled one, is unchanged. */
+function overTls(listener: string): string {
+  return /:\/\/|^(none)?$/i.test(listener) ? listener : `https://${listener}`
+}
+
+/** Every name and address that clients may use to reach the broker. */
+export function hostsOf(config: Pick<Config, 'listeners' | 'advertised'>): readonly string[] {
+  return [...new Set([...toldHosts(config), os.hostname(), 'localhost', '127.0.0.1', '::1'])]
+}
+
+/** The hosts in `listeners` and `advertised.listeners`. */
+export function toldHosts({ listeners, advertised }: Pick<Config, 'listeners' | 'advertised'>): readonly string[] {
+  const known = [...advertised, ...listeners].map(({ host }) => host).filter(host => !/^(|0\.0\.0\.0|::)$/.test(host))
+  return [...new Set(known)]
+}

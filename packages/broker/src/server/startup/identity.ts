@@ -1,0 +1,210 @@
+// Determines a broker's node id and cluster id before startup, from its log directories or the cluster that it joins.
+import { hostname, networkInterfaces } from 'node:os'
+import type { Clock, Disk, Prng } from '@streambus/base'
+import { atMost } from '@streambus/base/scheduling'
+import type { Sockets } from '@streambus/raft/network'
+import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { peerSockets } from '../../cluster/peer-sockets.ts'
+import { isLoopback } from '../../config/listeners.ts'
+import type { Config } from '../../config/load.ts'
+import { identityIn, type MetaProperties } from '../../controller/quorum/meta-properties.ts'
+import { knowsItsQuorum } from '../../controller/quorum/metadata-home.ts'
+import type { Log } from '../../observability/log.ts'
+import { checkPorts } from './check-ports.ts'
+import { checkLogDirs } from './open-directories.ts'
+import { throwIfAborted } from './start-cancelled.ts'
+
+/** A broker with data checks that its seeds belong to its cluster, but does not wait longer for seeds that are down. */
+const HANDSHAKE_TIMEOUT_MS = 500
+/** The only voter needs no peer to start, so a missed response would let it serve beside the cluster of its seeds. */
+const ONLY_VOTER_HANDSHAKE_TIMEOUT_MS = 3_000
+
+export interface IdentityOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  /** The log is created on first use. */
+  readonly log: () => Log
+  readonly cancelled?: AbortSignal | null
+  /** The inter-broker transport. Default: according to the settings. */
+  readonly sockets?: Sockets
+}
+
+/**
+ * Returns the configuration with the broker's final `node.id` and `cluster.id`, and writes nothing. Waits until it can
+ * join or create a cluster. Rejects with a message for the operator, or with StartCancelled.
+ */
+export async function identified(config: Config, options: IdentityOptions): Promise<Config> {
+  const { disk } = options
+  const { values, sources, cluster } = config
+  const own = identityIn(disk, values['log.dirs'])
+  const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
+  const search = { ...options, own, nodeId }
+  if (cluster.seeds.length === 0) {
+    const { presumedSelf, listener } = cluster
+    if (presumedSelf !== undefined && listener !== null && (own === null || own.joins !== undefined)) {
+      return identified({ ...config, cluster: { ...cluster, ...presumedSelf } }, options)
+    }
+    if (own === null || !knowsItsQuorum(disk, values['log.dirs'])) return rejoinOrCreate(config, search)
+    return withIdentity(config, { nodeId, isJoining: false })
+  }
+  if (own === null || !hasBegun(disk, values['log.dirs'])) return joinOrCreate(config, search)
+  const { seeds, seedSetting = 'cluster.join' } = cluster
+  const { sockets = await peerSockets(config, options) } = options
+  const isAlone = own.joins === undefined && isOnlyVoter(disk, values['log.dirs'])
+  const timeoutMs = isAlone ? ONLY_VOTER_HANDSHAKE_TIMEOUT_MS : HANDSHAKE_TIMEOUT_MS
+  await refuseOthers(own, { seeds, seedSetting, timeoutMs }, { ...options, sockets })
+  return withIdentity(config, { nodeId, isJoining: !hasFormerMetadata(disk, values['log.dirs']) })
+}
+
+interface Search extends IdentityOptions {
+  /** The identity in the log directories. */
+  readonly own: MetaProperties | null
+  /** Null: neither configured nor stored. */
+  readonly nodeId: number | null
+}
+
+/** For a broker with seeds and without metadata. */
+async function joinOrCreate(config: Config, search: Search): Promise<Config> {
+  const { disk, clock, prng, log, nodeId, cancelled = null } = search
+  const { values, cluster } = config
+  const { seedSetting = 'cluster.join' } = cluster
+  // The other new brokers rely on this one's vote.
+  checkLogDirs(disk, values)
+  await checkPorts(config, clock)
+  const { sockets = await peerSockets(config, search) } = search
+  const { findCluster } = await import('../../cluster/cluster-bootstrap.ts')
+  const hint = cluster.presumedSelf === undefined ? '' : `; if this is the only broker, remove ${seedSetting}`
+  const found = await findCluster({
+    clock,
+    prng,
+    sockets,
+    ...cluster,
+    listen: fixedAddress(cluster),
+    nodeId,
+    onWaiting: what => log().info(`waiting for the cluster: ${what}${hint}`, { event: 'cluster_awaited' }),
+    checkCancelled: () => throwIfAborted(cancelled)
+  })
+  if (found.clusterId !== null && !['', found.clusterId].includes(values['cluster.id'])) {
+    const mismatch = `cluster.id is ${values['cluster.id']}, but ${seedSetting} names cluster ${found.clusterId}`
+    throw new Error(`${mismatch}: correct one of them, or leave out cluster.id`)
+  }
+  // A single seed that is this broker itself cannot show that there is no cluster.
+  if (found.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, search)
+  return withIdentity(config, { ...found, isJoining: found.clusterId !== null })
+}
+
+/** For a broker without metadata whose settings name no other broker. It rejoins a cluster that dials it. */
+async function rejoinOrCreate(config: Config, search: Search): Promise<Config> {
+  const { clock, log, own, nodeId, cancelled = null } = search
+  const { values, cluster } = config
+  const listen = fixedAddress(cluster)
+  const waitMs = own === null && isLocalDefault(config) ? 0 : values['cluster.discovery.ms']
+  const alone = withIdentity(config, { nodeId, isJoining: false })
+  if (listen === null || waitMs === 0) return alone
+  const { sockets = await peerSockets(config, search) } = search
+  const { awaitCaller, describeCaller, expectedNodeId } = await import('../../controller/quorum/discovery.ts')
+  const checkCancelled = (): void => throwIfAborted(cancelled)
+  const caller = await awaitCaller({ clock, sockets, listen, waitMs, nodeId, checkCancelled })
+  if (caller === null) return alone
+  const ownId = alone.values['node.id']
+  const clusterId = own?.clusterId ?? (values['cluster.id'] || caller.cluster)
+  if (expectedNodeId(caller) !== ownId || caller.cluster !== clusterId) {
+    const mismatch = `${describeCaller(caller)}, but this is broker ${ownId}${caller.cluster === clusterId ? '' : ` of cluster ${clusterId}`}`
+    const rejoin = `to replace that broker, start on an empty log.dirs with node.id=${expectedNodeId(caller)} and cluster.join=${caller.address}`
+    throw new Error(`${mismatch}: ${rejoin}; for a separate cluster, use another cluster.listener`)
+  }
+  if (nodeId === null && values['cluster.id'] === '') {
+    const remedy = `to replace that broker, start with node.id=${ownId}; for a separate cluster, use another cluster.listener`
+    throw new Error(`${describeCaller(caller)}, and no setting shows that this is that broker: ${remedy}`)
+  }
+  const message = `${describeCaller(caller)}: this broker has lost its metadata, and rejoins that cluster`
+  log().warn(message, { event: 'cluster_rejoined' })
+  const seeded = { ...config, cluster: { ...cluster, seeds: [caller.address] } }
+  if (own !== null) return withIdentity(seeded, { nodeId, isJoining: true })
+  return joinOrCreate(seeded, { ...search, nodeId: ownId })
+}
+
+/** The default inter-broker port on the loopback interface, as with `npm start`, whose first start should not wait. */
+function isLocalDefault({ cluster: { listener }, sources }: Config): boolean {
+  return listener?.isPreset === true && isLoopback(listener.host) && !sources.has('cluster.discovery.ms')
+}
+
+/** Null: there is no inter-broker listener, or its port is not known yet. */
+function fixedAddress({ listener }: Config['cluster']): string | null {
+  return listener === null || listener.port === 0 ? null : listenText(listener)
+}
+
+interface Found {
+  readonly nodeId: number | null
+  readonly clusterId?: string | null
+  readonly isJoining: boolean
+}
+
+function withIdentity(config: Config, { nodeId, clusterId = null, isJoining }: Found): Config {
+  const { values, cluster } = config
+  const own = { 'node.id': nodeId ?? values['node.id'], 'cluster.id': clusterId ?? values['cluster.id'] }
+  return Object.freeze({ ...config, values: Object.freeze({ ...values, ...own }), cluster: { ...cluster, isJoining } })
+}
+
+/** Whether the directories have a metadata log, or the copy from which it is restored. */
+function hasBegun(disk: Disk, directories: readonly string[]): boolean {
+  const hasLog = directories.some(directory =>
+    ['log', 'log.copy'].some(name => disk.exists(`${directory}/${METADATA_DIRECTORY}/${name}`))
+  )
+  return hasLog || hasFormerMetadata(disk, directories)
+}
+
+/** Raft keeps `log.copy` only while the quorum has one voter. */
+function isOnlyVoter(disk: Disk, directories: readonly string[]): boolean {
+  const hasCopy = directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}/log.copy`))
+  return hasCopy || hasFormerMetadata(disk, directories)
+}
+
+function hasFormerMetadata(disk: Disk, directories: readonly string[]): boolean {
+  return directories.some(directory => disk.exists(`${directory}/${METADATA_DIRECTORY}-0`))
+}
+
+interface SeedCheck {
+  readonly seeds: readonly string[]
+  readonly seedSetting: string
+  /** Startup continues after this time, and a mismatch in a later response is only logged. */
+  readonly timeoutMs: number
+}
+
+/**
+ * Rejects if a seed belongs to another cluster. A broker that joined its cluster only warns: the seed may have lost its
+ * disk and created a second cluster, which stops only when a member dials it.
+ */
+async function refuseOthers(
+  { clusterId, joins }: MetaProperties,
+  { seeds, seedSetting, timeoutMs }: SeedCheck,
+  { clock, sockets, log }: IdentityOptions & { readonly sockets: Sockets }
+): Promise<void> {
+  const { whoIsAt } = await import('@streambus/raft/network')
+  let isWaiting = true
+  const check = async (seed: string): Promise<void> => {
+    const { cluster } = await whoIsAt(seed, sockets).catch(() => ({ cluster: '' }))
+    if (['', clusterId].includes(cluster)) return
+    const remedy = `to join it, start on an empty log.dirs; to keep this data, remove ${seedSetting}`
+    const mismatch = `log.dirs has data of cluster ${clusterId}, and ${seed} belongs to cluster ${cluster}`
+    if (joins === undefined && isWaiting) throw new Error(`${mismatch}: ${remedy}`)
+    const advice = `this broker stays in its cluster; check ${seedSetting}, and whether that broker has lost its disk`
+    log().warn(`${mismatch}: ${advice}`, { event: 'foreign_cluster' })
+  }
+  // After a rejection `isWaiting` stays true, so that a broker that exits logs no advice to stay.
+  await atMost(clock, timeoutMs, Promise.all(seeds.map(check)))
+  isWaiting = false
+}
+
+/** `host:port`, with an empty host for all interfaces. */
+export function listenText({ host, port }: { readonly host: string; readonly port: number }): string {
+  const isEvery = ['', '0.0.0.0', '::'].includes(host)
+  return `${isEvery ? '' : host.includes(':') ? `[${host}]` : host}:${port}`
+}
+
+/** This machine's first external IPv4 address, or its host name. */
+export function machineAddress(): string {
+  const addresses = Object.values(networkInterfaces()).flatMap(each => each ?? [])
+  return addresses.find(({ internal, family }) => !internal && family === 'IPv4')?.address ?? hostname()
+}

@@ -1,0 +1,28 @@
+// Prepares the start of several brokers on one machine. Can be imported without loading the broker.
+import type { Clock, Disk, Prng } from '@streambus/base'
+import type { Config } from '../../config/load.ts'
+import { identityIn } from '../../controller/quorum/meta-properties.ts'
+import { randomUuid } from '../../metadata/uuid.ts'
+import { tryBind } from '../../net/bind-port.ts'
+import { checkPorts } from './check-ports.ts'
+import { startFailure } from './start-failure.ts'
+
+/** A message for the operator if a port of one of the brokers is not available; null if all are. */
+export async function portProblem(configs: readonly Config[], clock: Clock): Promise<string | null> {
+  for (const config of configs) {
+    try {
+      await checkPorts(config, clock)
+      if (config.cluster.listener !== null) await tryBind(config.cluster.listener)
+    } catch (error) {
+      return startFailure(error, config)
+    }
+  }
+  return null
+}
+
+/** The configured id, else the stored one, else a new one. A broker that is given it joins no other cluster. */
+export function localClusterId(configs: readonly Config[], disk: Disk, prng: Prng): string {
+  const directories = configs.flatMap(({ values }) => values['log.dirs'])
+  const [stored] = directories.flatMap(directory => identityIn(disk, [directory])?.clusterId ?? [])
+  return configs[0]?.values['cluster.id'] || (stored ?? randomUuid(prng))
+}

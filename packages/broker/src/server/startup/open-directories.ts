@@ -1,0 +1,212 @@
+// Opens and locks the broker's log directories. The broker starts without a failed one if the others suffice.
+import { resolve } from 'node:path'
+import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
+import { isShortage, LogDirectory } from '@streambus/storage-log'
+import type { ClusterConfig } from '../../config/cluster-settings.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import {
+  claimDirectories,
+  noteJournal,
+  readMetaProperties,
+  requireData
+} from '../../controller/quorum/meta-properties.ts'
+import {
+  holdsMetadata,
+  type MetadataHome,
+  metadataHome,
+  refuseKafkaData
+} from '../../controller/quorum/metadata-home.ts'
+import { repairLostVote } from '../../controller/quorum/metadata-repair.ts'
+import { clusterCreatedMs, recordClusterCreation, refuseSecondCluster } from '../../controller/quorum/second-cluster.ts'
+import { randomUuid } from '../../metadata/uuid.ts'
+import type { Log } from '../../observability/log.ts'
+import { MountCheck } from '../../replica/log-dirs/mount-check.ts'
+
+/** The broker's log directories, locked and verified to belong to it. */
+export interface ClaimedDirectories {
+  readonly home: MetadataHome
+  readonly clusterId: string
+  /** By path. */
+  readonly directoryIds: ReadonlyMap<string, string>
+  /** Former ids of the metadata directory. The metadata may still assign partitions to them. */
+  readonly formerIds: readonly string[]
+  /** The paths of directories that were empty. */
+  readonly begun: ReadonlySet<string>
+  /** When this broker created its cluster on an empty disk; null if it did not, or the time is unknown. */
+  readonly clusterCreatedMs?: number | null
+  readonly failedDirectories: readonly FailedDirectory[]
+  /** The ids of the failed directories whose disks are not mounted. */
+  readonly unmountedIds: ReadonlySet<string>
+}
+
+/**
+ * Opens `log.dirs` into `opened`, which the caller must release even on failure, and claims them for this broker.
+ * Rejects with a message for the operator.
+ */
+export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
+  const { disk, clock, prng, log, cluster } = options
+  const claimed = claim(options)
+  const { home, begun } = claimed
+  if (cluster.listener === null)
+    return { ...claimed, formerIds: readMetaProperties(disk, home.logDirectory)?.formerIds ?? [] }
+  const { directoryId, formerIds = [] } = await repairLostVote({
+    ...options,
+    home,
+    isJoining: cluster.isJoining,
+    isNewDirectory: begun.has(home.logDirectory),
+    newId: () => randomUuid(prng),
+    onDamage: what => log.error(what, { event: 'metadata_damaged' })
+  })
+  if (begun.has(home.logDirectory) && !cluster.isJoining) recordClusterCreation(disk, home.logDirectory, clock.wallMs())
+  const directoryIds = new Map(claimed.directoryIds).set(home.logDirectory, directoryId)
+  return { ...claimed, directoryIds, formerIds, clusterCreatedMs: clusterCreatedMs(disk, home.logDirectory) }
+}
+
+interface ClaimOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly log: Log
+  readonly values: ConfigValues
+  readonly cluster: Pick<ClusterConfig, 'isJoining' | 'seeds' | 'listener'>
+  readonly opened: LogDirectory[]
+  readonly onFatal: (error: DiskError) => void
+}
+
+/** Throws a message for the operator if `log.dirs` must not be used. Writes nothing. */
+export function checkLogDirs(disk: Disk, values: ConfigValues): void {
+  refuseKafkaData(disk, values['log.dirs'])
+  refuseLeft(disk, values['log.dirs'])
+  refuseSecondCluster(disk, values['log.dirs'])
+  if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
+}
+
+function claim(options: ClaimOptions): Omit<ClaimedDirectories, 'formerIds'> {
+  const { disk, prng, log, values, cluster, opened } = options
+  checkLogDirs(disk, values)
+  const mounts = new MountCheck({
+    disk,
+    paths: values['log.dirs'],
+    lost: values['log.dirs.lost'],
+    idIn: path => readMetaProperties(disk, path)?.directoryId ?? null
+  })
+  const failedDirectories = openDirectories(disk, values['log.dirs'], opened, mounts)
+  const home = metadataHome(disk, opened, cluster.isJoining)
+  const directories = opened.map(({ path }) => path)
+  const { clusterId, directoryIds, begun, restored } = claimDirectories({
+    disk,
+    directories,
+    nodeId: values['node.id'],
+    clusterId: values['cluster.id'],
+    joins: cluster.isJoining ? cluster.seeds.join(',') : undefined,
+    newId: () => randomUuid(prng)
+  })
+  mounts.record(directoryIds)
+  for (const directory of opened) {
+    directory.onJournal(exists => void noteJournal(disk, directory.path, exists))
+    const isMissing = !directory.hadJournal && noteJournal(disk, directory.path, false)
+    if (!isMissing || directory.cleanStart) continue
+    const message =
+      'the journal of a log directory is missing. If it was copied without the files whose names begin with a dot, the ' +
+      'last acknowledged records may be missing, too: copy it again, with them'
+    log.warn(message, { event: 'journal_missing', log_dir: resolve(directory.path) })
+  }
+  for (const { path, error } of failedDirectories) log.error(error, { event: 'log_dir_offline', log_dir: path })
+  for (const path of restored) {
+    const message = 'meta.properties was corrupt or missing, and is restored from meta.properties.copy or the Raft vote'
+    log.error(message, { event: 'metadata_damaged', log_dir: resolve(path) })
+  }
+  for (const path of begun) {
+    const message =
+      'a log directory was empty and is used as a new one. If it should have data, its disk may not be mounted'
+    log.warn(message, { event: 'log_dir_new', log_dir: resolve(path), cluster_id: clusterId })
+  }
+  return {
+    home,
+    clusterId,
+    directoryIds,
+    begun: new Set(begun),
+    failedDirectories,
+    unmountedIds: mounts.unmountedIds()
+  }
+}
+
+/** A marker in the log directories of a decommissioned broker. */
+const LEFT_FILE = 'left-the-cluster'
+
+/** Prevents a restart, for example by a service manager, from rejoining the cluster. */
+export function markAsLeft(disk: Disk, directories: readonly LogDirectory[]): void {
+  for (const { path } of directories) replaceWhole(disk, `${path}/${LEFT_FILE}`, Buffer.alloc(0))
+}
+
+function refuseLeft(disk: Disk, paths: readonly string[]): void {
+  const left = paths.map(path => `${path}/${LEFT_FILE}`).find(file => disk.exists(file))
+  if (left === undefined) return
+  const remedy = 'start on an empty log.dirs, or delete this file to rejoin'
+  throw new Error(`this broker was removed from its cluster (see ${left}): ${remedy}`)
+}
+
+/** A log directory that is offline until the next start. */
+export interface FailedDirectory {
+  readonly path: string
+  /** A message for the operator. */
+  readonly error: string
+}
+
+/**
+ * Locks and opens log directories into `opened`. The partitions of a read-only, broken or unmounted directory are
+ * offline until the next start. Throws DiskError if another process has locked a directory, or if one has failed and
+ * none of the others holds the metadata.
+ */
+function openDirectories(
+  disk: Disk,
+  paths: readonly string[],
+  opened: LogDirectory[],
+  mounts: MountCheck
+): readonly FailedDirectory[] {
+  const failed: FailedDirectory[] = []
+  let firstError: DiskError | null = null
+  for (const path of paths) {
+    const unmounted = mounts.problem(path)
+    if (unmounted !== null) {
+      failed.push({ path, error: unmounted })
+      firstError ??= new DiskError({ code: 'ENOENT', operation: 'open', path, message: unmounted })
+      continue
+    }
+    try {
+      const directory = LogDirectory.open(disk, path)
+      opened.push(directory)
+      directory.ballast.drop()
+      // An I/O error here would otherwise fail the whole start.
+      readMetaProperties(disk, path)
+      if (paths.length > 1) checkWritable(disk, path)
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code === 'ELOCKED') throw error
+      if (opened.at(-1)?.path === path) opened.pop()?.release()
+      const remedy = 'repair or mount it and restart, or remove it from log.dirs'
+      const message = `log directory ${path} cannot be used (${error.message}): ${remedy}`
+      failed.push({ path, error: message })
+      firstError ??= new DiskError({ code: error.code, operation: error.operation, path, cause: error, message })
+    }
+  }
+  if (firstError !== null && !opened.some(directory => holdsMetadata(disk, directory))) throw firstError
+  return failed
+}
+
+/**
+ * A disk that can be read, but fails every write or fsync, would exit the broker again after each restart. Uses the
+ * file of the storage health check. Throws DiskError, but not for a full disk, on which a broker has to start.
+ */
+function checkWritable(disk: Disk, path: string): void {
+  try {
+    const file = disk.open(`${path}/.health`, { create: true })
+    try {
+      file.write([Buffer.from('\n')], 0)
+      file.syncNow()
+    } finally {
+      file.close()
+    }
+  } catch (error) {
+    if (!(error instanceof DiskError) || !isShortage(error)) throw error
+  }
+}

@@ -1,0 +1,77 @@
+// Lists the ports that a broker has open, each with its encryption and authentication.
+
+import type { OpenPort } from '../../cluster-view/broker-view.ts'
+import { dynamicLayers } from '../../config/dynamic.ts'
+import { resolveListener } from '../../config/listener-settings.ts'
+import type { Address } from '../../config/listeners.ts'
+import { parseAddress } from '../../config/listeners.ts'
+import type { Config } from '../../config/load.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Log } from '../../observability/log.ts'
+import { listenText } from './identity.ts'
+
+export interface BoundPorts {
+  readonly kafka: readonly Address[]
+  readonly admin: Address | null
+  readonly schemaRegistry: Address | null
+}
+
+export interface PortSources {
+  readonly controller: { readonly image: MetadataImage }
+  /** The address is empty while the cluster port is not open. */
+  readonly peers: { readonly address: string }
+}
+
+/** Logs the ports, and returns a function that lists them with the current dynamic settings. */
+export function announcePorts(
+  { config, log }: { readonly config: Config; readonly log: Log },
+  bound: BoundPorts,
+  running: PortSources
+): () => readonly OpenPort[] {
+  const list = (): readonly OpenPort[] => openPorts(config, bound, running)
+  for (const { name, ...port } of list()) {
+    const { encryption, authentication } = port
+    const message = `${name} listens on ${listenText(port)}; encryption: ${encryption}; authentication: ${authentication}`
+    log.info(message, { event: 'port_open', listener: name, ...port })
+  }
+  return list
+}
+
+function openPorts(config: Config, bound: BoundPorts, { controller, peers }: PortSources): readonly OpenPort[] {
+  const { values } = config
+  const layers = dynamicLayers(config, controller.image)
+  const describe = (name: string, { host, port }: Address, isTls: boolean, login: string | null): OpenPort => {
+    const clientAuth = isTls ? resolveListener(config, layers, name)['ssl.client.auth'] : 'none'
+    const required = [...(clientAuth === 'required' ? ['client certificate'] : []), ...(login === null ? [] : [login])]
+    return { name, host, port, encryption: isTls ? 'TLS' : 'none', authentication: required.join(' and ') || 'none' }
+  }
+  const ports = config.listeners.map(({ name }, at) => {
+    const protocol = config.protocols[at] ?? 'PLAINTEXT'
+    const mechanisms = resolveListener(config, layers, name)['sasl.enabled.mechanisms']
+    const login = protocol.startsWith('SASL_') ? `SASL (${mechanisms.join(', ')})` : null
+    return describe(name, bound.kafka[at] as Address, protocol.endsWith('SSL'), login)
+  })
+  const clusterPort = parseAddress(peers.address)?.port
+  const { listener, advertised } = config.cluster
+  if (listener !== null && clusterPort !== undefined) {
+    const hasCa = values['cluster.ssl.ca.location'] !== ''
+    const security = { encryption: hasCa ? 'TLS' : 'none', authentication: hasCa ? 'cluster certificate' : 'none' }
+    ports.push({
+      name: 'CLUSTER',
+      host: listener.host,
+      port: advertised === null ? clusterPort : listener.port || clusterPort,
+      ...security
+    })
+  }
+  const login = 'password or token'
+  if (bound.admin !== null) {
+    const isTls = config.adminListener?.isTls === true
+    ports.push(describe('ADMIN', bound.admin, isTls, values['admin.users'].length > 0 ? login : null))
+  }
+  if (bound.schemaRegistry !== null) {
+    const isTls = config.schemaRegistryListener?.isTls === true
+    const required = values['schema.registry.login.required'] ? login : null
+    ports.push(describe('SCHEMA_REGISTRY', bound.schemaRegistry, isTls, required))
+  }
+  return ports
+}

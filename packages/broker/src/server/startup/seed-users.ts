@@ -1,0 +1,65 @@
+// Adds the initial SCRAM users to the cluster, each line at most once, so that a deleted user stays deleted.
+import { type Disk, DiskError, decodeText, readWhole, TextError } from '@streambus/base'
+import type { Config } from '../../config/load.ts'
+import type { Commands } from '../../controller/controller.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import type { Log } from '../../observability/log.ts'
+import { type FirstUser, firstUsers, SEEDED } from '../../security/sasl/first-users.ts'
+
+export interface SeedOptions {
+  readonly config: Config
+  readonly disk: Disk
+  readonly log: Log
+  readonly controller: Commands
+}
+
+/** Rejects with a message for the operator. */
+export async function seedUsers({ config, disk, log, controller }: SeedOptions): Promise<void> {
+  const { 'scram.users.file': path, 'scram.users.merge': isMerged } = config.values
+  const { image } = controller
+  // The file holds secrets, so an operator may remove it once it has been applied.
+  const hasServed = image.scramUsers.size > 0 || image.configsOf('broker', SEEDED).size > 0
+  const hasFile = path !== '' && !(hasServed && disk.sizeOf(path) === null)
+  const source = hasFile ? `scram.users.file ${path}` : 'KAFKA_CLIENT_USERS'
+  const users = await firstUsers([hasFile ? readText(disk, path) : '', ...(config.scramUsers ?? [])].join('\n'))
+  if ('problem' in users) throw new Error(`${source}: ${users.problem}`)
+  const pending = (): readonly FirstUser[] => users.filter(({ id }) => !image.configsOf('broker', SEEDED).has(id))
+  if (pending().length === 0) return
+  const skipped = await controller.execute<readonly FirstUser[] | string>(
+    'alter_scram_users',
+    () => {
+      const lines = pending()
+      const isOpen = isMerged || image.scramUsers.size === 0
+      const added = lines.filter(({ user }) => isOpen && image.scramUsers.mechanismsOf(user).length === 0)
+      const records = [
+        ...added.map(
+          ({ user, mechanism, credential }): MetadataRecord => ({ type: 'scram-user', user, mechanism, credential })
+        ),
+        ...lines.map(
+          ({ id }): MetadataRecord => ({ type: 'config', resource: 'broker', name: SEEDED, key: id, value: '' })
+        )
+      ]
+      return { records, respond: () => lines.filter(line => !added.includes(line)) }
+    },
+    ({ errorMessage }) => errorMessage
+  )
+  if (typeof skipped === 'string') throw new Error(`${source}: the users cannot be added: ${skipped}`)
+  for (const user of isMerged ? new Set(skipped.map(each => each.user)) : []) {
+    log.warn(`user ${user} exists and keeps its password: the one in ${hasFile ? path : source} does not work`, {
+      event: 'user_not_seeded'
+    })
+  }
+}
+
+function readText(disk: Disk, path: string): string {
+  try {
+    return decodeText(readWhole(disk, path))
+  } catch (error) {
+    if (error instanceof TextError)
+      throw new Error(`scram.users.file ${path} is not valid UTF-8: save it as UTF-8`, { cause: error })
+    if (!(error instanceof DiskError)) throw error
+    throw new Error(`scram.users.file ${path} cannot be read (${error.code}): check path and permissions`, {
+      cause: error
+    })
+  }
+}

@@ -1,0 +1,45 @@
+// Explains to the operator why a broker cannot start, and what to do about it.
+import { DiskError } from '@streambus/base'
+import type { Config } from '../../config/load.ts'
+
+interface SocketError extends NodeJS.ErrnoException {
+  readonly address?: string
+  readonly port?: number
+}
+
+type HttpListeners = Pick<Config, 'adminListener' | 'schemaRegistryListener'> & Partial<Pick<Config, 'cluster'>>
+
+export function startFailure(error: unknown, config: HttpListeners): string {
+  return `the broker cannot start: ${error instanceof DiskError ? error.message : reason(error as SocketError, config)}`
+}
+
+/** The option that sets `port`, and the separator between that option and the address. */
+function optionOf(
+  port: number,
+  { adminListener, schemaRegistryListener, cluster }: HttpListeners
+): readonly [string, string] {
+  if (port === adminListener?.port) return ['--admin-listener', ' ']
+  if (port === schemaRegistryListener?.port) return ['--set schema.registry.listener', '=']
+  if (port === cluster?.listener?.port) return ['--set cluster.listener', '=']
+  return ['--listeners', ' PLAINTEXT://']
+}
+
+function reason({ code, message, address = '', port }: SocketError, config: HttpListeners): string {
+  if (port === undefined) return message
+  const [option, separator] = optionOf(port, config)
+  const host = /^(::|0\.0\.0\.0|)$/.test(address) ? '' : address.includes(':') ? `[${address}]` : address
+  const other = (free: number): string => `${option}${separator}${host}:${free}`
+  if (code === 'EADDRINUSE') {
+    const holder = option === '--listeners' ? 'Apache Kafka' : 'another web server'
+    return (
+      `port ${port} is in use${host === '' ? '' : ` on ${host}`}, perhaps by another StreamBus or ${holder}. Stop it ` +
+      `(\`lsof -i :${port}\` shows what it is), or take another port: ${other(port < 50_000 ? port + 10_000 : port - 10_000)}`
+    )
+  }
+  if (code === 'EACCES')
+    return `port ${port} requires root privileges: use one above 1023, such as ${other(port + 8000)}`
+  if (code === 'EADDRNOTAVAIL') {
+    return `this machine has no address ${address}: ${option} must name one of its own, or none for all of them (:${port})`
+  }
+  return message
+}

@@ -1,0 +1,176 @@
+// Connects the web console to the running broker.
+
+import type { Clock } from '@streambus/base'
+import type { ConsoleAnswer, ConsoleApi, ConsoleSources, Totals } from '@streambus/console'
+import type { History } from '@streambus/console/history'
+import type { BrokerMetrics } from '@streambus/metrics'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import { clientListeners } from '../../cluster-view/client-listeners.ts'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import type { Config } from '../../config/load.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { Commands } from '../../controller/controller.ts'
+import type { Groups } from '../../coordinator/group/groups.ts'
+import type { Transactions } from '../../coordinator/transaction/transactions.ts'
+import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
+import { currentConfigs } from '../../handlers/current-configs.ts'
+import { consoleAccess } from '../../http/console/access.ts'
+import { restrictedSources } from '../../http/console/authorization.ts'
+import { commitOffsets, committedOffsets } from '../../http/console/offsets.ts'
+import { consoleQueues } from '../../http/console/queues.ts'
+import { ConsoleLogs } from '../../http/console/record-store.ts'
+import { abortTransaction } from '../../http/console/transactions.ts'
+import type { CheckReport, Health } from '../../http/health.ts'
+import type { MountedApi, MountedRequest } from '../../http/mounted.ts'
+import type { AuditEvents } from '../../observability/audit-events.ts'
+import { clientText, type Log } from '../../observability/log.ts'
+import type { HttpAccess } from '../../security/acl/http-access.ts'
+import { type AdminParts, type ConsoleAdminOptions, handleConsoleAdmin, isConsoleAdminPath } from './console-admin.ts'
+import type { DataAccess } from './data-access.ts'
+import type { SchemaService } from './schemas.ts'
+
+const BODY_BYTES_MAX = 2 * 1024 * 1024
+/** Health checks write to the disk: pages that ask more often get what was found last. */
+const CHECKS_MS = 10_000
+
+/** What the pages show and change, beside the view. */
+export interface RunningParts extends AdminParts {
+  readonly data: DataAccess
+  readonly controller: Commands
+  readonly coordinators: { readonly groups: Groups; readonly transactions: Transactions }
+}
+
+export interface WebConsoleOptions extends ConsoleAdminOptions {
+  readonly settings: () => ConfigValues
+  readonly config: Config
+  readonly clock: Clock
+  readonly log: Log
+  readonly audit: AuditEvents | null
+  readonly view: BrokerView
+  readonly cluster: ClusterView
+  readonly health: Health
+  readonly history: History
+  readonly metrics: BrokerMetrics
+  readonly schemas: Pick<SchemaService, 'mounted' | 'recordReader' | 'catalogue'>
+  /** Null while the broker starts or stops. */
+  readonly running: () => RunningParts | null
+}
+
+/** Its pages are loaded by the first browser. */
+export class WebConsole {
+  /** For the admin port, beside its own routes. */
+  readonly mounted: MountedApi
+  readonly #options: WebConsoleOptions
+  #api: Promise<ConsoleApi> | null = null
+  /** One for each caller, because it remembers the topic rates that it has shown. */
+  readonly #restricted = new WeakMap<HttpAccess, ConsoleApi>()
+  #catalogue: ConfigCatalogue | null = null
+  #checks: { readonly atMs: number; readonly found: Promise<readonly CheckReport[]> } | null = null
+
+  constructor(options: WebConsoleOptions) {
+    this.#options = options
+    this.mounted = {
+      bodyBytesMax: BODY_BYTES_MAX,
+      owns: path => path.startsWith('/console/'),
+      handle: async request =>
+        isConsoleAdminPath(request.path)
+          ? handleConsoleAdmin(options, request)
+          : (await this.#apiFor(request)).handle(request),
+      refuse: (status, message) => {
+        const text = JSON.stringify({ message })
+        return { status, contentType: 'application/json; charset=utf-8', text, route: '/console/' }
+      }
+    }
+  }
+
+  async page(acceptEncoding: string | undefined): Promise<ConsoleAnswer> {
+    return (await this.#load()).page(acceptEncoding)
+  }
+
+  #load(): Promise<ConsoleApi> {
+    this.#api ??= this.#create(this.#sources())
+    return this.#api
+  }
+
+  async #apiFor({ access, path }: MountedRequest): Promise<ConsoleApi> {
+    if (access === undefined || !path.startsWith('/console/api/')) return this.#load()
+    const api =
+      this.#restricted.get(access) ??
+      (await this.#create(restrictedSources(this.#sources(access), this.#options, access)))
+    this.#restricted.set(access, api)
+    return api
+  }
+
+  async #create(sources: ConsoleSources): Promise<ConsoleApi> {
+    const { ConsoleApi: Api } = await import('@streambus/console')
+    return new Api(sources)
+  }
+
+  #sources(access?: HttpAccess): ConsoleSources {
+    const { view, metrics, clock } = this.#options
+    const log = this.#options.log.named('admin.console')
+    return {
+      facts: view,
+      cluster: this.#options.cluster,
+      queues: consoleQueues(this.#options.cluster),
+      history: this.#options.history,
+      totals: () => this.#totals(),
+      checks: () => this.#check(),
+      hasMetrics: () => metrics.isEnabled,
+      wallMs: () => clock.wallMs(),
+      monotonicMs: () => clock.monotonicMs(),
+      pause: ms => new Promise(resolve => void clock.after(ms, resolve)),
+      logs: new ConsoleLogs(this.#options, access),
+      schemas: () => this.#options.schemas.recordReader(),
+      catalogue: () => this.#options.schemas.catalogue(),
+      committedOffsets: groupId => committedOffsets(this.#options.running(), groupId, access),
+      commitOffsets: (groupId, offsets) => commitOffsets(this.#options.running(), groupId, offsets),
+      abortTransaction: target => abortTransaction(this.#options.running(), target),
+      changed: (what, caller, details) => {
+        const texts = Object.entries(details).map(([name, value]) => [
+          name,
+          typeof value === 'string' ? clientText(value) : value
+        ])
+        const fields = { ...caller, ...(Object.fromEntries(texts) as typeof details) }
+        log.info(`${what} in the console`, { event: 'console_change', ...fields })
+        this.#options.audit?.consoleChanged(what, fields)
+      },
+      recordsRead: (caller, topic) => this.#options.audit?.consoleRead(caller, topic),
+      access: () => {
+        const image = this.#options.running()?.controller.image
+        return image === undefined ? null : consoleAccess(this.#options.config.values, image)
+      },
+      topicSettings: (own, name) =>
+        this.#configs()?.describeTopic(own, this.#options.running()?.controller.image.topicByName(name)) ?? []
+    }
+  }
+
+  #configs(): ConfigCatalogue | null {
+    const { config, running } = this.#options
+    const image = running()?.controller.image
+    this.#catalogue ??= image === undefined ? null : currentConfigs({ config, image })
+    return this.#catalogue
+  }
+
+  #check(): Promise<readonly CheckReport[]> {
+    const atMs = this.#options.clock.monotonicMs()
+    if (this.#checks === null || atMs - this.#checks.atMs >= CHECKS_MS) {
+      this.#checks = { atMs, found: this.#options.health.run().then(({ checks }) => checks) }
+    }
+    return this.#checks.found
+  }
+
+  #totals(): Totals {
+    const { cells } = this.#options.metrics
+    return {
+      recordsIn: cells.messagesProduced.value,
+      recordsOut: cells.messagesConsumed.value,
+      bytesIn: cells.bytesProduced.value,
+      bytesOut: cells.bytesConsumed.value,
+      connections: clientListeners(this.#options.view.listeners()).reduce(
+        (sum, { connections }) => sum + connections,
+        0
+      )
+    }
+  }
+}

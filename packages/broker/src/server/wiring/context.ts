@@ -1,0 +1,101 @@
+// Creates what all subsystems share: metrics, the measured disk, the audit trail and the buffer pools.
+import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@streambus/base'
+import { type BrokerMetrics, createBrokerMetrics } from '@streambus/metrics'
+import type { Sockets } from '@streambus/raft/network'
+import { OpenFiles } from '@streambus/storage-log'
+import type { OpenStore } from '@streambus/tiered-storage'
+import type { Config } from '../../config/load.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { HistoryBackend } from '../../http/history/database.ts'
+import { openFilesMax, segmentFilesThatFit } from '../../net/descriptor-limit.ts'
+import type { AuditEvents } from '../../observability/audit-events.ts'
+import { AuditTrail } from '../../observability/audit-trail.ts'
+import { bindLogLines } from '../../observability/bind-log-lines.ts'
+import type { Log, LogControl } from '../../observability/log.ts'
+import { measuredDisk } from '../../observability/measured-disk.ts'
+import { RepeatedLines } from '../../observability/repeated-lines.ts'
+import type { CompactionRunner } from '../../replica/log-dirs/cleaner/runner.ts'
+import type { LogChecker } from '../../replica/log-dirs/recovery/worker-threads.ts'
+import type { Running } from './running.ts'
+import type { TestHooks } from './test-hooks.ts'
+
+/** Idle buffers that each pool keeps for reuse. */
+const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
+/** A response holds one buffer per partition, often for a single small batch. */
+const FETCH_BUFFER_BYTES_MIN = 2 * 1024
+
+export interface BrokerOptions {
+  readonly config: Config
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly log: Log
+  readonly logControl: LogControl
+  readonly version: string
+  /** The Git commit of the running code. Default: unknown. */
+  readonly revision?: string
+  /** A disk error after which nothing may be acknowledged: the process must exit without a graceful shutdown. */
+  readonly onFatal: (error: DiskError) => void
+  /** The broker was removed from its cluster, or forms a second one (`error`), and should be stopped. */
+  readonly onLeft?: (error?: Error) => void
+  /** Where compaction runs. Default: a worker thread, which can only access the real disk. */
+  readonly compaction?: CompactionRunner
+  /** Where logs are checked after an unclean shutdown. Default: on the event loop, when each log is opened. */
+  readonly logChecker?: LogChecker
+  /** Whether the schema registry parses and compares schemas in a worker thread. Default: on the event loop. */
+  readonly hasSchemaThread?: boolean
+  /** Pass them if the log has a hook that counts its lines. Default: the broker creates them. */
+  readonly metrics?: BrokerMetrics
+  /** The inter-broker transport. Default: TCP. */
+  readonly sockets?: Sockets
+  /** Stores the console history. Null: it stays in memory. Default: LevelDB on the real disk, null on any other. */
+  readonly historyBackend?: HistoryBackend | null
+  /** Opens `remote.storage.url`. Default: S3 or the file system. */
+  readonly openStore?: OpenStore
+  /** The testkit's fault injection. A production broker has none. */
+  readonly testHooks?: TestHooks
+}
+
+/** Accessors for what changes while the broker runs. */
+export interface BrokerState {
+  /** The effective settings, dynamic ones included. */
+  readonly settings: () => ConfigValues
+  /** Null during startup and shutdown. */
+  readonly running: () => Running | null
+  /** The advertised `host:port` of the first listener. */
+  readonly kafkaAddress: () => string
+}
+
+export interface BrokerContext extends BrokerOptions, BrokerState {
+  readonly metrics: BrokerMetrics
+  readonly repeated: RepeatedLines
+  readonly auditTrail: AuditTrail
+  /** Null without an audit log. */
+  readonly audit: AuditEvents | null
+  /** Buffers for incoming frames. */
+  readonly pool: BufferPool
+  /** Buffers for Fetch responses. */
+  readonly fetchPool: BufferPool
+  readonly openFiles: OpenFiles
+}
+
+export function createContext(options: BrokerOptions, state: BrokerState): BrokerContext {
+  const { config, clock } = options
+  const metrics = options.metrics ?? createBrokerMetrics(clock, config.values['metrics.enabled'])
+  const lines = bindLogLines(metrics)
+  const repeated = new RepeatedLines(clock, () => lines.suppressed())
+  const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { ...options, metrics, repeated })
+  const auditTrail = new AuditTrail({ ...options, disk, values: config.values, metrics, repeated })
+  return {
+    ...options,
+    ...state,
+    disk,
+    metrics,
+    repeated,
+    auditTrail,
+    audit: auditTrail.events,
+    pool: new BufferPool(IDLE_BUFFER_BYTES_MAX),
+    fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX, FETCH_BUFFER_BYTES_MIN),
+    openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax()))
+  }
+}

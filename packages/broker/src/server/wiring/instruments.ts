@@ -1,0 +1,106 @@
+// Connects the parts of the broker to the metrics, or to nothing if metrics are turned off.
+import type { BufferPool, Clock } from '@streambus/base'
+import { type BrokerMetrics, SeriesBudget } from '@streambus/metrics'
+import { type LogProbe, type OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import type { LocalView } from '../../cluster-view/local-view.ts'
+import { patternOfSetting } from '../../config/name-pattern.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import { type ControllerProbe, SILENT_CONTROLLER_PROBE } from '../../controller/controller-probe.ts'
+import { INTERNAL_TOPICS } from '../../metadata/topic-names.ts'
+import { type ConnectionProbe, SILENT_CONNECTION_PROBE } from '../../net/connection-probe.ts'
+import { RequestClock } from '../../net/pipeline/request-clock.ts'
+import { bindConnections } from '../../observability/bind-connections.ts'
+import { bindLag } from '../../observability/bind-lag.ts'
+import { bindLimits } from '../../observability/bind-limits.ts'
+import { bindLogState } from '../../observability/bind-log-state.ts'
+import { bindMetadata } from '../../observability/bind-metadata.ts'
+import { bindPartitions } from '../../observability/bind-partitions.ts'
+import { bindQueues } from '../../observability/bind-queues.ts'
+import { bindRemoteState } from '../../observability/bind-remote-state.ts'
+import { bindReplicas } from '../../observability/bind-replicas.ts'
+import { bindSockets, type SocketSources } from '../../observability/bind-sockets.ts'
+import { bindState } from '../../observability/bind-state.ts'
+import { bindTopics } from '../../observability/bind-topics.ts'
+import { bindWaits, SILENT_WAIT_PROBE, type WaitProbe } from '../../observability/bind-waits.ts'
+import type { Log } from '../../observability/log.ts'
+import { TopicChoice } from '../../observability/topic-choice.ts'
+import { TopicSlots } from '../../observability/topic-slots.ts'
+import { type PartitionProbe, SILENT_PARTITION_PROBE } from '../../replica/partition-probe.ts'
+
+export interface InstrumentOptions {
+  readonly metrics: BrokerMetrics
+  readonly view: LocalView
+  readonly clock: Clock
+  /** The effective settings. */
+  readonly settings: () => ConfigValues
+  readonly listeners: SocketSources['listeners']
+  /** Buffers for incoming frames and for Fetch responses. */
+  readonly pools: { readonly input: BufferPool; readonly output: BufferPool }
+  readonly openFiles: OpenFiles
+}
+
+/** The probes of the broker's subsystems. */
+export interface Instruments {
+  readonly waits: WaitProbe
+  readonly partitions: PartitionProbe
+  readonly controller: ControllerProbe
+  readonly connections: (listener: string, isInterBroker: boolean) => ConnectionProbe
+  /** Adapts a log probe that also writes log lines. */
+  readonly logs: (probe: LogProbe) => LogProbe
+  readonly requestClock: RequestClock
+}
+
+/**
+ * Used while metrics are disabled. Rare events are still reported, because they are also logged, but their metrics stay
+ * at zero. Per-request and per-batch events are neither reported nor timed.
+ */
+const SILENT_INSTRUMENTS: Omit<Instruments, 'requestClock'> = {
+  waits: SILENT_WAIT_PROBE,
+  partitions: SILENT_PARTITION_PROBE,
+  controller: SILENT_CONTROLLER_PROBE,
+  connections: () => SILENT_CONNECTION_PROBE,
+  logs(probe) {
+    const { appended, flushed, readBytes } = SILENT_LOG_PROBE
+    return { ...probe, appended, flushed, readBytes }
+  }
+}
+
+/** Binds the metrics that are collected before each scrape, and the probes that live as long as the broker. */
+export function connectInstruments(options: InstrumentOptions): Instruments {
+  const { metrics, view, clock, settings, listeners, pools, openFiles } = options
+  const requestClock = new RequestClock(clock, metrics.isEnabled)
+  if (!metrics.isEnabled) return { ...SILENT_INSTRUMENTS, requestClock }
+  const budget = new SeriesBudget(metrics, () => settings()['metrics.series.max'])
+  const choice = new TopicChoice(
+    () => ({ include: settings()['metrics.topics.include'], exclude: settings()['metrics.topics.exclude'] }),
+    patternOfSetting
+  )
+  const slots = new TopicSlots(
+    () => settings()['metrics.topics.max'],
+    name => INTERNAL_TOPICS.has(name),
+    choice
+  )
+  bindState(metrics, view, clock)
+  const groupsMax = (): number => settings()['metrics.groups.max']
+  bindLag(metrics, { view, clock, budget, groupsMax })
+  bindQueues(metrics, { view, budget, groupsMax })
+  bindTopics(metrics, { view, clock, budget, slots })
+  bindRemoteState(metrics, view, slots)
+  bindReplicas(metrics, view)
+  bindLogState(metrics, { logs: () => view.logs(), openFiles: () => openFiles.count }, clock)
+  bindLimits(metrics, { settings, pools: [pools.input, pools.output] })
+  bindSockets(metrics, { listeners, inputBytes: () => pools.input.takenBytes })
+  return {
+    waits: bindWaits(metrics, () => view.waitCounts()),
+    partitions: bindPartitions(metrics, slots),
+    controller: bindMetadata(metrics, view),
+    connections: (name, isInterBroker) => bindConnections(metrics, name, isInterBroker),
+    logs: probe => probe,
+    requestClock
+  }
+}
+
+export function warnOfNoMetrics(log: Log): void {
+  const message = 'metrics.enabled is false: nothing is measured, /metrics is not served, slow requests are not logged'
+  log.warn(message, { event: 'metrics_off' })
+}

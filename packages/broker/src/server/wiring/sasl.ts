@@ -1,0 +1,79 @@
+// Creates the SASL authentication of a listener from its settings, the users and the identity provider.
+import type { Clock, Disk } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import { dynamicLayers } from '../../config/dynamic.ts'
+import { resolveListener } from '../../config/listener-settings.ts'
+import type { Config } from '../../config/load.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import {
+  type AuthenticationReports,
+  bindAuthentication,
+  bindScramUsers
+} from '../../observability/bind-authentication.ts'
+import { Authentication, type SaslRules } from '../../security/sasl/authentication.ts'
+import { checkPassword } from '../../security/sasl/credentials.ts'
+import { parseJaas, usersOfJaas } from '../../security/sasl/jaas.ts'
+import type { Conversation, MechanismName } from '../../security/sasl/mechanism.ts'
+import { oauthBearer, type VerifyToken } from '../../security/sasl/oauth-bearer.ts'
+import { plain } from '../../security/sasl/plain.ts'
+import { scram } from '../../security/sasl/scram.ts'
+import type { Session } from '../../security/session.ts'
+
+export interface SaslOptions extends AuthenticationReports {
+  readonly config: Config
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly metrics: BrokerMetrics
+  readonly image: MetadataImage
+}
+
+/** The authentication of a new connection. */
+export type Authenticate = (session: Session) => Authentication
+
+/** Rejects with a message for the operator. */
+export async function createSasl(listener: string, options: SaslOptions): Promise<Authenticate> {
+  const { config, clock, metrics, image } = options
+  const layers = dynamicLayers(config, image)
+  const common = resolveListener(config, layers, listener)
+  const settingsOf = (mechanism: MechanismName) => resolveListener(config, layers, listener, mechanism)
+  const mechanisms = common['sasl.enabled.mechanisms']
+  if (mechanisms.length === 0) throw new Error(`listener ${listener}: sasl.enabled.mechanisms is empty`)
+  const listed = listedUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
+  const verify = mechanisms.includes('OAUTHBEARER')
+    ? await (await import('./oauth.ts')).createTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
+    : null
+  const conversations: Readonly<Record<MechanismName, () => Conversation>> = {
+    PLAIN: () => plain((user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })),
+    'SCRAM-SHA-256': () => scram('SCRAM-SHA-256', image.scramUsers),
+    'SCRAM-SHA-512': () => scram('SCRAM-SHA-512', image.scramUsers),
+    OAUTHBEARER: () => oauthBearer(verify as VerifyToken)
+  }
+  const reauthMs = new Map(mechanisms.map(each => [each, settingsOf(each)['connections.max.reauth.ms']]))
+  const rules: SaslRules = {
+    mechanisms,
+    frameBytesMax: common['sasl.server.max.receive.size'],
+    reauthMs: mechanism => reauthMs.get(mechanism) ?? 0,
+    failureDelayMs: common['connection.failed.authentication.delay.ms'],
+    begin: mechanism => conversations[mechanism]()
+  }
+  const isUser = (name: string): boolean => listed.has(name) || image.scramUsers.mechanismsOf(name).length > 0
+  bindScramUsers(metrics, () => image.scramUsers.size)
+  return session =>
+    new Authentication({
+      rules,
+      clock,
+      probe: bindAuthentication(metrics, options, { ...session, listener, isUser }),
+      onProved: principal => {
+        session.principal = principal
+      }
+    })
+}
+
+/** An entry without a mechanism prefix may belong to another mechanism. Throws a message for the operator. */
+function listedUsers(listener: string, jaas: string): ReadonlyMap<string, string> {
+  const entry = parseJaas(jaas)
+  if (jaas.trim() === '' || ('module' in entry && !entry.module.endsWith('.PlainLoginModule'))) return new Map()
+  const listed = usersOfJaas(jaas)
+  if ('problem' in listed) throw new Error(`listener ${listener}: sasl.jaas.config cannot be read: ${listed.problem}`)
+  return listed
+}

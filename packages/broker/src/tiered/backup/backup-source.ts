@@ -1,0 +1,160 @@
+// Serves the active controller's RPCs for a cut: holds commits, reads and pins the ends of partitions, and packs them.
+import type { Clock } from '@streambus/base'
+import { slicedResult } from '@streambus/base/scheduling'
+import { isUnreadable } from '@streambus/storage-log'
+import type { HoldKind } from '../../coordinator/transaction/commit-hold.ts'
+import type { Transactions } from '../../coordinator/transaction/transactions.ts'
+import type { PartitionSet } from '../../replica/replica-manager.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
+import type { Stores } from '../stores.ts'
+import { orNullAfter } from './deadline.ts'
+import { type PackedRange, type PackRange, writePacks } from './pack-writer.ts'
+import { Pin } from './pin.ts'
+
+/** The longest delay that a cut causes for a commit, even if the controller dies. */
+export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 500, allowsPendingMarkers: true }
+/** Shorter than the timeout of an RPC. */
+const POLL_MS = 3_000
+const SLICE_MS = 5
+
+export type BackupRpcs = RpcHandlers<'holdForCut' | 'releaseForCut' | 'pinEnds' | 'startPacking' | 'awaitPacking'>
+
+export interface EndQuery {
+  readonly topicId: string
+  readonly index: number
+  readonly leaderEpoch: number
+  /** The store lacks records from here on. */
+  readonly keptOffset: number
+  /** The leader epoch in which the extents in the store last matched the log; −1: there are none. */
+  readonly lastEpoch: number
+  /** The producers whose commit markers are not replicated here yet. */
+  readonly committingProducerIds: readonly number[]
+}
+
+export interface PartitionEnd {
+  /** Below `startOffset` if clients read remote segments. */
+  readonly clientStartOffset: number
+  readonly startOffset: number
+  /** The high watermark, or the log end if the high watermark may be below an acknowledged record or a commit. */
+  readonly endOffset: number
+  /** The high watermark. */
+  readonly committedOffset: number
+  /** Where `lastEpoch` ends in this log; −1: unknown. */
+  readonly lastEpochEndOffset: number
+  readonly purgedOffset: number
+  /** The end of the last lost range; 0: there is none. */
+  readonly lostOffset: number
+  readonly sizeBytes: number
+  /** Those of `committingProducerIds` whose marker is not in the log. Undefined: none. */
+  readonly unmarkedProducerIds?: readonly number[] | undefined
+}
+
+export interface BackupSourceOptions {
+  readonly clock: Clock
+  readonly stores: Pick<Stores, 'own'>
+  readonly partitions: Pick<PartitionSet, 'leaderById' | 'nameOf'>
+  readonly transactions: () => Pick<Transactions, 'hold' | 'loadedShards' | 'markers'>
+}
+
+export class BackupSource implements BackupRpcs {
+  readonly #options: BackupSourceOptions
+  /** The latest round. Only one runs at a time, which bounds the memory. */
+  #packing: { readonly id: string; readonly result: Promise<readonly PackedRange[]> } | null = null
+
+  constructor(options: BackupSourceOptions) {
+    this.#options = options
+  }
+
+  /** Resolves with the transaction coordinators that the hold covers, and the markers that it did not wait for. */
+  readonly holdForCut: BackupRpcs['holdForCut'] = async attemptId => {
+    const transactions = this.#options.transactions()
+    const shards = transactions.loadedShards()
+    const result = await transactions.hold.begin(attemptId, CUT_HOLD)
+    if (result === 'held' && transactions.loadedShards().length !== shards.length) {
+      transactions.hold.release(attemptId)
+      throw retriable('a transaction coordinator was loaded or unloaded')
+    }
+    if (result === 'held') return { shards, pendingCommits: transactions.markers.pendingCommits }
+    throw retriable(result === 'busy' ? 'an earlier attempt still holds commits' : '`streambus backup` holds commits')
+  }
+
+  /** False: the hold has expired. */
+  readonly releaseForCut: BackupRpcs['releaseForCut'] = async attemptId =>
+    this.#options.transactions().hold.release(attemptId)
+
+  readonly pinEnds: BackupRpcs['pinEnds'] = (attemptId, queries) =>
+    slicedResult(this.#options.clock, this.#pinAll(attemptId, queries), SLICE_MS)
+
+  /** Starts a round that fills at most the packs `keys`. The first key identifies it. */
+  readonly startPacking: BackupRpcs['startPacking'] = async ({ attemptId, storeId, keys }, ranges) => {
+    const earlier = this.#packing?.result.catch(() => {}) ?? Promise.resolve()
+    const result = earlier.then(() => this.#pack({ attemptId, storeId, keys }, ranges))
+    // The controller may be gone before it requests the result.
+    result.catch(() => {})
+    this.#packing = { id: keys[0] ?? '', result }
+    return true
+  }
+
+  /** Null: the round is still running. */
+  readonly awaitPacking: BackupRpcs['awaitPacking'] = async id => {
+    if (this.#packing?.id !== id) throw retriable('the upload was interrupted by a restart or another controller')
+    return orNullAfter(this.#options.clock, POLL_MS, this.#packing.result)
+  }
+
+  async #pack(round: Parameters<BackupRpcs['startPacking']>[0], ranges: readonly PackRange[]) {
+    try {
+      const { store, storeId } = await this.#options.stores.own()
+      if (storeId !== round.storeId) throw new Error(`${store.url} is not the active controller's store`)
+      return await writePacks({ ...this.#options, ...round, store }, ranges)
+    } catch (error) {
+      throw retriable((error as Error).message)
+    }
+  }
+
+  *#pinAll(attemptId: string, queries: readonly EndQuery[]): Generator<void, PartitionEnd[]> {
+    const ends: PartitionEnd[] = []
+    for (const query of queries) {
+      const end = this.#pin(attemptId, query)
+      if (typeof end === 'string')
+        throw retriable(`${this.#options.partitions.nameOf(query.topicId) ?? query.topicId}-${query.index} ${end}`)
+      ends.push(end)
+      yield
+    }
+    return ends
+  }
+
+  /** A string is a problem. */
+  #pin(attemptId: string, query: EndQuery): PartitionEnd | string {
+    const { topicId, index, leaderEpoch, keptOffset, lastEpoch, committingProducerIds } = query
+    const leadership = this.#options.partitions.leaderById(topicId, index, leaderEpoch)
+    if (typeof leadership === 'string') return `is not served by its leader (${leadership})`
+    const { replica, isEndKnown, inSyncCount, minInSync } = leadership
+    if (!isEndKnown && inSyncCount >= minInSync) return 'has a new leader whose high watermark has not caught up'
+    const { log } = replica
+    try {
+      // The hold keeps these producers from opening another transaction, so an open one is the committed one.
+      const unmarked = committingProducerIds.filter(producerId => log.transactionOf(producerId).firstOffset >= 0)
+      const { purgedOffset } = replica
+      replica.pin = new Pin(attemptId, replica, keptOffset)
+      return {
+        clientStartOffset: replica.clientLogStart,
+        startOffset: replica.sharedLogStart,
+        endOffset: isEndKnown && committingProducerIds.length === 0 ? replica.highWatermark : log.logEndOffset,
+        committedOffset: replica.highWatermark,
+        lastEpochEndOffset: log.endOffsetForEpoch(lastEpoch).endOffset,
+        purgedOffset,
+        lostOffset: log.lostRanges.at(-1)?.untilOffset ?? 0,
+        sizeBytes: log.sizeBytes,
+        ...(unmarked.length > 0 && { unmarkedProducerIds: unmarked })
+      }
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      return `cannot be read: ${(error as Error).message}`
+    }
+  }
+}
+
+function retriable(message: string): CoordinatorError {
+  return new CoordinatorError('REQUEST_TIMED_OUT', message)
+}

@@ -1,0 +1,143 @@
+// Deletes expired cuts, and then the segments and packs that nothing needs any more.
+//
+// Each deletion is decided first and confirmed by the quorum afterwards. What was garbage while this broker was the
+// active controller stays garbage, so the deletion is harmless however late it arrives.
+
+import { slicedResult } from '@streambus/base/scheduling'
+import { isPackKey, PACKS_PREFIX, StoreError } from '@streambus/tiered-storage'
+import type { ControllerTerm } from './controller-term.ts'
+import type { CutCatalog } from './cut-catalog.ts'
+import { expiredCuts } from './cut-retention.ts'
+import type { Cutter } from './cutter.ts'
+import { ListingSchedule } from './listing-schedule.ts'
+import { isInRuns } from './segment-runs.ts'
+import { UnlistedSegments } from './unlisted-segments.ts'
+
+/** How long a term without a cut of its own waits for the last PUT of a cut by its predecessor. */
+export const GRACE_MS = 3 * 60_000
+const KEYS_PER_DELETE = 1_000
+const SLICE_MS = 5
+
+export class Collector {
+  readonly #term: ControllerTerm
+  readonly #catalog: CutCatalog
+  readonly #cutter: Cutter
+  readonly #segments: UnlistedSegments
+  readonly #packListings: ListingSchedule
+  readonly #graceUntilMs: number
+  readonly #recordExpiry: () => Promise<void>
+
+  /** `recordExpiry` commits that the latest cut is no longer restorable, and rejects if that fails. */
+  constructor(term: ControllerTerm, catalog: CutCatalog, cutter: Cutter, recordExpiry: () => Promise<void>) {
+    this.#recordExpiry = recordExpiry
+    this.#term = term
+    this.#catalog = catalog
+    this.#cutter = cutter
+    this.#segments = new UnlistedSegments(term)
+    this.#packListings = new ListingSchedule(term.clock)
+    this.#graceUntilMs = term.clock.monotonicMs() + GRACE_MS
+  }
+
+  /** One pass. */
+  async collect(): Promise<void> {
+    const { clock, store } = this.#term
+    const catalog = this.#catalog
+    await this.#segments.refresh()
+    if (this.#packListings.isDue) await this.#listPacks()
+    // Before the listing, which then shows a late cut.
+    const mayDelete = catalog.hasOwnCut || clock.monotonicMs() >= this.#graceUntilMs
+    const late = await catalog.refresh()
+    const corrupt = await catalog.readAll()
+    if (!mayDelete) return
+    const expired = [...late, ...((await this.#expireAll()) ?? this.#expiredKeys(corrupt))]
+    await this.#delete(new Map(expired.map(key => [key, 0])), key => catalog.remove([key]))
+    const unknown = corrupt.find(key => !expired.includes(key))
+    if (unknown !== undefined)
+      throw new StoreError(
+        'corrupt',
+        `${unknown} in ${store.url} is corrupt. No data is deleted until that cut expires or you delete it`
+      )
+    const segments = await slicedResult(clock, this.#garbageSegments(), SLICE_MS)
+    await this.#delete(segments, key => this.#segments.deleted(key))
+    const packs = await slicedResult(clock, this.#garbagePacks(), SLICE_MS)
+    await this.#delete(packs, key => catalog.packDeleted(key))
+  }
+
+  /** Resolves with the keys of all cuts if the backup is off and the newest has expired, and otherwise with null. */
+  async #expireAll(): Promise<string[] | null> {
+    const { keys, newestAgeMs } = this.#catalog
+    const settings = this.#term.settings()
+    const isOver = settings['remote.backup.interval.ms'] === 0 && newestAgeMs > settings['remote.backup.retention.ms']
+    if (!isOver || !this.#cutter.reset()) return null
+    await this.#recordExpiry()
+    return keys
+  }
+
+  #expiredKeys(corrupt: readonly string[]): string[] {
+    const { cuts, newestAgeMs } = this.#catalog
+    const settings = this.#term.settings()
+    const retentionMs = settings['remote.backup.retention.ms']
+    const intervalMs = settings['remote.backup.interval.ms']
+    const newestReadable = cuts.findLast(({ key }) => !corrupt.includes(key))
+    const expired = expiredCuts(cuts, { retentionMs, intervalMs, newestAgeMs })
+    return expired.filter(cut => cut !== newestReadable).map(({ key }) => key)
+  }
+
+  /** Finds orphans, and the packs that the next cut needs and the store has lost or truncated. */
+  async #listPacks(): Promise<void> {
+    const { clock, store, probe } = this.#term
+    const unseen = await slicedResult(clock, this.#cutter.packUses(), SLICE_MS)
+    let count = 0
+    for await (const { key, sizeBytes } of store.list(PACKS_PREFIX)) {
+      count++
+      if (sizeBytes >= (unseen.get(key)?.endPosition ?? 0)) unseen.delete(key)
+      if (isPackKey(key)) this.#catalog.packSizes.set(key, sizeBytes)
+    }
+    this.#packListings.listed(count)
+    for (const key of unseen.keys()) this.#cutter.vanished(key)
+    const [first] = unseen.keys()
+    if (first === undefined) return
+    const effect = 'cuts that need them cannot be restored, and the next cut uploads their records again'
+    const what = `${unseen.size} packs, such as ${first}, are missing or truncated in ${store.url}`
+    probe.collectFailed(new StoreError('not-found', `${what}: ${effect}. Check the bucket's lifecycle rules`))
+  }
+
+  *#garbageSegments(): Generator<void, Map<string, number>> {
+    const garbage = new Map<string, number>()
+    for (const [key, sizeBytes] of this.#segments.sizes) {
+      const segment = this.#segments.dead(key)
+      const inProgress = this.#cutter.segments
+      const isNeeded =
+        segment === null ||
+        (!segment.isOrphan && (this.#catalog.needsSegment(segment) || (inProgress && isInRuns(inProgress, segment))))
+      if (!isNeeded) garbage.set(key, sizeBytes)
+      yield
+    }
+    return garbage
+  }
+
+  /** A pack moves from an upload to the next cut's extents to a cut, and is looked for in this order. */
+  *#garbagePacks(): Generator<void, Map<string, number>> {
+    const garbage = new Map(this.#catalog.packSizes)
+    for (const key of this.#cutter.uploading) garbage.delete(key)
+    for (const key of (yield* this.#cutter.packUses()).keys()) garbage.delete(key)
+    for (const key of garbage.keys()) {
+      if (this.#catalog.needsPack(key)) garbage.delete(key)
+      yield
+    }
+    return garbage
+  }
+
+  async #delete(sizes: ReadonlyMap<string, number>, onDeleted: (key: string) => void): Promise<void> {
+    const { store, probe, confirm } = this.#term
+    const all = [...sizes.keys()]
+    for (let at = 0; at < all.length; at += KEYS_PER_DELETE) {
+      const keys = all.slice(at, at + KEYS_PER_DELETE)
+      await confirm()
+      await store.delete(keys)
+      for (const key of keys) onDeleted(key)
+      const bytes = keys.reduce((sum, key) => sum + (sizes.get(key) ?? 0), 0)
+      probe.collected(keys.length, bytes)
+    }
+  }
+}

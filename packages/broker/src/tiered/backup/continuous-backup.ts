@@ -1,0 +1,174 @@
+// Runs the cuts and the collector while this broker is the active controller, and serves the cuts of any controller.
+import type { Clock, Prng } from '@streambus/base'
+import { Sleeper } from '@streambus/base/scheduling'
+import { listCuts } from '@streambus/tiered-storage'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { Commands } from '../../controller/controller.ts'
+import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
+import { recordCut, recordCutExpiry } from '../../controller/remote-commands.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import { type OtherBrokers, type Services, servicesOf } from '../../rpc/other-brokers.ts'
+import type { RemoteProbe } from '../remote-probe.ts'
+import type { OwnStore } from '../stores.ts'
+import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backup-source.ts'
+import { Collector } from './collector.ts'
+import type { CallBroker, ControllerTerm } from './controller-term.ts'
+import { CutCatalog } from './cut-catalog.ts'
+import { CatchingUp, Cutter, type CutterOptions } from './cutter.ts'
+import { checkLeaders } from './read-ends.ts'
+
+const TICK_MS = 500
+/** The first delay after a failed attempt. It doubles, because each attempt holds commits. */
+const RETRY_MS = 500
+const RETRY_MS_MAX = 20_000
+/** Attempts fail during every startup and failover, so failures are reported only after this time. */
+const QUIET_MS = 5_000
+
+export interface ContinuousBackupOptions extends BackupSourceOptions, Pick<CutterOptions, 'settingsOf'> {
+  readonly nodeId: number
+  readonly prng: Prng
+  readonly settings: () => ConfigValues
+  readonly probe: RemoteProbe
+  readonly peers: Pick<OtherBrokers, 'ask'> & { readonly clock: Clock }
+  readonly quorum: Pick<MetadataQuorum, 'confirm' | 'status'>
+  readonly controller: Pick<Commands, 'image' | 'execute'>
+  readonly isActiveController: () => boolean
+}
+
+export class ContinuousBackup {
+  readonly #options: ContinuousBackupOptions
+  readonly #rpcs: BackupRpcs
+  readonly #sleeper: Sleeper
+
+  constructor(options: ContinuousBackupOptions) {
+    this.#options = options
+    this.#rpcs = new BackupSource(options)
+    this.#sleeper = new Sleeper(options.clock)
+  }
+
+  services(): Services {
+    return servicesOf(this.#rpcs)
+  }
+
+  start(): void {
+    void this.#run()
+  }
+
+  stop(): void {
+    this.#sleeper.stop()
+  }
+
+  async #run(): Promise<void> {
+    const { isActiveController, stores, probe, settings } = this.#options
+    for (let failures = 0; !this.#sleeper.isStopped; await this.#sleeper.sleep(retryMs(failures))) {
+      try {
+        if (isActiveController()) await this.#lead(this.#termOf(await stores.own()))
+        failures = 0
+      } catch (error) {
+        if (retryMs(++failures) <= QUIET_MS || this.#sleeper.isStopped) continue
+        if (settings()['remote.backup.interval.ms'] > 0) probe.cutFailed(error as Error)
+        else probe.collectFailed(error as Error)
+      }
+    }
+  }
+
+  /** Resolves when the term is over; its work may take longer to notice. */
+  async #lead(term: ControllerTerm): Promise<void> {
+    const { controller, settingsOf } = this.#options
+    const record = async (atMs: number): Promise<void> => {
+      const refusal = await recordCut(controller, term.storeId, atMs)
+      if (refusal !== null) throw new Error(`the cut was not recorded: ${refusal.errorMessage}`)
+    }
+    const recordExpiry = async (): Promise<void> => {
+      const { lastCutMs, isCutExpired = false } = term.image.remote.store ?? {}
+      if (lastCutMs === undefined || isCutExpired) return
+      const refusal = await recordCutExpiry(controller, term.storeId, lastCutMs)
+      if (refusal !== null) throw new Error(`the expiry of the last cut was not recorded: ${refusal.errorMessage}`)
+    }
+    const catalog = new CutCatalog(term, await listCuts(term.store))
+    const cutter = new Cutter({ term, catalog, settingsOf, record })
+    void this.#takeCuts(term, cutter)
+    void this.#collect(term, new Collector(term, catalog, cutter, recordExpiry))
+    await this.#waitUntil(term, () => false)
+  }
+
+  async #takeCuts(term: ControllerTerm, cutter: Cutter): Promise<void> {
+    const { clock, probe, settings, stores } = this.#options
+    const intervalMs = (): number => settings()['remote.backup.interval.ms']
+    let lastCutMs = Number.NEGATIVE_INFINITY
+    let failingSinceMs = Number.POSITIVE_INFINITY
+    let failures = 0
+    while (await this.#waitUntil(term, () => intervalMs() > 0 && clock.monotonicMs() >= lastCutMs + intervalMs())) {
+      let isChecked = false
+      failingSinceMs = Math.min(failingSinceMs, clock.monotonicMs())
+      try {
+        await stores.own()
+        await checkLeaders(term)
+        isChecked = true
+        lastCutMs = await cutter.take()
+        failingSinceMs = Number.POSITIVE_INFINITY
+        failures = 0
+      } catch (error) {
+        if (term.isCurrent() && clock.monotonicMs() - failingSinceMs >= QUIET_MS) probe.cutFailed(error as Error)
+        if (!(error instanceof CatchingUp)) await this.#sleeper.sleep(retryMs(isChecked ? failures++ : 1))
+      }
+    }
+  }
+
+  async #collect(term: ControllerTerm, collector: Collector): Promise<void> {
+    const { clock, probe, stores, settings } = this.#options
+    const afterTasks = (count: number): number =>
+      clock.monotonicMs() + count * settings()['remote.log.manager.task.interval.ms']
+    for (let dueMs = afterTasks(1); ; dueMs = afterTasks(2)) {
+      if (!(await this.#waitUntil(term, () => clock.monotonicMs() >= dueMs))) return
+      try {
+        // The prefix may have been emptied, and claimed by another cluster.
+        await stores.own()
+        await collector.collect()
+      } catch (error) {
+        if (term.isCurrent()) probe.collectFailed(error as Error)
+      }
+    }
+  }
+
+  /** False: the term has ended. */
+  async #waitUntil(term: ControllerTerm, isDue: () => boolean): Promise<boolean> {
+    while (term.isCurrent() && !isDue()) await this.#sleeper.sleep(TICK_MS)
+    return term.isCurrent()
+  }
+
+  #termOf({ store, storeId }: OwnStore): ControllerTerm {
+    const { quorum, controller, isActiveController, peers, prng, probe, settings } = this.#options
+    const { image } = controller
+    const number = quorum.status.term
+    let isOver = false
+    const isCurrent = (): boolean => {
+      isOver ||= this.#sleeper.isStopped || !isActiveController() || quorum.status.term !== number
+      isOver ||= image.remote.store?.storeId !== storeId
+      return !isOver
+    }
+    const confirm = async (): Promise<void> => {
+      if (isCurrent()) await quorum.confirm()
+      if (!isCurrent()) throw new Error('this broker is no longer the active controller')
+    }
+    const call = this.#call.bind(this) as CallBroker
+    return { number, store, storeId, image, clock: peers.clock, prng, probe, settings, call, isCurrent, confirm }
+  }
+
+  async #call(brokerId: number, name: keyof BackupRpcs, ...args: unknown[]): Promise<unknown> {
+    const { nodeId, peers } = this.#options
+    try {
+      if (this.#sleeper.isStopped) throw new Error('the active controller is stopping')
+      const local = this.#rpcs[name] as (...args: unknown[]) => Promise<unknown>
+      return await (brokerId === nodeId ? local(...args) : peers.ask(brokerId, name, args))
+    } catch (cause) {
+      const isUnserved = cause instanceof CoordinatorError && cause.errorName === 'UNSUPPORTED_VERSION'
+      const remedy = isUnserved ? '. Set remote.storage.url on every broker' : ''
+      throw new Error(`broker ${brokerId}: ${(cause as Error).message}${remedy}`, { cause })
+    }
+  }
+}
+
+function retryMs(failures: number): number {
+  return Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX)
+}

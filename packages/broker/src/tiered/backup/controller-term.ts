@@ -1,0 +1,38 @@
+// What the cuts and the collector share while one broker is the active controller of one store.
+import type { Clock, Prng } from '@streambus/base'
+import type { ObjectStore } from '@streambus/tiered-storage'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { RemoteProbe } from '../remote-probe.ts'
+import type { BackupRpcs } from './backup-source.ts'
+
+export type CallBroker = <Name extends keyof BackupRpcs>(
+  brokerId: number,
+  name: Name,
+  ...args: Parameters<BackupRpcs[Name]>
+) => Promise<Awaited<ReturnType<BackupRpcs[Name]>>>
+
+export interface ControllerTerm {
+  /** Raft's term. */
+  readonly number: number
+  readonly store: ObjectStore
+  readonly storeId: string
+  readonly image: MetadataImage
+  /** Its wall time is the cluster's. */
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly probe: RemoteProbe
+  readonly settings: () => ConfigValues
+  /** Calls this broker too. The message of a rejection names the broker. */
+  readonly call: CallBroker
+  /** False once this broker knows that the term is over. */
+  readonly isCurrent: () => boolean
+  /** Rejects unless the quorum confirms that the term had not ended at the time of the call. */
+  readonly confirm: () => Promise<void>
+}
+
+/** Like Promise.all, but nothing is still running when it rejects. */
+export async function allSettled<T>(works: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(works)
+  return Promise.all(works)
+}

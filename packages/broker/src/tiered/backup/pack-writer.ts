@@ -1,0 +1,198 @@
+// Reads ranges of pinned partitions on their leader, and uploads them together in a few packs.
+import { crc32 } from 'node:zlib'
+import type { Clock } from '@streambus/base'
+import { turnKeeper } from '@streambus/base/scheduling'
+import {
+  computeCrc,
+  MAGIC,
+  readBaseOffset,
+  readCrc,
+  readLastOffset,
+  readMagic,
+  readRecordCount,
+  walkBatches
+} from '@streambus/protocol/records'
+import { fillerFor, isUnreadable, LogCorrupt } from '@streambus/storage-log'
+import type { Extent, ObjectStore } from '@streambus/tiered-storage'
+import { reconcileEpochs } from '../../replica/batch-epochs.ts'
+import { deletionRemedy, type Replica } from '../../replica/replica.ts'
+import type { PartitionSet } from '../../replica/replica-manager.ts'
+import { Pin } from './pin.ts'
+
+/** A pack ends with the read that reaches this size. */
+export const PACK_BYTES = 16 * 1024 * 1024
+const READ_BYTES = 256 * 1024
+const SLICE_MS = 5
+
+export interface PackRange {
+  readonly topicId: string
+  readonly index: number
+  readonly leaderEpoch: number
+  readonly fromOffset: number
+  readonly untilOffset: number
+  /** A higher purged offset means that the range may lack the tombstone or marker of a record in the store. */
+  readonly purgeLimit: number
+}
+
+/** Has an extent or a problem. The extents of a range follow each other from its start; they may not reach its end. */
+export interface PackedRange {
+  /** The index of the range in the request. */
+  readonly range: number
+  readonly extent: Extent | null
+  /** `isUnreadable`: the log is corrupt, or its disk fails. */
+  readonly problem: { readonly message: string; readonly isUnreadable: boolean } | null
+}
+
+export interface PackOptions {
+  readonly clock: Clock
+  readonly partitions: Pick<PartitionSet, 'leaderById'>
+  readonly store: ObjectStore
+  readonly attemptId: string
+  readonly keys: readonly string[]
+}
+
+class CorruptBatch extends Error {}
+
+interface Pack {
+  readonly key: string
+  readonly parts: Buffer[]
+  sizeBytes: number
+}
+
+/** Resolves when the packs are stored. Each is uploaded while the next one is read. Rejects with StoreError. */
+export async function writePacks(options: PackOptions, ranges: readonly PackRange[]): Promise<PackedRange[]> {
+  const pause = turnKeeper(options.clock, SLICE_MS)
+  const results: PackedRange[] = []
+  const uploads: Promise<void>[] = []
+  const errors: unknown[] = []
+  let at = 0
+  let rest = ranges[0]
+  for (const key of options.keys) {
+    const pack: Pack = { key, parts: [], sizeBytes: 0 }
+    while (rest !== undefined && pack.sizeBytes < PACK_BYTES) {
+      const result = await appendRange({ ...options, pack, pause }, rest)
+      results.push({ range: at, ...result })
+      const fromOffset = result.extent?.endOffset ?? rest.untilOffset
+      rest = fromOffset < rest.untilOffset ? { ...rest, fromOffset } : ranges[++at]
+    }
+    if (pack.sizeBytes > 0) uploads.push(options.store.put(key, pack.parts).catch(error => void errors.push(error)))
+  }
+  await Promise.all(uploads)
+  if (errors.length > 0) throw errors[0]
+  return results
+}
+
+/** Appends batches until the range ends or the pack is full; after a problem, none. */
+async function appendRange(
+  options: PackOptions & { readonly pack: Pack; readonly pause: () => Promise<void> | null },
+  range: PackRange
+): Promise<Omit<PackedRange, 'range'>> {
+  const { pack, pause } = options
+  const parts: Buffer[] = []
+  let endOffset = range.fromOffset
+  let length = 0
+  let crc = 0
+  try {
+    while (endOffset < range.untilOffset && pack.sizeBytes + length < PACK_BYTES) {
+      await pause()
+      const { batches, nextOffset } = readBatches(pinnedReplica(options, range), endOffset, range)
+      parts.push(batches)
+      length += batches.length
+      crc = crc32(batches, crc)
+      endOffset = nextOffset
+    }
+  } catch (error) {
+    return {
+      extent: null,
+      problem: { message: (error as Error).message, isUnreadable: isUnreadable(error) || error instanceof CorruptBatch }
+    }
+  }
+  const baseOffset = readBaseOffset(parts[0] as Buffer, 0)
+  const extent = { key: pack.key, position: pack.sizeBytes, length, baseOffset, endOffset, crc }
+  pack.parts.push(...parts)
+  pack.sizeBytes += length
+  return { extent, problem: null }
+}
+
+function pinnedReplica({ partitions, attemptId }: PackOptions, range: PackRange): Replica {
+  const leadership = partitions.leaderById(range.topicId, range.index, range.leaderEpoch)
+  if (typeof leadership === 'string') throw new Error(`its leader has changed (${leadership})`)
+  const { replica } = leadership
+  if (!Pin.holds(replica, attemptId)) throw new Error('the upload has taken too long')
+  if (replica.purgedOffset > range.purgeLimit) throw new Error('compaction has removed tombstones before the upload')
+  const lost = replica.log.lostRanges.find(each => each.untilOffset > range.fromOffset)
+  if (lost === undefined || lost.fromOffset >= range.untilOffset) return replica
+  const remedy = `restart another replica, or ${deletionRemedy(lost.untilOffset)}`
+  throw new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files: ${remedy}`)
+}
+
+/** At least one batch, with verified CRCs. Where compaction has left none, an empty one stands for the gap. */
+function readBatches(replica: Replica, fromOffset: number, { untilOffset, leaderEpoch }: PackRange) {
+  const read = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+  const all = Buffer.from(read.buffer ?? [])
+  read.release()
+  let nextOffset = untilOffset
+  let end = 0
+  let before = { endOffset: 0, gapOffset: -1 }
+  const segmentEnd = segmentEndAt(replica, fromOffset)
+  reconcileEpochs(replica, all, leaderEpoch)
+  walkBatches(all, (at, sizeBytes) => {
+    const baseOffset = readBaseOffset(all, at)
+    const endOffset = readLastOffset(all, at) + 1
+    if (computeCrc(all, at, at + sizeBytes) !== readCrc(all, at))
+      throw corruptBatch(replica, 'a CRC mismatch', baseOffset, endOffset)
+    // The CRC does not cover these fields, and a restore would reject the whole cut for them.
+    const expectedOffset = Math.max(fromOffset, before.endOffset)
+    // A search by offset cannot pass such a batch, so the rest of its segment has to be deleted too.
+    if (baseOffset < 0 || endOffset > segmentEnd || readMagic(all, at) !== MAGIC)
+      throw corruptBatch(replica, 'an invalid header', expectedOffset, segmentEnd)
+    if (baseOffset < before.endOffset || endOffset <= fromOffset) {
+      // After a gap, the previous base offset is presumably too high. Otherwise this one is too low.
+      if (before.gapOffset >= 0) throw corruptBatch(replica, 'an invalid header', before.gapOffset, before.endOffset)
+      throw corruptBatch(replica, 'an invalid header', expectedOffset, expectedOffset + endOffset - baseOffset)
+    }
+    // The search for the first batch may have skipped one.
+    if (at === 0 && baseOffset > fromOffset && !isGap(replica, fromOffset))
+      throw corruptBatch(replica, 'an invalid header', fromOffset, endOffset)
+    before = { endOffset, gapOffset: baseOffset > expectedOffset ? expectedOffset : -1 }
+    // One empty batch may have replaced records on both sides of an extent's boundary.
+    const isCrossing = readRecordCount(all, at) === 0 && (baseOffset < fromOffset || endOffset > untilOffset)
+    if (!isCrossing || at === 0) nextOffset = isCrossing ? Math.min(endOffset, untilOffset) : endOffset
+    if (!isCrossing) end = at + sizeBytes
+    return !isCrossing
+  })
+  const gapOffset = all.length === 0 ? fromOffset : before.gapOffset
+  if (gapOffset >= 0 && !isGap(replica, gapOffset))
+    throw corruptBatch(replica, 'an invalid header', gapOffset, segmentEnd)
+  if (end > 0) return { batches: all.subarray(0, end), nextOffset }
+  const filler = fillerFor(fromOffset, nextOffset, Math.max(0, replica.log.epochOf(nextOffset - 1)))
+  return { batches: filler, nextOffset: readLastOffset(filler, 0) + 1 }
+}
+
+/** False: the batches around the apparent gap at `offset` overlap, so one of them has a corrupt base offset. */
+function isGap({ log }: Replica, offset: number): boolean {
+  try {
+    log.checkOrder(offset)
+    return true
+  } catch (error) {
+    if (error instanceof LogCorrupt) return false
+    throw error
+  }
+}
+
+/** The end of the segment that a read from `offset` uses. Compaction may have left nothing in the first ones. */
+function segmentEndAt({ log }: Replica, offset: number): number {
+  return log.lookUp(segments => {
+    let index = segments.floorIndex(offset)
+    while (index + 1 < segments.count && segments.use(index).positionOf(offset) < 0) index++
+    return segments.all[index + 1]?.baseOffset ?? log.logEndOffset
+  })
+}
+
+/** Starts the repair from another replica, if there is one. */
+function corruptBatch(replica: Replica, problem: string, baseOffset: number, endOffset: number): CorruptBatch {
+  const remedy = replica.isAlone ? `: wait until a tiered topic has uploaded it, or ${deletionRemedy(endOffset)}` : ''
+  const error = new CorruptBatch(`the batch at offset ${baseOffset} has ${problem}${remedy}`)
+  if (!replica.isAlone) replica.damaged(error, endOffset)
+  return error
+}

@@ -1,0 +1,52 @@
+// A compact description of the remote segments that a cut lists: runs of their sequences, usually one per partition.
+import type { Cut, PartitionId } from '@streambus/tiered-storage'
+import type { RemoteTable } from '../../metadata/remote-table.ts'
+
+/** By topic id and partition index: the first and last sequence of each run. */
+export type SegmentRuns = ReadonlyMap<string, ReadonlyMap<number, readonly number[]>>
+
+/** By topic id: index, first and last sequence of each run. Retained cuts keep this form, which is much smaller. */
+export type PackedRuns = ReadonlyMap<string, Uint32Array>
+
+export function segmentRunsOf(remote: RemoteTable): SegmentRuns {
+  const topics = new Map<string, Map<number, number[]>>()
+  for (const { topicId, index, log } of remote.all()) {
+    const runs: number[] = []
+    for (const { sequence } of log.segments) {
+      if (runs.at(-1) === sequence - 1) runs[runs.length - 1] = sequence
+      else runs.push(sequence, sequence)
+    }
+    if (runs.length > 0) topics.set(topicId, (topics.get(topicId) ?? new Map<number, number[]>()).set(index, runs))
+  }
+  return topics
+}
+
+export function packedRunsOf({ topics }: Cut): PackedRuns {
+  const packed = topics.map(({ topicId, partitions }) => {
+    const rows = partitions.flatMap(({ segmentRuns = [] }, index) =>
+      segmentRuns.flatMap((sequence, at) => (at % 2 === 0 ? [index, sequence] : [sequence]))
+    )
+    return [topicId, Uint32Array.from(rows)] as const
+  })
+  return new Map(packed.filter(([, rows]) => rows.length > 0))
+}
+
+export function isInRuns(runs: SegmentRuns, { topicId, index, sequence }: PartitionId & { sequence: number }): boolean {
+  const own = runs.get(topicId)?.get(index) ?? []
+  return own.some((first, at) => at % 2 === 0 && first <= sequence && sequence <= (own[at + 1] as number))
+}
+
+export function isInPackedRuns(runs: PackedRuns, segment: PartitionId & { sequence: number }): boolean {
+  const { topicId, index, sequence } = segment
+  const rows = runs.get(topicId)
+  if (rows === undefined) return false
+  let low = 0
+  for (let high = rows.length / 3; low < high; ) {
+    const middle = (low + high) >>> 1
+    if ((rows[3 * middle] as number) < index) low = middle + 1
+    else high = middle
+  }
+  for (let at = 3 * low; rows[at] === index; at += 3)
+    if ((rows[at + 1] as number) <= sequence && sequence <= (rows[at + 2] as number)) return true
+  return false
+}

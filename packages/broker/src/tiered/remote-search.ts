@@ -1,0 +1,144 @@
+// Finds records and leader epochs in remote segments, downloading only what the metadata and indexes cannot rule out.
+import {
+  forEachRecord,
+  isControl,
+  readBaseOffset,
+  readLastOffset,
+  readLeaderEpoch,
+  readMaxTimestamp,
+  walkBatches
+} from '@streambus/protocol/records'
+import type { EpochEnd, TimestampOffset } from '@streambus/storage-log'
+import { abortedBatches, type SegmentChunk } from '@streambus/tiered-storage'
+import { type RemoteSegment, segmentIndexAt } from '../metadata/remote-table.ts'
+import { RemoteMiss, type RemoteRange } from '../replica/remote-tier.ts'
+import { chunksOf, type OpenSegment, type SegmentCache, segmentsOf } from './segment-cache.ts'
+
+type BatchTest = (batches: Buffer, at: number) => boolean
+
+/** See RemoteTier for the methods. */
+export class RemoteSearch {
+  readonly #cache: SegmentCache
+
+  constructor(cache: SegmentCache) {
+    this.#cache = cache
+  }
+
+  findTimestamp(range: RemoteRange, timestamp: number): TimestampOffset | null {
+    const mayHave: BatchTest = (batches, at) => readMaxTimestamp(batches, at) >= timestamp
+    for (const segment of segmentsOf(range)) {
+      if (segment.maxTimestampMs < timestamp) continue
+      const open = this.#cache.open(range, segment)
+      for (const chunk of chunksOf(open)) {
+        if (chunk.maxTimestampMs < timestamp) continue
+        const found = this.#first(open, chunk, mayHave, record => record.timestamp >= timestamp)
+        if (found !== null) return found
+      }
+    }
+    return null
+  }
+
+  /** The maximum of a segment or chunk is only an upper bound if the range ends inside it. */
+  findMaxTimestamp(range: RemoteRange, timestampMin: number): TimestampOffset | null {
+    let max = timestampMin - 1
+    const candidates = [...segmentsOf(range)].filter(segment => segment.maxTimestampMs > max)
+    for (const segment of newestFirst(candidates)) {
+      if (segment.maxTimestampMs <= max) break
+      const open = this.#cache.open(range, segment)
+      for (const chunk of newestFirst(chunksOf(open))) {
+        if (chunk.maxTimestampMs <= max) break
+        if (chunk.baseOffset >= range.startOffset && chunk.endOffset <= open.endOffset) max = chunk.maxTimestampMs
+        else {
+          const raise = ({ timestamp }: TimestampOffset): boolean => {
+            max = Math.max(max, timestamp)
+            return false
+          }
+          this.#first(open, chunk, (batches, at) => readMaxTimestamp(batches, at) > max, raise)
+        }
+      }
+    }
+    return max < timestampMin ? null : this.findTimestamp(range, max)
+  }
+
+  findUnread(range: RemoteRange, withAborted: boolean): TimestampOffset | null {
+    for (const segment of segmentsOf(range)) {
+      const open = this.#cache.open(range, segment)
+      const isAborted = abortedBatches(withAborted ? [] : open.aborted)
+      const isVisible: BatchTest = (batches, at) => !isControl(batches, at) && !isAborted(batches, at)
+      for (const chunk of chunksOf(open)) {
+        if (chunk.records === (withAborted ? 0 : chunk.abortedRecords)) continue
+        const found = this.#first(open, chunk, isVisible, () => true)
+        if (found !== null) return found
+      }
+    }
+    return null
+  }
+
+  epochAt(range: RemoteRange): number {
+    const offset = range.startOffset
+    const segment = range.segments[segmentIndexAt(range.segments, offset)] as RemoteSegment
+    if (segment.lastEpoch === 0) return 0
+    return this.#cache.open(range, segment).epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1
+  }
+
+  epochEnd(range: RemoteRange, epoch: number): EpochEnd | null {
+    const { segments } = range
+    let low = 0
+    for (let high = segments.length; low < high; ) {
+      const middle = (low + high) >>> 1
+      if ((segments[middle] as RemoteSegment).lastEpoch <= epoch) low = middle + 1
+      else high = middle
+    }
+    let previous = segments[low - 1]?.lastEpoch ?? epoch
+    const fromOffset = Math.max(range.startOffset, segments[low]?.baseOffset ?? range.endOffset)
+    for (const segment of segmentsOf({ ...range, startOffset: fromOffset })) {
+      const open = this.#cache.open(range, segment)
+      for (const each of open.epochs.filter(({ startOffset }) => startOffset < open.endOffset)) {
+        if (each.epoch > epoch) return { epoch: previous, endOffset: Math.max(each.startOffset, range.startOffset) }
+        previous = each.epoch
+      }
+    }
+    return null
+  }
+
+  /** The chunk's first record inside the range that passes both tests. */
+  #first(
+    open: OpenSegment,
+    chunk: SegmentChunk,
+    mayHave: BatchTest,
+    isWanted: (record: TimestampOffset) => boolean
+  ): TimestampOffset | null {
+    const { startOffset } = open.range
+    const cached = this.#cache.bytesFrom(open, chunk)
+    const batches = cached.subarray(0, chunk.sizeBytes)
+    let found: TimestampOffset | null = null
+    walkBatches(batches, (at, sizeBytes) => {
+      if (readBaseOffset(batches, at) >= open.endOffset) return false
+      if (readLastOffset(batches, at) < startOffset || !mayHave(batches, at)) return true
+      const leaderEpoch = readLeaderEpoch(batches, at)
+      visitRecords(batches.subarray(at, at + sizeBytes), ({ offset, timestamp }) => {
+        const record = { offset, timestamp, leaderEpoch }
+        if (offset >= startOffset && offset < open.endOffset && isWanted(record)) found = record
+        return found === null
+      })
+      return found === null
+    })
+    // A search that continues with another download starts over, and needs this chunk again.
+    if (found !== null && cached.length === batches.length) this.#cache.release(open, chunk)
+    return found
+  }
+}
+
+/** A batch with a valid CRC can still have records that cannot be decoded. */
+function visitRecords(batch: Buffer, visit: Parameters<typeof forEachRecord>[2]): void {
+  try {
+    forEachRecord(batch, {}, visit)
+  } catch (cause) {
+    const message = `the batch at offset ${readBaseOffset(batch, 0)} is invalid: ${(cause as Error).message}`
+    throw new RemoteMiss(new Error(message, { cause }), null)
+  }
+}
+
+function newestFirst<T extends { readonly maxTimestampMs: number }>(items: T[]): T[] {
+  return items.sort((a, b) => b.maxTimestampMs - a.maxTimestampMs)
+}

@@ -1,0 +1,180 @@
+// Downloads, verifies and caches the indexes and chunks of remote segments.
+import type { Clock } from '@streambus/base'
+import {
+  checkChunk,
+  parseSegmentIndex,
+  type SegmentChunk,
+  type SegmentIndex,
+  StoreError,
+  segmentKey
+} from '@streambus/tiered-storage'
+import { type RemoteSegment, segmentIndexAt } from '../metadata/remote-table.ts'
+import { RemoteMiss, type RemoteRange } from '../replica/remote-tier.ts'
+import { AHEAD_SHARE, type Download, DownloadCache } from './download-cache.ts'
+import type { RemoteProbe } from './remote-probe.ts'
+import type { Stores } from './stores.ts'
+
+/** Indexes have their own share, because a cached chunk cannot be found without its index. */
+const INDEX_SHARE = 1 / 8
+/** The heap size of a parsed index is about twice its stored size, plus that of its cache entry. */
+const INDEX_GROWTH = 2
+const ENTRY_BYTES = 1024
+
+export interface SegmentCacheOptions {
+  readonly stores: Pick<Stores, 'readFrom'>
+  readonly probe: Pick<RemoteProbe, 'cacheRead' | 'downloadFailed'>
+  readonly clock: Clock
+  readonly bytesMax: number
+  readonly bytesPerSecond: () => number
+}
+
+/** A segment whose index is loaded. */
+export interface OpenSegment extends SegmentIndex {
+  readonly key: string
+  readonly segment: RemoteSegment
+  readonly range: RemoteRange
+  /** The end of the offsets that are valid in both the segment and the range. The object may have more. */
+  readonly endOffset: number
+}
+
+/** Consecutive chunks, as one request has returned them. */
+interface Run {
+  readonly position: number
+  readonly bytes: Buffer
+  /** The chunk that was last counted as a hit or miss, so that repeated reads of it count once. */
+  countedPosition: number
+}
+
+export class SegmentCache {
+  /** The memory that read-ahead may fill. */
+  readonly aheadBytesMax: number
+  readonly #options: SegmentCacheOptions
+  readonly #indexes: DownloadCache<SegmentIndex>
+  readonly #runs: DownloadCache<Run>
+
+  constructor(options: SegmentCacheOptions) {
+    const { clock, bytesMax } = options
+    const unlimited = (): number => Number.POSITIVE_INFINITY
+    this.#options = options
+    this.#indexes = new DownloadCache({ clock, bytesMax: bytesMax * INDEX_SHARE, bytesPerSecond: unlimited })
+    this.#runs = new DownloadCache({ ...options, bytesMax: bytesMax * (1 - INDEX_SHARE) })
+    this.aheadBytesMax = bytesMax * (1 - INDEX_SHARE) * AHEAD_SHARE
+  }
+
+  get sizeBytes(): number {
+    return this.#indexes.sizeBytes + this.#runs.sizeBytes
+  }
+
+  /** Throws RemoteMiss. */
+  open(range: RemoteRange, segment: RemoteSegment): OpenSegment {
+    const key = segmentKey(range, segment)
+    const index = this.#indexes.get(key, () => this.#indexDownload(range, segment, key))
+    this.#indexes.release(key)
+    const endOffset = Math.min(segment.endOffset, range.endOffset)
+    return { chunks: index.chunks, epochs: index.epochs, aborted: index.aborted, key, segment, range, endOffset }
+  }
+
+  /** Starts the download instead of throwing. */
+  tryOpen(range: RemoteRange, segment: RemoteSegment): OpenSegment | RemoteMiss {
+    try {
+      return this.open(range, segment)
+    } catch (error) {
+      if (error instanceof RemoteMiss) return error
+      throw error
+    }
+  }
+
+  /** The bytes of `chunk` and of the chunks that were downloaded with it. Throws RemoteMiss. */
+  bytesFrom(open: OpenSegment, chunk: SegmentChunk): Buffer {
+    const { probe } = this.#options
+    const run = this.#runs.get(idOf(open, chunk), () => {
+      probe.cacheRead(false)
+      return this.#runDownload(open, [chunk], chunk.position)
+    })
+    if (run.countedPosition !== chunk.position) probe.cacheRead(true)
+    run.countedPosition = chunk.position
+    const { position, bytes } = run
+    return bytes.subarray(chunk.position - position)
+  }
+
+  /** Whether the chunk is cached or on its way. Keeps it from expiring. */
+  has(open: OpenSegment, chunk: SegmentChunk): boolean {
+    return this.#runs.has(idOf(open, chunk))
+  }
+
+  /** The reader is done with `chunk` and the chunks that were downloaded with it. */
+  release(open: OpenSegment, chunk: SegmentChunk): void {
+    this.#runs.release(idOf(open, chunk))
+  }
+
+  /** Requests consecutive chunks together. False: there is no room. */
+  readAhead(open: OpenSegment, chunks: readonly SegmentChunk[], onFailed: () => void): boolean {
+    return this.#runs.readAhead(this.#runDownload(open, chunks), onFailed)
+  }
+
+  stop(): void {
+    this.#indexes.stop()
+    this.#runs.stop()
+  }
+
+  #indexDownload(range: RemoteRange, segment: RemoteSegment, key: string): Download<SegmentIndex> {
+    const { sizeBytes: start, indexBytes: length } = segment
+    const { topic, topicId, index } = range
+    const source = { topic, index, key, origin: segment.origin, start, length }
+    const load = () => this.#get(source, bytes => parseSegmentIndex(bytes, { topicId, index }, segment))
+    return { ids: [key], sizeBytes: length * INDEX_GROWTH + ENTRY_BYTES, load }
+  }
+
+  #runDownload(open: OpenSegment, chunks: readonly SegmentChunk[], countedPosition = -1): Download<Run> {
+    const { key, segment, range } = open
+    const start = (chunks[0] as SegmentChunk).position
+    const length = chunks.reduce((sum, chunk) => sum + chunk.sizeBytes, 0)
+    const source = { topic: range.topic, index: range.index, key, origin: segment.origin, start, length }
+    const check = (bytes: Buffer): Run => {
+      for (const chunk of chunks) {
+        const at = chunk.position - start
+        checkChunk(bytes.subarray(at, at + chunk.sizeBytes), chunk, segment)
+      }
+      return { position: start, bytes, countedPosition }
+    }
+    const ids = chunks.map(chunk => idOf(open, chunk))
+    return { ids, sizeBytes: length + ENTRY_BYTES, load: () => this.#get(source, check) }
+  }
+
+  async #get<T>({ topic, index, key, origin, start, length }: Source, check: (bytes: Buffer) => T): Promise<T> {
+    const { stores, probe } = this.#options
+    try {
+      return await stores.readFrom(origin, store => store.get(key, { start, length }).then(check))
+    } catch (error) {
+      if (error instanceof StoreError) probe.downloadFailed({ topic, index }, key, error)
+      throw error
+    }
+  }
+}
+
+/** The segments that have offsets in the range. */
+export function* segmentsOf({ segments, startOffset, endOffset }: RemoteRange): Generator<RemoteSegment> {
+  for (let at = segmentIndexAt(segments, startOffset); at < segments.length; at++) {
+    const segment = segments[at] as RemoteSegment
+    if (segment.baseOffset >= endOffset) return
+    yield segment
+  }
+}
+
+/** The chunks that have offsets in the range. */
+export function chunksOf({ chunks, range, endOffset }: OpenSegment): SegmentChunk[] {
+  return chunks.filter(chunk => chunk.endOffset > range.startOffset && chunk.baseOffset < endOffset)
+}
+
+interface Source {
+  readonly topic: string
+  readonly index: number
+  readonly key: string
+  readonly origin: string | undefined
+  readonly start: number
+  readonly length: number
+}
+
+function idOf({ key }: OpenSegment, { position }: SegmentChunk): string {
+  return `${key}@${position}`
+}

@@ -1,0 +1,94 @@
+// Checks the store at startup and then periodically: that it is the cluster's, and that it permits every request.
+import type { Clock } from '@streambus/base'
+import { Sleeper } from '@streambus/base/scheduling'
+import { probeStore, type StoreError, type StoreRequest } from '@streambus/tiered-storage'
+import { ConfigErrors } from '../config/errors.ts'
+import { ForeignStore, type Stores, UnclaimedStore } from './stores.ts'
+
+/** A store that takes longer to respond does not delay the startup. */
+const STARTUP_MS = 2_000
+const INTERVAL_MS = 5_000
+/** A new cluster needs a moment to claim its prefix. Until then it is checked more often, and nothing is reported. */
+const CLAIM_GRACE_MS = 15_000
+const CLAIM_INTERVAL_MS = 1_000
+const PROBE_INTERVAL_MS = 10 * 60_000
+const FAILED_PROBE_INTERVAL_MS = 30_000
+/** After a failed request. Bounds the probes of a store that fails now and then. */
+const SUSPECT_PROBE_INTERVAL_MS = 15_000
+const FAILURES: ReadonlySet<StoreRequest['outcome']> = new Set(['unavailable', 'denied', 'misconfigured'])
+
+export interface StoreCheckOptions {
+  readonly stores: Pick<Stores, 'open' | 'own'>
+  readonly nodeId: number
+  readonly clock: Clock
+  /** Null: the store is usable. */
+  readonly report: (problem: StoreError | null) => void
+}
+
+export class StoreCheck {
+  readonly #options: StoreCheckOptions
+  readonly #sleeper: Sleeper
+  #nextProbeMs = Number.NEGATIVE_INFINITY
+  /** When the last probe passed; Infinity: the last check failed. */
+  #passedMs = Number.POSITIVE_INFINITY
+
+  constructor(options: StoreCheckOptions) {
+    this.#options = options
+    this.#sleeper = new Sleeper(options.clock)
+  }
+
+  /** Rejects with ConfigErrors if the URL or the AWS variables are malformed, or the prefix is another cluster's. */
+  async atStartup(): Promise<void> {
+    const { stores } = this.#options
+    const fail = ({ message }: Error): never => {
+      throw new ConfigErrors([`remote.storage.url: ${message}`])
+    }
+    await stores.open().catch(fail)
+    const owned = stores.own().catch((error: unknown) => error instanceof ForeignStore && fail(error))
+    await Promise.race([owned, this.#sleeper.sleep(STARTUP_MS)])
+  }
+
+  start(): void {
+    void this.#run()
+  }
+
+  stop(): void {
+    this.#sleeper.stop()
+  }
+
+  /** A failed request advances the next probe, so that an outdated success is not reported. */
+  requested({ outcome }: StoreRequest): void {
+    if (FAILURES.has(outcome))
+      this.#nextProbeMs = Math.min(this.#nextProbeMs, this.#passedMs + SUSPECT_PROBE_INTERVAL_MS)
+  }
+
+  async #run(): Promise<void> {
+    const { clock, report } = this.#options
+    const graceEndMs = clock.monotonicMs() + CLAIM_GRACE_MS
+    while (!this.#sleeper.isStopped) {
+      const problem = await this.#check()
+      const isClaiming = problem instanceof UnclaimedStore && clock.monotonicMs() < graceEndMs
+      if (problem !== undefined && !isClaiming && !this.#sleeper.isStopped) report(problem)
+      await this.#sleeper.sleep(isClaiming ? CLAIM_INTERVAL_MS : INTERVAL_MS)
+    }
+  }
+
+  /** Undefined: the last probe's result still holds. Only the cluster's own prefix is written to. */
+  async #check(): Promise<StoreError | null | undefined> {
+    const { stores, nodeId, clock } = this.#options
+    let delayMs = 0
+    try {
+      const { store } = await stores.own()
+      if (clock.monotonicMs() < this.#nextProbeMs) return undefined
+      delayMs = FAILED_PROBE_INTERVAL_MS
+      await probeStore(store, `broker-${nodeId}`)
+      this.#passedMs = clock.monotonicMs()
+      this.#nextProbeMs = this.#passedMs + PROBE_INTERVAL_MS
+      return null
+    } catch (error) {
+      this.#passedMs = Number.POSITIVE_INFINITY
+      this.#nextProbeMs = clock.monotonicMs() + delayMs
+      return error as StoreError
+    }
+  }
+}

@@ -1,0 +1,66 @@
+// Checks the settings of tiered topics against the state of the cluster, when the controller changes them.
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import type { ConfigValues } from '../config/schema.ts'
+import { topicValues } from '../config/topic.ts'
+import { tieringProblem } from '../config/topic-tiering.ts'
+import type { ConfigAlteration } from '../controller/controller.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import { metadataLevelOf, REMOTE_STORAGE_VERSION } from '../rpc/table.ts'
+
+const ENABLE = 'remote.storage.enable'
+const NO_STORE = 'there is no object store: set remote.storage.url on all brokers'
+
+type Configs = ReadonlyMap<string, string>
+
+export class TieringPolicy {
+  readonly #image: MetadataImage
+  readonly #settings: () => ConfigValues
+
+  constructor(image: MetadataImage, settings: () => ConfigValues) {
+    this.#image = image
+    this.#settings = settings
+  }
+
+  /** Why the new or existing topic `name` cannot have these settings of its own; null if it can. */
+  topicProblem(name: string, configs: Configs): string | null {
+    const current = this.#image.topicByName(name)?.configs
+    if (!configs.has(ENABLE) && current?.has(ENABLE) !== true) return null
+    const values = topicValues(configs, this.#settings())
+    const before = current === undefined ? null : topicValues(current, this.#settings())
+    const isEnabling = values[ENABLE] && before?.[ENABLE] !== true
+    return (isEnabling ? this.#enableProblem(name) : null) ?? tieringProblem(values, before)
+  }
+
+  /** `changes`: the values that the alteration sets or, if null, deletes. */
+  alterationProblem({ resource, name }: ConfigAlteration, changes: ReadonlyMap<string, string | null>): string | null {
+    if (resource === 'broker') return this.#brokerProblem(changes)
+    if (resource !== 'topic') return null
+    const configs = new Map(this.#image.topicByName(name)?.configs)
+    for (const [key, value] of changes) {
+      if (value === null) configs.delete(key)
+      else configs.set(key, value)
+    }
+    return this.topicProblem(name, configs)
+  }
+
+  #enableProblem(name: string): string | null {
+    if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) return `${name} is internal and cannot be tiered`
+    if (this.#settings()['remote.storage.url'] === '') return `${ENABLE} is true, but ${NO_STORE}`
+    if (this.#image.protocolVersion >= REMOTE_STORAGE_VERSION) return null
+    const level = metadataLevelOf(REMOTE_STORAGE_VERSION)
+    return `${ENABLE} requires metadata.version ${level}: upgrade all brokers, then raise the version`
+  }
+
+  #brokerProblem(changes: ReadonlyMap<string, string | null>): string | null {
+    const system = 'remote.log.storage.system.enable'
+    if (changes.get(system)?.trim().toLowerCase() === 'true' && this.#settings()['remote.storage.url'] === '')
+      return `${system} is true, but ${NO_STORE}`
+    if (changes.get('log.cleanup.policy')?.includes('compact') !== true) return null
+    for (const { name, configs } of this.#image.topics()) {
+      if (configs.has(ENABLE) && !configs.has('cleanup.policy') && topicValues(configs, this.#settings())[ENABLE])
+        return `the tiered topic ${name} would inherit compaction: first set cleanup.policy=delete on it`
+    }
+    return null
+  }
+}

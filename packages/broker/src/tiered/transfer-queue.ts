@@ -1,0 +1,99 @@
+// Gives partitions turns at a few concurrent transfers, and backs off after failures.
+import type { Clock } from '@streambus/base'
+import { StoreError } from '@streambus/tiered-storage'
+import type { Leadership } from '../replica/leadership.ts'
+
+const BACKOFF_MS_MIN = 500
+const BACKOFF_MS_MAX = 15_000
+
+export interface TransferQueueOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly slots: number
+  /** False: the rate limit postpones the next transfer. */
+  readonly isAdmitted: () => boolean
+  /** Transfers one object. `onStored` frees the slot while the commit runs. True: the partition may have another. */
+  readonly transfer: (leadership: Leadership, onStored: () => void) => Promise<boolean>
+  readonly onFailed: (leadership: Leadership, error: Error) => void
+}
+
+interface Backoff {
+  readonly delayMs: number
+  readonly untilMs: number
+}
+
+/** Has no timer: the owner calls `add` and `pump` periodically. */
+export class TransferQueue {
+  readonly #options: TransferQueueOptions
+  /** In order of their turns. */
+  readonly #waiting = new Set<Leadership>()
+  readonly #running = new Map<Leadership, Promise<void>>()
+  readonly #backoffs = new WeakMap<Leadership, Backoff>()
+  /** Pauses all partitions, so that an outage does not cost a read and a request for each. */
+  #outage: Backoff | undefined
+  #usedSlots = 0
+  #isStopped = false
+
+  constructor(options: TransferQueueOptions) {
+    this.#options = options
+  }
+
+  add(leadership: Leadership): void {
+    if (!this.#running.has(leadership) && this.#isOver(this.#backoffs.get(leadership))) this.#waiting.add(leadership)
+  }
+
+  /** Starts as many transfers as the limits allow. */
+  pump(): void {
+    const { slots, isAdmitted } = this.#options
+    for (const leadership of this.#waiting) {
+      if (this.#isStopped || this.#usedSlots >= slots || !this.#isOver(this.#outage) || !isAdmitted()) return
+      this.#waiting.delete(leadership)
+      if (leadership.endedBy === null) this.#running.set(leadership, this.#run(leadership))
+    }
+  }
+
+  /** Resolves when no transfer is running. Others may be waiting for a backoff or the rate limit. */
+  async settled(): Promise<void> {
+    while (this.#running.size > 0) await Promise.all(this.#running.values())
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  async #run(leadership: Leadership): Promise<void> {
+    this.#usedSlots++
+    let hasSlot = true
+    const onStored = (): void => {
+      hasSlot = false
+      this.#usedSlots--
+      this.#outage = undefined
+      this.#backoffs.delete(leadership)
+      this.pump()
+    }
+    const hasMore = await this.#options.transfer(leadership, onStored).catch((error: Error) => {
+      this.#failed(leadership, error)
+      return false
+    })
+    if (hasSlot) this.#usedSlots--
+    this.#running.delete(leadership)
+    if (hasMore) this.#waiting.add(leadership)
+    this.pump()
+  }
+
+  #failed(leadership: Leadership, error: Error): void {
+    if (this.#isStopped || leadership.endedBy !== null) return
+    this.#options.onFailed(leadership, error)
+    this.#backoffs.set(leadership, this.#doubled(this.#backoffs.get(leadership)))
+    const isOutage = error instanceof StoreError && error.kind !== 'corrupt' && error.kind !== 'not-found'
+    if (isOutage && this.#isOver(this.#outage)) this.#outage = this.#doubled(this.#outage)
+  }
+
+  #doubled(last: Backoff | undefined): Backoff {
+    const delayMs = last === undefined ? BACKOFF_MS_MIN : Math.min(2 * last.delayMs, BACKOFF_MS_MAX)
+    return { delayMs, untilMs: this.#options.clock.monotonicMs() + delayMs }
+  }
+
+  #isOver(backoff: Backoff | undefined): boolean {
+    return backoff === undefined || backoff.untilMs <= this.#options.clock.monotonicMs()
+  }
+}

@@ -1,0 +1,83 @@
+// Finds the local segments of a tiered partition that are due for upload. Independent of the store's state.
+import { skippedMs } from '@streambus/base'
+import { isUnreadable, type RetainedSegment } from '@streambus/storage-log'
+import type { Replica } from '../replica/replica.ts'
+
+export interface UploadLag {
+  readonly bytes: number
+  /** How long the oldest of these bytes have been due. */
+  readonly ms: number
+}
+
+/** A closed local segment that is not completely uploaded. */
+export interface DueSegment {
+  readonly segment: RetainedSegment
+  /** When it was closed, or reached `remote.copy.lag.ms` if that was later. */
+  readonly sinceMs: number
+}
+
+/** The first offset that is neither uploaded nor deleted. */
+export function uploadOffsetOf({ remote, sharedLogStart }: Replica): number {
+  return Math.max(remote?.endOffset ?? 0, sharedLogStart)
+}
+
+/** Ascending. Closed segments below the last stable offset that have reached the topic's copy lag. */
+export function* dueSegments(replica: Replica, nowMs: number): Generator<DueSegment, void> {
+  const { log, settings, lastStableOffset } = replica
+  const fromOffset = uploadOffsetOf(replica)
+  if (settings.tiering === null || fromOffset >= log.activeSegment.baseOffset) return
+  const { copyLagMs, copyLagBytes } = settings.tiering
+  const segments = log.lookUp(({ all }) => all)
+  let followingBytes = log.sizeBytes
+  for (const [at, segment] of segments.entries()) {
+    const next = segments[at + 1]
+    followingBytes -= segment.sizeBytes
+    if (next === undefined || segment.endOffset > lastStableOffset) return
+    // A segment that was compacted earlier may end with a gap.
+    if (segment.endOffset <= fromOffset || bytesToUpload(replica, segment) === 0) continue
+    const dueMs = copyLagMs === 0 || followingBytes >= copyLagBytes ? 0 : newestMs(replica, segment, next) + copyLagMs
+    if (dueMs > nowMs) return
+    yield { segment, sinceMs: Math.max(dueMs, closedMs(replica, segment, next)) }
+  }
+}
+
+/** What is due for upload and not committed. Null: the topic uploads nothing. */
+export function uploadLagOf(replica: Replica, nowMs: number): UploadLag | null {
+  if (replica.settings.tiering === null) return null
+  let bytes = 0
+  let oldestMs = nowMs
+  for (const { segment, sinceMs } of dueSegments(replica, nowMs)) {
+    bytes += bytesToUpload(replica, segment)
+    oldestMs = Math.min(oldestMs, sinceMs)
+  }
+  return { bytes, ms: nowMs - oldestMs }
+}
+
+/** The part of `segment` after the remote end; all of it if it cannot be read now. */
+export function bytesToUpload(replica: Replica, { baseOffset, endOffset, sizeBytes }: RetainedSegment): number {
+  const fromOffset = uploadOffsetOf(replica)
+  if (fromOffset <= baseOffset) return sizeBytes
+  return orElse(() => replica.log.bytesBetween(fromOffset, endOffset), sizeBytes)
+}
+
+/** The segments that a restart has opened all have its time as `createdMs`, so their newest record stands in for it. */
+function closedMs(replica: Replica, segment: RetainedSegment, next: RetainedSegment): number {
+  const wasReopened = segment.createdMs === next.createdMs && (segment.lastAppendMs ?? -1) < 0
+  return wasReopened ? newestMs(replica, segment, next) : next.createdMs
+}
+
+/** Records with future timestamps do not postpone the upload beyond the lag since the segment was closed. */
+function newestMs({ clock }: Replica, segment: RetainedSegment, next: RetainedSegment): number {
+  const timestampMs = orElse(() => segment.maxTimestampMs, -1)
+  const atMs = timestampMs < 0 ? next.createdMs : Math.min(timestampMs, next.createdMs)
+  return atMs - skippedMs(clock.skips, atMs)
+}
+
+function orElse(read: () => number, fallback: number): number {
+  try {
+    return read()
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    return fallback
+  }
+}

@@ -1,0 +1,190 @@
+// Schedules the work of this broker's leaders on their remote logs: uploads, copies after a restore, and retention.
+import { BufferPool } from '@streambus/base'
+import { runSliced, Sleeper } from '@streambus/base/scheduling'
+import type { ConfigValues } from '../config/schema.ts'
+import type { Commands } from '../controller/controller.ts'
+import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import { RemoteCommits } from './remote-commits.ts'
+import type { RemoteProbe } from './remote-probe.ts'
+import { clearingOf, expiryOf } from './remote-retention.ts'
+import { copySegment, objectBytesOf, type TransferHost, uploadGap, uploadSegment } from './segment-transfer.ts'
+import type { OwnStore } from './stores.ts'
+import { TransferQueue } from './transfer-queue.ts'
+import { dueSegments } from './upload-lag.ts'
+
+const SCAN_MS = 1_000
+const TURN_MS = 5
+/** Each transfer holds one object in memory. */
+const UPLOADS_MAX = 4
+const COPIES_MAX = 2
+const IDLE_BYTES_MAX = 128 * 1024 * 1024
+
+export interface UploaderOptions extends TransferHost {
+  readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
+  readonly partitions: Pick<PartitionSet, 'leaderships'>
+  readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted' | 'corruptUploaded'>
+  readonly settings: () => ConfigValues
+  readonly retentionNowMs: () => number
+}
+
+export class Uploader {
+  readonly #options: UploaderOptions
+  readonly #sleeper: Sleeper
+  readonly #commits: RemoteCommits
+  /** Separate queues, so that an unreachable origin does not delay the uploads. */
+  readonly #uploads: TransferQueue
+  readonly #copies: TransferQueue
+  /** The deletion that is being committed for each partition. */
+  readonly #dropping = new Map<Leadership, Promise<unknown>>()
+  /** Spares each scan a search of the segments. */
+  readonly #withoutOrigins = new WeakSet<Leadership>()
+  /** Replaced with each retention check, so that an idle uploader holds no memory. */
+  #buffers = new BufferPool(IDLE_BYTES_MAX)
+  #retainedMs = Number.NEGATIVE_INFINITY
+  /** The monotonic time by which the rate limit will have admitted all earlier transfers, at `#rate`. */
+  #admittedMs = 0
+  #rate = 0
+
+  constructor(options: UploaderOptions) {
+    const { clock, probe } = options
+    this.#options = options
+    this.#sleeper = new Sleeper(clock)
+    this.#commits = new RemoteCommits(options.controller, this.#sleeper)
+    const common = {
+      clock,
+      isAdmitted: () => this.#isAdmitted(),
+      onFailed: ({ replica }: Leadership, error: Error) => probe.uploadFailed(replica, error)
+    }
+    this.#uploads = new TransferQueue({ ...common, slots: UPLOADS_MAX, transfer: (...args) => this.#upload(...args) })
+    this.#copies = new TransferQueue({ ...common, slots: COPIES_MAX, transfer: (...args) => this.#copy(...args) })
+  }
+
+  start(): void {
+    void this.#run()
+  }
+
+  stop(): void {
+    this.#sleeper.stop()
+    this.#uploads.stop()
+    this.#copies.stop()
+  }
+
+  /** After a time skip: uploads what is due if the store allows it, then applies retention to the remote logs. */
+  async catchUp(): Promise<void> {
+    for (const isRetentionDue of [false, true]) {
+      await runSliced(this.#options.clock, this.#scan(isRetentionDue), TURN_MS)
+      await Promise.all([this.#uploads.settled(), ...this.#dropping.values()])
+    }
+  }
+
+  async #run(): Promise<void> {
+    const { clock, settings } = this.#options
+    while (!this.#sleeper.isStopped) {
+      const intervalMs = settings()['remote.log.manager.task.interval.ms']
+      const isRetentionDue = clock.monotonicMs() - this.#retainedMs >= intervalMs
+      if (isRetentionDue) {
+        this.#retainedMs = clock.monotonicMs()
+        this.#buffers = new BufferPool(IDLE_BYTES_MAX)
+      }
+      await runSliced(clock, this.#scan(isRetentionDue), TURN_MS)
+      await this.#sleeper.sleep(Math.min(SCAN_MS, intervalMs))
+    }
+  }
+
+  *#scan(isRetentionDue: boolean): Generator<void, void> {
+    const { partitions, retentionNowMs } = this.#options
+    const nowMs = retentionNowMs()
+    for (const leadership of partitions.leaderships()) {
+      const { replica } = leadership
+      if (replica.remote === null && replica.settings.tiering === null) continue
+      if (this.#sleeper.isStopped) return
+      if (clearingOf(replica) !== null || (isRetentionDue && expiryOf(replica, nowMs) !== null)) this.#drop(leadership)
+      if (replica.remoteGap !== null || dueSegments(replica, nowMs).next().done !== true) this.#uploads.add(leadership)
+      if (this.#firstWithOrigin(leadership, replica.remote) !== undefined) this.#copies.add(leadership)
+      yield
+    }
+    this.#uploads.pump()
+    this.#copies.pump()
+  }
+
+  /** Needs no store, and is decided again when it is sent. */
+  #drop(leadership: Leadership): void {
+    if (this.#dropping.has(leadership)) return
+    const { retentionNowMs } = this.#options
+    const { replica } = leadership
+    const committed = this.#commits.commit(leadership, () => clearingOf(replica) ?? expiryOf(replica, retentionNowMs()))
+    this.#dropping.set(
+      leadership,
+      committed.then(() => this.#dropping.delete(leadership))
+    )
+  }
+
+  async #upload(leadership: Leadership, onStored: () => void): Promise<boolean> {
+    const { stores, probe } = this.#options
+    const { replica } = leadership
+    const own = await stores.own()
+    if (leadership.endedBy !== null || clearingOf(replica) !== null) return false
+    // A gap is committed even with uploads disabled, because a cut needs contiguous tiers.
+    const gap = replica.remoteGap
+    const segment = await (gap === null
+      ? this.#uploadDue(own, leadership)
+      : uploadGap(this.#options, own, replica, gap))
+    if (segment === null) return false
+    onStored()
+    const append = { kind: 'append', storeId: own.storeId, segment } as const
+    const isWanted = (): boolean => (gap === null ? replica.settings.tiering !== null : !replica.settings.deletesRemote)
+    await this.#commits.commit(leadership, () => (isWanted() ? append : null))
+    // Only the remote log tells whether an attempt with an unknown outcome was committed.
+    const last = replica.remote?.segments.at(-1)
+    if (last?.sequence !== segment.sequence || last.nonce !== segment.nonce) return false
+    probe.uploaded(replica, segment.sizeBytes)
+    if (gap !== null) probe.gapCommitted(replica, segment.baseOffset, segment.endOffset)
+    return true
+  }
+
+  async #uploadDue(own: OwnStore, leadership: Leadership): Promise<RemoteSegment | null> {
+    const [due] = dueSegments(leadership.replica, this.#options.retentionNowMs())
+    if (due === undefined) return null
+    this.#charge(objectBytesOf(leadership.replica, due))
+    return uploadSegment({ ...this.#options, buffers: this.#buffers }, own, leadership, due)
+  }
+
+  async #copy(leadership: Leadership, onStored: () => void): Promise<boolean> {
+    const { stores, probe } = this.#options
+    const { replica } = leadership
+    const own = await stores.own()
+    const segment = this.#firstWithOrigin(leadership, replica.remote)
+    if (segment === undefined || leadership.endedBy !== null) return false
+    this.#charge(segment.sizeBytes)
+    await copySegment(this.#options, own, replica, segment)
+    onStored()
+    const copied = { kind: 'copied', storeId: own.storeId, offset: segment.baseOffset + 1 } as const
+    if ((await this.#commits.commit(leadership, () => copied)) !== 'NONE') return false
+    probe.uploaded(replica, segment.sizeBytes)
+    return true
+  }
+
+  /** Only a restore adds origins, before any leadership begins. */
+  #firstWithOrigin(leadership: Leadership, remote: RemoteLog | null): RemoteSegment | undefined {
+    if (this.#withoutOrigins.has(leadership)) return undefined
+    const segment = remote?.segments.find(({ origin }) => origin !== undefined)
+    if (segment === undefined) this.#withoutOrigins.add(leadership)
+    return segment
+  }
+
+  #isAdmitted(): boolean {
+    const rate = this.#options.settings()['remote.log.manager.copy.max.bytes.per.second']
+    // A new limit applies at once.
+    if (rate !== this.#rate) this.#admittedMs = 0
+    this.#rate = rate
+    return this.#admittedMs <= this.#options.clock.monotonicMs()
+  }
+
+  /** An unused scan interval counts as credit, because a throttled transfer starts only with a scan. */
+  #charge(bytes: number): void {
+    const fromMs = Math.max(this.#admittedMs, this.#options.clock.monotonicMs() - SCAN_MS)
+    this.#admittedMs = fromMs + (bytes * 1_000) / this.#rate
+  }
+}

@@ -1,0 +1,96 @@
+import { expect, test } from 'vitest'
+import { ClusterReconciler } from '../../src/controller/cluster-reconciler.ts'
+import type { QuorumMember } from '../../src/controller/quorum/metadata-quorum.ts'
+import { openController, wish } from './harness.ts'
+
+const member = (nodeId: number): QuorumMember => ({ nodeId, directoryId: 'd' })
+
+/** Brokers 1 to 3, of which 1 leads; the quorum is what `state` says. */
+async function open() {
+  const { clock, store, controller, cluster } = await openController({ brokerIds: [1, 2, 3] })
+  const state = { voters: [1, 2, 3].map(member), learners: [] as QuorumMember[], away: [] as number[], wanted: 1 }
+  const changes: unknown[] = []
+  const care = new ClusterReconciler({
+    clock,
+    image: store.image,
+    knownIndex: () => store.knownIndex,
+    quorum: {
+      get status() {
+        const numbers = {
+          role: 'leader' as const,
+          term: 1,
+          commitIndex: 1,
+          appliedIndex: 1,
+          lastIndex: 1,
+          entryCount: 1,
+          snapshotIndex: 0,
+          pendingCount: 0
+        }
+        return { ...numbers, leader: member(1), voters: state.voters, learners: state.learners }
+      },
+      changeMembers: change => Promise.resolve(void changes.push(change)),
+      handOver: () => Promise.resolve(void changes.push('hand over'))
+    },
+    quorumAdmin: { tick() {} },
+    cluster,
+    controller,
+    isAlive: ({ nodeId }) => !state.away.includes(nodeId),
+    internalTopics: () => new Map([['t', state.wanted]]),
+    isRebalanceEnabled: () => true,
+    rebalanceIntervalMs: () => 1_000,
+    clientBackoffMs: () => 0
+  })
+  const looked = async (ms: number) => {
+    clock.advance(ms)
+    await care.tick()
+    return changes.splice(0)
+  }
+  return { store, controller, cluster, state, looked }
+}
+
+test('a broker that has left loses its vote at once, and its place when it has been away for a while', async () => {
+  const { cluster, state, looked } = await open()
+  await cluster.unregister(3)
+  expect(await looked(0)).toEqual([{ kind: 'demote', id: '3-d' }])
+  state.voters = [member(1)]
+  state.learners = [member(2), member(3), member(4)]
+  // Broker 4 is a newcomer.
+  expect(await looked(10_000)).toEqual([])
+  state.away = [3, 4]
+  expect(await looked(0)).toEqual([])
+  state.away = [3]
+  expect(await looked(4_000)).toEqual([])
+  expect(await looked(2_000)).toEqual([{ kind: 'remove', id: '3-d' }])
+})
+
+test('a leader that has left lets another one lead, as soon as one votes that stays', async () => {
+  const { cluster, state, looked } = await open()
+  await cluster.unregister(1)
+  state.voters = [member(1)]
+  state.learners = [member(2), member(3)]
+  expect(await looked(0)).toEqual([])
+  state.voters = [member(1), member(2)]
+  state.learners = [member(3)]
+  expect(await looked(0)).toEqual(['hand over'])
+})
+
+test('when fewer brokers are left, fewer vote, and the leader keeps its vote', async () => {
+  const { state, looked } = await open()
+  expect(await looked(0)).toEqual([])
+  state.voters = [member(2), member(1)]
+  expect(await looked(0)).toEqual([{ kind: 'demote', id: '2-d' }])
+})
+
+test('topics of the broker are looked at when the metadata have changed', async () => {
+  const { store, controller, state, looked } = await open()
+  const replicas = () => store.image.topicByName('t')?.partitions[0]?.replicas.length
+  await controller.createTopics([wish('t', { partitionCount: 1 })], { validateOnly: false })
+  await looked(0)
+  await looked(0)
+  state.wanted = 3
+  await looked(0)
+  expect(replicas()).toBe(1)
+  await controller.createTopics([wish('other')], { validateOnly: false })
+  await looked(0)
+  expect(replicas()).toBe(3)
+})

@@ -1,0 +1,311 @@
+import { readWhole } from '@streambus/base'
+import { LogCorrupt, LogDirectory, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { crashChoices, ManualClock, MemoryDisk, SeededPrng, TraceReplay } from '@streambus/testkit'
+import { Packr } from 'msgpackr/pack'
+import { describe, expect, test, vi } from 'vitest'
+import { metadataHome } from '../../../src/controller/quorum/metadata-home.ts'
+import { MetadataQuorum, type MetadataQuorumOptions } from '../../../src/controller/quorum/metadata-quorum.ts'
+import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
+import { ProposalRefused } from '../../../src/controller/quorum/metadata-stream.ts'
+import { type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
+import { completed, letRun } from '../../completed.ts'
+import { writeFormerLog } from '../former-log.ts'
+import { dump } from '../harness.ts'
+
+const FORMER = '/data/__cluster_metadata-0'
+const FORMER_SEGMENT = `${FORMER}/00000000000000000000.log`
+const METADATA = '/data/__cluster_metadata'
+
+const ids = (next: number): MetadataRecord => ({ type: 'producer-ids', next })
+const topic = (name: string): MetadataRecord => ({ type: 'topic', name, id: `id of ${name}` })
+
+interface Opened {
+  readonly directory: LogDirectory
+  readonly quorum: MetadataQuorum
+  readonly store: MetadataStore
+  readonly terms: number[]
+}
+
+/** As a broker starts on `/data`. */
+async function open(disk: MemoryDisk, options: Partial<MetadataQuorumOptions> = {}): Promise<Opened> {
+  const clock = new ManualClock()
+  const directory = LogDirectory.open(disk, '/data')
+  const quorum = new MetadataQuorum({
+    disk,
+    clock,
+    prng: new SeededPrng(1),
+    home: metadataHome(disk, [directory]),
+    nodeId: 3,
+    clusterId: 'cluster',
+    directoryId: 'd-i_r',
+    probe: SILENT_LOG_PROBE,
+    onFatal: error => {
+      throw error
+    },
+    ...options
+  })
+  const store = new MetadataStore(clock)
+  const terms: number[] = []
+  const decider = { onLeading: (term: number) => void terms.push(term), onDeposed: () => expect.fail('nobody else') }
+  await completed(disk, quorum.start({ follower: store, decider }))
+  return { directory, quorum, store, terms }
+}
+
+test('records come back over stops, kills and power cuts, under rising terms', async () => {
+  const disk = new MemoryDisk()
+  let term = 0
+  for (const [life, end] of (['stop', 'kill', 'crash', 'stop'] as const).entries()) {
+    const { directory, quorum, store, terms } = await open(disk)
+    expect(terms).toEqual([quorum.status.term])
+    expect(quorum.status.term).toBeGreaterThan(term)
+    term = quorum.status.term
+    expect(store.image.nextProducerId).toBe(life * 2)
+    expect(store.image.topicCount).toBe(life)
+    await quorum.propose([ids(life * 2 + 1), topic(`t${life}`)])
+    await quorum.propose([ids(life * 2 + 2)])
+    expect(store.image.nextProducerId).toBe(life * 2 + 2)
+    const me = { nodeId: 3, directoryId: 'd-i_r' }
+    expect(quorum.status).toMatchObject({ leader: me, voters: [me], pendingCount: 0 })
+    if (end === 'stop') {
+      await quorum.close(true)
+      directory.release()
+    } else disk[end]()
+  }
+})
+
+test('a proposal is committed by a sync that began after it, not by one under way', async () => {
+  const disk = new MemoryDisk({ syncs: 'manual' })
+  const { quorum, store } = await open(disk)
+  const committed: string[] = []
+  const propose = (name: string) => quorum.propose([topic(name)]).then(() => committed.push(name))
+  void propose('a')
+  await letRun()
+  expect(disk.pendingSyncs).toBe(1)
+  void propose('b')
+  expect(quorum.status.pendingCount).toBe(2)
+  disk.completeSyncs(1)
+  await letRun()
+  expect([committed, store.image.topicCount]).toEqual([['a'], 1])
+  disk.completeSyncs()
+  await letRun()
+  expect(committed).toEqual(['a', 'b'])
+})
+
+test('the log ends in snapshots, and a start reads the last one and what came after it', async () => {
+  const disk = new MemoryDisk()
+  const sizes: number[] = []
+  const quorumProbe = {
+    elected() {},
+    defeated() {},
+    leaderChanged() {},
+    quorumLost() {},
+    quorumRestored() {},
+    snapshot: (op: string, _durationMs: number, bytes: number) => void (op === 'write' && sizes.push(bytes)),
+    snapshotFailed: (error: Error) => expect.fail(`${error}`)
+  }
+  const { quorum, store } = await open(disk, { quorumProbe })
+  const value = 'x'.repeat(50_000)
+  const set = (key: string): MetadataRecord => ({ type: 'config', resource: 'group', name: 'g', key, value })
+  for (let i = 0; i < 50; i++) await quorum.propose([set(`k${i % 3}`)])
+  await letRun()
+  expect(sizes).toHaveLength(2)
+  expect(quorum.status.entryCount).toBeLessThan(25)
+  expect(quorum.status.snapshotIndex).toBeGreaterThan(25)
+  disk.crash()
+  const again = await open(disk)
+  expect(dump(again.store.image)).toEqual(dump(store.image))
+  expect(again.store.image.configsOf('group', 'g').size).toBe(3)
+})
+
+describe('a disk that is full', () => {
+  test('refuses records, keeps what is there, and takes them when there is room', async () => {
+    const disk = new MemoryDisk()
+    const { quorum, store } = await open(disk)
+    const value = 'x'.repeat(200_000)
+    const large: MetadataRecord = { type: 'config', resource: 'group', name: 'g', key: 'k', value }
+    const end = disk.failAlways('write', { code: 'ENOSPC', path: '__cluster_metadata' })
+    await expect(quorum.propose([large])).rejects.toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' })
+    end()
+    expect(store.image.configsOf('group', 'g').size).toBe(0)
+    await quorum.propose([large])
+    expect(store.image.configsOf('group', 'g').size).toBe(1)
+  })
+
+  test('gives the room that was kept for the metadata', async () => {
+    const disk = new MemoryDisk()
+    let isFull = true
+    const makeRoom = (): boolean => {
+      end()
+      isFull = false
+      return true
+    }
+    const { quorum } = await open(disk, { makeRoom })
+    const end = disk.failAlways('write', { code: 'ENOSPC', path: '__cluster_metadata' })
+    const value = 'x'.repeat(200_000)
+    await quorum.propose([{ type: 'config', resource: 'group', name: 'g', key: 'k', value }])
+    expect(isFull).toBe(false)
+  })
+})
+
+test('records that this program does not know stop the start, with the way out', async () => {
+  const disk = new MemoryDisk()
+  const { quorum } = await open(disk, { onFatal() {} })
+  vi.spyOn(RecordCodec.prototype, 'encodeAll').mockReturnValueOnce(new Packr().pack([{ v: 0, type: 'later' }]))
+  await expect(quorum.propose([])).rejects.toThrow(ProposalRefused)
+  disk.kill()
+  await expect(open(disk)).rejects.toThrow(/^metadata record later v0.* Start this broker with the newer release/)
+})
+
+test('partitions whose metadata is gone are not set aside as unknown', async () => {
+  const disk = new MemoryDisk()
+  disk.makeDirectory(METADATA)
+  disk.makeDirectory('/data/orders-0')
+  await expect(open(disk)).rejects.toThrow(
+    '/data holds partitions, but the metadata in /data/__cluster_metadata is gone'
+  )
+})
+
+test('nor those whose metadata has lost its log', async () => {
+  const disk = new MemoryDisk()
+  const { quorum } = await open(disk)
+  await completed(disk, quorum.propose([topic('orders')]))
+  disk.kill()
+  disk.makeDirectory('/data/orders-0')
+  disk.removeDirectory(`${METADATA}/log`)
+  for (const name of ['log.durable', 'log.copy']) disk.unlink(`${METADATA}/${name}`)
+  for (const _ of ['first', 'second']) {
+    await expect(open(disk)).rejects.toThrow('the metadata in /data/__cluster_metadata is gone')
+    disk.kill()
+  }
+})
+
+test('from the first start on, no single file that rots or is cut takes anything', async () => {
+  const live = async (isClean: boolean): Promise<MemoryDisk> => {
+    const disk = new MemoryDisk()
+    const { quorum } = await open(disk)
+    for (const name of ['a', 'b', 'c']) await quorum.propose([topic(name)])
+    if (isClean) await quorum.close(true)
+    disk.kill()
+    return disk
+  }
+  const files = (disk: MemoryDisk, directory = METADATA): string[] =>
+    disk.list(directory).flatMap(({ name, isDirectory }) => {
+      return isDirectory ? files(disk, `${directory}/${name}`) : [`${directory}/${name}`]
+    })
+  for (const isClean of [true, false]) {
+    const first = await live(isClean)
+    expect(files(first)).toContain(`${METADATA}/log.copy`)
+    for (const path of files(first)) {
+      const sizeBytes = first.sizeOf(path) as number
+      const harms = [
+        (disk: MemoryDisk) => disk.flipBit(path, Math.floor(sizeBytes / 2), 1),
+        (disk: MemoryDisk) => disk.open(path).truncate(Math.floor(sizeBytes / 2)),
+        (disk: MemoryDisk) => disk.unlink(path)
+      ]
+      for (const harm of sizeBytes === 0 ? [] : harms) {
+        const disk = await live(isClean)
+        harm(disk)
+        const { store } = await open(disk)
+        expect([path, [...store.image.topics()].map(({ name }) => name)]).toEqual([path, ['a', 'b', 'c']])
+      }
+    }
+  }
+})
+
+/** Starts on `disk` and proposes a topic; then again after a kill or a power cut at each step of that. */
+async function cutEverywhere(disk: MemoryDisk): Promise<void> {
+  const trace = disk.record<string>()
+  const { quorum, store } = await open(disk)
+  const before = JSON.stringify(dump(store.image))
+  trace.mark(before)
+  await quorum.propose([topic('c')])
+  trace.mark(JSON.stringify(dump(store.image)))
+  const replay = new TraceReplay(trace)
+  let images = 0
+  for (let at = 0; at <= trace.operations.length; at++) {
+    replay.advanceTo(at)
+    const promised = trace.markAt(at)?.mark ?? before
+    // A kill leaves everything, a power cut nothing that was not synced, or some of it.
+    for (const choice of crashChoices(replay.pending.length, 3, at)) {
+      if (choice.kind === 'only' || choice.kind === 'without' || choice.kind === 'first') continue
+      images++
+      const again = await open(replay.image(choice))
+      const found = JSON.stringify(dump(again.store.image))
+      // What was not answered yet may be there.
+      const more = JSON.parse(before).topicCount + 1
+      if (found !== promised) expect([at, choice, JSON.parse(found).topicCount]).toEqual([at, choice, more])
+    }
+  }
+  expect(images).toBeGreaterThan(100)
+}
+
+test('a first start can end anywhere', async () => {
+  await cutEverywhere(new MemoryDisk())
+})
+
+describe('metadata of format 1', () => {
+  const batches = [[topic('a'), ids(5)], [topic('b')], [{ type: 'topic-removed', topicId: 'id of a' }, ids(9)]] as const
+
+  function former(): { disk: MemoryDisk; positions: number[] } {
+    const disk = new MemoryDisk()
+    disk.makeDirectory(FORMER)
+    disk.syncDirectory('/')
+    disk.syncDirectory('/data')
+    return { disk, positions: writeFormerLog(disk, new ManualClock(), { directory: FORMER, batches }) }
+  }
+
+  test('goes on in a log of its own, with higher indexes and terms', async () => {
+    const { disk } = former()
+    const { quorum, store } = await open(disk)
+    expect([...store.image.topics()].map(({ name }) => name)).toEqual(['b'])
+    expect(store.image.nextProducerId).toBe(9)
+    expect(quorum.status.commitIndex).toBeGreaterThan(5)
+    expect(quorum.status.term).toBeGreaterThan(4)
+    expect(disk.exists(FORMER)).toBe(false)
+  })
+
+  test('is there whole, wherever a kill or a power cut ends the change of formats', async () => {
+    const { disk } = former()
+    disk.crash({ choice: { kind: 'all' } })
+    await cutEverywhere(disk)
+  })
+
+  test('planted: metadata is believed without its CRC after a clean stop', async () => {
+    const { disk, positions } = former()
+    // In the value of a record: a valid map with another number.
+    disk.flipBit(FORMER_SEGMENT, readWhole(disk, FORMER_SEGMENT).length - 2, 0)
+    const directory = LogDirectory.open(disk, '/data')
+    directory.markClean(1)
+    directory.release()
+    await expect(open(disk)).rejects.toThrow(
+      `${FORMER_SEGMENT} is corrupt at byte ${positions[2]}: the CRC of the batch`
+    )
+    expect(disk.exists(FORMER_SEGMENT)).toBe(true)
+  })
+
+  test('one flipped bit stops the start, with the file and the way out', async () => {
+    const { disk, positions } = former()
+    const sizeBytes = readWhole(disk, FORMER_SEGMENT).length
+    for (let at = 0; at < sizeBytes; at++) {
+      const inBatch = at - (positions.findLast(position => position <= at) ?? 0)
+      // The leader epoch is not under the CRC, and only one that falls is wrong.
+      if (inBatch >= 12 && inBatch < 16) continue
+      const rotten = former().disk
+      const directory = LogDirectory.open(rotten, '/data')
+      directory.saveCheckpoints([{ topic: '__cluster_metadata', partition: 0, recoveryPoint: 5, logStartOffset: 0 }])
+      directory.markClean(1)
+      directory.release()
+      rotten.flipBit(FORMER_SEGMENT, at, at % 8)
+      const refused = await open(rotten).catch((error: unknown) => error)
+      expect([at, refused]).toEqual([at, expect.any(LogCorrupt)])
+      expect((refused as Error).message).toContain(`Restore ${FORMER} from a copy`)
+    }
+  })
+})
+
+test('at protocol version 0, an entry that such a broker could not store is rejected', async () => {
+  const { quorum, store } = await open(new MemoryDisk())
+  await expect(quorum.propose([topic('x'.repeat(8 * 1024 * 1024))])).rejects.toThrow('too-large')
+  await quorum.propose([topic('t')])
+  expect(store.image.topicCount).toBe(1)
+})

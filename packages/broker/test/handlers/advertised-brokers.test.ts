@@ -1,0 +1,73 @@
+import { ManualClock } from '@streambus/testkit'
+import { expect, test } from 'vitest'
+import type { ImageListener } from '../../src/controller/quorum/metadata-store.ts'
+import { ToldBrokers } from '../../src/handlers/advertised-brokers.ts'
+import { tellLeaders } from '../../src/handlers/current-leaders.ts'
+import type { RegisteredBroker } from '../../src/metadata/image.ts'
+
+function broker(nodeId: number, isFenced = false): RegisteredBroker {
+  return { nodeId, host: `h${nodeId}`, port: 9092, rack: null, epoch: 1, isStopping: false, isFenced }
+}
+
+test('clients are told of a broker for some seconds after it went, and of none that never came', () => {
+  const clock = new ManualClock()
+  const brokers = new Map([broker(1), broker(2), broker(3, true)].map(each => [each.nodeId, each]))
+  const listeners: ImageListener[] = []
+  const image = { brokers } as never
+  const told = new ToldBrokers({ image, onImage: listener => void listeners.push(listener) }, clock)
+  const ids = (name: string | null = null, isAlone = true) => {
+    const software = name === null ? null : { name, version: '1' }
+    return told.listFor({ software }, isAlone).map(({ nodeId }) => nodeId)
+  }
+  const set = (nodeId: number, isFenced: boolean) => {
+    brokers.set(nodeId, broker(nodeId, isFenced))
+    // Listeners are called one after the other, and the first may take its time.
+    expect(ids()).toEqual([1, 2])
+    for (const listener of listeners) void listener(new Set(), image)
+  }
+  expect(ids()).toEqual([1, 2])
+  set(2, true)
+  expect(ids()).toEqual([1, 2])
+  // Tools go to each of them.
+  expect(ids('apache-kafka-java')).toEqual([1])
+  expect(ids('apache-kafka-java', false)).toEqual([1, 2])
+  expect(ids('librdkafka')).toEqual([1, 2])
+  clock.advance(9_999)
+  expect(ids()).toEqual([1, 2])
+  clock.advance(1)
+  expect(ids()).toEqual([1])
+  set(2, false)
+  expect(ids()).toEqual([1, 2])
+})
+
+test('who has asked the wrong broker is told the leader and its address, once for each', () => {
+  const partitions = [
+    { leader: 2, leaderEpoch: 7 },
+    { leader: 1, leaderEpoch: 8 },
+    { leader: -1, leaderEpoch: 9 }
+  ]
+  const image = {
+    brokers: new Map([1, 2].map(id => [id, broker(id)])),
+    topicByName: (name: string) => (name === 't' ? { partitions } : undefined),
+    topicById: (id: string) => (id === 'id' ? { partitions } : undefined)
+  } as never
+  const heard: unknown[] = []
+  const answers = (codes: number[]) =>
+    codes.map((errorCode, index) => ({
+      index,
+      errorCode,
+      tell: (leader: unknown) => void heard.push({ index, leader })
+    }))
+  const topics = [
+    { name: 't', topicId: '', answers: answers([6, 6, 6]) },
+    { name: '', topicId: 'id', answers: answers([74, 0, 0]) },
+    { name: 'gone', topicId: '', answers: answers([6]) }
+  ]
+  const session = { listener: 'PLAINTEXT', advertised: { host: 'me', port: 1 } } as never
+  expect(tellLeaders(image, 1)(topics, session)).toEqual([{ nodeId: 2, host: 'h2', port: 9092, rack: null }])
+  const leader = { leaderId: 2, leaderEpoch: 7 }
+  expect(heard).toEqual([
+    { index: 0, leader },
+    { index: 0, leader }
+  ])
+})

@@ -1,0 +1,117 @@
+// Starts an admin server on a free port, for tests.
+import { nodeClock, nodePrng } from '@streambus/base/node'
+import { type BrokerMetrics, createBrokerMetrics } from '@streambus/metrics'
+import { MemoryDisk } from '@streambus/testkit'
+import { ADMIN_TOKEN } from '../../src/config/settings/admin.ts'
+import { DiskProbe } from '../../src/http/disk-probe.ts'
+import { type AdminResponse, json, type Route } from '../../src/http/route.ts'
+import { adminRoutes } from '../../src/http/routes/index.ts'
+import { type AdminLimits, AdminServer, type AdminTls } from '../../src/http/server.ts'
+import { Tokens } from '../../src/http/tokens.ts'
+import { bindState } from '../../src/observability/bind-state.ts'
+import { createPinoLog } from '../../src/observability/pino-log.ts'
+import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
+import { createClusterView } from '../../src/server/wiring/cluster-view.ts'
+import { createHealth } from '../../src/server/wiring/health.ts'
+import { capturedLog, type Line } from '../observability/captured-log.ts'
+import { FakeBrokerView } from '../observability/fake-broker-view.ts'
+import { ManualClock } from '../observability/manual-clock.ts'
+
+export interface RunningServer {
+  readonly url: string
+  readonly port: number
+  readonly view: FakeBrokerView
+  readonly metrics: BrokerMetrics
+  /** Where the storage check writes: `/data`. */
+  readonly disk: MemoryDisk
+  readonly clock: ManualClock
+  readonly lines: Line[]
+  readonly server: AdminServer
+}
+
+export const TOKEN = 'test-token-0123456789'
+
+/** An admin server on a free port with a standing clock for what it shows and a real one for its work. */
+export async function startServer(
+  extra: readonly Route[] = [],
+  listed: readonly string[] = [],
+  heapSnapshotBytes = 2 ** 40,
+  {
+    metrics = createBrokerMetrics(),
+    limits = {},
+    tls = null
+  }: { metrics?: BrokerMetrics; limits?: Partial<AdminLimits>; tls?: AdminTls | null } = {}
+): Promise<RunningServer> {
+  const view = new FakeBrokerView()
+  const clock = new ManualClock()
+  const { log, lines } = capturedLog()
+  bindState(metrics, view, clock)
+  const disk = new MemoryDisk()
+  disk.makeDirectory('/data')
+  const health = createHealth({
+    view,
+    metrics,
+    clock,
+    disk: new DiskProbe(disk, clock),
+    timeLimitMs: () => 2_000,
+    uncleanablePartitions: () => 0,
+    versionWarning: () => null,
+    accessGaps: () => []
+  })
+  const identity = { clock, version: view.version, environment: view.environment, brokerId: 1, clusterId: () => null }
+  const { control: logControl } = createPinoLog({ ...identity, level: 'info', destination: { write() {} } })
+  const server = new AdminServer({
+    host: '127.0.0.1',
+    port: 0,
+    routes: [
+      ...adminRoutes({
+        view,
+        cluster: createClusterView({
+          view,
+          clock,
+          health,
+          metrics,
+          others: () => undefined,
+          hasShareGroups: () => true
+        }).cluster,
+        health,
+        metrics,
+        clock,
+        log,
+        logControl,
+        heapSnapshotBytesMax: () => heapSnapshotBytes
+      }),
+      ...extra
+    ],
+    metrics,
+    clock: nodeClock,
+    prng: nodePrng,
+    log,
+    repeated: new RepeatedLines(clock),
+    tokens: new Tokens({ listed, filePath: null, format: ADMIN_TOKEN, disk, clock, onProblem() {} }),
+    kafkaAddress: () => '127.0.0.1:9092',
+    limits,
+    tls
+  })
+  const { port } = await server.start()
+  return {
+    url: `${tls === null ? 'http' : 'https'}://127.0.0.1:${port}`,
+    port,
+    view,
+    metrics,
+    disk,
+    clock,
+    lines,
+    server
+  }
+}
+
+/** `GET /held`, which answers once it is released. */
+export function heldRoute(): { readonly held: Route; readonly release: () => void } {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  const handle = async (): Promise<AdminResponse> => {
+    await promise
+    return json(200, {})
+  }
+  return { held: { method: 'GET', path: '/held', summary: '', handle }, release: () => resolve() }
+}

@@ -1,0 +1,67 @@
+import type { RegistryRequest, RegistryResponse } from '@streambus/schema-registry'
+import { ManualClock } from '@streambus/testkit'
+import { expect, test } from 'vitest'
+import type { SchemaPlace } from '../../../src/http/schema-registry/anywhere-log.ts'
+import { SchemaRoute } from '../../../src/http/schema-registry/schema-route.ts'
+
+function request(method = 'GET'): RegistryRequest {
+  return { method, path: '/subjects', query: new URLSearchParams('deleted=true'), accept: undefined, body: '' }
+}
+
+function response(status: number, text: string): RegistryResponse {
+  return { status, contentType: 'application/json', text, route: '/subjects' }
+}
+
+/** `places`: where the topic is led, from one look to the next. */
+function rig(places: SchemaPlace[], answers: { here?: RegistryResponse; there?: RegistryResponse | null }) {
+  const clock = new ManualClock()
+  const asked: unknown[] = []
+  const route = new SchemaRoute({
+    clock,
+    place: () => (places.length > 1 ? places.shift() : places[0]) as SchemaPlace,
+    ask(...question) {
+      asked.push(question)
+      return Promise.resolve(answers.there ?? null)
+    },
+    handle: ({ query }) => Promise.resolve(answers.here ?? response(200, `here ${query.get('deleted')}`))
+  })
+  /** Lets the pauses between attempts pass. */
+  const settled = async (answer: Promise<RegistryResponse>): Promise<RegistryResponse> => {
+    let isDone = false
+    void answer.then(() => {
+      isDone = true
+    })
+    while (!isDone) {
+      await new Promise(setImmediate)
+      clock.advance(50)
+    }
+    return answer
+  }
+  return { route, asked, settled }
+}
+
+test('a request is answered where the topic is led', async () => {
+  const { route, asked, settled } = rig([2], { there: response(200, 'there') })
+  expect((await settled(route.handle(request()))).text).toBe('there')
+  const { query: _, ...rest } = request()
+  expect(asked).toEqual([[2, 'schemaRequest', [rest, 'deleted=true']]])
+  expect(await route.handleForwarded(rest, 'deleted=true')).toBeNull()
+  expect((await rig(['here'], {}).route.handleForwarded(rest, 'deleted=true'))?.text).toBe('here true')
+})
+
+test('a request waits while the topic has no leader, and is then forwarded to the new leader', async () => {
+  const waiting = rig(['offline', 'offline', 3], { there: response(200, 'there') })
+  expect((await waiting.settled(waiting.route.handle(request()))).text).toBe('there')
+  const made = rig(['here', 2], { here: response(500, 'no leader'), there: response(200, 'there') })
+  expect((await made.settled(made.route.handle(request('POST')))).text).toBe('there')
+  const failing = rig(['here'], { here: response(500, 'full') })
+  expect((await failing.settled(failing.route.handle(request()))).text).toBe('full')
+  const offline = rig(['offline'], {})
+  expect((await offline.settled(offline.route.handle(request()))).status).toBe(503)
+})
+
+test('what may have been deleted is not deleted again', async () => {
+  const { route, asked, settled } = rig([2], { there: null })
+  expect((await settled(route.handle(request('DELETE')))).status).toBe(503)
+  expect(asked).toHaveLength(1)
+})

@@ -1,0 +1,33 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { FetchWatchers } from '../../src/replica/fetch-watchers.ts'
+
+test('FetchWatchers behaves as a Set, also when a watcher removes itself while it is woken', () => {
+  const step = fc.tuple(fc.constantFrom('add', 'delete', 'wake'), fc.nat(3))
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
+      const watchers = new FetchWatchers()
+      const model = new Set<number>()
+      const woken: number[] = []
+      const all = [0, 1, 2, 3].map(id => ({
+        wake() {
+          woken.push(id)
+          if (id % 2 === 0) return
+          watchers.delete(this)
+          model.delete(id)
+        }
+      }))
+      for (const [action, id] of steps) {
+        if (action === 'wake') {
+          const expected = [...model].sort((a, b) => a - b)
+          watchers.wakeAll()
+          expect(woken.splice(0).sort((a, b) => a - b)).toEqual(expected)
+        } else {
+          watchers[action](all[id]!)
+          model[action](id)
+        }
+        expect(watchers.size).toBe(model.size)
+      }
+    })
+  )
+})

@@ -1,0 +1,256 @@
+import { type Clock, readWhole } from '@streambus/base'
+import { produceApi } from '@streambus/protocol'
+import { LOG_CONFIG_DEFAULTS, Log, withChecksumLine } from '@streambus/storage-log'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Housekeeping } from '../../src/replica/housekeeping.ts'
+import { Leadership } from '../../src/replica/leadership.ts'
+import { RetentionClock } from '../../src/replica/retention-clock.ts'
+import { readTrustedTime } from '../../src/replica/trusted-time-file.ts'
+import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
+
+const MINUTE_MS = 60_000
+const HOUR_MS = 60 * MINUTE_MS
+const DAY_MS = 24 * HOUR_MS
+
+async function setup(options: DataPlaneOptions & { partitionCount?: number; readingCostsMs?: number } = {}) {
+  const plane = await openDataPlane({ ...options, onDeletable: partition => housekeeping.retainSoon(partition) })
+  await plane.createTopic('t', options.partitionCount ?? 1)
+  const { clock: time, disk, partitions, directory } = plane
+  let busyMs = 0
+  // Looking at the clock is what every step does once, so it stands for the time that the step takes.
+  const clock: Clock = {
+    monotonicMs: () => time.monotonicMs() + (busyMs += options.readingCostsMs ?? 0),
+    wallMs: () => time.wallMs(),
+    after: (delayMs, run) => time.after(delayMs, run)
+  }
+  const shortages: string[] = []
+  const fatalErrors: string[] = []
+  const seen = { isStalled: false, steps: 0 }
+  const housekeeping: Housekeeping = new Housekeeping({
+    clock,
+    disk,
+    partitions,
+    directories: [directory],
+    retentionClock: new RetentionClock({
+      clock: time,
+      limits: () => ({ jumpMs: 10 * MINUTE_MS, patienceMs: HOUR_MS }),
+      lastTrustedMs: null,
+      probe: { stepped() {}, believed() {}, behind() {} }
+    }),
+    retentionCheckMs: () => 5 * MINUTE_MS,
+    checkpointMs: () => MINUTE_MS,
+    isStalled() {
+      seen.steps++
+      return seen.isStalled
+    },
+    onShortage: error => shortages.push(error.code),
+    onFatal: error => fatalErrors.push(error.code)
+  })
+  housekeeping.start()
+  onTestFinished(() => housekeeping.stop())
+  const checkpoint = (): string => {
+    const path = '/data/recovery-point-offset-checkpoint'
+    return disk.exists(path) ? readWhole(disk, path).toString() : ''
+  }
+  return { ...plane, housekeeping, shortages, fatalErrors, seen, checkpoint }
+}
+
+async function produce(plane: DataPlane, values: readonly string[], index = 0): Promise<void> {
+  const topicData = [{ name: 't', partitionData: [{ index, records: batchOf(values) }] }]
+  plane.inject(produceApi, 9, { transactionalId: null, acks: -1, timeoutMs: 1000, topicData })
+  await plane.settle()
+}
+
+test('the recovery point is written down every minute, and so is the trusted time', async () => {
+  const { checkpoint, ...plane } = await setup()
+  await produce(plane, ['a', 'b'])
+  plane.clock.advance(MINUTE_MS - 1)
+  expect([checkpoint(), readTrustedTime(plane.disk, ['/data'])]).toEqual(['', null])
+  plane.clock.advance(1)
+  expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 2\n'))
+  expect(readTrustedTime(plane.disk, ['/data'])).toBe(plane.clock.wallMs())
+  await produce(plane, ['c'])
+  plane.clock.advance(MINUTE_MS)
+  expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 3\n'))
+})
+
+test('so it is soon after a start that had to check the log, and not after any other', async () => {
+  const { checkpoint, housekeeping, clock, directory, ...plane } = await setup()
+  await produce({ ...plane, clock, directory }, ['a', 'b'])
+  Object.defineProperty(directory, 'cleanStart', { value: true, configurable: true })
+  housekeeping.checkpointRecovered()
+  clock.advance(10)
+  expect(checkpoint()).toBe('')
+  Object.defineProperty(directory, 'cleanStart', { value: false })
+  housekeeping.checkpointRecovered()
+  clock.advance(10)
+  expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 2\n'))
+})
+
+test('many partitions are checkpointed in turns of 5 ms, with the rest of the broker in between', async () => {
+  const plane = await setup({ partitionCount: 300, readingCostsMs: 0.1 })
+  const { clock, seen, checkpoint } = plane
+  clock.advance(MINUTE_MS - 1)
+  seen.steps = 0
+  clock.advance(1)
+  const perTurn = [seen.steps]
+  while (checkpoint() === '') {
+    const before = seen.steps
+    clock.advance(5)
+    perTurn.push(seen.steps - before)
+  }
+  expect(Math.max(...perTurn)).toBeLessThanOrEqual(52)
+  expect(perTurn.length).toBeGreaterThanOrEqual(6)
+  expect(checkpoint().split('\n')[1]).toBe('300')
+})
+
+test('an idle partition is not looked at while others are', async () => {
+  const expired = vi.spyOn(Leadership.prototype, 'expireWaits')
+  const flushed = vi.spyOn(Log.prototype, 'flushIfDue')
+  onTestFinished(() => void vi.restoreAllMocks())
+  const plane = await setup({ partitionCount: 100 })
+  plane.clock.advance(1_000)
+  expired.mockClear()
+  flushed.mockClear()
+  const leader = plane.partitions.leader('t', 7) as Leadership
+  const failed = vi.fn()
+  plane.disk.stallSyncs()
+  leader.whenCommitted(leader.appendOwn(batchOf(['a'])), 600, { committed() {}, failed })
+  plane.clock.advance(1_000)
+  expect(failed.mock.calls).toEqual([['REQUEST_TIMED_OUT']])
+  expect(new Set(expired.mock.contexts)).toEqual(new Set([leader]))
+  expect(flushed).not.toHaveBeenCalled()
+})
+
+test('what nobody waits for is synced when flush.ms is over', async () => {
+  const log = { ...LOG_CONFIG_DEFAULTS, flushMs: 5_000 }
+  const plane = await setup({ settings: { log, flushPolicy: 'os' } })
+  const leader = plane.partitions.leader('t', 0) as Leadership
+  leader.appendOwn(batchOf(['a']))
+  plane.clock.advance(4_900)
+  await plane.settle()
+  expect(leader.replica.log.durableEndOffset).toBe(0)
+  plane.clock.advance(400)
+  await plane.settle()
+  expect(leader.replica.log.durableEndOffset).toBe(1)
+})
+
+test('a topic that is deleted between two turns is left alone', async () => {
+  const plane = await setup({ partitionCount: 100, readingCostsMs: 0.5 })
+  plane.clock.advance(MINUTE_MS)
+  const deletion = plane.controller.deleteTopic(plane.controller.image.topicByName('t')?.id ?? '')
+  await plane.settle()
+  await deletion
+  plane.clock.advance(6 * MINUTE_MS)
+  expect(plane.checkpoint()).toBe(withChecksumLine('0\n0\n'))
+})
+
+test('nothing that syncs is done on a stalled disk, and all of it once the disk answers', async () => {
+  const plane = await setup()
+  await produce(plane, ['a'])
+  plane.seen.isStalled = true
+  const { sync, syncDirectory } = { ...plane.disk.counts }
+  plane.clock.advance(11 * MINUTE_MS)
+  expect(plane.disk.counts).toMatchObject({ sync, syncDirectory })
+  plane.seen.isStalled = false
+  plane.clock.advance(MINUTE_MS)
+  expect(plane.checkpoint()).toBe(withChecksumLine('0\n1\nt 0 1\n'))
+})
+
+test('a checkpoint is retried after ENOSPC, and any other disk error is fatal', async () => {
+  const plane = await setup()
+  await produce(plane, ['a'])
+  plane.disk.failNext('write', { code: 'ENOSPC', path: 'recovery-point' })
+  plane.clock.advance(MINUTE_MS)
+  expect([plane.shortages, plane.checkpoint()]).toEqual([['ENOSPC'], ''])
+  plane.clock.advance(MINUTE_MS)
+  expect(plane.checkpoint()).toBe(withChecksumLine('0\n1\nt 0 1\n'))
+  plane.disk.failNext('write', { code: 'EIO', path: 'recovery-point' })
+  plane.clock.advance(MINUTE_MS)
+  expect([plane.shortages, plane.fatalErrors]).toEqual([['ENOSPC'], ['EIO']])
+})
+
+test('a wall clock that jumps a year ahead deletes nothing for an hour, and one that is right deletes in time', async () => {
+  const log = { ...LOG_CONFIG_DEFAULTS, segmentBytes: 1024, retentionMs: 7 * DAY_MS }
+  const plane = await setup({ settings: { log } })
+  const partition = plane.partitions.find('t', 0)
+  for (let i = 0; i < 5; i++) await produce(plane, ['x'.repeat(700)])
+  expect(partition?.log.logStartOffset).toBe(0)
+  plane.clock.jumpWall(365 * DAY_MS)
+  plane.clock.advance(HOUR_MS - 5 * MINUTE_MS)
+  expect(partition?.log.logStartOffset).toBe(0)
+  plane.clock.jumpWall(-365 * DAY_MS)
+  plane.clock.advance(2 * HOUR_MS)
+  expect(partition?.log.logStartOffset).toBe(0)
+  plane.clock.jumpWall(8 * DAY_MS)
+  plane.clock.advance(HOUR_MS + 10 * MINUTE_MS)
+  expect(partition?.log.logStartOffset).toBeGreaterThan(0)
+})
+
+test('one partition without room does not keep the others from theirs, nor the checkpoint from being written', async () => {
+  const log = { ...LOG_CONFIG_DEFAULTS, segmentBytes: 1024, retentionBytes: 1024 }
+  const plane = await setup({ settings: { log }, partitionCount: 3 })
+  for (let index = 0; index < 3; index++) {
+    for (let i = 0; i < 4; i++) await produce(plane, ['x'.repeat(700)], index)
+  }
+  for (const path of ['t-0/log-start', 't-1/0000']) plane.disk.failNext('write', { code: 'ENOSPC', path })
+  plane.clock.advance(6 * MINUTE_MS)
+  expect(plane.shortages).toEqual(['ENOSPC', 'ENOSPC'])
+  expect([0, 1, 2].map(index => plane.partitions.find('t', index)?.log.logStartOffset)).toEqual([0, 2, 2])
+  expect(plane.checkpoint().split('\n')[1]).toBe('3')
+  plane.clock.advance(5 * MINUTE_MS)
+  expect(plane.partitions.find('t', 0)?.log.logStartOffset).toBe(2)
+})
+
+const SMALL_SEGMENTS = { ...LOG_CONFIG_DEFAULTS, segmentBytes: 200, retentionMs: -1 }
+
+test('a shorter retention, and deleted records, make room at once and not at the next check', async () => {
+  const plane = await setup({ settings: { log: SMALL_SEGMENTS } })
+  for (let i = 0; i < 20; i++) await produce(plane, ['a'.repeat(50)])
+  const partition = plane.partitions.find('t', 0)
+  if (partition === undefined) throw new Error('there is no such partition')
+  const { log, settings } = partition
+  const bytes: number[] = [log.sizeBytes]
+  const change = (config: Partial<typeof SMALL_SEGMENTS>): void => {
+    partition.updateSettings({ ...settings, log: { ...SMALL_SEGMENTS, ...config } })
+    plane.clock.advance(1)
+    bytes.push(log.sizeBytes)
+  }
+  change({ segmentMs: 1000 })
+  change({ retentionBytes: 1000 })
+  plane.leader('t').deleteRecordsBefore(16)
+  plane.clock.advance(1)
+  bytes.push(log.sizeBytes)
+  plane.clock.advance(10)
+  change({ retentionMs: 1 })
+  const [all = 0, same, fewer = 0, few = 0, none] = bytes
+  expect([same, none]).toEqual([all, 0])
+  expect([fewer < all, fewer >= 1000, few < fewer, few > 0]).toEqual([true, true, true, true])
+  expect([log.logStartOffset, log.logEndOffset]).toEqual([20, 20])
+})
+
+test('thousands of segments go in turns of 5 ms, and each costs the same', async () => {
+  const plane = await setup({ settings: { log: SMALL_SEGMENTS }, readingCostsMs: 0.2 })
+  for (let i = 0; i < 600; i++) await produce(plane, ['a'.repeat(100)])
+  const partition = plane.partitions.find('t', 0)
+  if (partition === undefined) throw new Error('there is no such partition')
+  const { log, settings } = partition
+  const listed: string[] = []
+  const list = plane.disk.list.bind(plane.disk)
+  plane.disk.list = path => {
+    listed.push(path)
+    return list(path)
+  }
+  const { syncDirectory } = plane.disk.counts
+  partition.updateSettings({ ...settings, log: { ...SMALL_SEGMENTS, retentionBytes: 0 } })
+  const perTurn: number[] = []
+  while (log.segmentCount > 1 || log.sizeBytes > 0) {
+    const before = log.segmentCount
+    plane.clock.advance(5)
+    perTurn.push(before - log.segmentCount)
+  }
+  // Two turns, at the beginning and at the end of those 5 ms.
+  expect(Math.max(...perTurn)).toBeLessThanOrEqual(52)
+  expect(listed.length).toBe(1)
+  expect(plane.disk.counts.syncDirectory - syncDirectory).toBeLessThan(40)
+})

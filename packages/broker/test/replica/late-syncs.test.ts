@@ -1,0 +1,29 @@
+import { ManualClock } from '@streambus/testkit'
+import { expect, test } from 'vitest'
+import { LateSyncs } from '../../src/replica/late-syncs.ts'
+import { letRun } from '../completed.ts'
+
+test('the syncs of all logs begin at once, and are over when the last one is', async () => {
+  const clock = new ManualClock()
+  const late = new LateSyncs(clock)
+  let requested = 0
+  const logs = [5, 2, 3].map(durableEndOffset => ({
+    durableEndOffset,
+    logEndOffset: 5,
+    requestSync: () => void requested++
+  }))
+  for (const log of logs) late.add(log)
+  expect(requested).toBe(2)
+  let isOver = false
+  void late.over().then(() => {
+    isOver = true
+  })
+  for (const log of logs) {
+    await letRun()
+    expect(isOver).toBe(false)
+    log.durableEndOffset = 5
+    clock.advance(2)
+  }
+  await letRun()
+  expect(isOver).toBe(true)
+})

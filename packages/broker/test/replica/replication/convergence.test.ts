@@ -1,0 +1,95 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import type { Replica } from '../../../src/replica/replica.ts'
+import { Following } from '../../../src/replica/replication/following.ts'
+import {
+  answerIn,
+  ask,
+  batchOf,
+  hostOf,
+  Leadership,
+  ManualClock,
+  NO_EVENTS,
+  newReplica,
+  served,
+  settle
+} from './replicas.ts'
+
+interface Term {
+  readonly leader: number
+  /** Batches that it writes. */
+  readonly writes: number
+  /** How many answers each of the others gets from it before the next one leads; they hold a batch each. */
+  readonly answers: readonly number[]
+}
+
+const TERMS: fc.Arbitrary<Term[]> = fc.array(
+  fc.record({
+    leader: fc.nat(2),
+    writes: fc.nat(3),
+    answers: fc.tuple(fc.nat(4), fc.nat(4), fc.nat(4))
+  }),
+  { maxLength: 8 }
+)
+
+const ENOUGH = 100
+
+function bytesOf({ log }: Replica): string {
+  if (log.logEndOffset === 0) return ''
+  const read = log.read({ fromOffset: 0, untilOffset: log.logEndOffset, bytesMax: 1 << 20, minOneBatch: true })
+  const text = read.buffer?.toString('hex') ?? ''
+  read.release()
+  return text
+}
+
+/** Anybody may lead here, whatever its log has: the worst that elections can do. */
+async function lead(replicas: readonly Replica[], { leader, writes, answers }: Term, epoch: number): Promise<void> {
+  const clock = new ManualClock()
+  const leadership = new Leadership(replicas[leader] as Replica, epoch)
+  // Broker 9 never answers, so nothing is ever committed, and everything may be cut.
+  const roles = { leader: 1, leaderEpoch: epoch, partitionEpoch: 1, replicas: [1, 2, 9], isr: [1, 2, 9] }
+  leadership.update(roles, hostOf(clock))
+  for (let i = 0; i < writes; i++) leadership.appendOwn(batchOf(`${epoch}.${i}`))
+  for (const [i, replica] of replicas.entries()) {
+    if (i === leader) continue
+    const sessions = served(clock, leadership)
+    const following = new Following(replica, { leader: 1, leaderEpoch: epoch, events: NO_EVENTS, onDurable() {} })
+    for (let count = 0; count < (answers[i] as number); count++) {
+      await settle()
+      const answer = answerIn(await ask(sessions, [following.request(1)]))
+      if (answer === undefined) break
+      following.accept(answer)
+    }
+    await settle()
+    following.end()
+    sessions.close()
+  }
+  leadership.end('NOT_LEADER_OR_FOLLOWER')
+}
+
+async function endsAlike(terms: readonly Term[]): Promise<void> {
+  const replicas = [0, 1, 2].map(() => newReplica().replica)
+  for (const [i, term] of terms.entries()) await lead(replicas, term, i + 1)
+  await lead(replicas, { leader: 0, writes: 1, answers: [ENOUGH, ENOUGH, ENOUGH] }, terms.length + 1)
+  const [first, ...others] = replicas.map(bytesOf)
+  expect(others).toEqual([first, first])
+}
+
+test('planted: a leader looks at the end of an epoch, and not whether it is the same one', async () => {
+  // The second leader's batch lies where the third one has an older batch.
+  await endsAlike([
+    { leader: 0, writes: 2, answers: [0, 0, 0] },
+    { leader: 1, writes: 1, answers: [0, 0, 0] }
+  ])
+})
+
+test('planted: a former leader keeps an epoch in which it wrote nothing', async () => {
+  await endsAlike([
+    { leader: 0, writes: 2, answers: [0, 0, 0] },
+    { leader: 1, writes: 0, answers: [0, 0, 0] }
+  ])
+})
+
+test('whoever led before, all logs become that of the leader', async () => {
+  await fc.assert(fc.asyncProperty(TERMS, endsAlike))
+})

@@ -1,0 +1,38 @@
+import { ManualClock } from '@streambus/testkit'
+import { expect, test } from 'vitest'
+import { DiskFullReporter } from '../../../src/replica/replication/disk-full-reporter.ts'
+import { letRun } from '../../completed.ts'
+
+test('the cluster is told of a full disk until it knows, and of room again', async () => {
+  const clock = new ManualClock()
+  const partitions = { isOutOfSpace: false }
+  let known = false
+  let isHeard = false
+  const told: boolean[] = []
+  const cluster = {
+    isFull: () => known,
+    async tell(isFull: boolean) {
+      told.push(isFull)
+      if (isHeard) known = isFull
+    }
+  }
+  const news = new DiskFullReporter({ clock, nodeId: 1, partitions, cluster })
+  const review = async (): Promise<boolean[]> => {
+    news.review()
+    news.review()
+    await letRun()
+    return told.splice(0)
+  }
+  expect(await review()).toEqual([])
+  partitions.isOutOfSpace = true
+  expect(await review()).toEqual([true])
+  expect(await review(), 'not at once again').toEqual([])
+  clock.advance(1_000)
+  isHeard = true
+  expect(await review()).toEqual([true])
+  expect(await review()).toEqual([])
+  known = false
+  expect(await review(), 'a start forgets it').toEqual([true])
+  partitions.isOutOfSpace = false
+  expect(await review()).toEqual([false])
+})

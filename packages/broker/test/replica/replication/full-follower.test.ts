@@ -1,0 +1,30 @@
+import { ManualClock } from '@streambus/testkit'
+import { expect, test } from 'vitest'
+import { Replication } from '../../../src/replica/replication/replication.ts'
+import { SILENT_REPLICATION_PROBE } from '../../../src/replica/replication-probe.ts'
+
+test('producers do not wait long for a follower whose disk is full, unless the disk here is, too', () => {
+  const full = new Set<number>()
+  const unused = () => expect.fail('nothing is replicated')
+  const replication = new Replication({
+    nodeId: 1,
+    clock: new ManualClock(),
+    firstSessionId: 1,
+    limits: () => ({ lagMsMax: 30_000, sessionTimeoutMs: 1_000, responseBytesMax: 1, partitionBytesMax: 1 }),
+    cluster: {
+      brokerEpoch: () => 1,
+      link: unused,
+      isEligible: unused,
+      alterIsr: unused,
+      isUpToDate: unused,
+      room: { isFull: brokerId => full.has(brokerId), tell: unused }
+    },
+    probe: SILENT_REPLICATION_PROBE,
+    events: { truncated() {}, contradicted() {}, refused() {}, unreadable() {}, damaged() {} }
+  })
+  expect(replication.lagMsMax(2)).toBe(30_000)
+  full.add(2)
+  expect([replication.lagMsMax(2), replication.lagMsMax(3)]).toEqual([500, 30_000])
+  full.add(1)
+  expect(replication.lagMsMax(2)).toBe(30_000)
+})

@@ -1,0 +1,101 @@
+import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
+import { countRecords } from '@streambus/protocol/records'
+import { expect, test } from 'vitest'
+import { type FetchDependencies, fetchHandler } from '../../../src/handlers/01-fetch.ts'
+import { FollowerReader } from '../../../src/replica/follower-reader.ts'
+import { ParkedFetches } from '../../../src/replica/parked-fetches.ts'
+import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
+import { nearestReplica } from '../../../src/replica/replication/nearest-replica.ts'
+import { batchOf, hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
+
+const BROKERS = new Map([
+  [1, { rack: 'a', isFenced: false }],
+  [2, { rack: 'b', isFenced: false }],
+  [3, { rack: 'b', isFenced: false }]
+])
+
+/** What a consumer in `rackId` is answered by a broker that has `partitions`. */
+async function fetched(
+  partitions: Partial<FetchDependencies['partitions']>,
+  rackId: string,
+  maxWaitMs = 0,
+  { replicaId = -1, isAllowed = true } = {}
+): Promise<Input<FetchResponse>['responses'][number]['partitions'][number] | undefined> {
+  const clock = new ManualClock()
+  const handler = fetchHandler({
+    partitions: { nameOf: () => 't', ...partitions } as FetchDependencies['partitions'],
+    probe: SILENT_PARTITION_PROBE,
+    clock,
+    parked: new ParkedFetches(),
+    bytesMax: () => 1 << 20,
+    nearest: nearestReplica(BROKERS, 1),
+    onStorageError() {}
+  })
+  const partition = {
+    partition: 0,
+    currentLeaderEpoch: 1,
+    fetchOffset: 0,
+    lastFetchedEpoch: -1,
+    logStartOffset: -1,
+    partitionMaxBytes: 1 << 20,
+    replicaDirectoryId: '',
+    highWatermark: 0
+  }
+  const request: FetchRequest = {
+    clusterId: null,
+    replicaId,
+    replicaState: { replicaId: -1, replicaEpoch: -1 },
+    maxWaitMs,
+    minBytes: 1,
+    maxBytes: 1 << 20,
+    isolationLevel: 0,
+    sessionId: 0,
+    sessionEpoch: -1,
+    topics: [{ topic: 't', topicId: '', partitions: [partition] }],
+    forgottenTopicsData: [],
+    rackId
+  }
+  const context = {
+    apiVersion: 12,
+    bytesAtOnce: Number.POSITIVE_INFINITY,
+    fetchBytesMax: Number.POSITIVE_INFINITY,
+    access: { isAllowed: () => isAllowed },
+    holdBack() {},
+    unpark() {},
+    afterWrite() {}
+  }
+  const answer = (await handler.handle(request, context as never)) as Input<FetchResponse>
+  return answer.responses[0]?.partitions[0]
+}
+
+test('a consumer is sent to the in-sync replica of its rack that has the most', async () => {
+  const clock = new ManualClock()
+  const leader = new Leadership(newReplica(clock).replica, 1)
+  leader.update(rolesOf([1, 2, 3]), hostOf(clock))
+  for (let i = 0; i < 3; i++) leader.commitLater(leader.appendOwn(batchOf('a')))
+  leader.fetched({ brokerId: 2, brokerEpoch: 1, lastContactMs: 0 }, 1)
+  leader.fetched({ brokerId: 3, brokerEpoch: 1, lastContactMs: 0 }, 2)
+  const asked = async (rack: string) => (await fetched({ leader: () => leader }, rack))?.preferredReadReplica ?? -1
+  expect([await asked('b'), await asked('a'), await asked('c'), await asked('')]).toEqual([3, -1, -1, -1])
+})
+
+test('a follower serves what is committed, to who asks for the nearest replica only', async () => {
+  const { replica } = newReplica()
+  const first = new Leadership(replica, 1)
+  for (let i = 0; i < 3; i++) first.appendOwn(batchOf('a'))
+  first.end('NOT_LEADER_OR_FOLLOWER')
+  const copy = new FollowerReader(replica)
+  const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER' as const, copy: () => copy }
+  const waiting = fetched(partitions, 'b', 500)
+  replica.commitFollowed(2)
+  const answer = await waiting
+  expect([countRecords(answer?.records as Buffer), answer?.highWatermark]).toEqual([2, 2])
+  expect((await fetched(partitions, ''))?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)
+  copy.end('NOT_LEADER_OR_FOLLOWER')
+  expect((await fetched(partitions, 'b'))?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)
+})
+
+test('a debugging fetch needs READ on the topic', async () => {
+  const response = await fetched({}, '', 0, { replicaId: -2, isAllowed: false })
+  expect(response?.errorCode).toBe(Errors.TOPIC_AUTHORIZATION_FAILED.code)
+})

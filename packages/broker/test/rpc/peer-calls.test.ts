@@ -1,0 +1,71 @@
+import { ManualClock } from '@streambus/testkit'
+import { beforeEach, expect, test } from 'vitest'
+import { ProposalRefused } from '../../src/controller/quorum/metadata-stream.ts'
+import { PeerCalls } from '../../src/rpc/peer-calls.ts'
+
+let clock: ManualClock
+let isCut: boolean
+let peers: Record<string, PeerCalls>
+let create: (name: string, firstId?: number) => PeerCalls
+let release: () => void
+
+beforeEach(() => {
+  clock = new ManualClock()
+  isCut = false
+  create = (name, firstId = 0) =>
+    new PeerCalls({
+      clock,
+      firstId,
+      tell: (to, bytes) => {
+        if (isCut || peers[to] === undefined) return false
+        const copy = Buffer.from(bytes)
+        queueMicrotask(() => peers[to]?.told(name, copy))
+        return true
+      },
+      answer: async (question, args, from) => {
+        if (question === 'refuse') throw new ProposalRefused('NOT_CONTROLLER', 'not me')
+        if (question === 'wait') return new Promise(() => {})
+        if (question === 'hold') await new Promise<void>(resolve => void (release = resolve))
+        return { question, args, from }
+      }
+    })
+  peers = { a: create('a'), b: create('b') }
+})
+
+const ask = (name: string, ...args: readonly unknown[]) => (peers['a'] as PeerCalls).call('b', name, args, 1_000)
+
+test('questions and answers are data of any shape', async () => {
+  const args = [{ configs: new Map([['k', 'v']]), list: [null, 1, -1, true] }, 2 ** 50]
+  expect(await ask('echo', ...args)).toEqual({ question: 'echo', args, from: 'a' })
+})
+
+test('an error comes back with its name', async () => {
+  await expect(ask('refuse')).rejects.toMatchObject({ reason: 'NOT_CONTROLLER', message: 'not me' })
+})
+
+test('what did not leave is told apart from what nobody knows', async () => {
+  const late = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown' })
+  clock.advance(1_000)
+  await late
+  const ended = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown', message: 'broker b has exited' })
+  peers['a']?.gone('b')
+  await ended
+  isCut = true
+  await expect(ask('echo')).rejects.toMatchObject({ reason: 'unreachable' })
+})
+
+test('what is neither a question nor an answer is passed over', async () => {
+  for (const bytes of [[5], [0xc0], [0xc1], []]) peers['b']?.told('a', Buffer.from(bytes))
+  expect(await ask('echo')).toMatchObject({ question: 'echo' })
+})
+
+test('an answer to the process before is not taken for another one', async () => {
+  void ask('hold', 'before').catch(() => {})
+  await Promise.resolve()
+  peers['a'] = create('a', 1_000)
+  const own = ask('wait')
+  release()
+  await new Promise(resolve => setImmediate(resolve))
+  clock.advance(1_000)
+  await expect(own).rejects.toMatchObject({ reason: 'unknown' })
+})

@@ -1,0 +1,93 @@
+// A request and a response of each RPC behind the view of the cluster.
+import type { RpcName, RpcRequest, RpcResponse } from '../../src/rpc/table.ts'
+
+const MS = 1_800_000_000_000
+const id = { topic: 't', partition: 2 }
+const offsets = { logStartOffset: 1, dayAgoStartOffset: 0, endOffset: 9 }
+const sums = { lag: 4, hiddenOffsets: 1, newlyLostRecords: 0, lagSeconds: 2.5, headroomSeconds: Infinity, status: 'OK' }
+const commit = { ...id, group: 'g', committedOffset: 4, metadata: '', commitMs: MS, logStartOffset: 1, endOffset: 9 }
+const lag = {
+  group: { groupId: 'g', type: 'classic', stateName: 'Stable', protocolName: 'range', protocolTypeName: 'consumer' },
+  memberCount: 1,
+  ...sums,
+  knownLag: 4,
+  unknownPartitions: 0,
+  trend: { recordsPerSecond: 1.5, direction: 'growing' },
+  partitions: [{ ...commit, ...sums, lostRecords: 0, isAboveEnd: false, isHeldBack: false }]
+}
+const member = { memberId: 'm', instanceId: null, clientId: 'c' }
+const bytes = { metadata: Buffer.of(1), assignment: Buffer.of(2) }
+const details = {
+  description: {
+    groupId: 'g',
+    type: 'classic',
+    state: 'Stable',
+    protocolType: 'consumer',
+    protocol: 'range',
+    generation: 3,
+    members: [{ ...member, clientHost: '/10.0.0.7', ...bytes, owned: new Map([['t', [2]]]) }]
+  },
+  events: [
+    { id: 1, timeMs: MS, kind: 'joined', ...member },
+    { id: 2, timeMs: MS, kind: 'rebalance-ended', generation: 3, reason: 'member_joined', durationMs: 5 }
+  ]
+}
+const producer = { producerId: 7, producerEpoch: 1 }
+const backlog = { ...offsets, recentEndOffset: 5, records: 4, hasTransactions: true, isHeldBack: false }
+const times = { timeoutMs: 60_000, startedMs: MS, updatedMs: MS }
+const transaction = { transactionalId: 'x', state: 'Ongoing', ...producer, partitions: new Map([['t', new Set([2])]]) }
+const log = { logStartOffset: 1, highWatermark: 9, lastStableOffset: 8, endOffset: 10 }
+
+const measure = {
+  startOffset: 2,
+  endOffset: 30,
+  jobs: { ready: 6, inFlight: 5, delayed: 4, backingOff: 3, blocked: 2, deadLettersPending: 1 },
+  totals: { delivered: 20, completed: 4, retried: 9, deadLettered: 2, discarded: 0, deleted: 1 },
+  oldestAgeSeconds: 2.5,
+  headroomSeconds: null
+}
+const queue = { groupId: 'g', state: 'Stable', workerCount: 1, partitions: [{ ...id, measure }] }
+const workers = [{ memberId: 'm', clientId: 'c', clientHost: '/10.0.0.1', topics: ['t'] }]
+
+export const VIEW_SAMPLES = {
+  measureBacklogs: [
+    [[{ ...id, group: 'g', committedOffset: 4 }], { withAges: true, budgetMs: 500 }],
+    [{ ...backlog, lagSeconds: 2.5, headroomSeconds: null, isEstimate: false }, null]
+  ],
+  partitionBounds: [
+    [[id]],
+    [{ ...offsets, dataEndOffset: 8, lastDeletion: { previousStartOffset: 0, agoMs: 20 } }, null]
+  ],
+  listGroupLags: [[null], { shards: [0], items: [lag], nextAfter: 'g' }],
+  describeGroupLag: [['g'], { found: { ...details, lag } }],
+  describeGroupMembers: [['g'], { found: details }],
+  listGroupEvents: [['g'], details.events],
+  measureQueues: [[[{ ...id, group: 'g', topicId: 'id', ownerId: 'o' }]], [measure, null]],
+  listQueues: [[null], { shards: [0], items: [queue], nextAfter: 'g' }],
+  describeQueue: [['g'], { found: { ...queue, workers, settings: [{ name: 'n', value: 'v', isOwn: true }] } }],
+  listTransactions: [['w'], { shards: [0], items: [{ ...transaction, ...times }], nextAfter: null }],
+  listHangingTransactions: [[], [{ ...id, ...producer, coordinatorEpoch: 2, firstOffset: 8, lastTimestampMs: MS }]],
+  describeLeaderLogs: [[[id]], [{ ...log, lastAppendMs: MS, sizeBytes: 700, segments: 1 }, null]],
+  describeBroker: [
+    [true],
+    {
+      id: 2,
+      version: '0.1.0',
+      startedWallMs: MS,
+      connections: 3,
+      traffic: {
+        recordsIn: 9,
+        recordsOut: 4,
+        bytesIn: 700,
+        bytesOut: 300,
+        produceBuckets: [1, 0],
+        fetchBuckets: [0, 1]
+      },
+      checks: [{ name: 'storage', state: 'ok', message: '' }],
+      led: 5,
+      underReplicated: 1,
+      underMinIsr: 0,
+      directories: [{ path: '/data', usedBytes: 700, availableBytes: 1_000, totalBytes: null, problem: null }]
+    }
+  ]
+} satisfies { [Name in RpcName]?: [RpcRequest<Name>, RpcResponse<Name>] }
