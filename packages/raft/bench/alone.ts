@@ -1,4 +1,4 @@
-// How much a cluster of one adds to what its disk takes.
+// Measures the commit latency of a single-node cluster against the disk's own fsync latency.
 import fs from 'node:fs'
 import { startRaftNode } from '@streambus/raft'
 
@@ -14,7 +14,7 @@ const counter = {
   }
 }
 
-/** Milliseconds of proposals, and of writes with a sync that take turns with them. */
+/** Returns the latencies in milliseconds of proposals, and of plain fsynced writes interleaved with them. */
 export async function aloneBesideDisk(directory: string): Promise<{ proposals: number[]; writes: number[] }> {
   let isLeading = (): void => {}
   const leading = new Promise<void>(resolve => (isLeading = resolve))

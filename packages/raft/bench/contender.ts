@@ -1,11 +1,11 @@
-// What is measured of a cluster of three processes, whoever made it.
+// The measurements of a three-process cluster, for any Raft implementation.
 
 export interface Contender {
   readonly name: string
-  /** True when it is committed. */
+  /** Resolves with true if the write was committed. */
   put(process: number, key: string): Promise<boolean>
   leader(): Promise<number>
-  /** All three run and take part. */
+  /** Resolves when all three nodes are running and caught up. */
   settled(): Promise<void>
   kill(process: number): Promise<void>
   startProcess(process: number): void
@@ -27,14 +27,14 @@ export async function proposalRate(cluster: Contender, inflight: number, seconds
   return (count * 1_000) / (performance.now() - beganMs)
 }
 
-/** From the kill of the leader to the next committed proposal at another process. */
+/** The failover time: from killing the leader to the next committed proposal on another node. */
 export async function gapMs(cluster: Contender): Promise<number> {
   await cluster.settled()
   const leader = await cluster.leader()
   const others = [0, 1, 2].filter(i => i !== leader)
   const killedMs = performance.now()
   const ended = cluster.kill(leader)
-  // Each is asked again and again: etcd holds a question that finds no leader for seconds, and then refuses it.
+  // Keep sending requests, because etcd holds a request without a leader for seconds and then rejects it.
   let isOver = false
   while (!isOver) {
     for (const i of others) void cluster.put(i, 'after').then(isDone => (isOver ||= isDone))

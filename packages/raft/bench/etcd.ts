@@ -20,7 +20,7 @@ function putRequest(key: string, value: string): Buffer {
 /** StatusRequest is empty. */
 const EMPTY = Buffer.alloc(5)
 
-/** Null: no answer, or one with an error. */
+/** Resolves with null if there is no response, or an error response. */
 function call(session: http2.ClientHttp2Session, method: string, message: Buffer): Promise<Buffer | null> {
   return new Promise(resolve => {
     if (session.closed || session.destroyed) return resolve(null)
@@ -105,7 +105,7 @@ export class EtcdCluster implements Contender {
     return (await call(this.#session(i), '/etcdserverpb.KV/Put', putRequest(key, key))) !== null
   }
 
-  /** Of StatusResponse: field 4 is the leader; of its header, field 1 is who answers. */
+  /** In StatusResponse, field 4 is the leader. Field 1 is the header, which identifies the responding member. */
   async leader(): Promise<number> {
     for (;;) {
       for (const i of NAMES.keys()) {

@@ -1,4 +1,4 @@
-// `npm run bench raft`: committed proposals per second and the gap after a leader's death, beside etcd.
+// `npm run bench raft`: committed proposals per second and failover time, compared with etcd.
 import fs from 'node:fs'
 import os from 'node:os'
 import { quantile } from '../../../tools/quantile.ts'
@@ -73,7 +73,7 @@ try {
   say(`bare fdatasync: ${figure(bare, 0.5)} a second`)
   for (const inflight of INFLIGHT) {
     const rates = clusters.map((): number[] => [])
-    // In turns, so that what else the machine does hits both.
+    // Interleave the runs, so that background load affects both alike.
     for (let round = 0; round < Number(values.rounds); round++) {
       for (const [i, cluster] of clusters.entries()) rates[i]?.push(await proposalRate(cluster, inflight, seconds))
     }

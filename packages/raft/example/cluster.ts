@@ -16,7 +16,7 @@ export interface Status {
   readonly appliedIndex: number
 }
 
-/** One connection; any number of questions may be under way. All of them fail when it ends. */
+/** A client connection with any number of requests in flight. All of them fail when it closes. */
 export class Connection {
   readonly #socket: net.Socket
   readonly #waiting = new Map<number, (answer: string | null) => void>()
@@ -43,7 +43,7 @@ export class Connection {
     return !this.#socket.destroyed
   }
 
-  /** Null: nobody knows whether it was done. */
+  /** Resolves with the response, or with null if the outcome is unknown. */
   ask(text: string): Promise<string | null> {
     if (!this.isOpen) return Promise.resolve(null)
     const id = this.#count++
@@ -109,7 +109,7 @@ export class ExampleCluster {
     return answer === null ? null : (JSON.parse(answer) as Status)
   }
 
-  /** Which process leads; waits until one does. */
+  /** Waits for a leader, and returns the index of its process. */
   async leader(): Promise<number> {
     for (;;) {
       const all = await Promise.all(NAMES.map((_, i) => this.status(i)))

@@ -11,7 +11,7 @@ function say(text: string): void {
 const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'raft-example-'))
 const cluster = await ExampleCluster.start(directory)
 
-/** Asks whoever leads, as long as it takes. */
+/** Sends a request to the leader, and retries until it succeeds. */
 async function ask(text: string): Promise<void> {
   for (;;) {
     const leader = await cluster.leader()

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 
-/** Below those that systems give to connections: one of them must not take the place of a process that is away. */
+/** Below the ephemeral range, so that an outbound connection cannot take the port of a stopped process. */
 const PORTS = { from: 20_000, count: 12_000 }
 
 async function isFree(port: number): Promise<boolean> {

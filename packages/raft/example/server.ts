@@ -1,4 +1,4 @@
-// One process of the example, for clients that speak in lines: `server.ts NAME RAFT-ADDRESS CLIENT-PORT FOUNDER…`.
+// One node of the example, with a line-based protocol: `server.ts NAME RAFT-ADDRESS CLIENT-PORT INITIAL-VOTER…`.
 import net from 'node:net'
 import { createInterface } from 'node:readline'
 import { RaftError } from '@streambus/raft'
@@ -7,7 +7,7 @@ import { startStore } from './store.ts'
 const [name = 'a', listen = '127.0.0.1:7001', port = '8001', ...founders] = process.argv.slice(2)
 const [store, node] = await startStore(name, listen, founders)
 
-/** `set KEY VALUE`, `get KEY` and `status`; `get` proves first that nothing newer is known elsewhere. */
+/** Handles `set KEY VALUE`, `get KEY` and `status`. `get` is a linearizable read. */
 async function answer(line: string): Promise<string> {
   const [command, key = '', ...words] = line.split(' ')
   if (command === 'set') return `ok, version ${await node.propose(Buffer.from(JSON.stringify([key, words.join(' ')])))}`
@@ -19,10 +19,10 @@ async function answer(line: string): Promise<string> {
 
 const server = net.createServer(socket => {
   const lines = createInterface({ input: socket })
-  // A client that is gone; `readline` tells of it, too.
+  // Ignore errors of a disconnected client, which `readline` emits too.
   for (const each of [socket, lines]) each.on('error', () => {})
   lines.on('line', line => {
-    // Several lines may be under way at once; each answer says which one it is for.
+    // Several requests may be in flight, so each response repeats its request's id.
     const [id = '', ...rest] = line.split('|')
     const isNumbered = rest.length > 0
     void answer(isNumbered ? rest.join('|') : line)
@@ -38,5 +38,5 @@ server.listen(Number(port), '127.0.0.1')
 process.once('SIGTERM', () => {
   void node.stop().then(() => process.exit(0))
 })
-// Nobody is left to talk to.
+// Exit when the parent process has exited.
 process.stdin.on('end', () => process.exit(0)).resume()

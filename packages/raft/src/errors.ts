@@ -2,13 +2,13 @@
 import type { Refusal } from './core/raft.ts'
 
 /**
- * `not-leader`: ask `leader`, if it is known. `unknown`: this node stopped leading, or stopped; the command may
- * still be applied, or never be. The others: see `Refusal`.
+ * A failed proposal, read or membership change. With code `not-leader`, retry at `leader`. With `unknown`, this node
+ * lost leadership or shut down, and the command may or may not be applied. `Rejection` explains the other codes.
  */
 export class RaftError extends Error {
   override readonly name = 'RaftError'
   readonly code: Refusal | 'unknown'
-  /** The address of the leader; null when there is none, or nobody knows. */
+  /** The leader's address, or null if no leader is known. */
   readonly leader: string | null
 
   constructor(code: Refusal | 'unknown', leader: string | null) {

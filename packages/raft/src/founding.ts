@@ -6,7 +6,7 @@ import type { Welcome } from './transport/handshake.ts'
 const RETRY_MS = 100
 
 export interface FoundingOptions {
-  /** Addresses, the same list on each node. */
+  /** The addresses of the initial voters. Every node must have the same list. */
   readonly founders: readonly string[]
   readonly self: Member
   readonly clock: Clock
@@ -14,8 +14,9 @@ export interface FoundingOptions {
 }
 
 /**
- * The first members, or null: another node begins the cluster, or it exists already. Waits until all founders have
- * answered: one that belongs to a cluster means that this node has lost its disk, and has to be added again.
+ * Returns the initial voters if this node should bootstrap the cluster, which only the first in the list does. Waits
+ * for a handshake with all others. If one already belongs to a cluster, this node has lost its disk and must be added
+ * again, so the result is null.
  */
 export async function firstMembers(options: FoundingOptions): Promise<readonly Member[] | null> {
   const { founders, self, clock } = options

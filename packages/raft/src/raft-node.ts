@@ -10,7 +10,7 @@ import type { Outcome } from './node/outcome.ts'
 import type { TcpTransport } from './transport/tcp-transport.ts'
 
 const RETRY_MS = 50
-/** How long a clean stop waits for somebody else to lead. */
+/** How long a graceful shutdown waits for the leadership transfer. */
 const HAND_OVER_MS = 1_000
 
 export interface RaftStatus {
@@ -23,7 +23,7 @@ export interface RaftStatus {
   readonly learners: readonly Member[]
   readonly commitIndex: number
   readonly appliedIndex: number
-  /** It has lost entries and does not vote before a leader has sent them again. */
+  /** Whether the node has lost durable entries. It does not vote until a leader has resent them. */
   readonly isRecovering: boolean
 }
 
@@ -33,11 +33,11 @@ export interface RaftNodeParts<Result> {
   readonly clock: Clock
   readonly address: string
   readonly tickMs: number
-  /** Closes what the node has open. */
+  /** Closes the node's transport and storage. */
   close(): Promise<void>
 }
 
-/** `startRaftNode` makes one. Everything that can be refused rejects with RaftError. */
+/** A standalone Raft node, created by `startRaftNode`. A request that Raft rejects fails with RaftError. */
 export class RaftNode<Result> {
   readonly #parts: RaftNodeParts<Result>
   #isStopped = false
@@ -64,8 +64,8 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Resolves when this node's state machine has everything that was committed before the call, proven by a majority:
-   * what is read from it then, without another `await`, is not stale.
+   * A linearizable read barrier. Resolves when a majority has confirmed the leadership and all entries committed before
+   * the call are applied. Read the state machine then, without another `await`.
    */
   read(): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -73,7 +73,7 @@ export class RaftNode<Result> {
     })
   }
 
-  /** The node at `address` gets the log and then votes. Resolves with its id when it does. Only on the leader. */
+  /** Adds the node at `address` as a learner, promotes it to voter, and resolves with its id. Leader only. */
   async addMember(address: string): Promise<NodeId> {
     const { id } = await this.#parts.transport.meet(address)
     const { voters, learners } = this.status
@@ -85,12 +85,12 @@ export class RaftNode<Result> {
     return id
   }
 
-  /** Only on the leader, which may remove itself. Resolves when it is committed. */
+  /** Removes a member, which may be the leader itself, and resolves when the change is committed. Leader only. */
   async removeMember(id: NodeId): Promise<void> {
     await this.#change({ kind: 'remove', id })
   }
 
-  /** Another voter leads, `to` or the one that has most; resolves when this node does not lead any more. */
+  /** Transfers leadership to voter `to`, or to one that the leader picks. Resolves when this node has stepped down. */
   async handOver(to: NodeId | null = null): Promise<void> {
     const { driver } = this.#parts
     const refusal = driver.raft.handOver(to)
@@ -100,7 +100,7 @@ export class RaftNode<Result> {
     if (driver.raft.role === 'leader') throw this.#error('handing-over')
   }
 
-  /** A leader lets somebody else lead first, so that nobody has to notice that it is gone. */
+  /** Shuts down gracefully. A leader first transfers its leadership, so that no failure detection is needed. */
   async stop(): Promise<void> {
     if (this.#isStopped) return
     const { driver, clock } = this.#parts

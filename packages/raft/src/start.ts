@@ -15,38 +15,38 @@ import { plainSockets, type Sockets } from './transport/sockets.ts'
 import { TcpTransport, type TransportLimits } from './transport/tcp-transport.ts'
 
 export interface RaftNodeOptions<Result> {
-  /** Nodes of other clusters are refused. */
+  /** The cluster id. Connections from nodes of other clusters are rejected. */
   readonly cluster: string
-  /** For people. The node's id has it, and a part that is new for each new disk. */
+  /** A readable name. The node id is this name plus a random suffix that is generated for each new disk. */
   readonly name: string
-  /** Belongs to this node alone, and is created when it is missing. */
+  /** The node's exclusive data directory. It is created if missing. */
   readonly directory: string
-  /** `host:port`; port 0 is any free one. */
+  /** The `host:port` to listen on. Port 0 picks a free port. */
   readonly listen: string
-  /** Where others reach this node, if not there. */
+  /** The address that peers connect to, if it differs from `listen`. */
   readonly advertised?: string
   /**
-   * For the first start of a new cluster: the addresses of its first members, the same list on each, or one for a
-   * cluster of one. A node that belongs to a cluster ignores it. Without it, a new node waits to be added.
+   * The addresses of the initial voters, to bootstrap a new cluster. Every node must have the same list. A node that
+   * already belongs to a cluster ignores it. Without it, a new node waits to be added.
    */
   readonly founders?: readonly string[]
   readonly machine: StateMachine<Result>
-  /** `new Level(path)`, or another `abstract-level` database that nobody else uses. Default: files in `directory`. */
+  /** A dedicated `abstract-level` database for snapshots, such as `new Level(path)`. Default: files in `directory`. */
   readonly snapshots?: SnapshotDatabase
-  /** A snapshot is taken after so many bytes of log. Default: 16 MiB. */
+  /** A snapshot is taken after this many bytes of log. Default: 16 MiB. */
   readonly snapshotAfterBytes?: number
   readonly limits?: Partial<RaftLimits>
   readonly transportLimits?: Partial<TransportLimits>
-  /** How often the node looks at the time; `limits` counts in these. Default: 100. */
+  /** The tick interval, which is the unit of the timeouts in `limits`. Default: 100. */
   readonly tickMs?: number
   /** Default: plain TCP. See `tlsSockets`. */
   readonly sockets?: Sockets
-  /** This node leads and has applied everything that was committed before. */
+  /** Called when this node is leader and has applied all entries of earlier terms. */
   readonly onLeading?: (term: number) => void
   readonly onDeposed?: () => void
-  /** The disk has failed: the process has to end, and not to try again. Default: the error is thrown uncaught. */
+  /** Called after a disk failure. The process must exit, not retry. Default: the error is thrown uncaught. */
   readonly onFatal?: (error: Error) => void
-  /** Something durable was damaged. The node fetches it again; the damaged files are kept. */
+  /** Called when durable data is corrupt. The node fetches the data again, and keeps the corrupt files. */
   readonly onDamage?: (what: string) => void
   readonly clock?: Clock
   readonly disk?: Disk
@@ -54,8 +54,8 @@ export interface RaftNodeOptions<Result> {
 }
 
 /**
- * Resolves when the node runs. The first founder of a new cluster waits for the others until then. Rejects when the
- * directory is in use or cannot be read, or the address is taken.
+ * Starts a node. In a new cluster, the first of the initial voters waits until the others are reachable. Rejects if the
+ * directory is locked or unreadable, or the address is in use.
  */
 export async function startRaftNode<Result>(options: RaftNodeOptions<Result>): Promise<RaftNode<Result>> {
   const { disk = nodeDisk, directory } = options
@@ -70,7 +70,7 @@ export async function startRaftNode<Result>(options: RaftNodeOptions<Result>): P
   }
 }
 
-/** How to close what is open, in the order in which it was opened. */
+/** The close functions of the open resources, in the order of opening. */
 type Closers = (() => Promise<void> | void)[]
 
 async function closeAll(closers: Closers): Promise<void> {

@@ -1,4 +1,4 @@
-// A state machine for tests: counts what it is told, and remembers the order.
+// A state machine for tests, which counts its commands and records their order.
 import type { StateMachine } from '../src/node/interfaces.ts'
 
 export class Counter implements StateMachine<number> {

@@ -1,4 +1,4 @@
-// Messages and entries as people read them, for transcripts.
+// Formats messages and entries for transcripts.
 import type { Entry, Membership, Position } from '../src/core/entry.ts'
 import { isTransfer, type NodeMessage } from '../src/node/interfaces.ts'
 

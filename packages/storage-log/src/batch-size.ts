@@ -3,7 +3,7 @@ import type { LogConfig } from './config.ts'
 import { AppendRefused } from './errors.ts'
 import type { AppendOrigin } from './log-options.ts'
 
-/** Throws AppendRefused. */
+/** Throws AppendError if the batch is too large for the log. */
 export function checkBatchSize(sizeBytes: number, origin: AppendOrigin, config: LogConfig): void {
   const { maxMessageBytes, segmentBytes } = config
   if (sizeBytes > maxMessageBytes && (origin === 'client' || origin === 'coordinator')) {

@@ -3,8 +3,8 @@ import { type Disk, type DiskWork, syncedDirectory, syncedFile } from '@streambu
 import { logFileName } from './file-names.ts'
 
 /**
- * A new directory with the empty first segment of a log and one file of the owner's: `Log.open` finds nothing there to
- * wait for. All but the directory's own name is durable at the end. Throws DiskError.
+ * Creates a log's directory with an empty first segment and the caller's file `own`, so that `Log.open` needs no fsync.
+ * Afterwards everything is durable except the directory's own name. Throws DiskError.
  */
 export function* beginLog(
   disk: Disk,

@@ -1,14 +1,14 @@
-// Checks and fsyncs a log after a crash, so that opening it afterwards is quick. It may run in another thread;
-// nobody else may use the log meanwhile.
+// Checks and fsyncs a log after a crash, so that opening it afterwards is quick. It may run in another thread; no other
+// code may use the log meanwhile.
 import { DiskError } from '@streambus/base'
 import { isShortage } from './errors.ts'
 import { Log } from './log.ts'
 import { REPLAY_BYTES_MAX } from './log-layout.ts'
 import type { LogOptions } from './log-options.ts'
 
-/** A log that opens with a few small reads when `LogOptions` get this, and `cleanStart`. */
+/** Pass these fields to `Log.open` together with `cleanStart`, and the log opens with a few small reads. */
 export interface CheckedLog {
-  /** Everything below is durable. */
+  /** All records below this offset are durable. */
   readonly recoveryPoint: number
   readonly checkedMs: number
 }
@@ -21,7 +21,7 @@ export function checkLog(options: LogOptions): CheckedLog {
     log.saveCaches()
     if (log.activeSegment.sizeBytes > REPLAY_BYTES_MAX) log.snapshotProducers()
   } catch (error) {
-    // Then the next opening walks.
+    // If the caches cannot be written, the next open scans the segment instead.
     if (!(error instanceof DiskError && isShortage(error))) throw error
   } finally {
     log.closeUnclean()

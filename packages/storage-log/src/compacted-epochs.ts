@@ -1,4 +1,4 @@
-// A second copy of the leader epochs of a compacted log, whose batches no longer tell where each epoch began.
+// A second copy of the leader epochs of a compacted log, whose batches no longer show where each epoch began.
 import type { Disk } from '@streambus/base'
 import { readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTED_EPOCHS_FILE } from './file-names.ts'
@@ -8,20 +8,22 @@ export interface EpochStart {
   readonly baseOffset: number
 }
 
-/** Empty if the file is missing or corrupt. Same format as `leader-epoch-checkpoint`. Throws DiskError. */
+/** Returns no epochs if the file is missing or corrupt. Same format as `leader-epoch-checkpoint`. Throws DiskError. */
 export function readCompactedEpochs(disk: Disk, directory: string): EpochStart[] {
   const { rows } = readCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, 2)
   return rows.map(([epoch, offset]) => ({ leaderEpoch: Number(epoch), baseOffset: Number(offset) }))
 }
 
-/** Before compaction removes batches. Writes only after a leader change. Durable when it returns. Throws DiskError. */
+/**
+ * Call before compaction removes batches. Writes only after a leader change. Durable when it returns. Throws DiskError.
+ */
 export function saveCompactedEpochs(disk: Disk, directory: string, epochs: readonly EpochStart[]): void {
   const rows = epochs.map(rowOf)
   if (readCompactedEpochs(disk, directory).map(rowOf).join() === rows.join()) return
   writeCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, rows)
 }
 
-/** Before the log is truncated to `endOffset`. Durable when it returns. Throws DiskError. */
+/** Call before the log is truncated to `endOffset`. Durable when it returns. Throws DiskError. */
 export function truncateCompactedEpochs(disk: Disk, directory: string, endOffset: number): void {
   const saved = readCompactedEpochs(disk, directory)
   const kept = saved.filter(({ baseOffset }) => baseOffset < endOffset)

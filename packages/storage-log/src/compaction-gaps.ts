@@ -11,9 +11,9 @@ export interface SegmentExtent {
 }
 
 /**
- * Tells a gap that compaction left at the end of a segment from lost records. The seal in `.txnindex` says the same,
- * but index files may be deleted; either source suffices. Checkpoint format, one line "baseOffset sizeBytes endOffset"
- * per segment. Every method throws DiskError.
+ * Distinguishes a gap that compaction left at the end of a segment from lost records. The footer of `.txnindex` records
+ * the same, but index files may be deleted; either source suffices. Checkpoint format, one line "baseOffset sizeBytes
+ * endOffset" per segment. Every method throws DiskError.
  */
 export class CompactionGaps {
   readonly path: string

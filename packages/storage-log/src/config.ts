@@ -13,30 +13,29 @@ export interface LogConfig {
   readonly indexIntervalBytes: number
   /** Roll when an index would pass this size [segment.index.bytes]. */
   readonly indexBytesMax: number
-  /** −1: no limit [retention.bytes]. */
+  /** The log size above which old segments are deleted; −1 means no limit [retention.bytes]. */
   readonly retentionBytes: number
-  /** −1: no limit [retention.ms]. */
+  /** The age above which segments are deleted; −1 means no limit [retention.ms]. */
   readonly retentionMs: number
-  /** A larger batch is refused with MESSAGE_TOO_LARGE [max.message.bytes]. */
+  /** A larger batch is rejected with MESSAGE_TOO_LARGE [max.message.bytes]. */
   readonly maxMessageBytes: number
-  /** A sync is asked for after this many records [flush.messages]. */
+  /** An fsync is requested after this many records [flush.messages]. */
   readonly flushMessages: number
-  /** A sync is asked for when the oldest unsynced record is older than this [flush.ms]. */
+  /** An fsync is requested when the oldest unsynced record is older than this [flush.ms]. */
   readonly flushMs: number
   /**
-   * What the layer above waits for: `synced` a completed fdatasync, `os` the page cache. The log itself treats both
-   * alike.
+   * Whether the broker acknowledges after an fdatasync (`synced`) or after the write (`os`). The log itself ignores it.
    */
   readonly flushPolicy: 'synced' | 'os'
-  /** Compaction leaves records alone that are younger [min.compaction.lag.ms]. */
+  /** Records younger than this are not compacted [min.compaction.lag.ms]. */
   readonly minCompactionLagMs: number
-  /** Dirty records that are older make a compaction due whatever the dirty ratio [max.compaction.lag.ms]. */
+  /** A dirty record older than this triggers compaction regardless of the dirty ratio [max.compaction.lag.ms]. */
   readonly maxCompactionLagMs: number
   /** A compaction is due above this share of dirty bytes, 0 … 1 [min.cleanable.dirty.ratio]. */
   readonly minCleanableDirtyRatio: number
-  /** Tombstones and markers stay this long after the compaction that came up to them [delete.retention.ms]. */
+  /** Tombstones and markers are kept this long after compaction first reaches them [delete.retention.ms]. */
   readonly deleteRetentionMs: number
-  /** Producer state is forgotten this long after the last write [producer.id.expiration.ms]. */
+  /** Producer state expires this long after the last write [producer.id.expiration.ms]. */
   readonly producerIdExpirationMs: number
 }
 

@@ -10,31 +10,31 @@ export interface EpochEnd {
 interface EpochBatch {
   readonly leaderEpoch: number
   readonly baseOffset: number
-  /** Default: no gap follows. */
+  /** The batch's last offset. If omitted, the next epoch starts at its own first batch, even after a gap. */
   readonly lastOffset?: number
 }
 
 const UNDEFINED: EpochEnd = { epoch: -1, endOffset: -1 }
 
 /**
- * Which leader epoch each offset was written under, as (epoch, first offset) pairs that rise in both (KIP-101).
- * File `leader-epoch-checkpoint`: Kafka's text format and a checksum line, one line "epoch startOffset" per pair. Every
- * change but `announce` and `follow` is durable before the method returns; changes are as rare as leader changes.
- * Without a file a start reads the epochs from the batches.
+ * The leader epoch cache (KIP-101): pairs of epoch and start offset, both increasing. The file
+ * `leader-epoch-checkpoint` has Kafka's format, one line "epoch startOffset" per pair, plus a checksum line. Changes
+ * are as rare as leader changes, and are durable on return unless a method states otherwise. Without the file, recovery
+ * reads the epochs from the batches.
  */
 export class EpochCache {
   readonly #disk: Disk
   readonly #path: string
   #epochs: readonly number[] = []
   #starts: readonly number[] = []
-  /** The latest one in the file. */
+  /** The latest epoch in the checkpoint file. */
   #savedEpoch = -1
-  /** The latest one with a batch, as far as is known. */
+  /** The latest epoch known to have a batch in the log. */
   #writtenEpoch = -1
   #hasFile: boolean
-  /** False when the file was missing or damaged: then the pairs have to be read from the batches again. */
+  /** Returns false if the file was missing or corrupt: then the pairs have to be read from the batches again. */
   readonly wasIntact: boolean
-  /** Why the file is not believed; null when it is, and when it was missing. */
+  /** Why the file is invalid, or null if it is valid or missing. */
   readonly problem: string | null
 
   constructor(disk: Disk, path: string) {
@@ -47,12 +47,12 @@ export class EpochCache {
     this.problem = problem ?? (this.wasIntact || !this.#hasFile ? null : 'its epochs and offsets do not increase')
   }
 
-  /** −1 when nothing was ever written. */
+  /** The latest leader epoch, or −1 if the cache is empty. */
   get latestEpoch(): number {
     return this.#epochs.at(-1) ?? -1
   }
 
-  /** Where the epochs begin that only their batches tell; Infinity: there are none. */
+  /** The start offset of the first epoch that has batches but is missing from the file, or Infinity. */
   get unsavedOffset(): number {
     if (!this.#hasFile || this.#writtenEpoch <= this.#savedEpoch) return Number.POSITIVE_INFINITY
     return this.#starts[this.#epochs.findIndex(epoch => epoch > this.#savedEpoch)] ?? Number.POSITIVE_INFINITY
@@ -62,14 +62,14 @@ export class EpochCache {
     return this.#epochs.map((epoch, i) => ({ epoch, startOffset: this.#starts[i] as number }))
   }
 
-  /** A pair that does not rise over the last one is ignored: the epoch is known already. */
+  /** Durably records the start offset of an epoch. Ignores an epoch that is already saved, or older than the latest. */
   assign(epoch: number, startOffset: number): void {
     if (epoch <= this.#savedEpoch || epoch < this.latestEpoch) return
     const { epochs, starts } = this.#with(epoch, startOffset)
     this.#change(epochs, starts)
   }
 
-  /** As `assign`, but in memory only: an epoch without records may be forgotten. */
+  /** Like `assign`, but in memory only. Losing an epoch without records in a crash is harmless. */
   announce(epoch: number, startOffset: number): void {
     if (epoch <= this.latestEpoch) return
     const { epochs, starts } = this.#with(epoch, startOffset)
@@ -78,8 +78,8 @@ export class EpochCache {
   }
 
   /**
-   * For a batch that is written next, or that a start has read: the first records of thousands of partitions cost no
-   * syncs. `save` has to come before a start after a crash would no longer read the batch.
+   * Records the epoch of an appended or recovered batch in memory, so that a failover of thousands of partitions costs
+   * no fsyncs. `save` must run before the recovery point passes the batch.
    */
   follow(epoch: number, startOffset: number): void {
     if (epoch <= this.#writtenEpoch) return
@@ -88,8 +88,8 @@ export class EpochCache {
   }
 
   /**
-   * Puts on the disk what `follow` has not. The first file is not synced: what a power cut leaves of it is whole, or
-   * blank and counts as none.
+   * Writes the epochs added by `recordBatch`. A new file is not fsynced: after a power loss it is either complete, or
+   * blank and treated as missing.
    */
   save(): void {
     if (this.#writtenEpoch <= this.#savedEpoch) return
@@ -112,8 +112,11 @@ export class EpochCache {
   }
 
   /**
-   * OffsetForLeaderEpoch. For the current epoch (epoch, log end); for an older known one (largest epoch ≤ asked, start
-   * of the next); older than all (asked, start of the first); newer than all or nothing known (−1, −1).
+   * Implements OffsetForLeaderEpoch. The result depends on the requested epoch:
+   * - the latest: that epoch and the log end offset;
+   * - an older one: the largest epoch not above it, and the start of the next epoch;
+   * - older than all: the requested epoch, and the start of the first epoch;
+   * - newer than all, or the cache is empty: (−1, −1).
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
     if (epoch < 0 || epoch > this.latestEpoch) return UNDEFINED
@@ -123,15 +126,15 @@ export class EpochCache {
     return { epoch: next === 0 ? epoch : (this.#epochs[next - 1] as number), endOffset: this.#starts[next] as number }
   }
 
-  /** Forgets the pairs that start at or after `endOffset`. */
+  /** Removes the epochs that start at or after `endOffset`. */
   truncateFromEnd(endOffset: number): void {
     const kept = this.#countBelow(endOffset)
     if (kept < this.#starts.length) this.#change(this.#epochs.slice(0, kept), this.#starts.slice(0, kept))
   }
 
   /**
-   * Forgets what lies wholly below `startOffset`; the pair that covers it now starts there. In memory only: a start
-   * does the same to what the file still says.
+   * Removes the epochs that end before `startOffset`, and moves the first remaining epoch's start there. In memory
+   * only, because recovery does the same after loading the file.
    */
   truncateFromStart(startOffset: number): void {
     let covering = this.#starts.length - 1
@@ -142,8 +145,8 @@ export class EpochCache {
   }
 
   /**
-   * For a log that follows from now on: an epoch that wrote nothing must not claim what is written next, which may be
-   * older. Durable only where the file has it.
+   * Removes the epochs without records when the replica becomes a follower, because the next batches may have an older
+   * epoch. Rewrites the file only if it lists such an epoch.
    */
   retract(endOffset: number): void {
     const kept = this.#countBelow(endOffset)
@@ -155,9 +158,9 @@ export class EpochCache {
   }
 
   /**
-   * All pairs as the batches have them. A file that was not believed does not stay; the new one is whole at once,
-   * because the next start may read only the batches that were not durable. An epoch that follows a compaction gap
-   * starts where the gap does: a later start would let followers keep uncommitted records of the epoch before.
+   * Rebuilds the cache from the batches. An invalid file is replaced immediately, because the next recovery may read
+   * only the batches that were not durable. An epoch that follows a compaction gap starts where the gap does: a later
+   * start would let followers keep uncommitted records of the epoch before.
    */
   rebuild(batches: Iterable<EpochBatch>): void {
     this.#epochs = []
@@ -200,7 +203,7 @@ export class EpochCache {
     return true
   }
 
-  /** In memory only when it is on the disk: a change that found no room has to be made again. */
+  /** Updates memory only after the write, so that a change that failed on a full disk is retried. */
   #change(epochs: readonly number[], starts: readonly number[]): void {
     writeCheckpoint(this.#disk, this.#path, rowsOf(epochs, starts))
     this.#epochs = epochs
@@ -220,7 +223,7 @@ function rowsOf(epochs: readonly number[], starts: readonly number[]): string[] 
   return epochs.map((epoch, i) => `${epoch} ${starts[i]}`)
 }
 
-/** What a power cut leaves of a new file that was not synced. */
+/** Whether a file is empty or all zeros, as a new, unsynced file can be after a power loss. */
 export function isBlank(bytes: Uint8Array): boolean {
   return bytes.every(byte => byte === 0)
 }

@@ -1,7 +1,7 @@
 // Errors of the log, such as AppendRefused, OffsetOutOfRange and LogCorrupt.
 import { DiskError } from '@streambus/base'
 
-/** Error names of the protocol that an append can end with; `@streambus/protocol` has their codes. */
+/** Error names of the protocol that an append can fail with; `@streambus/protocol` has their codes. */
 export type AppendRefusal =
   | 'CORRUPT_MESSAGE'
   | 'OUT_OF_ORDER_SEQUENCE_NUMBER'
@@ -39,8 +39,8 @@ export class OffsetOutOfRange extends Error {
 }
 
 /**
- * Bytes that were durable once are no longer what was written. Nothing was cut: the file keeps its bytes (under
- * `quarantined` when it was renamed) and the partition stays offline until someone decides.
+ * Durable data is corrupt. The file is not truncated; `quarantined` is its new path if it was renamed. The partition
+ * then stays offline until an operator intervenes.
  */
 export class LogCorrupt extends Error {
   override readonly name = 'LogCorrupt'
@@ -49,7 +49,7 @@ export class LogCorrupt extends Error {
   readonly reason: string
   readonly quarantined: string | null
 
-  /** `way`: what to do about it, where it is not the same as for every log. */
+  /** `way` replaces the default remedy in the error message. */
   constructor(options: { path: string; position: number; reason: string; quarantined: string | null; way?: string }) {
     const { quarantined } = options
     const usualWay =
@@ -78,7 +78,7 @@ export class SegmentOffline extends Error {
   }
 }
 
-/** What was to be read later has been cut off the log meanwhile. */
+/** The records of a deferred read were truncated before they could be read. */
 export class RecordsGone extends Error {
   override readonly name = 'RecordsGone'
 
@@ -87,12 +87,15 @@ export class RecordsGone extends Error {
   }
 }
 
-/** The records are not readable now, whatever the reason; the log may be fine elsewhere. */
+/** Whether an error means that the requested records are unreadable. Other parts of the log may be intact. */
 export function isUnreadable(error: unknown): error is LogCorrupt | DiskError | SegmentOffline {
   return error instanceof LogCorrupt || error instanceof DiskError || error instanceof SegmentOffline
 }
 
-/** No space or no descriptors: the disk itself works. A failed cut, rename or sync is never only a shortage. */
+/**
+ * Whether a write or open failed only for lack of disk space or file descriptors. A failed truncate, rename or fsync
+ * always counts as a disk failure.
+ */
 export function isShortage(error: DiskError): boolean {
   const isShort = isOutOfDescriptors(error) || ['ENOSPC', 'EDQUOT'].includes(error.code)
   return isShort && (error.operation === 'write' || error.operation === 'open')
@@ -104,7 +107,7 @@ export function isOutOfDescriptors(error: unknown): boolean {
 
 const TAKES_ROOM = ['write', 'open', 'lock', 'mkdir']
 
-/** The disk has no room, and only that: what was tried may be tried again when something was dropped. */
+/** Whether an operation failed only because the disk is full, so that it can be retried once space is freed. */
 export function isDiskFull(error: unknown): boolean {
   if (!(error instanceof DiskError) || !TAKES_ROOM.includes(error.operation)) return false
   return error.code === 'ENOSPC' || error.code === 'EDQUOT'

@@ -9,12 +9,12 @@ export const LOG_START_COPY = 'log-start-offset.copy'
 export const COMPACTION_GAPS_FILE = 'compaction-gaps'
 export const COMPACTED_EPOCHS_FILE = 'compacted-epochs'
 export const LOST_RANGES_FILE = 'lost-ranges'
-/** Leftovers of an interrupted replace or delete; they hold nothing that is not elsewhere or unwanted. */
+/** The suffixes of files left by an interrupted replacement or deletion. They are safe to delete. */
 export const LEFTOVER_SUFFIXES = ['.tmp', '.part', '.cleaned', '.deleted'] as const
-/** A segment that failed its checks and waits for a decision. */
+/** The suffix of a quarantined segment, which an operator must restore or remove. */
 export const CORRUPT_SUFFIX = '.corrupt'
 
-/** In a log directory: the one log that is no partition's, and what lies beside it. */
+/** The subdirectory of a log directory that holds the metadata log, its snapshots and the Raft vote. */
 export const METADATA_DIRECTORY = '__cluster_metadata'
 export const METADATA_LOG = `${METADATA_DIRECTORY}/log`
 /** In a log directory: the console's history, which may be deleted and is not backed up. */
@@ -25,12 +25,12 @@ export function logFileName(baseOffset: number, kind: LogFileKind): string {
   return `${String(baseOffset).padStart(20, '0')}.${kind}`
 }
 
-/** What a recovery cut off although whole batches were in it, kept for whoever misses them. */
+/** The name of the file in which recovery saves a truncated tail, for inspection by an operator. */
 export function tornFileName(baseOffset: number, position: number): string {
   return `${logFileName(baseOffset, 'log')}.${position}.torn`
 }
 
-/** Null for a name that is none of ours. */
+/** Returns null unless the name is that of a segment, index or producer snapshot file. */
 export function parseLogFileName(name: string): { baseOffset: number; kind: LogFileKind } | null {
   const match = PATTERN.exec(name)
   if (match === null) return null

@@ -18,24 +18,24 @@ import {
 import { AppendRefused } from './errors.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
 
-/** The offsets of one batch are relative to its first in 32 bits. */
+/** The most offsets that one filler batch can span, because the last offset delta is an int32. */
 const GAP_MAX = 2 ** 31 - 1
 
 export interface RunLimits {
-  /** Where the log ends that they are for. */
+  /** The follower's log end offset. */
   readonly endOffset: number
   /** Epoch of the leader that sent the bytes; no batch in its log is newer. */
   readonly leaderEpoch: number
   /** Leader epoch of the preceding batch. */
   readonly latestEpoch: number
-  /** A run takes no more, unless its first batch does. */
+  /** The maximum size of a run of batches. Its first batch may exceed it. */
   readonly bytesMax: number
   readonly offsetMax: number
 }
 
 /**
- * Where the batches end that can be written as one piece from `start` on: they follow each other without a gap.
- * `first` becomes the header of the first one. Throws AppendRefused for bytes that no leader can have in its log.
+ * Returns the end of the run that begins at `start`. A run is a series of batches without offset gaps, appended in one
+ * write. Reads the first batch's header into `first`. Throws AppendError if a batch is invalid.
  */
 export function runEnd(bytes: Buffer, start: number, first: StoredBatch, limits: RunLimits): number {
   let end = checkedEnd(bytes, start, first, limits.latestEpoch)
@@ -87,8 +87,8 @@ function refused(what: string): AppendRefused {
 }
 
 /**
- * An empty batch for the offsets [from, until), as far as one can reach, as compaction leaves it where it has to. A
- * start after a crash can then still tell damage by offsets that do not follow each other.
+ * Builds a filler: an empty batch that spans the offsets [from, until), or as many as one batch can. It closes a
+ * compaction gap, so that crash recovery can still treat non-consecutive offsets as corruption.
  */
 export function fillerFor(from: number, until: number, leaderEpoch: number): Buffer {
   const bytes = Buffer.alloc(HEADER_BYTES)
@@ -96,7 +96,7 @@ export function fillerFor(from: number, until: number, leaderEpoch: number): Buf
   bytes.writeInt32BE(HEADER_BYTES - PREFIX_BYTES, LENGTH_AT)
   bytes.writeInt8(MAGIC, MAGIC_AT)
   bytes.writeInt32BE(Math.min(until - from, GAP_MAX) - 1, LAST_OFFSET_DELTA_AT)
-  // No timestamps, and no producer.
+  // Set the timestamps and the producer fields to −1.
   bytes.fill(0xff, BASE_TIMESTAMP_AT, RECORD_COUNT_AT)
   recomputeCrc(bytes, 0, bytes.length)
   return bytes

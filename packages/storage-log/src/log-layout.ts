@@ -18,12 +18,12 @@ import { createSegment, deleteSegment, listTorn } from './segment/segment-life.t
 import { SegmentList } from './segment/segment-list.ts'
 
 /**
- * So much of a log may be replayed for the producer state at a start after a crash, besides what came since the last
- * checkpoint: it is soon walked, and a snapshot costs syncs.
+ * A checkpoint writes a producer snapshot only after the log has grown by this much. Replaying less after a crash is
+ * fast, whereas a snapshot costs fsyncs.
  */
 export const REPLAY_BYTES_MAX = 4 * 1024 * 1024
 
-/** A start reads so much of a log in less time than a stop needs to sync a snapshot. */
+/** Replaying this much of a log at startup is faster than fsyncing a producer snapshot at shutdown. */
 const REPLAYED_BYTES = 64 * 1024
 
 export interface LogLayoutOptions {
@@ -34,8 +34,8 @@ export interface LogLayoutOptions {
 }
 
 /**
- * What a log consists of on disk, and every change of it that is not an append: each is durable when it returns, and
- * a crash in the middle leaves the state before or after it. Throws DiskError.
+ * A log's files, and all changes to them except appends. Each change is durable when it returns, and a crash during it
+ * leaves the old or the new state. Methods throw DiskError.
  */
 export class LogLayout {
   readonly segments: SegmentList
@@ -49,10 +49,10 @@ export class LogLayout {
   readonly #context: SegmentContext
   readonly #options: LogLayoutOptions
   readonly #start: LogStart
-  /** Asked for once: only a start makes more of them. */
+  /** The names of the `.torn` files. They are listed only once, because only recovery creates them. */
   #torn: readonly string[] | null = null
   #sizeAtSnapshot: number
-  /** So much of the active segment the newest snapshot covers at least. */
+  /** A lower bound of the active segment's bytes that the latest producer snapshot covers. */
   #snapshotBytes = 0
 
   constructor(context: SegmentContext, recovered: RecoveredLog, options: LogLayoutOptions) {
@@ -81,9 +81,7 @@ export class LogLayout {
     return this.segments.active
   }
 
-  /**
-   * Lets a start after a crash begin near the end: indexes, and a producer snapshot if much was written since the last.
-   */
+  /** Saves the indexes and leader epochs, and a producer snapshot if one is due, to shorten crash recovery. */
   saveCaches(): void {
     this.active.saveIndexes(false)
     this.epochs.save()
@@ -91,8 +89,9 @@ export class LogLayout {
   }
 
   /**
-   * Before a clean stop. Thousands of syncs less: most logs have written little since their last snapshot, and a start
-   * reads that again. Without one at or above the active segment, producers of deleted records would be forgotten.
+   * Prepares a clean shutdown. It skips the producer snapshot if startup has little to replay, which saves thousands of
+   * fsyncs. A snapshot at or above the active segment's base offset is required, or producers of deleted records would
+   * be lost.
    */
   saveForStart(): void {
     const { baseOffset, sizeBytes } = this.active
@@ -110,8 +109,8 @@ export class LogLayout {
   }
 
   /**
-   * Snapshot → indexes → leader epochs → create new → sync directory → publish. The old segment must be synced: so only
-   * the last one can be torn.
+   * Rolls a new segment, after saving the producer snapshot, indexes and leader epochs. The old segment must already be
+   * fsynced, so that only the last segment can have a torn tail.
    */
   roll(nowMs: number): void {
     const old = this.active
@@ -124,7 +123,7 @@ export class LogLayout {
     old.seal()
   }
 
-  /** `moveLogStart(offset)` will find this on the disk. Throws DiskError. */
+  /** Stores a log start offset asynchronously, so that `moveLogStart(offset)` need not block. Throws DiskError. */
   storeLogStart(offset: number): DiskWork {
     return this.#start.store(offset)
   }
@@ -139,7 +138,7 @@ export class LogLayout {
     this.#start.saveCopy()
   }
 
-  /** No file changes its name any more. */
+  /** Cancels pending log start writes, so that no file is renamed after the log is closed. */
   close(): void {
     this.#start.abandon()
   }
@@ -150,8 +149,8 @@ export class LogLayout {
   }
 
   /**
-   * Takes away the files of the oldest segment, which lies below the log start. That was durable first: whatever of the
-   * unlinks reaches the disk, what is left is dropped at the next start. Returns its bytes.
+   * Deletes the oldest segment, which must be below the log start offset, and returns its size. That offset is already
+   * durable, so recovery deletes any file that a crash leaves.
    */
   deleteFirst(): number {
     assert(this.isFirstDeleted, 'a segment goes when the log starts behind it')
@@ -184,7 +183,7 @@ export class LogLayout {
     }
   }
 
-  /** Cuts everything from the batch that contains `offset`, which is above the first segment's base. */
+  /** Truncates the log from the batch that contains `offset`, which must be above the first segment's base offset. */
   cutAt(offset: number, nowMs: number): void {
     const endOffset = this.#batchStart(offset)
     this.lost.save()
@@ -198,10 +197,10 @@ export class LogLayout {
     const position = active.positionOf(offset)
     active.truncateTo(position >= 0 ? position : active.sizeBytes)
     active.syncNow()
-    // Compaction may have left gaps in an ended segment, and a start takes those of the last one for damage; and a gap
-    // before the cut: offsets go on behind it.
+    // Roll a new segment if the truncation ends in a compaction gap, because offsets must continue after it. Also roll
+    // if the segment was inactive: it may have gaps, which recovery treats as corruption in the last segment.
     if (active.endOffset < endOffset || (wasEnded && active.sizeBytes > 0)) this.#beginSegmentAt(endOffset, nowMs)
-    // The log start may lie inside a batch that just went as a whole.
+    // The log start offset may have been inside the batch that was just removed.
     this.#start.reset(Math.min(this.logStartOffset, endOffset))
     this.#truncated(nowMs)
   }
@@ -212,11 +211,11 @@ export class LogLayout {
     truncateCompactedEpochs(this.#context.disk, this.#context.directory, 0)
     this.#options.lowerRecoveryPoint(0)
     this.isPartlyTruncated = true
-    // Upwards the log start goes first: after a crash, the next start drops what lies below it. Downwards it goes last:
-    // records that were deleted must not come back.
+    // A higher log start offset is stored first, so that crash recovery deletes the records below it. A lower one is
+    // stored last, so that deleted records cannot reappear.
     const isUpwards = offset > this.logStartOffset
     if (isUpwards) this.#start.storeNow(offset)
-    // Before the segments: what a snapshot knows of the old records must not be taken for the state of the new ones.
+    // Delete the producer snapshots before the segments, so that old producer state is never applied to new records.
     this.snapshots.dropAbove(-1)
     const removed = this.segments.all
     const isBelowStart = ({ endOffset }: Segment): boolean => isUpwards && endOffset <= offset
@@ -231,8 +230,8 @@ export class LogLayout {
   }
 
   /**
-   * Puts what a compaction round has cleaned in the place of its segments. False, and its files are gone, when they
-   * are not what it read any more.
+   * Replaces segments with their cleaned segment. Returns false and deletes the cleaned files if the segments have
+   * changed since compaction read them.
    */
   swapIn(group: CleanedGroup, nowMs: number): boolean {
     const { disk, directory } = this.#context
@@ -264,7 +263,7 @@ export class LogLayout {
     const found: AbortedTransaction[] = []
     for (let i = segments.floorIndex(fromOffset); i < segments.count; i++) {
       const segment = segments.use(i)
-      // What was just found counts, not what the segment remembers of it: it may have been evicted meanwhile.
+      // Use the result of `loadAborted` directly, because the segment's cached copy may already be evicted.
       for (const transaction of segment.aborted ?? this.loadAborted(segment, this.#options.clock.wallMs())) {
         if (transaction.lastOffset >= fromOffset && transaction.firstOffset < untilOffset) found.push(transaction)
         if (transaction.lastStableOffset >= untilOffset) return found
@@ -274,15 +273,15 @@ export class LogLayout {
   }
 
   /**
-   * Where the oldest transaction begins that was open when the log ended at `offset`; −1: none was. Reads the log from
-   * the newest snapshot below on, if there were transactions at all. Throws LogCorrupt, DiskError.
+   * The first offset of the oldest transaction that was open at `offset`, or −1. If the log has transactions, this
+   * replays it from the latest producer snapshot before `offset`. Throws LogCorrupt, DiskError.
    */
   undecidedAt(offset: number, nowMs: number): number {
     if (!this.producers.hasTransactions) return -1
     return loadProducerState(this.#replay(nowMs), offset).firstUndecidedOffset
   }
 
-  /** Finds out the aborted transactions of a segment. Throws LogCorrupt. */
+  /** Rebuilds a segment's list of aborted transactions by replaying the log. Throws LogCorrupt. */
   loadAborted(segment: Segment, nowMs: number): readonly AbortedTransaction[] {
     const aborted = findAborted(this.#replay(nowMs), segment)
     segment.setAborted(aborted)
@@ -318,7 +317,7 @@ export class LogLayout {
     return { segments: this.segments.all, snapshots: this.snapshots, nowMs, expirationMs }
   }
 
-  /** Where the batch begins that contains `offset`: a cut takes it as a whole. */
+  /** The base offset of the batch that contains `offset`. Truncation removes whole batches. */
   #batchStart(offset: number): number {
     const segment = this.segments.all[this.segments.floorIndex(offset)] as Segment
     const position = segment.positionOf(offset)
@@ -327,7 +326,9 @@ export class LogLayout {
     return segment.advance(scanner) ? Math.min(offset, scanner.batch.baseOffset) : offset
   }
 
-  /** Newest first, one by one: whatever a power cut leaves must have no hole. */
+  /**
+   * Deletes segments newest first, with a directory fsync each, so that a power loss cannot leave a hole in the log.
+   */
   #cutOff(segments: readonly Segment[]): void {
     for (const segment of segments.toReversed()) {
       this.#delete(segment)
@@ -335,7 +336,7 @@ export class LogLayout {
     }
   }
 
-  /** Not synced. */
+  /** Deletes a segment's files without fsyncing the directory. */
   #delete(segment: Segment): void {
     this.#torn ??= listTorn(this.#context)
     deleteSegment(this.#context, segment, this.#torn)

@@ -11,28 +11,31 @@ export type AppendOrigin = 'client' | 'coordinator' | 'replica' | 'raft'
 export interface AppendOptions {
   readonly leaderEpoch: number
   readonly origin: AppendOrigin
-  /** Admission of a transactional batch: see `transactionOf`. Without it, the batch's transaction is not verified. */
+  /**
+   * The verification guard of a transactional batch, from `Log.transactionOf`. If omitted, the transaction is not
+   * verified.
+   */
   readonly admission?: number
 }
 
 export interface AppendResult {
   /** `duplicate`: the batch is in the log already, at these offsets; success for the producer. */
   readonly kind: 'appended' | 'duplicate'
-  /** −1 for a duplicate that is somewhere before `lastOffset`. */
+  /** The batch's base offset, or −1 for an old duplicate that is only known to precede `lastOffset`. */
   readonly baseOffset: number
   readonly lastOffset: number
-  /** −1 unless the broker set the timestamps. */
+  /** The LogAppendTime timestamp, or −1 if the batch uses CreateTime. */
   readonly logAppendTimeMs: number
 }
 
 export interface ReadOptions {
   readonly fromOffset: number
-  /** Exclusive: the high watermark, or the last stable offset. */
+  /** The exclusive upper bound: the high watermark or the last stable offset. */
   readonly untilOffset: number
   readonly bytesMax: number
   /** Read one whole batch even when it is larger than `bytesMax`. */
   readonly minOneBatch: boolean
-  /** What is larger is left in the file and read when it is sent: see `ReadResult.late`. Default: nothing is. */
+  /** A larger result is streamed from the file while it is sent: see `ReadResult.late`. Default: no limit. */
   readonly bytesAtOnce?: number
   /** Provides the buffer of a read that is not larger than `bytesAtOnce`. Default: the log's pool. */
   readonly pool?: ReadBufferPool
@@ -40,23 +43,23 @@ export interface ReadOptions {
 
 export interface ReadResult {
   /**
-   * Whole batches, the first of which contains the offset asked for; null when there is nothing to read. Only their
-   * beginning when there is `late`, and at least the first header.
+   * Complete batches, starting with the one that contains `fromOffset`, or null if there are none. If `late` is set,
+   * this holds only their beginning, which includes at least the first header.
    */
   readonly buffer: Buffer | null
-  /** All of the batches, read piece by piece; null when `buffer` holds them. */
+  /** A source that streams all the batches from the file, or null if `buffer` holds them all. */
   readonly late: ByteSource | null
   /** Total size of all batches. */
   readonly bytes: number
-  /** Where to read on. */
+  /** The offset at which the next read continues. */
   readonly nextOffset: number
-  /** Gives the buffer back; once, and only after every I/O that uses it has ended. */
+  /** Returns the buffer to its pool. Call it once, after all I/O that uses the buffer has completed. */
   release(): void
 }
 
-/** Where read buffers come from; `BufferPool` of base is one. */
+/** A pool of read buffers, such as `BufferPool` in `@streambus/base`. */
 export interface ReadBufferPool {
-  /** At least `bytes` long. */
+  /** Returns a buffer of at least `bytes` bytes. */
   take(bytes: number): Buffer
   give(buffer: Buffer): void
 }
@@ -68,23 +71,23 @@ export interface LogOptions {
   readonly config: LogConfig
   readonly clock: Clock
   readonly probe: LogProbe
-  /** Whether the log directory had a clean marker, or `checkLog` has just been here. */
+  /** True if the log directory had a clean shutdown marker, or `checkLog` has just recovered this log. */
   readonly cleanStart: boolean
-  /** From the checkpoints of the log directory; unknown means 0. */
+  /** This offset and the next two come from the log directory's checkpoints. Default: 0. */
   readonly recoveryPoint?: number
   readonly logStartOffset?: number
   readonly firstDirtyOffset?: number
   /**
-   * Told of each part of the active segment that was checked after an unclean stop: half of its bytes when they were
-   * read, half when they were written again. Must not throw.
+   * Reports the progress of crash recovery in the active segment. Half of a range's bytes are reported when it is read,
+   * and half when it is rewritten. Must not throw.
    */
   readonly onChecked?: (bytes: number) => void
   /**
-   * After an unclean stop the log is there before what was not known to be durable is synced: `durableEndOffset` says
-   * how far it is, and `requestSync` does the rest. Default: all is durable.
+   * If true, `open` may return before the recovered records are fsynced. `durableEndOffset` then excludes them until
+   * `requestSync` is called. Default: false.
    */
   readonly syncsLater?: boolean
-  /** How long `checkLog` took. Set only after `checkLog`: `cleanStart` then says nothing about the last stop. */
+  /** How long `checkLog` took. Set only after `checkLog`: `cleanStart` then does not imply a clean shutdown. */
   readonly checkedMs?: number
   /** False for an owner that checks the log's completeness itself: `lostRanges` is not kept on disk. Default true. */
   readonly storesLostRanges?: boolean
@@ -92,18 +95,15 @@ export interface LogOptions {
   readonly buffers?: ReadBufferPool
   /** The log directory's journal. Default: each flush fsyncs the log's own file. */
   readonly journal?: Journal
-  /** The files of all logs, so that many partitions do not exhaust the descriptors. Default: 64 for this log. */
+  /** The open-file cache shared by all logs, which limits their descriptors. Default: 64 files for this log. */
   readonly openFiles?: OpenFiles
-  /**
-   * Called before records that may be checkpointed as durable are cut: the checkpoint must not promise more than
-   * `offset` when it returns.
-   */
+  /** Called before a truncation. When it returns, the checkpointed recovery point must be at most `offset`. */
   readonly lowerRecoveryPoint?: (offset: number) => void
-  /** 0 … 1, taken once per log to spread rolls by time. Default 0. */
+  /** The fraction (0 to 1) of segment.jitter.ms that applies to this log. Default 0. */
   readonly jitterShare?: number
   /**
-   * The disk is full, and what frees space or must not fail needs room: gives up room that was kept for that. False
-   * when there is none left; nothing is tried again then.
+   * Frees reserved space when an essential write, such as for a deletion, finds the disk full. If it returns false, no
+   * reserve is left and the write is not retried.
    */
   readonly makeRoom?: () => boolean
   /**
@@ -111,6 +111,6 @@ export interface LogOptions {
    * without `cleanStart`. Called before the truncation throws `error`, unless `onFatal` was.
    */
   readonly onTruncationFailed?: (error: Error) => void
-  /** A disk error after which nothing may be acknowledged any more. The process has to end. */
+  /** Called on a disk error after which no write may be acknowledged. The process must exit. */
   readonly onFatal: (error: DiskError) => void
 }

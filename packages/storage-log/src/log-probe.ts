@@ -1,19 +1,19 @@
-// Interface through which a log reports appends, reads, syncs and recoveries to the metrics and the operator's log.
+// Interface through which a log reports appends, reads, fsyncs and recoveries to the metrics and the operator's log.
 /** A small file that failed its checksum: it counts as missing. */
 export interface IgnoredFile {
   readonly path: string
-  /** What is wrong with it. */
+  /** Why the file is invalid. */
   readonly problem: string
-  /** What follows from doing without it. */
+  /** The effect of ignoring the file. */
   readonly consequence: string
 }
 
 export interface KeptTail {
   readonly path: string
   readonly bytes: number
-  /** The offset of the first record that is not there any more. */
+  /** The offset of the first truncated record. */
   readonly fromOffset: number
-  /** Whole batches are in it, behind sectors that never reached the disk. */
+  /** Whether the tail has valid batches after sectors that never reached the disk. */
   readonly hasBatches: boolean
 }
 
@@ -22,42 +22,42 @@ export interface Hole {
   /** The segment whose file ends too early, or the first one when those before it are missing. */
   readonly path: string
   readonly fromOffset: number
-  /** Exclusive. */
+  /** The exclusive end of the missing range. */
   readonly untilOffset: number
 }
 
-/** What asked first for a group commit: somebody waits for an append, or `flush.messages`, `flush.ms` and the like. */
+/** What triggered a group commit: an append that awaits durability, or a limit such as `flush.messages`. */
 export type FlushTrigger = 'append' | 'limit'
 
-/** A file of the index is not there, or it says what the segment does not. */
+/** Why an index was rebuilt: its file was missing, or did not match the segment. */
 export type IndexFault = 'missing' | 'wrong'
 
-/** What a log reports; the broker connects it to metrics and to the operator's log. Must not throw. */
+/** The events of a log. The broker connects them to metrics and to the operator's log. Must not throw. */
 export interface LogProbe {
   /** The log in `directory` was opened; `durationMs` includes its recovery, if it needed one. */
   opened(durationMs: number, directory: string): void
-  /** `durationMs`: of the write. */
+  /** Reports an append. `durationMs` is the duration of its write. */
   appended(records: number, bytes: number, durationMs: number): void
   /** One completed group commit. */
   flushed(durationMs: number, trigger: FlushTrigger): void
   rolled(): void
-  /** One read call that found data; `durationMs` includes the look-up of its position. */
+  /** One read call that found data; `durationMs` includes the lookup of its position. */
   readBytes(bytes: number, durationMs: number): void
   segmentsDeleted(segments: number, bytes: number): void
-  /** Producers that have written nothing for so long that they are forgotten. */
+  /** Reports idle producers whose state has expired. */
   producersExpired(count: number): void
-  /** The index of the segment file `path` was built again from it. */
+  /** The index of the segment file `path` was rebuilt from it. */
   indexRebuilt(path: string, fault: IndexFault): void
-  /** Recovery after an unclean stop: how much was checked and how much of it was a torn tail. */
+  /** Recovery after an unclean shutdown: how much was checked and how much of it was a torn tail. */
   recovered(scannedBytes: number, cutBytes: number): void
-  /** What an unclean stop left behind the last valid batch, below `fromOffset`, was cut and is kept in `path`. */
+  /** Recovery has saved the invalid bytes after the last valid batch to `tail.path`, and is about to truncate them. */
   tailSetAside(tail: KeptTail): void
   fileIgnored(file: IgnoredFile): void
   /** Records are missing that no compaction is known to have removed; what is left is served. */
   holeFound(hole: Hole): void
   /** A read failed; records in [fromOffset, untilOffset) are not served for a while. */
   rangeOffline(path: string, fromOffset: number, untilOffset: number, cause: Error): void
-  /** The disk is full: the append was refused, reads go on. */
+  /** An append was rejected because the disk is full. Reads still work. */
   diskFull(path: string): void
 }
 

@@ -21,7 +21,7 @@ export class LogReader implements ReadHost {
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly pool: ReadBufferPool
-  /** Null: nobody wants to know of damage, and readers check what they get. */
+  /** Null until a corruption listener is set. The log then verifies no CRCs on reads, and leaves that to consumers. */
   #check: { readonly of: ReadCheck; readonly onDamage: DamageListener } | null = null
   /** The segment of the last read. */
   #lastIn: Segment | null = null
@@ -34,7 +34,7 @@ export class LogReader implements ReadHost {
     this.pool = buffers ?? FRESH_BUFFERS
   }
 
-  /** From the first segment that has something at or after `fromOffset`. Throws as `attempt`. */
+  /** Reads from the first segment with a batch at or after `fromOffset`. Throws the errors of `attempt`. */
   read(options: ReadOptions): ReadResult {
     const found = this.attempt(() => this.#read(options))
     if (this.#check !== null && found.buffer !== null) this.#checkLast(found, found.buffer)
@@ -50,7 +50,7 @@ export class LogReader implements ReadHost {
     this.#check?.of.distrust()
   }
 
-  /** Checks all batches, in steps; see ReadCheck. The listener of `watch` hears of the first that is damaged. */
+  /** Verifies all batches in steps, and reports the first corrupt one to the corruption listener. */
   *checkAll(stepBytes: number): Generator<number, void> {
     if (this.#check === null) return
     try {
@@ -61,7 +61,7 @@ export class LogReader implements ReadHost {
     }
   }
 
-  /** Exact; looks at headers only. Throws as `attempt`. */
+  /** The exact size of the batches in an offset range. Reads only headers. Throws the errors of `attempt`. */
   bytesBetween(fromOffset: number, untilOffset: number): number {
     return this.attempt(() => this.#bytesBetween(fromOffset, untilOffset))
   }
@@ -73,8 +73,8 @@ export class LogReader implements ReadHost {
   }
 
   /**
-   * What cannot be read is left alone for a while: a dying disk must not be asked again by every consumer. Throws
-   * LogCorrupt or DiskError, and from then on SegmentOffline.
+   * Runs a read, and takes the segment offline for a while if it fails, so that consumers do not keep hitting a failing
+   * disk. Throws LogCorrupt or DiskError the first time, and SegmentOffline afterwards.
    */
   attempt<T>(read: () => T): T {
     try {
@@ -89,7 +89,7 @@ export class LogReader implements ReadHost {
     }
   }
 
-  /** Only what is damaged is withheld: the rest of its segment can be read. */
+  /** Verifies the batches just read. A corrupt batch fails only this read; the rest of its segment stays readable. */
   #checkLast(found: ReadResult, batches: Buffer): void {
     // Recent batches are not verified, and a consumer's own CRC check would not notice a corrupt base offset.
     if (!isInOrder(batches, this.#lastIn as Segment)) this.distrust()
@@ -150,7 +150,7 @@ function isInOrder(batches: Buffer, { baseOffset, endOffset }: Segment): boolean
   return nextOffset <= endOffset
 }
 
-/** Not a want of descriptors, which passes. */
+/** Whether an error shows corrupt or unreadable data, as opposed to a temporary lack of file descriptors. */
 function isDamage(error: unknown): error is LogCorrupt | DiskError {
   return error instanceof LogCorrupt || (error instanceof DiskError && error.operation === 'read')
 }

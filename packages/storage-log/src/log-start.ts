@@ -4,10 +4,10 @@ import { checkpointBytes, readCheckpoint, writeCheckpoint } from './directory/ch
 import { LOG_START_COPY, LOG_START_FILE } from './file-names.ts'
 
 /**
- * The log start offset, kept in the partition's own directory so that DeleteRecords costs one small file and not the
- * checkpoint of the whole log directory. Offset null when it is missing or damaged, which `problem` tells apart;
- * the log directory's checkpoint may be older in either direction: a log can begin again below its old start.
- * Checkpoint format with a single line "offset".
+ * Reads the log start offset from the partition's own file, which has checkpoint format with the single line "offset".
+ * The file spares DeleteRecords a rewrite of the log directory's checkpoint. `offset` is null if the file is missing or
+ * corrupt; `problem` is set only if it is corrupt. The directory's checkpoint may be too low or too high, because a log
+ * can be reset below its old start.
  */
 export function readLogStart(
   disk: Disk,
@@ -29,19 +29,19 @@ export function writeLogStart(disk: Disk, directory: string, offset: number): vo
 }
 
 /**
- * The log start of an open log, in memory and on the disk. The file may be ahead: `store` brings it there while the
- * event loop does other things, so that `raise` finds nothing to wait for.
+ * The log start offset of an open log, in memory and on disk. The file may be ahead of memory: `store` writes it
+ * asynchronously, so that `raise` need not block.
  */
 export class LogStart {
   readonly #disk: Disk
   readonly #directory: string
   #offset: number
-  /** What the file says, as far as it is above `offset`, and what it will say after a power cut at least. */
+  /** The offset in the file, which may be ahead of `offset`, and the offset that is known to survive a power loss. */
   #stored: number
   #durable: number
   /** Numbers the temporary files of `store`, because several calls may be in flight. */
   #storeCount = 0
-  /** Counts what ends every `store` that is under way. */
+  /** Incremented to cancel all `store` calls in flight. */
   #resetCount = 0
 
   constructor(disk: Disk, directory: string, offset: number) {
@@ -61,7 +61,7 @@ export class LogStart {
     return this.#stored
   }
 
-  /** The log starts at `offset` or above after every power cut, once this is done. Throws DiskError. */
+  /** Durably raises the stored offset to at least `offset`, with asynchronous fsyncs. Throws DiskError. */
   *store(offset: number): DiskWork {
     if (offset <= this.#durable) return
     const resetCount = this.#resetCount
@@ -81,12 +81,12 @@ export class LogStart {
     if (resetCount === this.#resetCount) this.#durable = Math.max(this.#durable, stored)
   }
 
-  /** As `store`, and it blocks until then. Throws DiskError. */
+  /** The blocking version of `store`. Throws DiskError. */
   storeNow(offset: number): void {
     if (offset > this.#durable) this.#write(Math.max(offset, this.#stored))
   }
 
-  /** Upwards. Durable when it returns. Throws DiskError; then nothing has changed. */
+  /** Raises the log start offset. Durable when it returns. After a DiskError, nothing has changed. */
   raise(offset: number): void {
     this.storeNow(offset)
     this.#offset = offset
@@ -97,7 +97,7 @@ export class LogStart {
     writeCheckpoint(this.#disk, `${this.#directory}/${LOG_START_COPY}`, [String(this.#offset)])
   }
 
-  /** After records were cut off, in either direction. Durable when it returns. Throws DiskError. */
+  /** Sets the offset, higher or lower, after a truncation. Durable when it returns. Throws DiskError. */
   reset(offset: number): void {
     this.abandon()
     const copy = `${this.#directory}/${LOG_START_COPY}`
@@ -106,7 +106,7 @@ export class LogStart {
     this.#offset = offset
   }
 
-  /** Whatever is being stored no longer matters. */
+  /** Cancels the `store` calls in flight. */
   abandon(): void {
     this.#resetCount++
   }

@@ -24,7 +24,7 @@ import { StoredBatch } from './segment/stored-batch.ts'
 /** Receives a transaction's first offset (−1 if unknown) and the offset of its marker. */
 export type MarkerListener = (firstOffset: number, markerOffset: number) => void
 
-/** Where a log grows. Whatever changes its files goes through `guarded`, so that no disk error is overlooked. */
+/** The write path of a log. All file changes go through `guarded`, so that no disk error is missed. */
 export class LogTail {
   readonly flusher: Flusher
   readonly #directory: string
@@ -51,7 +51,7 @@ export class LogTail {
     this.#layout = layout
     this.#endOffset = layout.active.endOffset
     const name = basename(options.directory)
-    // A start has put back what belongs to this log. The rest is of files that somebody has taken away.
+    // The journal was already replayed, so any entries for an empty log belong to files that were removed.
     if (layout.segments.sizeBytes === 0) options.journal?.forget([name])
     this.flusher = new Flusher({
       name,
@@ -87,8 +87,8 @@ export class LogTail {
     this.#rollPolicy.updateConfig(config)
   }
 
-  /** See Log. */
-  // oxlint-disable-next-line max-params -- once per produced batch: an options object more is an allocation more
+  /** Implements `Log.append`. */
+  // oxlint-disable-next-line max-params -- runs once per produced batch, so it avoids allocating an options object
   append(bytes: Buffer, start: number, end: number, batch: BatchSummary, options: AppendOptions): AppendResult {
     const { origin } = options
     if (this.#state !== 'open') throw this.#notWritable()
@@ -131,7 +131,7 @@ export class LogTail {
     return result('appended', lastOffset, batch)
   }
 
-  /** See Log. */
+  /** Implements `Log.appendAsFollower`. */
   appendFollowed(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
     if (this.#state !== 'open') throw this.#notWritable()
     const first = new StoredBatch()
@@ -155,7 +155,7 @@ export class LogTail {
     }
   }
 
-  /** One write for all batches in `bytes[start, end)`, which follow each other and the log end. */
+  /** Appends the batches in `bytes[start, end)` with one write. Their offsets must be consecutive from the log end. */
   #appendRun(bytes: Buffer, start: number, end: number, onMarker: MarkerListener): void {
     const nowMs = this.#clock.wallMs()
     const batch = new StoredBatch()
@@ -182,7 +182,7 @@ export class LogTail {
     this.#probe.appended(recordCount, end - start, writtenMs - startedMs)
   }
 
-  /** See Log. */
+  /** Implements `Log.reserve`. */
   reserve(bytes: number): boolean {
     if (!this.isOpen) return false
     const { active } = this.#layout
@@ -197,7 +197,7 @@ export class LogTail {
     }
   }
 
-  /** Asks for a sync when `flush.messages` or `flush.ms` says so. */
+  /** Requests an fsync if `flush.ms` has elapsed. */
   flushIfDue(nowMs: number): void {
     if (this.#unsynced.isDue(nowMs, this.#config)) this.requestCountedSync()
   }
@@ -207,7 +207,7 @@ export class LogTail {
     this.flusher.request('limit')
   }
 
-  /** The handle of the file is needed elsewhere, and what only the journal has keeps it open. */
+  /** Starts an fsync so that the active segment's descriptor can be evicted. Even journaled writes keep it open. */
   freeFile(): void {
     if (this.flusher.durableEndOffset < this.#endOffset) return this.requestCountedSync()
     this.#layout.active.sync(error => {
@@ -215,14 +215,14 @@ export class LogTail {
     })
   }
 
-  /** Rolls when `segment.ms` is over. True when it did. */
+  /** Rolls the active segment if `segment.ms` has elapsed. Returns true if it rolled. */
   maybeRoll(nowMs: number): boolean {
     if (!this.isOpen || !this.#rollPolicy.isTimeOver(this.#layout.active, -1, nowMs)) return false
     this.withRoom(() => this.roll(nowMs))
     return true
   }
 
-  /** What rolls is synced first: so only the last segment can be torn. */
+  /** Fsyncs and then rolls the active segment, so that only the last segment can have a torn tail. */
   roll(nowMs: number): void {
     this.guarded(() => {
       this.flusher.syncNow()
@@ -232,19 +232,21 @@ export class LogTail {
     this.#probe.rolled()
   }
 
-  /** After the log was cut. */
+  /** Updates the end offset and the flusher after a truncation. */
   truncated(): void {
     this.#endOffset = this.#layout.active.endOffset
     this.flusher.truncatedTo(this.#endOffset)
   }
 
-  /** No sync begins, and nothing is written any more. */
+  /** Stops all further writes and fsyncs. */
   close(): void {
     this.flusher.stop()
     if (this.isOpen) this.#state = 'closed'
   }
 
-  /** For what frees space, or lets retention free it. */
+  /**
+   * Like `guarded`, but retries once with the reserved space if the disk is full. For changes that help to free space.
+   */
   withRoom<T>(change: () => T): T {
     try {
       return this.guarded(change)
@@ -254,7 +256,7 @@ export class LogTail {
     }
   }
 
-  /** For changes of files. A disk error in them is final, unless there was just no room: each can be tried again. */
+  /** Runs a file change. A disk error is fatal, except for a lack of space or descriptors, which may be retried. */
   guarded<T>(change: () => T): T {
     try {
       return change()
@@ -280,17 +282,17 @@ export class LogTail {
     }
   }
 
-  /** Producers never get the room that was kept. */
+  /** Frees the reserved space after a disk-full error, and returns whether it did. Never used for producers' writes. */
   #hasMadeRoom(error: unknown): boolean {
     return isDiskFull(error) && this.#makeRoom()
   }
 
-  /** A full disk costs this batch; anything else costs the process. */
+  /** A lack of space or descriptors rejects only this batch. Any other disk error is fatal to the process. */
   #writeFailed(error: unknown): Error {
     if (!(error instanceof DiskError)) return error as Error
     const { active } = this.#layout
     if (!isShortage(error)) this.fail(error)
-    // A file that could not be opened has nothing to cut off, and nobody could.
+    // If the file could not be opened, there is no partial write to truncate, and no handle to do it with.
     else if (error.operation !== 'open') this.guarded(() => active.cutBack())
     return this.#storageError(error)
   }
@@ -324,7 +326,7 @@ export class LogTail {
     }
   }
 
-  /** Nothing may be acknowledged any more. */
+  /** Marks the log as failed, so that no further write is acknowledged, and calls `onFatal`. */
   fail(error: DiskError): void {
     if (this.#state === 'failed') return
     this.#state = 'failed'

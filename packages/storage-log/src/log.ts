@@ -26,20 +26,20 @@ import { emptyRead } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
 import type { IndexFiles } from './segment/segment-list.ts'
 
-/** For a log on its own; a broker shares one set among all logs. */
+/** The open-file limit of a standalone log. A broker shares one limit among all logs. */
 const OPEN_FILES_DEFAULT = 64
 
 /**
  * One partition's log on disk. Everything except the group commit is synchronous, so a call is a critical section.
- * Offsets below `logEndOffset` are written, below `durableEndOffset` survive a power cut; what consumers may see (high
- * watermark) is decided above.
+ * Offsets below `logEndOffset` are written, below `durableEndOffset` survive a power loss; the caller maintains the
+ * high watermark.
  */
 export class Log {
   readonly directory: string
   /**
-   * Whether the last stop was clean and, at open, the log ended exactly at that stop's intact checkpoint. False after a
-   * crash, after `checkLog`, without a checkpoint, and if a tail was cut. It covers the last stop only: a log that lost
-   * its tail in an earlier crash and was then opened and closed cleanly is verified.
+   * Whether the last shutdown was clean and, at open, the log ended exactly at that shutdown's intact checkpoint. False
+   * after a crash, after `checkLog`, without a checkpoint, and if a tail was truncated. It covers the last shutdown
+   * only: a log that lost its tail in an earlier crash and was then opened and closed cleanly is verified.
    */
   readonly isEndVerified: boolean
   /** At open, a segment was not the file that compaction had written, or records had been lost before. */
@@ -51,15 +51,15 @@ export class Log {
   readonly #flusher: Flusher
   readonly #reader: LogReader
   readonly #purged: PurgedOffset
-  /** Counts truncations: what a compaction round read before one must not come back after it. */
+  /** Counts truncations, so that a compaction round that began before one cannot restore truncated records. */
   #generation = 0
   readonly #onTruncationFailed: LogOptions['onTruncationFailed']
   /** The error that left this log partly truncated. Later reads and truncations throw it again. */
   #truncationError: Error | null = null
 
   /**
-   * Opens or creates a log; after an unclean stop this is where recovery happens. Throws LogCorrupt when durable bytes
-   * changed (the partition goes offline), DiskError when the disk fails.
+   * Opens or creates a log; after an unclean shutdown this is where recovery happens. Throws LogCorrupt when durable
+   * bytes changed (the partition goes offline), DiskError when the disk fails.
    */
   static open(options: LogOptions): Log {
     return new Log(options)
@@ -131,12 +131,12 @@ export class Log {
     return this.#tail.endOffset
   }
 
-  /** Everything below was covered by a completed fdatasync that began after it was written. */
+  /** All records below this offset are covered by a completed fdatasync that began after they were written. */
   get durableEndOffset(): number {
     return this.#flusher.durableEndOffset
   }
 
-  /** For the recovery-point checkpoint: a start after a crash reads what is above, and finds leader epochs there. */
+  /** The recovery point to checkpoint. It does not pass an unsaved leader epoch, so crash recovery finds that again. */
   get recoveryPoint(): number {
     return Math.min(this.#flusher.durableEndOffset, this.#layout.epochs.unsavedOffset)
   }
@@ -155,7 +155,7 @@ export class Log {
     return this.#layout.segments.sizeBytes
   }
 
-  /** `sizeBytes` does not have them. */
+  /** The size of the index files, which `sizeBytes` excludes. */
   get indexFiles(): IndexFiles {
     return this.#layout.segments
   }
@@ -177,7 +177,9 @@ export class Log {
     return this.#layout.producers.firstUndecidedOffset
   }
 
-  /** False: as far as is known, no transaction has written here. Those of producers that had expired are not. */
+  /**
+   * Whether the log is known to have transactions. Those of producers that expired before it was opened are unknown.
+   */
   get hasTransactions(): boolean {
     return this.#layout.producers.hasTransactions
   }
@@ -195,8 +197,9 @@ export class Log {
   }
 
   /**
-   * Where the open transaction of a producer begins, or −1, and its last marker: who asks the coordinator about a batch
-   * keeps that one as its admission, so that a marker in between voids it.
+   * A producer's transaction state. `firstOffset` is the start of its open transaction, or −1. `admission` is the
+   * offset of its last marker, and serves as Kafka's verification guard: the caller reads it before verifying a batch
+   * with the coordinator and passes it to `append`, which rejects the batch if a marker was written in between.
    */
   transactionOf(producerId: number): {
     readonly firstOffset: number
@@ -228,23 +231,23 @@ export class Log {
    * see `requestSync`. Throws AppendRefused, and then nothing has changed; KAFKA_STORAGE_ERROR means that the disk is
    * full or unreadable (a later append may succeed), or that a write has failed (`onFatal` was called).
    */
-  // oxlint-disable-next-line max-params -- once per produced batch: an options object more is an allocation more
+  // oxlint-disable-next-line max-params -- runs once per produced batch, so it avoids allocating an options object
   append(bytes: Buffer, start: number, end: number, batch: BatchSummary, options: AppendOptions): AppendResult {
     return this.#tail.append(bytes, start, end, batch, options)
   }
 
   /**
-   * Appends the batches that the leader of `leaderEpoch` has sent, as they are; what compaction has taken out between
-   * them is filled with empty ones. `onMarker` is told of each transaction that ends, before it does. Throws
-   * AppendRefused; then the batches before the one that was refused are there.
+   * Appends batches fetched from the leader of `leaderEpoch` unchanged, and fills compaction gaps with empty batches.
+   * Calls `onMarker` before each transaction marker is applied. Throws AppendError; batches before the rejected one may
+   * have been appended.
    */
   appendFollowed(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
     this.#tail.appendFollowed(bytes, leaderEpoch, onMarker)
   }
 
   /**
-   * Takes room for the next `bytes` of batches, which are then appended and synced without a change of the file's size.
-   * False: the disk is full, and nothing has changed. What is left of it after a crash is cut off by the next start.
+   * Preallocates space for the next `bytes` of batches, so that appending them does not change the file size. Returns
+   * false if the disk is full. Crash recovery truncates unused preallocated space.
    */
   reserve(bytes: number): boolean {
     return this.#tail.reserve(bytes)
@@ -265,8 +268,8 @@ export class Log {
   }
 
   /**
-   * From now on reads compare checksums, once an hour at most for each batch, and not of those written since.
-   * `onDamage` hears of what is not as it was written, and of what cannot be read; true: it is not to be handed out.
+   * Enables CRC verification on reads, at most once an hour per batch and not for newly written batches. `listener` is
+   * called for corrupt or unreadable records, and returns true to withhold them from the reader.
    */
   watchDamage(onDamage: DamageListener): void {
     this.#reader.watch(onDamage)
@@ -286,42 +289,42 @@ export class Log {
     this.#reader.distrust()
   }
 
-  /** Checks everything as `watchDamage` does, in steps of `stepBytes` or a batch. Yields how much each has read. */
+  /** Verifies all batches for the `onCorruption` listener, in steps of about `stepBytes`. Yields each step's size. */
   checkAll(stepBytes: number): Generator<number, void> {
     return this.#reader.checkAll(stepBytes)
   }
 
   /**
    * Bytes of the batches from the one that contains `fromOffset` up to `untilOffset`, for a fetch that waits for a
-   * minimum. Exact; looks at headers only. Throws LogCorrupt, DiskError.
+   * minimum. Exact; reads headers only. Throws LogCorrupt, DiskError.
    */
   bytesBetween(fromOffset: number, untilOffset: number): number {
     return this.#reader.bytesBetween(fromOffset, untilOffset)
   }
 
-  /** Asks for a group commit. Cheap; any number of calls share one fdatasync. */
+  /** Requests a group commit. Cheap; any number of calls share one fdatasync. */
   requestSync(): void {
     this.#flusher.request('append')
   }
 
   /**
-   * `listener` hears the new durable end offset after each group commit that moved it. Never called inside `append`.
+   * `listener` receives the new durable end offset after each group commit that moved it. Never called inside `append`.
    */
   onDurable(listener: (durableEndOffset: number) => void): void {
     this.#flusher.onDurable(listener)
   }
 
-  /** When the oldest write that no sync has covered was made, of the monotonic clock; −1: all is durable. */
+  /** The monotonic time of the oldest unsynced write, or −1 if all writes are durable. */
   get unsyncedSinceMs(): number {
     return this.#flusher.unsyncedSinceMs
   }
 
-  /** How long the sync under way has taken so far; 0 when none is. `nowMonotonicMs` is of the clock of the options. */
+  /** How long the fsync in flight has been running, or 0 if there is none. Pass the time of the log's own clock. */
   syncRunningMs(nowMonotonicMs: number): number {
     return this.#flusher.syncRunningMs(nowMonotonicMs)
   }
 
-  /** Asks for a sync when `flush.messages` or `flush.ms` says so; to be called about once a second. */
+  /** Requests an fsync if `flush.ms` has elapsed. Call it about once a second. */
   flushIfDue(nowMs = this.#clock.monotonicMs()): void {
     this.#tail.flushIfDue(nowMs)
   }
@@ -331,12 +334,12 @@ export class Log {
     return this.#reader.attempt(() => findTimestamp(this.#layout.segments, this.logStartOffset, timestamp))
   }
 
-  /** The first record below `untilOffset`, where a batch ends, with the largest timestamp there; null without any. */
+  /** The first record with the largest timestamp below `untilOffset`, which must be a batch boundary; null if none. */
   offsetOfMaxTimestamp(untilOffset = Number.POSITIVE_INFINITY): TimestampOffset | null {
     return this.#reader.attempt(() => findMaxTimestamp(this.#layout.segments, this.logStartOffset, untilOffset))
   }
 
-  /** For look-ups with files of their own (`findUnread`): `find` only reads. Throws what `find` throws. */
+  /** Runs a read-only search over the segments, such as `findUnread`. Rethrows the errors of `find`. */
   lookUp<T>(find: (segments: SegmentView) => T): T {
     return this.#reader.attempt(() => find(this.#layout.segments))
   }
@@ -369,17 +372,20 @@ export class Log {
     this.#tail.guarded(() => this.#layout.epochs.assign(epoch, this.logEndOffset))
   }
 
-  /** The same in memory, and on the disk some time after the first record: thousands of logs cost no syncs at once. */
+  /**
+   * Like `assignEpoch`, but persisted only some time after the epoch's first record, so that becoming leader of
+   * thousands of partitions costs no fsyncs.
+   */
   announceEpoch(epoch: number): void {
     this.#layout.epochs.announce(epoch, this.logEndOffset)
   }
 
-  /** Another broker leads from now on: an epoch that was announced here and wrote nothing is forgotten. */
+  /** Removes the leader epochs without records from the end of the cache. Call it on becoming a follower. */
   retractEpoch(): void {
     this.#tail.guarded(() => this.#layout.epochs.retract(this.logEndOffset))
   }
 
-  /** Cuts everything from the batch that contains `offset`. Durable when it returns. For followers and raft. */
+  /** Truncates the log from the batch that contains `offset`. Durable when it returns. For followers and Raft. */
   truncateTo(offset: number): void {
     if (offset >= this.logEndOffset) return
     if (offset <= this.#layout.segments.first.baseOffset) return this.restartAt(offset)
@@ -401,7 +407,7 @@ export class Log {
     this.#tail.withRoom(() => this.#layout.moveLogStart(offset))
   }
 
-  /** Stores the log start a second time, so that it survives the loss of its file; not on a full disk. */
+  /** Stores the log start a second time, so that it survives the loss of its file. Skipped on a full disk. */
   copyLogStart(): void {
     try {
       this.#tail.guarded(() => this.#layout.copyLogStart())
@@ -411,8 +417,9 @@ export class Log {
   }
 
   /**
-   * For many logs at once, which wait for the disk side by side: `deleteRecordsBefore(offset)` will not wait for it on
-   * the event loop. A start after a crash may delete these records already. Where there is no room, nothing happens.
+   * Stores the log start offset asynchronously, so that many logs can fsync concurrently and
+   * `deleteRecordsBefore(offset)` does not block. From then on, crash recovery may delete the records. Does nothing on
+   * a full disk.
    */
   *prepareDeletion(offset: number): DiskWork {
     if (!this.#tail.isOpen || offset <= this.logStartOffset || offset > this.logEndOffset) return
@@ -424,14 +431,14 @@ export class Log {
     }
   }
 
-  /** Deletes all segments that retention no longer wants. Returns how many. */
+  /** Deletes all segments that exceed the retention limits, and returns their number. */
   applyRetention(nowMs: number, highWatermark = Number.POSITIVE_INFINITY): number {
     for (let count = 0; ; count++) if (!this.retainStep(nowMs, highWatermark)) return count
   }
 
   /**
-   * Deletes the oldest segment if retention no longer wants it; false: it does. Nothing at or above the high watermark
-   * or the durable end goes. The active segment ends for it when all its records are due.
+   * Deletes the oldest segment if it has expired, and returns whether it did. Records at or above the high watermark or
+   * the durable end offset are never deleted. If all records of the active segment have expired, it is rolled first.
    */
   retainStep(nowMs: number, highWatermark = Number.POSITIVE_INFINITY, limits: RetentionLimits = this.config): boolean {
     if (!this.#tail.isOpen) return false
@@ -452,7 +459,7 @@ export class Log {
     this.#tail.withRoom(() => this.#tail.roll(nowMs))
   }
 
-  /** What a compaction round would touch and whether it is due. Throws LogCorrupt, DiskError. */
+  /** Plans a compaction round: its range, and whether it is due. Throws LogCorrupt, DiskError. */
   planRound(bounds: RoundBounds): CompactionRound {
     const { segments, producers } = this.#layout
     const generation = this.#generation
@@ -461,8 +468,8 @@ export class Log {
   }
 
   /**
-   * Puts what a round has cleaned in the place of the segments it read, durably. False when the log has changed too
-   * much meanwhile; then the round's first dirty offset must not be used.
+   * Durably replaces segments with their cleaned segment. Returns false if the log was closed or truncated, or the
+   * segments changed, during the round. The round's first dirty offset must then be discarded.
    */
   swapIn(group: CleanedGroup, generation: number): boolean {
     if (!this.#tail.isOpen) return false
@@ -472,17 +479,17 @@ export class Log {
     return false
   }
 
-  /** Expired tombstones and markers below it may be gone; null: its file is corrupt. Throws DiskError. */
+  /** The offset below which tombstones and markers may be purged, or null if its file is corrupt. Throws DiskError. */
   get purgedOffset(): number | null {
     return this.#purged.get()
   }
 
-  /** To be called before the log lacks them. Durable when it returns. Throws DiskError. */
+  /** Call before tombstones or markers below `offset` are purged. Durable when it returns. Throws DiskError. */
   setPurgedOffset(offset: number): void {
     if (offset !== this.purgedOffset) this.#tail.withRoom(() => this.#purged.set(offset))
   }
 
-  /** Forgets idle producers (`producer.id.expiration.ms`). Returns how many. */
+  /** Expires idle producers (`producer.id.expiration.ms`), and returns their number. */
   expireProducers(nowMs: number): number {
     const count = this.#layout.producers.expire(nowMs, this.config.producerIdExpirationMs, this.#clock.skips)
     if (count > 0) this.#probe.producersExpired(count)
@@ -490,22 +497,22 @@ export class Log {
   }
 
   /**
-   * Writes a producer snapshot at the log end, so that a start after a crash replays less; to be called every ten
-   * minutes. Durable when it returns.
+   * Writes a producer snapshot at the log end, so that crash recovery replays less; to be called every ten minutes.
+   * Durable when it returns.
    */
   snapshotProducers(): void {
     if (this.#tail.isOpen) this.#tail.guarded(() => this.#layout.saveSnapshot())
   }
 
   /**
-   * Writes out what spares a start after a crash most of its walk: to be called before the recovery point is
-   * checkpointed, about once a minute. Not synced, except for a producer snapshot after much data.
+   * Saves the indexes and leader epochs, which shorten crash recovery, and a producer snapshot after much new data.
+   * Call it before the recovery point is checkpointed, about once a minute. The indexes are not fsynced.
    */
   saveCaches(): void {
     if (this.#tail.isOpen) this.#tail.guarded(() => this.#layout.saveCaches())
   }
 
-  /** Rolls when `segment.ms` is over, so that retention can take an idle segment. True when it did. */
+  /** Rolls if `segment.ms` has elapsed, so that retention can delete an idle segment. Returns true if it rolled. */
   maybeRoll(nowMs: number): boolean {
     return this.#tail.maybeRoll(nowMs)
   }
@@ -514,7 +521,7 @@ export class Log {
     this.#tail.updateConfig(config)
   }
 
-  /** Syncs, writes what makes the next start quick, closes. Throws DiskError: then the stop was not clean. */
+  /** Fsyncs the log, saves its indexes and producer state, and closes it. A DiskError makes the shutdown unclean. */
   closeClean(): void {
     if (!this.#tail.isOpen) return this.closeUnclean()
     this.#tail.guarded(() => {
@@ -524,20 +531,20 @@ export class Log {
     this.closeUnclean()
   }
 
-  /** Closes files and nothing else. What was not synced may be lost. */
+  /** Closes the files without an fsync. Unsynced writes may be lost. */
   closeUnclean(): void {
     this.#tail.close()
     this.#layout.close()
     for (const segment of this.#layout.segments.all) segment.closeFile()
   }
 
-  /** To the first segment that retention wants; false when that is the oldest. */
+  /** Advances the log start offset past the expired segments. Returns false if none has expired. */
   #moveStartToWanted(nowMs: number, highWatermark: number, limits: RetentionLimits): boolean {
     const { all: segments } = this.#layout.segments
     const { logStartOffset } = this
     const count = this.#countExpired(segments, nowMs, highWatermark, limits)
     if (count === 0) return false
-    // Ended ones go first: they leave the room that a new segment takes.
+    // Roll only after all inactive segments are deleted, because that frees the space for the new segment.
     if (segments.length === 1) this.#tail.withRoom(() => this.#tail.roll(nowMs))
     const wanted = segments[Math.min(count, segments.length - 1)] as Segment
     if (wanted.baseOffset > logStartOffset) this.#tail.withRoom(() => this.#layout.moveLogStart(wanted.baseOffset))

@@ -33,12 +33,12 @@ export class LostRanges {
     this.#ranges = rows.map(([from, until]) => ({ fromOffset: Number(from), untilOffset: Number(until) }))
   }
 
-  /** Ascending and disjoint. */
+  /** The lost ranges, ascending and disjoint. */
   get all(): readonly LostRange[] {
     return this.#ranges
   }
 
-  /** In memory until `save`. */
+  /** Adds a range in memory. `save` persists it. */
   add({ fromOffset, untilOffset }: LostRange): void {
     if (fromOffset >= untilOffset) return
     if (this.#ranges.some(range => range.fromOffset <= fromOffset && untilOffset <= range.untilOffset)) return
@@ -60,7 +60,7 @@ export class LostRanges {
       .map(range => ({ ...range, fromOffset: Math.max(range.fromOffset, logStartOffset) }))
   }
 
-  /** Must precede whatever destroys the evidence. Durable when it returns. Throws DiskError. */
+  /** Call before any change that destroys the evidence of a loss. Durable when it returns. Throws DiskError. */
   save(): void {
     if (this.#isSaved || !this.#isStored) return
     const rows = this.#ranges.map(range => `${range.fromOffset} ${range.untilOffset}`)

@@ -7,36 +7,38 @@ import type { Segment } from './segment/segment.ts'
 import type { SegmentList } from './segment/segment-list.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
 
-/** Read at a time. */
+/** The size of one read. */
 const PIECE_BYTES = 256 * 1024
-/** After that everything counts as not checked: disks go on rotting. */
+/** How long a verification stays valid. Bit rot can corrupt a batch later. */
 const TRUSTED_MS = 3_600_000
 
-/** Told of records that are not what was written, or cannot be read. True: nobody may get them. */
+/** Called for corrupt or unreadable records. Returns true to withhold them from the reader. */
 export type DamageListener = (error: Error, endOffset: number) => boolean
 
 interface Checked {
-  /** What comes behind was written a moment ago. */
+  /** The segment's size when the verification period began. Later bytes are new, and are not verified. */
   readonly foundBytes: number
   from: number
   until: number
 }
 
-/** Where a walk has ended, at the end of a batch; or at a bad one, and why it is bad. */
+/**
+ * Where a scan stopped. `reason` is null at the end of a valid batch; otherwise it describes the invalid batch there.
+ */
 interface Walked {
   readonly position: number
   readonly reason: string | null
 }
 
 /**
- * Batches are checked once: whoever reads on after another reader must not pay again. Base offset, length and epoch are
- * not covered by the checksum, but have to follow those of the batch before.
+ * Verifies batches and remembers the verified range, so that further readers do not repeat the work. The CRC does not
+ * cover base offset, length and leader epoch, so these are checked against the previous batch.
  */
 export class ReadCheck {
   readonly #segments: SegmentList
   readonly #pool: ReadBufferPool
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  /** Segments that are missing here were written a moment ago. */
+  /** The verified range of each segment. A segment without an entry was written recently, and is trusted. */
   #checked = new WeakMap<Segment, Checked>()
   #sinceMs = Number.NEGATIVE_INFINITY
 
@@ -50,7 +52,7 @@ export class ReadCheck {
     this.#renew()
   }
 
-  /** Everything counts as not checked. */
+  /** Marks all batches as unverified. */
   distrust(): void {
     this.#sinceMs = Number.NEGATIVE_INFINITY
   }
@@ -83,22 +85,22 @@ export class ReadCheck {
   }
 
   /**
-   * Checks everything again, `stepBytes` or a batch in each step, and yields how much that was. Throws the first
-   * damage, or a DiskError.
+   * Verifies the whole log in steps of about `stepBytes`, and yields each step's size. Throws LogCorrupt at the first
+   * corrupt batch, or DiskError.
    */
   *all(stepBytes: number): Generator<number, void> {
     for (const segment of this.#segments.all.slice()) {
       let position = 0
       let before = { endOffset: segment.baseOffset, leaderEpoch: -1 }
       let isDoubtful = false
-      // Retention, compaction and cuts go on meanwhile.
+      // Retention, compaction and truncation may change the segments between steps.
       while (position < segment.sizeBytes && this.#segments.all.includes(segment)) {
         const walked = this.#walk(segment, { from: position, until: segment.sizeBytes, bytesMax: stepBytes, before })
         if (walked.reason !== null && isDoubtful) throw damaged(segment, walked.position, walked.reason)
         yield walked.position - position
         position = walked.position
         if (walked.reason === null) continue
-        // A cut may have moved the batches: then all is well from the beginning on.
+        // A truncation may have moved the batch boundaries, so rescan the segment before reporting corruption.
         isDoubtful = true
         position = 0
         before = { endOffset: segment.baseOffset, leaderEpoch: -1 }
@@ -126,11 +128,11 @@ function damaged({ path }: Segment, position: number, reason: string): LogCorrup
 
 interface Range {
   readonly from: number
-  /** Where a batch ends. */
+  /** The end position, which must be a batch boundary. */
   readonly until: number
-  /** The walk stops behind the batch that reaches it. */
+  /** The scan stops after the batch that reaches this size. */
   readonly bytesMax: number
-  /** What the next batch has to follow; −1: not known. */
+  /** The previous batch's end offset and leader epoch; −1 if unknown. */
   readonly before: { endOffset: number; leaderEpoch: number }
 }
 
@@ -166,7 +168,7 @@ class Piece {
     this.#until = until
   }
 
-  /** Reads on if it has to. False: the file is too short. */
+  /** Loads `count` bytes at `position` unless they are buffered. Returns false if the file is too short. */
   has(position: number, count: number): boolean {
     if (position >= this.start && position + count <= this.#end) return true
     const wanted = this.bytes.subarray(0, Math.min(this.bytes.length, this.#until - position))
@@ -175,7 +177,7 @@ class Piece {
     return position + count <= this.#end
   }
 
-  /** −1 when the file is too short. */
+  /** The CRC-32C of the bytes [from, end), or −1 if the file is too short. */
   crcOf(from: number, end: number): number {
     let crc = 0
     for (let at = from; at < end; ) {

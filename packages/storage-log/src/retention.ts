@@ -3,14 +3,19 @@ import type { TimeSkips } from '@streambus/base'
 import type { LogConfig } from './config.ts'
 import { type AppendTimes, skippedSinceAppend } from './segment/skipped-age.ts'
 
-/** A segment spans this share of what is kept. Records go with their whole segment: so much more is there at most. */
+/** A segment spans this fraction of the retention limit. Only whole segments are deleted, so this bounds the excess. */
 const SEGMENT_SHARE = 1 / 4
-/** No segment ends sooner for the sake of retention, which looks every few minutes: each costs files and syncs. */
+/**
+ * The smallest segment limits derived from retention. It runs only every few minutes, and each roll costs files and
+ * fsyncs.
+ */
 const SEGMENT_MS_MIN = 60_000
 const SEGMENT_BYTES_MIN = 1024 * 1024
-/** Fewer deleted records are not worth a new segment: who deletes records every few seconds would pay for one each. */
+/**
+ * A fully deleted active segment is rolled only from this size on, or every DeleteRecords request could cause a roll.
+ */
 const DELETED_BYTES_MIN = 1024 * 1024
-/** How old a segment is may have to be read from the disk: not of thousands in one go. */
+/** Limits the segments examined per call, because finding a segment's age may need a disk read. */
 const EXPIRED_MAX = 100
 /** Each segment of a tiered log costs a PUT and metadata, so local retention waits this long for 1 MiB. */
 const SMALL_SEGMENT_MS = 6 * 3_600_000
@@ -22,27 +27,27 @@ export function shorterLimit(a: number, b: number): number {
   return a >= 0 && b >= 0 ? Math.min(a, b) : Math.max(a, b, -1)
 }
 
-/** What decides how long a topic keeps its records: its settings in force, inherited ones included. */
+/** A topic's effective retention and segment settings, including inherited ones. */
 export interface KeepSettings {
   /** Whether `cleanup.policy` has `delete`. */
   readonly deletes: boolean
-  /** −1: no limit. */
+  /** `retention.ms`; −1 means no limit. */
   readonly retentionMs: number
-  /** −1: no limit. */
+  /** `retention.bytes`; −1 means no limit. */
   readonly retentionBytes: number
   /** The local retention of a tiered topic, which rolls segments too. */
   readonly local?: RetentionLimits
   readonly segmentMs: number
   readonly segmentBytes: number
   readonly maxMessageBytes: number
-  /** The topic has its own `segment.ms` (`segment.bytes`), which then stands as it is. Default false. */
+  /** Whether the topic overrides `segment.ms` (`segment.bytes`), which is then used unchanged. Default false. */
   readonly hasOwnSegmentMs?: boolean
   readonly hasOwnSegmentBytes?: boolean
 }
 
 /**
- * When segments of a topic end at the latest: after a quarter of `retention.ms` and at a quarter of `retention.bytes`,
- * unless the topic sets `segment.ms` or `segment.bytes` itself.
+ * A topic's effective segment limits. A segment rolls at the latest after a quarter of `retention.ms` and at a quarter
+ * of `retention.bytes`, unless the topic sets `segment.ms` or `segment.bytes` itself.
  */
 export function segmentLimits(
   settings: KeepSettings
@@ -72,8 +77,8 @@ export function isWorthUploading(active: RetainedSegment, nowMs: number, skips: 
 }
 
 /**
- * The oldest record and the largest size that a partition may have when retention has looked; null: without limit.
- * It looks every `log.retention.check.interval.ms`, and what is written in between comes on top. Pure.
+ * The maximum record age and size of a partition right after a retention check; null means no limit. A partition can
+ * exceed them until the next check, `log.retention.check.interval.ms` later.
  */
 export function keptAtMost(settings: KeepSettings): { readonly ms: number | null; readonly bytes: number | null } {
   const { deletes, retentionMs, retentionBytes } = settings
@@ -85,20 +90,20 @@ export function keptAtMost(settings: KeepSettings): { readonly ms: number | null
   }
 }
 
-/** What retention looks at; `maxTimestampMs` is read only when retention by time is on. */
+/** The segment metadata that retention uses; `maxTimestampMs` is read only when retention by time is on. */
 export interface RetainedSegment extends AppendTimes {
   readonly baseOffset: number
   readonly endOffset: number
   readonly sizeBytes: number
   readonly createdMs: number
-  /** When a batch without timestamps was last written, as far as that is known; else as `createdMs`. */
+  /** When a batch without timestamps was last written. Equals `createdMs` if that is unknown. */
   readonly writtenMs: number
-  /** −1 when no record has a timestamp. */
+  /** The largest record timestamp, or −1 if no record has one. */
   readonly maxTimestampMs: number
 }
 
 export interface RetentionInput {
-  /** Ascending, with the active one at the end. */
+  /** All segments in offset order. The last is the active segment. */
   readonly segments: readonly RetainedSegment[]
   readonly config: RetentionLimits
   readonly logStartOffset: number
@@ -109,9 +114,9 @@ export interface RetentionInput {
 }
 
 /**
- * How many of the oldest segments go, as a whole. When that is all of them, the active one has to end first: every
- * record in it is due as well. An empty one stays, and a small one whose records were deleted before their time. At
- * most 100: there may be more. Pure.
+ * Counts the oldest segments that can be deleted, up to 100 per call. If that includes the active segment, the caller
+ * must roll it first. The active segment is kept if it is empty, or if it is small and only DeleteRecords has made it
+ * obsolete.
  */
 export function countExpired(input: RetentionInput): number {
   const { segments, config } = input
@@ -123,7 +128,7 @@ export function countExpired(input: RetentionInput): number {
     if (isEmptyActive || segment.endOffset > input.deletableEndOffset) break
     const isWorthIt = !isActive || segment.sizeBytes >= DELETED_BYTES_MIN
     const isBelowStart = segment.endOffset <= input.logStartOffset && isWorthIt
-    // As in Kafka, the log keeps at least retentionBytes: a segment goes only if what is left is not less.
+    // As in Kafka, a segment is deleted only if the remaining log still has at least retention.bytes.
     const isExcess = config.retentionBytes >= 0 && excessBytes >= segment.sizeBytes
     if (!isBelowStart && !isExcess && !isTooOld(segment, input)) break
     excessBytes -= segment.sizeBytes

@@ -8,7 +8,7 @@ import { skippedSinceAppend } from './segment/skipped-age.ts'
 /** Indexes hold offsets relative to the segment in 32 bits. */
 export const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
 
-/** When a log begins a new segment. Pure: reads the active segment and the settings. */
+/** Decides from the active segment and the settings when a log rolls a new segment. */
 export class RollPolicy {
   readonly #jitterShare: number
   readonly #skips: TimeSkips
@@ -40,7 +40,10 @@ export class RollPolicy {
     )
   }
 
-  /** Record time decides while there is any (−1: none), so that a replay of old records rolls like the original did. */
+  /**
+   * Whether `segment.ms` has elapsed. It uses record timestamps if there are any (`timestampMs` is not −1), so that
+   * replayed old records roll as the originals did.
+   */
   isTimeOver(active: Segment, timestampMs: number, nowMs: number): boolean {
     if (active.sizeBytes === 0) return false
     const { firstTimestampMs, firstAppendMs, createdMs } = active

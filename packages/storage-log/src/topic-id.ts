@@ -3,14 +3,17 @@ import { type Disk, readWhole, replaceWhole } from '@streambus/base'
 
 const FILE = 'partition.metadata'
 
-/** The topic id that a partition directory belongs to (Kafka's `partition.metadata`), or null when it does not say. */
+/**
+ * The topic id that a partition directory belongs to (Kafka's `partition.metadata`), or null if that is missing or
+ * invalid.
+ */
 export function readTopicId(disk: Disk, directory: string): string | null {
   const path = `${directory}/${FILE}`
   if (!disk.exists(path)) return null
   return /^topic_id: ([\w-]{22})$/m.exec(readWhole(disk, path).toString('utf8'))?.[1] ?? null
 }
 
-/** Durable when it returns. A re-created topic of the same name has another id, and so is told apart from this one. */
+/** Durably writes the topic id, which distinguishes this topic from a re-created one of the same name. */
 export function writeTopicId(disk: Disk, directory: string, topicId: string): void {
   const { name, bytes } = topicIdFile(topicId)
   replaceWhole(disk, `${directory}/${name}`, bytes)

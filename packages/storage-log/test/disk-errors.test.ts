@@ -13,7 +13,7 @@ function refusal(run: () => unknown): string {
   }
 }
 
-test.each([0, 1, 30, 61, 90])('a full disk after %i bytes costs the batch and nothing else', shortBytes => {
+test.each([0, 1, 30, 61, 90])('a full disk after %i bytes fails only that batch', shortBytes => {
   const disk = newDisk()
   const { log, fatal } = openLog(disk)
   append(log, { producerId: 1 })
@@ -22,13 +22,13 @@ test.each([0, 1, 30, 61, 90])('a full disk after %i bytes costs the batch and no
   expect(refusal(() => append(log, { producerId: 1, baseSequence: 1 }))).toBe('KAFKA_STORAGE_ERROR')
   expect([log.logEndOffset, readAll(log).equals(before), fatal.length]).toEqual([1, true, 0])
   expect(readWhole(disk, `${DIRECTORY}/00000000000000000000.log`).equals(before)).toBe(true)
-  // The refused batch left no trace in the producer's state: its retry is in order.
+  // The rejected batch left no trace in the producer's state: its retry is in order.
   expect(append(log, { producerId: 1, baseSequence: 1 })).toMatchObject({ kind: 'appended', baseOffset: 1 })
   disk.kill()
   expect(openLog(disk).log.logEndOffset).toBe(2)
 })
 
-test('a disk that is really full serves reads, and appends again when there is room', () => {
+test('a disk that is really full serves reads, and appends again when there is space', () => {
   const disk = newDisk({ capacityBytes: 1500 })
   const { log, fatal } = openLog(disk)
   while (refusal(() => append(log, { valueBytes: 100 })) === 'accepted');
@@ -38,7 +38,7 @@ test('a disk that is really full serves reads, and appends again when there is r
   expect([log.logEndOffset, fatal.length]).toEqual([end, 0])
 })
 
-test('no room for a new segment refuses the append; the next one tries again', () => {
+test('no space for a new segment rejects the append; the next one tries again', () => {
   for (const path of ['.snapshot', '.index', '.timeindex']) {
     const disk = newDisk()
     const { log, fatal } = openLog(disk)
@@ -53,7 +53,7 @@ test('no room for a new segment refuses the append; the next one tries again', (
   }
 })
 
-test.each(['EIO', 'EROFS'])('%s on write is final', code => {
+test.each(['EIO', 'EROFS'])('%s on write is fatal', code => {
   const disk = newDisk()
   const { log, fatal } = openLog(disk)
   append(log)
@@ -64,7 +64,7 @@ test.each(['EIO', 'EROFS'])('%s on write is final', code => {
   expect(fatal.length).toBe(1)
 })
 
-test('a cut that fails after a full disk is final', () => {
+test('a failed truncation after a full disk is fatal', () => {
   const disk = newDisk()
   const { log, fatal } = openLog(disk)
   disk.failNext('write', { code: 'ENOSPC', path: '.log', shortBytes: 10 })
@@ -73,7 +73,7 @@ test('a cut that fails after a full disk is final', () => {
   expect(fatal.map(error => error.operation)).toEqual(['ftruncate'])
 })
 
-test('a sync that fails at a roll is final, and so is a directory sync', () => {
+test('a failed file or directory fsync at a roll is fatal', () => {
   for (const operation of ['sync', 'syncDirectory'] as const) {
     const disk = newDisk()
     const { log, fatal } = openLog(disk)
@@ -99,7 +99,7 @@ test('after a failure nothing is announced as durable, and closing writes no sna
   expect(disk.list('/data/orders-0').some(entry => entry.name.endsWith('.snapshot'))).toBe(false)
 })
 
-test('batches that do not fit are refused by name', () => {
+test('oversized batches are rejected with their error names', () => {
   const { log } = openLog(newDisk(), { config: { ...SMALL, maxMessageBytes: 300 } })
   expect(refusal(() => append(log, { valueBytes: 400 }))).toBe('MESSAGE_TOO_LARGE')
   const small = openLog(newDisk(), { config: { ...SMALL, segmentBytes: 300 } }).log
@@ -107,7 +107,7 @@ test('batches that do not fit are refused by name', () => {
   expect(refusal(() => append(small, { valueBytes: 100 }))).toBe('accepted')
 })
 
-test('a closed log takes no append', () => {
+test('a closed log rejects appends', () => {
   const { log } = openLog(newDisk())
   log.closeClean()
   expect(() => append(log)).toThrow(/closed/)
@@ -120,7 +120,7 @@ test('a segment that cannot be read is offline for a minute; the others are serv
   const rangeOffline = (_path: string, from: number, until: number) => offline.push([from, until])
   const { log } = openLog(disk, { clock, probe: { ...SILENT_LOG_PROBE, rangeOffline } })
   for (let i = 0; i < 30; i++) append(log, { valueBytes: 300 })
-  // The first segment's range is what its damage is reported with; the second begins where it ends.
+  // The first segment's range is what its corruption is reported with; the second begins where it ends.
   const second = Number(
     disk
       .list(DIRECTORY)
@@ -142,7 +142,7 @@ test('a segment that cannot be read is offline for a minute; the others are serv
   expect(read(0).nextOffset).toBe(1)
 })
 
-test('on a full disk, what frees space gets the room that is kept for it, once; producers do not', () => {
+test('on a full disk, deletions may use the reserved space once, and producers never', () => {
   const disk = newDisk()
   let kept = 1
   const { log, fatal } = openLog(disk, { makeRoom: () => kept-- > 0 })
@@ -159,7 +159,7 @@ test('on a full disk, what frees space gets the room that is kept for it, once; 
   expect([log.logStartOffset, fatal]).toEqual([10, []])
 })
 
-test("the metadata log's own batches get the room that is kept, for the write and for the roll before it", () => {
+test('the metadata log may use the reserved space for a write and for the roll before it', () => {
   for (const path of ['00000000000000000000.log', 'snapshot.tmp']) {
     const disk = newDisk()
     let kept = 1

@@ -46,7 +46,7 @@ test('end offsets agree with a list of every offset’s epoch, also after a rest
   )
 })
 
-test('the file is Kafka’s', () => {
+test('the file has Kafka’s format', () => {
   const disk = newDisk()
   const cache = new EpochCache(disk, PATH)
   cache.assign(0, 0)
@@ -80,7 +80,7 @@ test('truncation from both ends', () => {
 })
 
 test.each(['0\n2\n0 0\n', '1\n0\n', '0\n2\n3 0\n2 5\n', '0\n1\nx 0\n', 'garbage'])(
-  'a damaged file (%j) is not believed',
+  'a corrupt file (%j) is not trusted',
   text => {
     const disk = newDisk()
     const file = disk.open(PATH, { create: true })
@@ -91,7 +91,7 @@ test.each(['0\n2\n0 0\n', '1\n0\n', '0\n2\n3 0\n2 5\n', '0\n1\nx 0\n', 'garbage'
   }
 )
 
-test('a change that found no room is not believed, and can be made again', () => {
+test('a change that fails on a full disk has no effect, and can be retried', () => {
   const disk = newDisk()
   const cache = new EpochCache(disk, PATH)
   cache.assign(0, 0)
@@ -111,7 +111,7 @@ test('a change that found no room is not believed, and can be made again', () =>
   }
 })
 
-test('an epoch costs nothing before its first record, and no sync with it', () => {
+test('an epoch costs nothing before its first record, and no fsync with it', () => {
   const disk = newDisk()
   const cache = new EpochCache(disk, PATH)
   cache.announce(2, 0)
@@ -128,7 +128,7 @@ test('an epoch costs nothing before its first record, and no sync with it', () =
   expect([cache.unsavedOffset, new EpochCache(disk, PATH).entries]).toEqual([Infinity, cache.entries])
 })
 
-test.each([0, 47, 512])('a file of %i zeros, which a power cut may leave, counts as none', byteCount => {
+test.each([0, 47, 512])('a file of %i zeros, which a power loss may leave, counts as none', byteCount => {
   const disk = newDisk()
   disk.open(PATH, { create: true }).write([Buffer.alloc(byteCount)], 0)
   const cache = new EpochCache(disk, PATH)

@@ -12,9 +12,9 @@ interface Step {
   readonly kind: 'plain' | 'produced' | 'begun' | 'commit' | 'abort'
   readonly records: number
   readonly producer: number
-  /** The leader before this batch is another one. */
+  /** Whether the leader changes before this batch. */
   readonly isElected: boolean
-  /** Compaction has taken the batch away when the follower comes. */
+  /** Whether compaction removes the batch before the follower fetches it. */
   readonly isDropped: boolean
 }
 
@@ -29,7 +29,7 @@ const STEPS: fc.Arbitrary<Step[]> = fc.array(
   { maxLength: 40 }
 )
 
-/** Does to `log` what a leader does, and returns its batches that are still there. */
+/** Appends to `log` as a leader, and returns the batches that survive compaction. */
 function lead(log: Log, steps: readonly Step[]): Buffer[] {
   const sequences = new Map<number, number>()
   const left: Buffer[] = []
@@ -49,13 +49,13 @@ function lead(log: Log, steps: readonly Step[]): Buffer[] {
     if (kind === 'produced' && log.transactionOf(producer).firstOffset >= 0) continue
     if (kind === 'produced' || kind === 'begun') sequences.set(producer, baseSequence + records)
     log.append(bytes, 0, bytes.length, summary, { leaderEpoch, origin: isMarker ? 'coordinator' : 'client' })
-    // Compaction keeps what says how transactions and sequences went on.
+    // Compaction keeps the batches that transaction and sequence state depend on.
     if (kind !== 'plain' || !isDropped) left.push(bytes)
   }
   return left
 }
 
-/** Batches with records, as a reader meets them. */
+/** The non-empty batches, in read order. */
 function batchesIn(bytes: Buffer): string[] {
   const found: string[] = []
   const batch = new StoredBatch()
@@ -120,7 +120,7 @@ function fromLeader(offset: number, leaderEpoch: number, records = 1): Buffer {
   return bytes
 }
 
-test('a follower takes nothing that no leader can have', () => {
+test('a follower rejects batches that no valid leader log can contain', () => {
   const { log } = openLog(newDisk())
   const follow = (...batches: Buffer[]): string => {
     try {
@@ -160,7 +160,7 @@ test('a gap of any length is filled, and a segment holds no more offsets than it
   expect(openLog(disk).log.logEndOffset).toBe(far + 1)
 })
 
-test('an epoch in which nothing was written does not claim what an older one wrote', () => {
+test('an epoch without records does not claim the batches of an older epoch', () => {
   const { log } = openLog(newDisk())
   append(log, {}, { leaderEpoch: 5, origin: 'client' })
   log.announceEpoch(7)
@@ -169,7 +169,7 @@ test('an epoch in which nothing was written does not claim what an older one wro
   expect([log.epochOf(0), log.epochOf(1), log.latestEpoch]).toEqual([5, 6, 6])
 })
 
-test('what was undecided is known for any end that the log has had', () => {
+test('the first undecided offset is known for any earlier log end', () => {
   const { log } = openLog(newDisk())
   const begun = (producerId: number) => ({ producerId, baseSequence: 0, isTransactional: true })
   append(log)

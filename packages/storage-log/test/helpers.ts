@@ -82,7 +82,7 @@ export function readAll(log: Log, fromOffset = log.logStartOffset, bytesMax = 70
   return Buffer.concat(parts)
 }
 
-/** Lets the microtasks of automatic syncs run. */
+/** Lets the microtasks of automatic fsyncs run. */
 export async function settle(): Promise<void> {
   for (let i = 0; i < 5; i++) await Promise.resolve()
 }

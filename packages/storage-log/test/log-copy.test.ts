@@ -12,7 +12,7 @@ function filesIn({ world: { disk } }: LogRun, directory: string): Record<string,
   return Object.fromEntries(names.map(name => [name, readWhole(disk, `${directory}/${name}`).toString('hex')]))
 }
 
-/** As a follower does: what follows gets the same offsets and positions, with other bytes. */
+/** As on a follower, later batches reuse the offsets and positions with different bytes. */
 function truncate({ world }: LogRun, back: number): void {
   world.round = null
   world.log.truncateTo(Math.max(0, world.end - back))

@@ -16,7 +16,7 @@ interface Entry {
   readonly lastSequence: number
 }
 
-/** What the log should hold: a list of batches, nothing clever. */
+/** The log's expected contents, as a plain list of batches. */
 interface Model {
   entries: Entry[]
   start: number
@@ -158,7 +158,7 @@ class Truncate extends Command {
   async run(model: Model, real: Real): Promise<void> {
     const offset = Math.max(model.start, model.end - this.back)
     real.log.truncateTo(offset)
-    // A batch cannot be cut in two: the one that holds the offset goes as a whole.
+    // Truncation removes the whole batch that contains the offset.
     model.end = model.entries.find(entry => entry.lastOffset >= offset)?.baseOffset ?? model.end
     model.entries = model.entries.filter(entry => entry.lastOffset < offset)
     model.start = Math.min(model.start, model.end)
@@ -217,7 +217,7 @@ class PowerCut extends Command {
     model.entries = model.entries.filter(entry => entry.lastOffset < logEndOffset)
     model.end = logEndOffset
     model.durable = logEndOffset
-    // What was deleted before the cut need not have been durable.
+    // What was deleted before the power loss need not have been durable.
     const last = model.entries.at(-1)?.lastOffset ?? -1
     expect(logEndOffset === model.start || last === logEndOffset - 1).toBe(true)
     same(model, real)
@@ -247,7 +247,7 @@ const commands = fc.commands(
   { maxCommands: 80, size: '+1' }
 )
 
-test('a log behaves like a list of batches through appends, retries, truncation, deletion, restarts and power cuts', async () => {
+test('a log behaves like a list of batches through appends, retries, truncation, deletion, restarts and power losses', async () => {
   await fc.assert(
     fc.asyncProperty(commands, async list => {
       const setup = () => {

@@ -18,7 +18,7 @@ async function done(work: DiskWork): Promise<void> {
   }
 }
 
-test('the start is where it was promised after any power cut, and nowhere that nobody asked for', async () => {
+test('after any power loss, the log start is a requested offset and at least the acknowledged one', async () => {
   const step = fc.oneof(
     fc.record({ kind: fc.constantFrom('store', 'raise', 'reset'), offset: fc.integer({ min: 1, max: 12 }) }),
     fc.record({ kind: fc.constant('sync'), offset: fc.constant(0) })
@@ -82,7 +82,7 @@ test('a prepared deletion waits for nothing, and a log that was closed meanwhile
   expect([readLogStart(disk, '/data/gone').offset, fatal]).toEqual([2, []])
 })
 
-test('without room nothing is prepared; a failed sync ends the process', async () => {
+test('a full disk skips the preparation, and a failed fsync is fatal', async () => {
   const disk = newDisk()
   const { log, fatal } = openLog(disk)
   for (let i = 0; i < 3; i++) append(log)

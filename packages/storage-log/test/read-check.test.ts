@@ -5,7 +5,7 @@ import { append, DIRECTORY, newDisk, openLog, readAll } from './helpers.ts'
 
 const FIRST = `${DIRECTORY}/00000000000000000000.log`
 
-/** A log of several segments that was closed in order, and whose disk has rotted since. */
+/** A cleanly closed log of several segments, which was corrupted afterwards. */
 function damagedLog(position: number, bit = 0) {
   const disk = newDisk()
   const { log } = openLog(disk)
@@ -41,8 +41,8 @@ function read(log: Log, fromOffset: number, bytesAtOnce = Number.POSITIVE_INFINI
   }
 }
 
-describe('damage in the middle of a log', () => {
-  test('is handed out when nobody listens, as readers check what they get', () => {
+describe('corruption in the middle of a log', () => {
+  test('is served without a listener, because consumers verify CRCs', () => {
     const { log, whole } = damagedLog(HEADER_BYTES + 20)
     expect([readAll(log).length, readAll(log).equals(whole)]).toEqual([whole.length, false])
   })
@@ -59,7 +59,7 @@ describe('damage in the middle of a log', () => {
     expect(heard[0]?.[1]).toBeGreaterThan(5)
   })
 
-  test('is handed out when whoever hears of it says so', () => {
+  test('is served if the listener allows it', () => {
     const { log, heard, listen, whole } = damagedLog(HEADER_BYTES + 20)
     listen(false)
     expect([readAll(log).length, heard.length > 0]).toEqual([whole.length, true])
@@ -83,7 +83,7 @@ describe('damage in the middle of a log', () => {
   })
 })
 
-test('batches are checked once, until somebody looks at all of them again', () => {
+test('batches are verified once, until a full check', () => {
   const { disk, log, heard, listen } = damagedLog(HEADER_BYTES + 20)
   disk.flipBit(FIRST, HEADER_BYTES + 20, 0)
   listen(true)
@@ -94,7 +94,7 @@ test('batches are checked once, until somebody looks at all of them again', () =
   expect([checkedBytes, heard.length]).toEqual([0, 1])
 })
 
-test('a sound log is checked as a whole, in steps', () => {
+test('a valid log is verified completely, in steps', () => {
   const { disk, log, heard, listen, whole } = damagedLog(HEADER_BYTES + 20)
   disk.flipBit(FIRST, HEADER_BYTES + 20, 0)
   listen(true)
@@ -104,7 +104,7 @@ test('a sound log is checked as a whole, in steps', () => {
   expect([log.sizeBytes > whole.length, steps.length > 5, heard.length]).toEqual([true, true, 0])
 })
 
-test('a log that is cut and grows again while it is checked is not taken for damaged', () => {
+test('a log that is truncated and grows during a check is not reported as corrupt', () => {
   const { log } = openLog(newDisk())
   for (let i = 0; i < 8; i++) append(log, { valueBytes: 100 })
   const heard: [string, number][] = []

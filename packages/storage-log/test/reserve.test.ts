@@ -34,7 +34,7 @@ test('appends within what was reserved do not change the size of the file', () =
   expect(disk.sizeOf(SEGMENT)).toBe(log.sizeBytes)
 })
 
-test('a start after a crash cuts off what was reserved, and nothing else', () => {
+test('crash recovery truncates only the preallocated space', () => {
   const disk = new MemoryDisk()
   const log = open(disk)
   log.reserve(1000)
@@ -46,7 +46,7 @@ test('a start after a crash cuts off what was reserved, and nothing else', () =>
   expect(disk.sizeOf(SEGMENT)).toBe(again.sizeBytes)
 })
 
-test('a segment that ends has no zeros at its end', () => {
+test('a rolled segment has no trailing zeros', () => {
   const disk = new MemoryDisk()
   const log = open(disk)
   for (let i = 0; i < 5; i++) {
@@ -59,7 +59,7 @@ test('a segment that ends has no zeros at its end', () => {
   expect([again.logEndOffset, again.sizeBytes]).toEqual([5, log.sizeBytes])
 })
 
-test('a full disk has no room, unless some was kept, and the log goes on', () => {
+test('preallocation fails on a full disk without reserved space, and the log stays usable', () => {
   const disk = new MemoryDisk()
   let kept = 1
   const log = open(disk, () => kept-- > 0)

@@ -46,7 +46,7 @@ test('the rule, by size, by time and by log start, for any segments', () => {
       if (!isWanted) {
         const newestMs = next.maxTimestampMs >= 0 ? next.maxTimestampMs : NOW_MS
         expect(limit.retentionMs >= 0 && NOW_MS - newestMs > limit.retentionMs).toBe(false)
-        // Fewer deleted bytes than a new segment is worth stay, if nothing comes behind them.
+        // A small, fully deleted segment is kept if it is the last one.
         if (left.length > 1) expect(next.endOffset <= logStartOffset).toBe(false)
         if (limit.retentionBytes >= 0) expect(leftBytes - next.sizeBytes).toBeLessThan(limit.retentionBytes)
       }
@@ -66,7 +66,7 @@ test.each<[Partial<KeepSettings>, number | null, number | null]>([
   [{ retentionBytes: 5 }, null, 5 + MIB],
   [{ retentionBytes: 5, maxMessageBytes: 2 * MIB }, null, 5 + 2 * MIB],
   [{ retentionMs: 5, retentionBytes: 5, deletes: false }, null, null]
-])('what is kept at most with %j', (settings, ms, bytes) => {
+])('the maximum retained age and size with %j', (settings, ms, bytes) => {
   const defaults = { deletes: true, retentionMs: -1, retentionBytes: -1, maxMessageBytes: 1000 }
   expect(keptAtMost({ ...defaults, segmentMs: 168 * HOUR_MS, segmentBytes: 1024 * MIB, ...settings })).toEqual({
     ms,
@@ -74,7 +74,7 @@ test.each<[Partial<KeepSettings>, number | null, number | null]>([
   })
 })
 
-test('old segments go, the log start moves with them and stays there', async () => {
+test('expired segments are deleted, and the log start advances durably', async () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: { ...SMALL, retentionBytes: 3000 } })
   for (let i = 0; i < 60; i++) append(log, { valueBytes: 100, timestamps: [i] })
@@ -92,7 +92,7 @@ test('old segments go, the log start moves with them and stays there', async () 
   expect([again.logStartOffset, readAll(again).equals(bytes)]).toEqual([logStartOffset, true])
 })
 
-test('as in Kafka, records from the future age from their own time on, and go by size like any others', () => {
+test('as in Kafka, records from the future age from their own time on, and are deleted by size like any others', () => {
   const segment = (baseOffset: number, maxTimestampMs: number) => {
     return { baseOffset, endOffset: baseOffset + 1, sizeBytes: 100, createdMs: 0, writtenMs: 0, maxTimestampMs }
   }
@@ -105,7 +105,7 @@ test('as in Kafka, records from the future age from their own time on, and go by
   expect([count(NOW_MS, 100), count(NOW_MS, 0)]).toEqual([2, 3])
 })
 
-test('a quiet log is emptied when its last record is due, and the next record goes on behind it', () => {
+test('an idle log is emptied when its last record expires, and offsets continue', () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: { ...SMALL, retentionMs: 1000 } })
   for (let i = 0; i < 60; i++) append(log, { valueBytes: 100, timestamps: [i] })
@@ -146,7 +146,7 @@ test('records that were deleted leave the disk although nothing is written any m
   expect([log.applyRetention(NOW_MS), log.segmentCount]).toEqual([1, 1])
 })
 
-test('deleted records end the segment that is written to when they are many', async () => {
+test('a large active segment is rolled when its records are deleted', async () => {
   const { log } = openLog(newDisk(), { config: { ...SMALL, segmentBytes: 4 * MIB, maxMessageBytes: 2 * MIB } })
   append(log, { valueBytes: 1000 })
   log.requestSync()
@@ -160,7 +160,7 @@ test('deleted records end the segment that is written to when they are many', as
   expect([log.applyRetention(NOW_MS), log.sizeBytes]).toEqual([1, 0])
 })
 
-test('nothing above the high watermark goes', () => {
+test('nothing above the high watermark is deleted', () => {
   const { log } = openLog(newDisk(), { config: { ...SMALL, retentionMs: 0 } })
   for (let i = 0; i < 60; i++) append(log, { valueBytes: 100, timestamps: [i] })
   expect(log.applyRetention(NOW_MS, 0)).toBe(0)
@@ -183,14 +183,14 @@ test('a crash at any step of a deletion leaves no hole', () => {
     disk.crash()
     const again = openLog(disk, { recoveryPoint: log.recoveryPoint }).log
     expect(again.logEndOffset).toBeGreaterThanOrEqual(log.activeSegment.baseOffset)
-    // The start is durable before the first name goes, so a reader never sees records come back.
+    // The log start is durable before the first file is deleted, so records never reappear.
     expect(again.logStartOffset).toBe(log.logStartOffset)
     const bytes = readAll(again, Math.max(again.logStartOffset, 50))
     expect(tail.includes(bytes)).toBe(true)
   }
 })
 
-test('a segment rolls when its time is over, and only then', () => {
+test('a segment rolls when segment.ms has elapsed, and not before', () => {
   const { log } = openLog(newDisk(), { config: { ...SMALL, segmentMs: 1000 } })
   const nowMs = 1_700_000_000_000
   expect(log.maybeRoll(nowMs + 5000)).toBe(false)

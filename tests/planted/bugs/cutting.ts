@@ -5,7 +5,7 @@ const LAYOUT = 'packages/storage-log/src/log-layout.ts'
 const TRUNCATION = 'packages/storage-log/test/planted/truncation.test.ts'
 const DELETION = 'packages/storage-log/test/planted/deletion.test.ts'
 
-/** Truncation, retention, reads: what was cut comes back, what was not cut is gone, or bytes are not what they were. */
+/** These bugs restore truncated records, lose retained records, or return wrong bytes. */
 export const CUTTING_BUGS: readonly Bug[] = [
   {
     id: '22',

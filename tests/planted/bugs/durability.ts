@@ -14,7 +14,7 @@ const JOURNAL = 'packages/storage-log/src/journal/journal.ts'
 const JOURNAL_TEST = 'packages/storage-log/test/journal/journal.test.ts'
 const ACKNOWLEDGE = 'packages/broker/test/planted/acknowledge.test.ts'
 
-/** Acknowledged, and not on the disk. */
+/** These bugs acknowledge data that is not durable. */
 export const DURABILITY_BUGS: readonly Bug[] = [
   {
     id: '1',

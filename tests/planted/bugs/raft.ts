@@ -9,12 +9,12 @@ function bug(id: string, name: string, file: string, edit: Bug['edits'][number])
   return { id, name, file: `packages/raft/src/${file}`, edits: [edit], test: SIMULATION }
 }
 
-/** Needs events that chance brings together too rarely. */
+/** A bug that random simulation finds too rarely, so a transcript tests it. */
 function rareBug(...what: Parameters<typeof bug>): Bug {
   return { ...bug(...what), test: TRANSCRIPTS }
 }
 
-/** Votes, terms, commits and memberships that are not what the others rely on. */
+/** These bugs break Raft's rules for votes, terms, commits and membership. */
 export const RAFT_BUGS: readonly Bug[] = [
   bug('r1', 'a vote is told before it is durable', 'core/state.ts', ['this.durability.isVoteDurable && ', '']),
   bug('r2', 'a new term is not written', 'core/state.ts', [

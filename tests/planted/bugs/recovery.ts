@@ -8,7 +8,7 @@ const INDEXES = 'packages/storage-log/src/segment/segment-indexes.ts'
 const START = 'packages/storage-log/test/planted/start.test.ts'
 const CACHES = 'packages/storage-log/test/planted/caches.test.ts'
 
-/** A start after a crash believes what it must not, or drops what it must keep. */
+/** These bugs make crash recovery trust invalid data or drop valid data. */
 export const RECOVERY_BUGS: readonly Bug[] = [
   {
     id: '23',

@@ -3,15 +3,18 @@ import { assert } from '@streambus/base'
 import type { Entry, SnapshotInfo, VoteState } from './entry.ts'
 import type { RaftLog } from './log.ts'
 
-/** To be written in this order. Later ones may be written before this one is durable, never before it is written. */
+/**
+ * One storage write, whose fields are written in the order below. Writes are issued in sequence order, but a write need
+ * not wait until the previous one is durable.
+ */
 export interface Write {
-  /** For `persisted`. */
+  /** The number that the driver passes to `persisted` once this write is durable. */
   readonly sequence: number
-  /** Replaces the stored one; durable before anything else of this write begins. Null: unchanged. */
+  /** The new term and vote, or null if unchanged. They must be durable before the rest of this write begins. */
   readonly vote: VoteState | null
-  /** The stored log begins anew behind this snapshot, which is durable already. */
+  /** If set, the stored log is reset to start after this snapshot, which is already durable. */
   readonly restart: SnapshotInfo | null
-  /** The stored log is cut before the first of them if it is longer. */
+  /** The entries to append. Stored entries at or after the first one's index are truncated first. */
   readonly entries: readonly Entry[]
 }
 
@@ -22,11 +25,11 @@ interface Pending {
 }
 
 export class Durability {
-  /** Everything up to it is on the disk as it is in memory. */
+  /** The last index up to which the durable log matches the in-memory log. */
   durableIndex: number
   #writtenIndex: number
   #restart: SnapshotInfo | null = null
-  /** Changes of term or vote: made, handed out, durable. */
+  /** Counts the changes of term or vote that were made, submitted for writing, and made durable. */
   #votes = { made: 0, written: 0, durable: 0 }
   #sequence = 0
   #pending: Pending[] = []
@@ -44,7 +47,7 @@ export class Durability {
     this.#votes.made++
   }
 
-  /** Writes under way may have entries that are no longer in the log; they confirm only what is left. */
+  /** Records a truncation of the log. A write in flight then confirms only the entries that remain. */
   cutFrom(index: number): void {
     const last = index - 1
     this.#writtenIndex = Math.min(this.#writtenIndex, last)
@@ -59,7 +62,7 @@ export class Durability {
     for (const write of this.#pending) write.lastIndex = Math.min(write.lastIndex, snapshot.index)
   }
 
-  /** Null: nothing to write. */
+  /** Returns the next write, or null if there is nothing to write. */
   take(log: RaftLog, vote: VoteState): Write | null {
     const isVoteNew = this.#votes.written < this.#votes.made
     if (!isVoteNew && this.#restart === null && this.#writtenIndex === log.lastIndex) return null

@@ -7,10 +7,11 @@ import { majorityOf } from './quorum.ts'
 import type { State } from './state.ts'
 
 /**
- *   follower       → pre-candidate  no word from a leader for too long, or its process is gone
- *   pre-candidate  → candidate      a majority would vote for it; only now the term rises
- *   candidate      → (leader)       a majority has voted for it
- *   both           → follower       a leader or a higher term was heard of, or somebody else has the better claim
+ * The role transitions of an election:
+ * - follower → pre-candidate: the election timeout elapsed, or the leader's process exited.
+ * - pre-candidate → candidate: a majority granted the pre-vote. Only now is the term incremented.
+ * - candidate → leader: a majority granted the vote.
+ * - (pre-)candidate → follower: the node discovered a leader, a higher term, or a pre-candidate with priority.
  */
 export class Election {
   readonly #state: State
@@ -20,7 +21,7 @@ export class Election {
   #timeoutTicks = 0
   #granted = new Set<NodeId>()
   #refused = new Set<NodeId>()
-  /** Those who were asked a second time in this round. */
+  /** The voters that were sent a second pre-vote request in this round. */
   #askedAgain = new Set<NodeId>()
   #isTransfer = false
 
@@ -28,16 +29,17 @@ export class Election {
     this.#state = state
     this.#prng = prng
     this.rest()
-    // Whoever follows a leader refuses, and is not disturbed: when all have started anew, nobody waits for a timeout.
+    // Campaign at the first tick, so that a restarted cluster does not wait for an election timeout. This cannot
+    // disrupt a leader, because its followers reject the pre-vote.
     this.#quietTicks = this.#timeoutTicks - 1
   }
 
-  /** Whether a leader is known and was heard of a moment ago: then nobody needs another one. */
+  /** Whether the leader has contacted this node within the minimum election timeout. */
   get hasLeader(): boolean {
     return this.#state.leader !== null && this.#quietTicks < this.#state.limits.electionTicks
   }
 
-  /** A follower again, with a full timeout before it stands. */
+  /** Becomes a follower and resets the election timer to a new random timeout. */
   rest(): void {
     this.role = 'follower'
     this.#quietTicks = 0
@@ -50,11 +52,11 @@ export class Election {
     this.#quietTicks = 0
   }
 
-  /** True: it is time to stand for election. */
+  /** Returns true if the election timeout has elapsed and this node should campaign. */
   tick(): boolean {
     this.#quietTicks++
     if (this.#quietTicks < this.#timeoutTicks) return false
-    // Whoever may not stand asks nobody, and would take a leader that has given up for one for ever.
+    // Campaigning clears the leader. A node that cannot campaign would otherwise keep a stale leader forever.
     if (!this.mayStand) this.#state.leader = null
     return this.mayStand
   }
@@ -63,7 +65,7 @@ export class Election {
     return this.#state.isElectable && this.#state.recoverTo === null
   }
 
-  /** Asks whether an election would be won. True: there is nobody to ask. */
+  /** Sends pre-vote requests. Returns true if this node's own vote is already a majority. */
   beginPreVote(): boolean {
     this.#begin('pre-candidate')
     this.#state.leader = null
@@ -72,7 +74,7 @@ export class Election {
     return this.#isWon
   }
 
-  /** Raises the term and asks for votes. Its own vote counts when it is durable: see `ownVoteDurable`. */
+  /** Increments the term and requests votes. The node's own vote counts only once durable: see `ownVoteDurable`. */
   beginVote(isTransfer: boolean): void {
     this.#state.adoptTerm(this.#state.term + 1)
     this.#begin('candidate')
@@ -82,7 +84,7 @@ export class Election {
     for (const id of this.#others()) this.#askForVote(id)
   }
 
-  /** True: the election is won. */
+  /** Counts the candidate's own vote. Returns true if that wins the election. */
   ownVoteDurable(): boolean {
     if (this.role !== 'candidate') return false
     this.#granted.add(this.#state.id)
@@ -90,8 +92,8 @@ export class Election {
   }
 
   /**
-   * `isLed`: this node leads, or hears from a leader. True: it is to stand itself, because neither of the two has a
-   * leader, and the other one's log is too short.
+   * Responds to a pre-vote request. `hasLeader` is true if this node is the leader or in contact with it. Returns true
+   * if this node should campaign itself, because it has no leader and the sender's log is less up-to-date.
    */
   preVoteAsked({ from, term, body }: Message<PreVote>, isLed: boolean): boolean {
     const isWorthy = isAtLeast(body.last, this.#state.log.last) && term >= this.#state.term
@@ -99,9 +101,9 @@ export class Election {
     const isGranted = isWorthy && !isLed && !isBetter && this.#state.recoverTo === null
     const result = { kind: 'pre-vote-result', askedInTerm: term, isGranted } as const
     this.#state.send(from, result)
-    // Two that stand at the same moment would split the votes: the one with the weaker claim leaves it to the other.
+    // Two simultaneous candidates would split the vote, so the one without priority withdraws.
     if (isGranted && this.role === 'pre-candidate') this.rest()
-    // It no longer hears a leader either, which it may not have known when it was asked.
+    // The sender may have rejected this node's first request while it still had a leader, so request again.
     if (isBetter && !this.#askedAgain.has(from)) {
       this.#askedAgain.add(from)
       this.#askForPreVote(from)
@@ -110,14 +112,14 @@ export class Election {
     return isTooShort && !isLed && this.role === 'follower' && this.mayStand
   }
 
-  /** What was asked of `id` may be lost. */
+  /** Resends the vote or pre-vote request to `id`, because it may have been lost with the old connection. */
   reconnected(id: NodeId): void {
     if (!isVoter(this.#state.log.membership, id)) return
     if (this.role === 'pre-candidate') this.#askForPreVote(id)
     else if (this.role === 'candidate') this.#askForVote(id)
   }
 
-  /** True: an election would be won. */
+  /** Returns true if a majority has granted the pre-vote. */
   preVoteAnswered({ from, body }: Message<PreVoteResult>): boolean {
     if (this.role !== 'pre-candidate' || body.askedInTerm !== this.#state.term) return false
     return this.#count(from, body.isGranted)
@@ -134,7 +136,7 @@ export class Election {
     this.#state.send(from, { kind: 'vote-result', isGranted })
   }
 
-  /** True: the election is won. */
+  /** Returns true if a majority has granted the vote. */
   voteAnswered({ from, body }: Message<VoteResult>): boolean {
     return this.role === 'candidate' && this.#count(from, body.isGranted)
   }
@@ -179,7 +181,7 @@ export class Election {
     this.#state.send(id, { kind: 'vote', last, isTransfer: this.#isTransfer })
   }
 
-  /** Than `other`, whose log ends at `last`. Any two nodes agree on which of them has it. */
+  /** Whether this node has priority over pre-candidate `other`, whose log ends at `last`. Both nodes agree on this. */
   #hasBetterClaim(other: NodeId, last: Position): boolean {
     const own = this.#state.log.last
     if (own.term !== last.term || own.index !== last.index) return isAtLeast(own, last)

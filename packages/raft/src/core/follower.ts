@@ -6,9 +6,9 @@ import type { State } from './state.ts'
 
 export class Follower {
   readonly #state: State
-  /** Up to here the log is that of the leader of this term. */
+  /** The last index at which this log is known to match the current leader's. */
   #matchedIndex = 0
-  /** Up to here the leader knows what is durable, or need not know it yet. */
+  /** The last durable index that was acknowledged to the leader, or that needs no acknowledgement yet. */
   #confirmedIndex = 0
   #owesAnswer = false
 
@@ -16,7 +16,7 @@ export class Follower {
     this.#state = state
   }
 
-  /** Another leader, or another term: nothing is known to match but what is committed. */
+  /** Called when the leader or term changes. Only committed entries are then known to match the leader's log. */
   termChanged(): void {
     this.#matchedIndex = this.#state.commitIndex
     this.#confirmedIndex = this.#state.commitIndex
@@ -26,7 +26,7 @@ export class Follower {
   appendReceived({ from, body }: Message<Append>): void {
     const { log, commitIndex } = this.#state
     const { previous, entries } = body
-    // Committed entries are the same everywhere, so that `previous` need not be in the log any more.
+    // Committed entries are identical on all nodes, so a committed `previous` matches even if it was compacted.
     if (previous.index > commitIndex && !log.matches(previous)) {
       return this.#refuse(from, previous.index, log.lastInCommonWith(previous))
     }
@@ -35,7 +35,7 @@ export class Follower {
     this.#matchedIndex = Math.max(this.#matchedIndex, lastIndex, commitIndex)
     this.#state.commitTo(Math.min(body.commitIndex, this.#matchedIndex))
     this.#owesAnswer = true
-    // Entries on their way to the disk are worth waiting for: until then there is no news in what was durable before.
+    // Delay the acknowledgement until more entries are durable: the old durable index is of no use to the leader.
     const { durableIndex } = this.#state.durability
     if (durableIndex < this.#matchedIndex) this.#confirmedIndex = Math.max(this.#confirmedIndex, durableIndex)
   }
@@ -44,11 +44,11 @@ export class Follower {
     this.#state.commitTo(Math.min(body.commitIndex, this.#matchedIndex))
   }
 
-  /** Its commit index is never above what this node has confirmed, so that the log is the leader's up to there. */
+  /** A heartbeat's commit index never exceeds this follower's match index, so the logs match up to it. */
   heartbeatReceived({ from, body }: Message<Heartbeat>): void {
     const { log } = this.#state
     const { commitIndex, round } = body
-    // A disk that said that it had synced: caught here, before this node's vote can do harm.
+    // The disk has lost entries that it reported as fsynced. Stop voting until the leader has resent them.
     if (commitIndex > log.lastIndex) this.#state.recoverTo ??= { index: commitIndex, term: this.#state.term }
     if (this.#state.recoverTo !== null && commitIndex > this.#matchedIndex) this.#refuse(from, commitIndex, log.last)
     else {
@@ -58,7 +58,7 @@ export class Follower {
     this.#state.send(from, { kind: 'heartbeat-result', round })
   }
 
-  /** The snapshot that has to be fetched, or null when this log has all that it stands for. */
+  /** Returns the snapshot to fetch, or null if this log already has all entries that the snapshot covers. */
   snapshotOffered({ body }: Message<SnapshotOffer>): SnapshotInfo | null {
     const { snapshot } = body
     const isKnown = snapshot.index <= this.#state.commitIndex || this.#state.log.matches(snapshot)
@@ -69,13 +69,13 @@ export class Follower {
     return null
   }
 
-  /** The state begins anew from a snapshot. */
+  /** Called after the log was replaced by an installed snapshot. */
   restarted(snapshot: SnapshotInfo): void {
     this.#matchedIndex = Math.max(this.#matchedIndex, snapshot.index)
     this.#owesAnswer = true
   }
 
-  /** Tells the leader how much of its log is durable here, when that is news or was asked for. */
+  /** Acknowledges the last durable matching entry to the leader, if it has advanced or a response is due. */
   confirm(): void {
     const { leader, durability, log } = this.#state
     const index = Math.min(this.#matchedIndex, durability.durableIndex)

@@ -8,14 +8,17 @@ import { reachedByMajority } from './quorum.ts'
 import { PendingReads, type ReadAnswer } from './reads.ts'
 import type { State } from './state.ts'
 
-/** Kafka's factor: a leader gives up before its followers, on average, have elected another one. */
+/**
+ * The CheckQuorum timeout, in election timeouts, as in KRaft. On average, an isolated leader then steps down before its
+ * followers have elected a new one.
+ */
 const QUORUM_LOST_FACTOR = 1.5
 
 export class Leader {
   readonly #state: State
   readonly #followers = new Map<NodeId, Progress>()
   readonly #reads = new PendingReads()
-  /** Its first entry: when that is committed, all before it is. */
+  /** The index of this leader's no-op entry. Committing it commits all earlier entries. */
   readonly #firstIndex: number
   #tick = 0
   #round = 0
@@ -52,7 +55,7 @@ export class Leader {
     return this.#followers.get(id)
   }
 
-  /** Whether `id` could vote without anybody having to wait for it. */
+  /** Whether learner `id` is live and close enough to the log end to become a voter without delaying commits. */
   isCaughtUp(id: NodeId): boolean {
     const follower = this.#followers.get(id)
     if (follower === undefined || follower.state !== 'replicating') return false
@@ -67,7 +70,7 @@ export class Leader {
     if (entry.kind === 'membership') this.#followMembership()
   }
 
-  /** False: a majority has been silent for too long, somebody else may lead by now. */
+  /** Returns false if the leader must step down, because no majority has responded in time (CheckQuorum). */
   tick(): boolean {
     this.#tick++
     const { heartbeatTicks, electionTicks } = this.#state.limits
@@ -103,14 +106,14 @@ export class Leader {
     if (follower === undefined) return
     follower.ackedRound = Math.max(follower.ackedRound, body.round)
     if (follower.state === 'probing') follower.retryProbe()
-    // Messages that were lost leave no trace but this: an append without entries finds out.
+    // A lagging match index may mean that messages were lost. An empty AppendEntries request detects that.
     else if (follower.state === 'replicating' && follower.matchIndex < this.#state.log.lastIndex) {
       this.#send(follower, 0)
     }
     this.#nudgeSuccessor(follower)
   }
 
-  /** What was on its way to `id` may be lost. */
+  /** Probes follower `id` again, because messages may have been lost with the old connection. */
   reconnected(id: NodeId): void {
     const follower = this.#followers.get(id)
     if (follower !== undefined && follower.state !== 'snapshot') follower.probe()
@@ -124,11 +127,11 @@ export class Leader {
     return this.#reads.refuseAll()
   }
 
-  /** Commits what can be, and says which reads are confirmed. */
+  /** Advances the commit index, and returns the reads for which a majority has confirmed the leadership. */
   decide(): ReadAnswer[] {
     const { log, durability, commitIndex, term } = this.#state
     const index = this.#ofVoters(durability.durableIndex, follower => follower.matchIndex)
-    // Entries of earlier terms are never committed by counting: a later leader could still replace them.
+    // Entries of earlier terms are never committed by counting replicas: a later leader could still replace them.
     if (index > commitIndex && log.termAt(index) === term) {
       for (const entry of log.slice(commitIndex + 1, index + 1)) this.#uncommittedBytes -= entryBytes(entry)
       this.#state.commitTo(index)
@@ -141,7 +144,7 @@ export class Leader {
     return this.#reads.confirmed(this.#ofVoters(this.#round, follower => follower.ackedRound))
   }
 
-  /** Sends to each follower what it lacks, as far as its window allows. */
+  /** Sends each follower its missing entries, within the in-flight limits. */
   replicate(): void {
     const { log, commitIndex, limits } = this.#state
     for (const follower of this.#followers.values()) {
@@ -152,7 +155,10 @@ export class Leader {
     }
   }
 
-  /** Stops proposals and lets `id` lead as soon as it has everything. Null: whoever has most. False: it cannot be. */
+  /**
+   * Starts a leadership transfer: rejects proposals, and sends TimeoutNow to `id` once it has caught up. With null,
+   * picks the voter with the latest contact, then the highest match index. Returns false if there is no such voter.
+   */
   handOver(id: NodeId | null): boolean {
     const { membership } = this.#state.log
     const voters = [...this.#followers.values()].filter(follower => isVoter(membership, follower.id))
@@ -164,7 +170,7 @@ export class Leader {
     return true
   }
 
-  /** This leader was removed and steps back: the follower that has most is to stand at once. */
+  /** Sends TimeoutNow to the voter with the highest match index, before a removed leader steps down. */
   leaveToOthers(): void {
     const { voters } = this.#state.log.membership
     const best = voters
@@ -197,7 +203,7 @@ export class Leader {
     this.#state.send(follower.id, { kind: 'commit', commitIndex })
   }
 
-  /** The next entries, up to `bytesMax`; 0: none, only to hear whether the one before them has arrived. */
+  /** Sends AppendEntries with up to `bytesMax` of entries. With 0, the request only runs the consistency check. */
   #send(follower: Progress, bytesMax: number): void {
     const { log, commitIndex } = this.#state
     const { nextIndex } = follower

@@ -3,16 +3,16 @@ import { assert } from '@streambus/base'
 import { type Entry, entryBytes, type Membership, type Position, type SnapshotInfo } from './entry.ts'
 import { MembershipHistory } from './membership.ts'
 
-/** So many forgotten entries stay in the array until it is cut: cutting moves all others. */
+/** The number of compacted slots that may stay in the array. Removing them copies all other entries. */
 const FORGOTTEN_MAX = 1_024
 
 /**
- * Knows nothing of disks. Invariant: indexes are consecutive, terms never fall, and the membership in force is that of
- * the last membership entry.
+ * The Raft log, without I/O. Invariants: indexes are consecutive, terms never decrease, and the current membership is
+ * that of the last membership entry.
  */
 export class RaftLog {
   #entries: (Entry | undefined)[] = []
-  /** Entries before it in the array are forgotten. */
+  /** The array position of the first entry. Earlier slots were compacted. */
   #head = 0
   /** The position right before the first entry. */
   #base: Position
@@ -56,20 +56,20 @@ export class RaftLog {
     return this.#members.at(index)
   }
 
-  /** Null when the log does not know: below its beginning, or behind its end. */
+  /** The term of the entry at `index`, or null if the index is outside the log. */
   termAt(index: number): number | null {
     if (index === this.#base.index) return this.#base.term
     return this.#entryAt(index)?.term ?? null
   }
 
-  /** Whether this log has the same entries as another one up to a position that the other one has. */
+  /** Whether the log has an entry with this index and term: the AppendEntries consistency check. */
   matches({ index, term }: Position): boolean {
     return this.termAt(index) === term
   }
 
   /**
    * The last entry at or before `position.index` whose term is not above `position.term`: the most that this log can
-   * have in common with one that ends at `position`. So a disagreement costs a round trip per term, not per entry.
+   * have in common with one that ends at `position`. So a conflict costs a round trip per term, not per entry.
    */
   lastInCommonWith(position: Position): Position {
     let index = Math.min(position.index, this.lastIndex)
@@ -85,7 +85,7 @@ export class RaftLog {
     this.#members.appended(entry)
   }
 
-  /** Removes `index` and all behind it. */
+  /** Removes the entry at `index` and all later entries. */
   cutFrom(index: number): void {
     assert(index > this.#base.index, 'what a snapshot stands for is never cut')
     while (this.lastIndex >= index) this.#bytes -= entryBytes(this.#entries.pop() as Entry)
@@ -106,7 +106,7 @@ export class RaftLog {
     return found
   }
 
-  /** Forgets entries up to `index`. */
+  /** Discards the entries up to and including `index`. */
   compactTo(index: number): void {
     const term = this.termAt(index)
     if (index <= this.#base.index || term === null) return
@@ -122,7 +122,7 @@ export class RaftLog {
     }
   }
 
-  /** Begins anew behind a snapshot that came from elsewhere. */
+  /** Discards all entries and continues after a snapshot received from the leader. */
   restartAt(snapshot: SnapshotInfo): void {
     this.#entries = []
     this.#head = 0

@@ -3,12 +3,12 @@ import type { Entry, Member, Membership, NodeId } from './entry.ts'
 
 export const NOBODY: Membership = { voters: [], learners: [] }
 
-/** One step. A voter begins as a learner and is promoted when it has caught up. */
+/** A single-server membership change. A new voter joins as a learner and is promoted when it has caught up. */
 export type MembershipChange =
   | { readonly kind: 'add-learner'; readonly member: Member }
-  /** It is reached elsewhere from now on. */
+  /** Changes a member's address. */
   | { readonly kind: 'move'; readonly member: Member }
-  /** Demoted: a voter that follows without a vote from now on. */
+  /** `promote` turns a learner into a voter, and `demote` a voter into a learner. */
   | { readonly kind: 'promote' | 'demote' | 'remove'; readonly id: NodeId }
 
 export function isVoter({ voters }: Membership, id: NodeId): boolean {
@@ -19,7 +19,10 @@ export function isMember(membership: Membership, id: NodeId): boolean {
   return isVoter(membership, id) || membership.learners.some(learner => learner.id === id)
 }
 
-/** The next membership, or null when the change makes no sense. At most one voter differs: any two majorities meet. */
+/**
+ * Returns the membership after the change, or null if the change is invalid or has no effect. At most one voter
+ * differs, so any old majority overlaps any new one.
+ */
 export function changed(membership: Membership, change: MembershipChange): Membership | null {
   const { voters, learners } = membership
   switch (change.kind) {
@@ -45,15 +48,15 @@ export function changed(membership: Membership, change: MembershipChange): Membe
     case 'remove': {
       if (!isMember(membership, change.id)) return null
       const rest = voters.filter(({ id }) => id !== change.id)
-      // Nobody could ever commit anything again.
+      // A cluster without voters could never commit again.
       return rest.length === 0 ? null : { voters: rest, learners: learners.filter(({ id }) => id !== change.id) }
     }
   }
 }
 
 /**
- * The memberships of a log. The last one is in force as soon as it is in the log; when its entry is cut off again, the
- * one before it is.
+ * The memberships in a log. The latest takes effect as soon as it is appended. If its entry is truncated, the previous
+ * membership applies again.
  */
 export class MembershipHistory {
   #steps: { readonly index: number; readonly membership: Membership }[]
@@ -88,7 +91,7 @@ export class MembershipHistory {
     return (this.#steps.findLast(step => step.index <= index) ?? this.#steps[0])?.membership ?? NOBODY
   }
 
-  /** Forgets what is only of interest below `index`. */
+  /** Discards the memberships that were superseded at or before `index`. */
   compactTo(index: number): void {
     const keepFrom = this.#steps.findLastIndex(step => step.index <= index)
     if (keepFrom > 0) this.#steps = this.#steps.slice(keepFrom)

@@ -1,7 +1,7 @@
 // The Raft message types. Messages may be lost, delayed, duplicated and reordered.
 import type { Entry, NodeId, Position, SnapshotInfo } from './entry.ts'
 
-/** To every voter before an election: would you vote for me? Nobody's term changes by it. */
+/** Checks whether a voter would grant its vote, before an election starts. It changes no node's term. */
 export interface PreVote {
   readonly kind: 'pre-vote'
   /** Where the candidate's log ends. */
@@ -10,7 +10,7 @@ export interface PreVote {
 
 export interface PreVoteResult {
   readonly kind: 'pre-vote-result'
-  /** The term of the candidate when it asked. */
+  /** The pre-candidate's term when it sent the request. */
   readonly askedInTerm: number
   readonly isGranted: boolean
 }
@@ -18,7 +18,7 @@ export interface PreVoteResult {
 export interface Vote {
   readonly kind: 'vote'
   readonly last: Position
-  /** The leader wants this election: nobody refuses because of hearing from it. */
+  /** True in a leadership transfer: voters then handle the request even though they have a live leader. */
   readonly isTransfer: boolean
 }
 
@@ -35,7 +35,10 @@ export interface Append {
   readonly commitIndex: number
 }
 
-/** To a follower that gets nothing else now. Has no answer: when it is lost, the next heartbeat says the same. */
+/**
+ * Sends the commit index to a follower when there are no entries to send. It has no response: if it is lost, the next
+ * heartbeat carries the index.
+ */
 export interface Commit {
   readonly kind: 'commit'
   readonly commitIndex: number
@@ -43,19 +46,22 @@ export interface Commit {
 
 export interface AppendResult {
   readonly kind: 'append-result'
-  /** `accepted`: all up to `at` is durable there. `refused`: it lacks `previous`, and has at most what is up to it. */
+  /**
+   * `accepted`: the follower's log is durable up to `at`. `refused`: the follower lacks the request's `previous` entry,
+   * and its log can match the leader's at most up to `at`.
+   */
   readonly outcome: 'accepted' | 'refused'
   readonly at: Position
   /** The previous index of the rejected append; 0 if it was accepted. */
   readonly previousIndex: number
-  /** It has lost entries that it once confirmed: what the leader knows of it is void. */
+  /** The follower has lost entries that it had acknowledged, so the leader must reset its match index. */
   readonly isRecovering: boolean
 }
 
 export interface Heartbeat {
   readonly kind: 'heartbeat'
   readonly commitIndex: number
-  /** Given back, so that the leader knows that it was the leader after this round began. */
+  /** The follower echoes this number, which proves that the sender was still leader after the round began. */
   readonly round: number
 }
 
@@ -64,13 +70,13 @@ export interface HeartbeatResult {
   readonly round: number
 }
 
-/** The follower needs entries that the leader no longer has: it is to fetch this snapshot. */
+/** Starts InstallSnapshot: the follower needs entries that the leader has compacted, and must fetch this snapshot. */
 export interface SnapshotOffer {
   readonly kind: 'snapshot-offer'
   readonly snapshot: SnapshotInfo
 }
 
-/** The leader steps back: stand for election now. */
+/** Makes the target of a leadership transfer start an election immediately. */
 export interface TimeoutNow {
   readonly kind: 'timeout-now'
 }
@@ -91,12 +97,12 @@ export type Body =
 export interface Message<B extends Body = Body> {
   readonly from: NodeId
   readonly to: NodeId
-  /** The sender's. */
+  /** The sender's current term. */
   readonly term: number
   readonly body: B
 }
 
-/** Only the leader of a term says these: to hear one is to know the leader. */
+/** Whether only a leader sends this kind of message, so that it identifies the leader of its term. */
 export function isFromLeader(kind: Body['kind']): boolean {
   return ['append', 'commit', 'heartbeat', 'snapshot-offer', 'timeout-now'].includes(kind)
 }

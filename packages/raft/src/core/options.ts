@@ -2,21 +2,21 @@
 import { assert } from '@streambus/base'
 
 export interface RaftLimits {
-  /** A follower that hears nothing for this long, and up to twice as long by chance, stands for election. */
+  /** The minimum election timeout. The actual timeout is randomized between this value and twice this value. */
   readonly electionTicks: number
   readonly heartbeatTicks: number
-  /** Entries of one message; a single larger entry still travels alone. */
+  /** Maximum size of the entries in one message. A larger entry is sent alone. */
   readonly messageBytesMax: number
-  /** Messages to one follower that it has not confirmed. */
+  /** Maximum number of unacknowledged AppendEntries requests per follower. */
   readonly inflightMessagesMax: number
   readonly inflightBytesMax: number
   /** Maximum size of one proposal. */
   readonly commandBytesMax: number
-  /** Proposals that are not committed; further ones are refused until some are. */
+  /** Maximum size of all uncommitted entries. Proposals beyond it are rejected. */
   readonly uncommittedBytesMax: number
-  /** Reads that wait for the leader to be confirmed. */
+  /** Maximum number of reads that wait for a majority to confirm the leadership. */
   readonly readsMax: number
-  /** A learner that lacks at most so many entries may become a voter. */
+  /** Maximum lag, in entries, at which a learner may be promoted to voter. */
   readonly promotionLagMax: number
 }
 

@@ -9,14 +9,16 @@ interface Inflight {
 }
 
 /**
- *   probing      one message at a time, to find out where the logs part
- *   replicating  many messages ahead of the answers
- *   snapshot     what it needs is gone from the log; it fetches a snapshot
+ * A follower is in one of three states:
+ * - probing: the leader sends one request at a time, to find where the logs diverge.
+ * - replicating: the leader pipelines requests.
+ * - snapshot: the follower needs compacted entries, and fetches a snapshot.
  *
- *   probing     → replicating   it has accepted an append
- *   replicating → probing       it has refused one, or messages may have been lost
- *   probing     → snapshot      the entry before the next one is no longer there
- *   snapshot    → probing       its log reaches into the leader's again
+ * The transitions are:
+ * - probing → replicating: the follower accepted an append.
+ * - replicating → probing: the follower rejected an append, or messages may have been lost.
+ * - probing or replicating → snapshot: the entry before `nextIndex` was compacted.
+ * - snapshot → replicating: the follower acknowledged an index from which the leader's log continues.
  *
  * Invariant: matchIndex < nextIndex.
  */
@@ -24,15 +26,15 @@ export class Progress {
   readonly id: NodeId
   readonly #limits: RaftLimits
   state: 'probing' | 'replicating' | 'snapshot' = 'probing'
-  /** Durable on the follower, and equal to the leader's log. */
+  /** The highest index that is durable on the follower and matches the leader's log. */
   matchIndex = 0
-  /** What is sent next. */
+  /** The index of the next entry to send. */
   nextIndex: number
-  /** The last commit index that it was told. */
+  /** The last commit index sent to the follower. */
   toldCommitIndex = 0
-  /** Leader's ticks when it was last heard of. */
+  /** The leader's tick count when it last received a message from the follower. */
   heardTick: number
-  /** The last heartbeat that it answered. */
+  /** The latest heartbeat round that the follower acknowledged. */
   ackedRound = 0
   #isProbeOut = false
   #inflight: Inflight[] = []
@@ -52,7 +54,7 @@ export class Progress {
     return this.#inflight.length < inflightMessagesMax && this.#inflightBytes < inflightBytesMax
   }
 
-  /** An append left with everything below `nextIndex`. */
+  /** Records that the entries below `nextIndex` were sent. */
   sent(nextIndex: number, bytes: number, commitIndex: number): void {
     assert(nextIndex >= this.nextIndex, 'what was sent is not sent again unless the follower lacks it')
     this.toldCommitIndex = commitIndex
@@ -66,7 +68,7 @@ export class Progress {
     this.#inflightBytes += bytes
   }
 
-  /** True when the follower has more than was known. */
+  /** Records an acknowledgement. Returns true if the match index advanced. */
   accepted(index: number): boolean {
     const isNews = index > this.matchIndex
     if (isNews) this.matchIndex = index
@@ -77,16 +79,16 @@ export class Progress {
     return isNews
   }
 
-  /** `commonIndex`: the most that both logs can have in common. An answer to something older changes nothing. */
+  /** Lowers `nextIndex` after a rejection, unless it is stale. The logs can match at most up to `commonIndex`. */
   refused(previousIndex: number, commonIndex: number): void {
     if (this.state === 'snapshot' || previousIndex <= this.matchIndex) return
-    // A probe ends right before the next index; any other refusal is late.
+    // The current probe has the previous index `nextIndex - 1`. Any other rejection is stale.
     if (this.state === 'probing' && previousIndex !== this.nextIndex - 1) return
     this.nextIndex = Math.max(Math.min(previousIndex, commonIndex + 1), this.matchIndex + 1)
     this.#enter('probing')
   }
 
-  /** It has lost what it had confirmed. */
+  /** Resets the match index of a follower that has lost acknowledged entries. */
   forget(commonIndex: number): void {
     this.matchIndex = 0
     this.nextIndex = commonIndex + 1
@@ -97,7 +99,7 @@ export class Progress {
     if (this.state !== 'replicating') this.#enter('replicating')
   }
 
-  /** What is on its way may be lost: begin again behind what is known to have arrived. */
+  /** Restarts probing after the match index, because requests in flight may have been lost. */
   probe(): void {
     this.nextIndex = this.matchIndex + 1
     this.#enter('probing')
@@ -107,7 +109,7 @@ export class Progress {
     this.#enter('snapshot')
   }
 
-  /** The answer to the probe may be lost: one more is allowed. */
+  /** Allows another probe, because the last probe or its response may have been lost. */
   retryProbe(): void {
     this.#isProbeOut = false
   }

@@ -1,6 +1,5 @@
 // Majority calculations.
 
-/** How many of `voterCount` are needed. */
 export function majorityOf(voterCount: number): number {
   return Math.floor(voterCount / 2) + 1
 }

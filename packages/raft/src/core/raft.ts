@@ -21,13 +21,13 @@ import type { ReadAnswer } from './reads.ts'
 import type { Ready } from './ready.ts'
 import { State } from './state.ts'
 
-/** What a node finds on its disk when it starts. */
+/** The persistent state that a node loads at startup. */
 export interface StoredState {
   readonly vote: VoteState
   readonly snapshot: SnapshotInfo
-  /** They follow the snapshot or overlap with it. */
+  /** The log entries, which follow the snapshot or overlap with it. */
   readonly entries: readonly Entry[]
-  /** How far the log reached before a part of it was lost; null when nothing was. */
+  /** The last position of the log before durable entries were lost, or null if none were lost. */
   readonly recoverTo: Position | null
 }
 
@@ -39,9 +39,13 @@ export interface RaftOptions {
 }
 
 /**
- * Why something is not done. `not-leader`: ask the leader. `handing-over`, `busy`, `not-ready`: try again soon.
- * `no-room`: the disk of the leader is full. `change-pending`: the last membership change is not committed.
- * `not-caught-up`: the learner lacks too much to vote.
+ * Why a request was rejected:
+ * - `not-leader`: send it to the leader.
+ * - `handing-over` (a leadership transfer is in progress), `busy`, `not-ready`: retry soon.
+ * - `no-room`: the leader's disk is full.
+ * - `change-pending`: the previous membership change is not committed.
+ * - `not-caught-up`: the learner lags too far to become a voter.
+ * - `senseless`: the membership change or transfer target is invalid, or the change has no effect.
  */
 export type Refusal =
   | 'not-leader'
@@ -77,7 +81,7 @@ export class Raft {
     this.#election = new Election(this.#state, options.prng)
     this.#follower = new Follower(this.#state)
     this.#appliedIndex = stored.snapshot.index
-    // Nobody else can lead: there is nothing to wait for.
+    // The only voter need not wait for an election timeout.
     if (this.#state.isVoter && log.membership.voters.length === 1 && this.#election.mayStand) this.#stand()
   }
 
@@ -93,7 +97,7 @@ export class Raft {
     return this.#state.term
   }
 
-  /** It leads, takes no proposals, and waits for its successor. */
+  /** Whether this leader is transferring its leadership, during which it rejects proposals. */
   get isHandingOver(): boolean {
     return this.#leader?.isHandingOver === true
   }
@@ -107,7 +111,7 @@ export class Raft {
     return this.#state.commitIndex
   }
 
-  /** The last entry that a Ready has handed out as committed. */
+  /** The index of the last committed entry returned in a Ready. */
   get appliedIndex(): number {
     return this.#appliedIndex
   }
@@ -120,12 +124,12 @@ export class Raft {
     return this.#state.log.membership
   }
 
-  /** For reading only. */
+  /** A read-only view of the log. */
   get log(): Pick<RaftLog, 'firstIndex' | 'lastIndex' | 'last' | 'sizeBytes' | 'termAt' | 'slice'> {
     return this.#state.log
   }
 
-  /** The latest one that is stored here. */
+  /** This node's latest durable snapshot. */
   get snapshot(): SnapshotInfo {
     return this.#state.snapshot
   }
@@ -135,17 +139,17 @@ export class Raft {
     return this.#state.log.sizeBytes - this.#keptBytes
   }
 
-  /** It has lost entries that were durable, and does not vote before a leader has sent them again. */
+  /** Whether this node has lost durable entries. It does not vote until a leader has resent them. */
   get isRecovering(): boolean {
     return this.#state.recoverTo !== null
   }
 
-  /** What a leader knows of a follower. */
+  /** The replication progress of follower `id`. Undefined unless this node is the leader. */
   progressOf(id: NodeId): Readonly<Pick<Progress, 'state' | 'matchIndex' | 'nextIndex'>> | undefined {
     return this.#leader?.progressOf(id)
   }
 
-  /** Everything that depends on time happens here. */
+  /** Advances the logical clock, which drives all timeouts and heartbeats. */
   tick(): void {
     if (this.#leader === null) {
       if (this.#election.tick()) this.#stand()
@@ -170,33 +174,35 @@ export class Raft {
     this.#dispatch(message)
   }
 
-  /** The word of the transport that the process of `id` has ended: if it led, nobody waits for a timeout. */
+  /** Reports that the process of `id` has exited. If it was the leader, an election starts immediately. */
   peerGone(id: NodeId): void {
     if (id !== this.#state.leader || id === this.id) return
     this.#state.leader = null
     if (this.#election.mayStand) this.#stand()
   }
 
-  /** The transport has a new connection to `id`; what it was given before may be lost. */
+  /** Reports a new connection to `id`. Messages sent to it earlier may have been lost. */
   peerConnected(id: NodeId): void {
     if (this.#leader === null) this.#election.reconnected(id)
     else this.#leader.reconnected(id)
   }
 
-  /** Where the command will be, if this node still leads when a majority has it. */
+  /**
+   * Appends a command and returns its position. The entry may still be lost if the leader changes before the commit.
+   */
   propose(command: Uint8Array): Position | Refusal {
     const refusal = this.#refusalOf(command.length)
     if (refusal !== null) return refusal
     return this.#append({ kind: 'command', command, ...this.#nextPosition() })
   }
 
-  /** One step at a time: the next one is possible when this one is committed. */
+  /** Appends a membership change. The next change is accepted only after this one is committed. */
   changeMembership(change: MembershipChange): Position | Refusal {
     const refusal = this.#refusalOf(0)
     if (refusal !== null) return refusal
     const { log, commitIndex } = this.#state
     if (log.membershipIndex > commitIndex) return 'change-pending'
-    // Without a commit in this term, two changes of two leaders could each have a majority that misses the other.
+    // Without a commit in this term, the changes of two successive leaders could have disjoint majorities.
     if (this.#leader?.hasCommittedInTerm !== true) return 'not-ready'
     const membership = changed(log.membership, change)
     if (membership === null) return 'senseless'
@@ -204,7 +210,7 @@ export class Raft {
     return this.#append({ kind: 'membership', membership, ...this.#nextPosition() })
   }
 
-  /** The answer comes in a Ready, with the same id. Null: it will. */
+  /** Requests a read index. Returns null if accepted; a later Ready then has the result under the same id. */
   read(id: number): Refusal | null {
     if (this.#leader === null) return 'not-leader'
     if (this.#leader.readCount >= this.#state.limits.readsMax) return 'busy'
@@ -212,7 +218,10 @@ export class Raft {
     return null
   }
 
-  /** Lets another voter lead, the given one or the one that has most. Null: it is tried for an election timeout. */
+  /**
+   * Transfers leadership to voter `to`, or to one that the leader picks. Returns null if the transfer has started. It
+   * is aborted after one election timeout.
+   */
   handOver(to: NodeId | null = null): Refusal | null {
     if (this.#leader === null) return 'not-leader'
     return this.#leader.handOver(to) ? null : 'senseless'
@@ -224,7 +233,7 @@ export class Raft {
     if (this.#state.durability.isVoteDurable && this.#election.ownVoteDurable()) this.#lead()
   }
 
-  /** What a snapshot of the state as applied now stands for. */
+  /** Returns the index, term and membership for a snapshot of the currently applied state. */
   describeSnapshot(): SnapshotInfo {
     const { log, snapshot } = this.#state
     const index = this.#appliedIndex
@@ -234,7 +243,7 @@ export class Raft {
     return { index, term, membership: log.membershipAt(index) }
   }
 
-  /** A snapshot is durable: the log is forgotten up to it, but for the last `keepEntries`, for followers that lag. */
+  /** Compacts the log up to a durable snapshot, but keeps the last `keepEntries` entries for lagging followers. */
   snapshotTaken(snapshot: SnapshotInfo, keepEntries = 0): void {
     assert(snapshot.index <= this.#appliedIndex, 'a snapshot has only what was applied')
     if (snapshot.index <= this.#state.snapshot.index) return
@@ -245,7 +254,10 @@ export class Raft {
     for (const entry of log.slice(log.firstIndex, snapshot.index + 1)) this.#keptBytes += entryBytes(entry)
   }
 
-  /** A fetched snapshot is durable. True: the state machine begins anew from it; false: it came too late. */
+  /**
+   * Installs a fetched, durable snapshot. Returns true if the state machine must be restored from it, and false if the
+   * log already covers it.
+   */
   snapshotInstalled(snapshot: SnapshotInfo): boolean {
     const { log, commitIndex, durability } = this.#state
     if (snapshot.index <= commitIndex) return false
@@ -263,7 +275,7 @@ export class Raft {
     return true
   }
 
-  /** To be asked after every call, until there is nothing more to do: null. */
+  /** Returns the pending actions. After any other call, the driver must call this method until it returns null. */
   takeReady(): Ready | null {
     if (this.#leader === null) this.#follower.confirm()
     else this.#advance(this.#leader)
@@ -289,7 +301,7 @@ export class Raft {
     this.#reads.push(...leader.decide())
     const { log, commitIndex } = this.#state
     if (!this.#state.isVoter && log.membershipIndex <= commitIndex) {
-      // A leader that was removed leads until that is committed.
+      // A removed leader steps down only once its removal is committed.
       leader.leaveToOthers()
       return this.#follow(this.term, null)
     }
@@ -323,7 +335,7 @@ export class Raft {
     this.#leader = new Leader(this.#state)
   }
 
-  /** `term`: this one or a later one. */
+  /** `term` must be the current term or a later one. */
   #follow(term: number, leader: NodeId | null): void {
     if (this.#leader !== null) this.#reads.push(...this.#leader.refuseReads())
     this.#leader = null
@@ -333,9 +345,9 @@ export class Raft {
     this.#election.rest()
   }
 
-  /** Those who would vote may be in an earlier term. */
+  /** Unlike other messages, a pre-vote response from an earlier term counts. */
   #preVoteAnswered(message: Message<PreVoteResult>): void {
-    // A late answer with a higher term must not end a leadership that everybody is content with.
+    // A delayed response with a higher term must not disrupt an established leader.
     if (this.role !== 'pre-candidate') return
     if (message.term > this.term) return this.#follow(message.term, null)
     if (this.#election.preVoteAnswered(message)) this.#election.beginVote(false)
@@ -347,7 +359,7 @@ export class Raft {
     this.#election.heardLeader()
   }
 
-  /** The sender lives in the past: any answer shows it the term. */
+  /** Responds to a message with a stale term, so that its sender learns the current term. */
   #tellTerm({ from, body }: Message): void {
     if (isFromLeader(body.kind)) this.#state.send(from, { kind: 'heartbeat-result', round: 0 })
     else if (body.kind === 'vote') this.#state.send(from, { kind: 'vote-result', isGranted: false })

@@ -2,11 +2,11 @@
 
 export interface ReadAnswer {
   readonly id: number
-  /** What has been applied up to this index answers the read. Null: this node does not lead any more; ask again. */
+  /** The read may be served once this index is applied. Null if this node lost leadership; the caller must retry. */
   readonly index: number | null
 }
 
-/** One round of heartbeats confirms all reads that were there when it began; the next ones share the next round. */
+/** Batches reads: one heartbeat round confirms all reads queued before it began. Later reads share the next round. */
 export class PendingReads {
   #waiting: number[] = []
   #asked: { readonly ids: readonly number[]; readonly round: number; readonly index: number } | null = null
@@ -23,13 +23,13 @@ export class PendingReads {
     this.#waiting.push(id)
   }
 
-  /** `index`: the commit index now, before the first heartbeat of `round` leaves. */
+  /** Starts a round. `index` is the commit index before the round's first heartbeat is sent. */
   begin(round: number, index: number): void {
     this.#asked = { ids: this.#waiting, round, index }
     this.#waiting = []
   }
 
-  /** A majority has answered `round` or a later one. */
+  /** Removes and returns the reads that are confirmed now that a majority has acknowledged `round`. */
   confirmed(round: number): ReadAnswer[] {
     if (this.#asked === null || this.#asked.round > round) return []
     const { ids, index } = this.#asked

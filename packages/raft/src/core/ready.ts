@@ -5,18 +5,17 @@ import type { Message } from './messages.ts'
 import type { ReadAnswer } from './reads.ts'
 
 /**
- * To be carried out by whoever drives the core. One rule only: the writes of all Readys reach the disk in their order,
- * and `persisted` is called when a sync that began after a write has ended. Everything else is free: messages may leave
- * before the write, because those that depend on it are held back inside the core, and the next Ready may be taken
- * while the sync of this one is under way.
+ * The actions that the driver must execute. The only ordering rule is that writes reach the disk in order, and that
+ * `persisted` is called after an fsync that began after the write. Messages may be sent before the write, because the
+ * core withholds those that depend on it. The next Ready may be taken while this one's fsync is in flight.
  */
 export interface Ready {
   readonly write: Write | null
-  /** May be lost, doubled and mixed up; the fewer the better. */
+  /** The messages to send. Raft tolerates their loss, duplication and reordering. */
   readonly messages: readonly Message[]
-  /** To be applied in this order. They are committed, and durable here. */
+  /** The entries to apply, in order. They are committed, and durable on this node. */
   readonly committed: readonly Entry[]
   readonly reads: readonly ReadAnswer[]
-  /** To be fetched from `from`, stored, and given to `snapshotInstalled`. Comes again until it is no longer needed. */
+  /** A snapshot to fetch, store and pass to `snapshotInstalled`. It is repeated until it is no longer needed. */
   readonly wantedSnapshot: { readonly from: NodeId; readonly snapshot: SnapshotInfo } | null
 }

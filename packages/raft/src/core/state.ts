@@ -16,19 +16,19 @@ export interface StateOptions {
   readonly recoverTo: Position | null
 }
 
-/** Invariants: the term never falls, a vote never changes within a term, the commit index never falls. */
+/** Invariants: the term and the commit index never decrease, and a vote never changes within a term. */
 export class State {
   readonly id: NodeId
   readonly limits: RaftLimits
   readonly log: RaftLog
   readonly durability: Durability
-  /** The latest one that is stored here. */
+  /** This node's latest durable snapshot. */
   snapshot: SnapshotInfo
   leader: NodeId | null = null
   commitIndex: number
   /**
-   * Entries up to here were durable and are lost. Until a leader has filled the log again, this node neither votes nor
-   * stands for election: with its vote a leader could be elected that lacks committed entries.
+   * The position up to which this node has lost durable entries. Until a leader has resent them, the node neither votes
+   * nor campaigns, because its vote could elect a leader that lacks committed entries.
    */
   recoverTo: Position | null
   #vote: VoteState
@@ -58,9 +58,7 @@ export class State {
     return isVoter(this.log.membership, this.id)
   }
 
-  /**
-   * A voter, or one whose removal may never have been committed: perhaps only its log is long enough to win.
-   */
+  /** Whether this node is a voter, or its removal is uncommitted: it may then have the only log that can win. */
   get isElectable(): boolean {
     const { log, commitIndex } = this
     const isRemoving = log.membershipIndex > commitIndex
@@ -85,7 +83,7 @@ export class State {
     if (index > this.commitIndex) this.commitIndex = index
   }
 
-  /** No message leaves before the term and the vote that it shows are durable. */
+  /** Queues a message. It is withheld until the current term and vote are durable. */
   send(to: NodeId, body: Body): void {
     const message = { from: this.id, to, term: this.term, body }
     if (this.durability.isVoteDurable && this.#held.length === 0) this.#outbox.push(message)

@@ -5,12 +5,12 @@ import type { Refusal } from '../core/raft.ts'
 import type { Driver } from './driver.ts'
 
 const RETRY_MS_MAX = 50
-/** Soon over, as long as this node leads. How long a new member takes to catch up, nobody knows. */
+/** Rejections that end soon while this node is leader. `not-caught-up` is not one: catching up can take any time. */
 const PASSING: ReadonlySet<Refusal> = new Set(['change-pending', 'not-ready', 'busy'])
 
 /**
- * Null when the change is committed; otherwise why it is not, `unknown` when this node no longer leads and it may still
- * be.
+ * Resolves with null once the change is committed, or with the reason for its rejection. `unknown` means that this node
+ * lost leadership or stopped, and the change may still be committed.
  */
 export async function changeMembers(
   driver: Pick<Driver<unknown>, 'raft' | 'work'>,

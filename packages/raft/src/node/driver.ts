@@ -16,7 +16,7 @@ import type { Outcome } from './outcome.ts'
 import { SnapshotFetch } from './snapshot-fetch.ts'
 import { Waiting } from './waiting.ts'
 
-/** What a member is, and whom it takes for the leader. */
+/** A node's role, its term, and the leader that it knows. */
 export interface Standing {
   readonly role: Role
   readonly term: number
@@ -30,22 +30,22 @@ export interface DriverOptions<Result> {
   readonly machine: StateMachine<Result>
   readonly prng: Prng
   readonly limits?: Partial<RaftLimits>
-  /** A snapshot is taken when the log behind the last one is larger. */
+  /** A snapshot is taken when the entries after the last snapshot exceed this size. */
   readonly snapshotAfterBytes: number
-  /** Entries that stay in memory behind a snapshot, so that a follower that lags a little needs no snapshot. */
+  /** How many entries covered by a snapshot stay in memory, so that a slightly lagging follower needs no snapshot. */
   readonly keepEntries: number
   send(message: NodeMessage): void
-  /** This node leads, and has applied all that was committed before: from now on it may decide. */
+  /** Called when this node is leader and has applied all entries of earlier terms, so that its state is current. */
   readonly onLeading?: (term: number) => void
-  /** It does not lead any more; another node may have decided something since. */
+  /** Called when this node loses leadership. A new leader may already have committed entries. */
   readonly onDeposed?: () => void
-  /** Another set of members is in force. */
+  /** Called when the membership changes. */
   readonly onMembership?: (membership: Membership) => void
-  /** Its role, its term or its leader is another one. */
+  /** Called when the role, term or leader changes. */
   readonly onStanding?: (standing: Standing) => void
-  /** A follower that lacks what only the snapshot has was sent a piece of it; it asks for one after the other. */
+  /** Called for each snapshot piece sent to a follower. */
   readonly onPieceSent?: (to: NodeId, piece: SnapshotPiece) => void
-  /** For the first call of a turn: what several events of one turn want is then done at once. Default: at once. */
+  /** Schedules the processing of Readys, to batch the events of one event loop turn. Default: run immediately. */
   readonly defer?: (run: () => void) => void
 }
 
@@ -65,7 +65,7 @@ export class Driver<Result> {
   #membership: Membership | null = null
   #standing: Standing = { role: 'follower', term: -1, leader: null }
 
-  /** The state machine has the state of `stored.snapshot`. */
+  /** The state machine must already be restored from `stored.snapshot`. */
   constructor(options: DriverOptions<Result>) {
     this.#options = options
     this.raft = new Raft(options)
@@ -78,7 +78,7 @@ export class Driver<Result> {
     this.work()
   }
 
-  /** Nothing leaves or is applied any more. */
+  /** Stops sending messages and applying entries, and fails all pending requests. */
   stop(): void {
     this.#isStopped = true
     this.#waiting.failAll()
@@ -123,7 +123,7 @@ export class Driver<Result> {
     this.work()
   }
 
-  /** To be called after any use of `raft`. */
+  /** Schedules the processing of pending Readys. Call it after any direct use of `raft`. */
   work(): void {
     if (this.#isScheduled || this.#isStopped) return
     this.#isScheduled = true
@@ -142,15 +142,15 @@ export class Driver<Result> {
     if (this.#isStopped) return null
     const ready = this.raft.takeReady()
     if (ready !== null) return ready
-    // Also when there is nothing to do: a node that has just started has members to connect to. Whoever hears of a
-    // change may propose something.
+    // Notify listeners even without a Ready, because a node that has just started must connect to the members. A
+    // listener may propose a command, so check for a Ready again.
     this.#noticeChanges()
     return this.#isStopped ? null : this.raft.takeReady()
   }
 
   #carryOut({ write, messages, committed, reads, wantedSnapshot }: Ready): void {
     const { storage } = this.#options
-    // In the order of the Readys, and only a finished sync is reported: all else that needs durability waits for that.
+    // Writes are issued in Ready order, and reported only after their fsync. The core relies on both.
     if (write !== null) storage.write(write, () => this.#persisted(write.sequence))
     for (const message of messages) this.#options.send(message)
     this.#noticeChanges()
@@ -205,7 +205,7 @@ export class Driver<Result> {
     if (!this.#isSaving && (isWanted || isLong)) this.takeSnapshot()
   }
 
-  /** Nothing when one is being taken. */
+  /** Takes a snapshot, unless one is in progress or nothing was applied since the last one. */
   takeSnapshot(): void {
     if (this.#isSaving) return
     const { storage, machine, keepEntries } = this.#options
@@ -216,7 +216,7 @@ export class Driver<Result> {
       this.#isSaving = false
       this.#bytesAtFailure = isSaved ? 0 : this.raft.bytesSinceSnapshot
       if (!isSaved || this.#isStopped) return
-      // Only now: until the snapshot can be read back, the log is the only copy.
+      // Compact only now: until the snapshot was read back, the log was the only copy.
       this.raft.snapshotTaken(snapshot, keepEntries)
       storage.dropPrefix(Math.min(snapshot.index, this.raft.log.firstIndex - 1))
       this.work()
@@ -234,7 +234,7 @@ export class Driver<Result> {
 
   #sendPiece(to: NodeId, { snapshot, piece }: SnapshotRequest): void {
     this.#options.storage.readPiece(snapshot, piece, found => {
-      // An offer of the snapshot that is there now follows.
+      // If the snapshot no longer exists, the next heartbeat offers the current one.
       if (found === null || this.#isStopped) return
       const body = { kind: 'snapshot-piece', snapshot, piece, ...found } as const
       this.#options.send({ from: this.#options.id, to, body })

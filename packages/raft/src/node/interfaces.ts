@@ -4,22 +4,22 @@ import type { NodeId, Position, SnapshotInfo } from '../core/entry.ts'
 import type { Message } from '../core/messages.ts'
 
 /**
- * What the log is for. Every member applies the same commands in the same order, so that the result may depend on
- * nothing else: not on the time, not on chance, not on this machine.
+ * The replicated state machine. Every member applies the same commands in the same order, so it must be deterministic:
+ * it may not depend on the time, on randomness or on the host.
  */
 export interface StateMachine<Result = unknown> {
-  /** What it returns goes to whoever proposed the command, on the node where it was proposed. Must not throw. */
+  /** Applies a committed command. The node that proposed it returns the result to its caller. Must not throw. */
   apply(command: Uint8Array, position: Position): Result
   /**
-   * The whole state as it is now, in pieces of at most a few hundred kilobytes. They are read over several turns of the
-   * event loop, while further commands are applied.
+   * The whole state as it is now, in pieces (the Raft paper's chunks) of at most a few hundred kilobytes. They are read
+   * over several turns of the event loop, while further commands are applied.
    */
   snapshot(): Iterable<Uint8Array>
-  /** Forgets everything and takes the state from these pieces. */
+  /** Replaces the whole state with the snapshot in `pieces`. */
   restore(pieces: readonly Uint8Array[]): void
 }
 
-/** A follower asks for one piece after the other, so that a transfer goes on where it was interrupted. */
+/** Requests one piece of a snapshot. The follower fetches them in order, so it can resume after an interruption. */
 export interface SnapshotRequest {
   readonly kind: 'snapshot-request'
   readonly snapshot: Position
@@ -34,7 +34,7 @@ export interface SnapshotPiece {
   readonly bytes: Uint8Array
 }
 
-/** What nodes say to each other beside the messages of the core. */
+/** A message of a snapshot transfer. The driver handles it, not the core. */
 export interface TransferMessage {
   readonly from: NodeId
   readonly to: NodeId
@@ -43,7 +43,7 @@ export interface TransferMessage {
 
 export type NodeMessage = Message | TransferMessage
 
-/** What the program on one node says to the program on another. It may be lost. */
+/** An opaque message between the host applications of two nodes. It may be lost. */
 export interface ProgramMessage {
   readonly from: NodeId
   readonly to: NodeId
@@ -54,30 +54,30 @@ export function isTransfer(message: NodeMessage): message is TransferMessage {
   return message.body.kind === 'snapshot-request' || message.body.kind === 'snapshot-piece'
 }
 
-/** Callbacks are never called before the call that they were given to has returned. Errors of the disk end the node. */
+/** A node's stable storage. Callbacks are always asynchronous. Disk errors are fatal to the node. */
 export interface RaftStorage {
   /**
-   * Makes sure that an entry with a command of this size can be written later, whatever else fills the disk. False:
-   * there is no room. Default: a disk that is full ends the node.
+   * Preallocates disk space for an entry with a command of this size. Returns false if the disk is full. Without this
+   * method, a full disk is fatal.
    */
   reserve?(commandBytes: number): boolean
-  /** Writes arrive in order; `durable` is called when a sync that began after this one has ended. */
+  /** Writes arrive in order; `durable` is called when an fsync that began after this one has ended. */
   write(write: Write, durable: () => void): void
-  /** A leader has filled the log again: this node may vote after its next start, too. */
+  /** Records that a leader has resent the lost entries, so that this node may also vote after a restart. */
   recovered(): void
-  /** Something depends on a single snapshot: another one is to be taken soon, however short the log is. */
+  /** True if some state exists in only one snapshot. The driver then takes another, however short the log is. */
   readonly lacksSnapshot?: boolean
-  /** `done` when the snapshot is durable and has been read back; false: it is not, and nothing has changed. */
+  /** Calls `done(true)` once the snapshot is durable and was read back. After `done(false)`, nothing has changed. */
   saveSnapshot(snapshot: SnapshotInfo, pieces: Iterable<Uint8Array>, done: (isSaved: boolean) => void): void
   /** Entries up to `index` are no longer needed. */
   dropPrefix(index: number): void
-  /** Null: there is no such piece here any more, or it cannot be read. */
+  /** Reads one piece of a snapshot. `done` receives null if the piece no longer exists or is unreadable. */
   readPiece(snapshot: Position, piece: number, done: (found: FoundPiece | null) => void): void
-  /** How many pieces of a snapshot from elsewhere are here already, from the first one on. */
+  /** The number of consecutive pieces of this snapshot that were already received. */
   receivedCount(snapshot: Position): number
-  /** Another snapshot that was being received may be forgotten. */
+  /** Stores a received piece. Any other partly received snapshot may be discarded. */
   receivePiece(snapshot: Position, piece: number, bytes: Uint8Array): void
-  /** All pieces are here. `done` gets them when they are durable and whole; null: they have to be fetched again. */
+  /** Completes a snapshot transfer. `done` receives the durable, verified pieces, or null if they must be refetched. */
   completeReceived(
     snapshot: SnapshotInfo,
     pieceCount: number,

@@ -5,9 +5,9 @@ import type { RaftStorage, SnapshotPiece, TransferMessage } from './interfaces.t
 interface Fetch {
   readonly snapshot: SnapshotInfo
   from: NodeId
-  /** Any other piece is an answer that came twice. */
+  /** The number of the requested piece. A response with any other piece is a duplicate. */
   asked: number
-  /** Since the last offer: without one, a request or its answer was lost. */
+  /** Whether a piece has arrived since the last offer. If not, a request or its response was lost. */
   hasMoved: boolean
   isCompleting: boolean
 }
@@ -15,7 +15,7 @@ interface Fetch {
 export interface SnapshotFetchOptions {
   readonly storage: RaftStorage
   send(to: NodeId, body: TransferMessage['body']): void
-  /** The snapshot is durable here. */
+  /** Called when the snapshot is durable on this node. */
   installed(snapshot: SnapshotInfo, pieces: readonly Uint8Array[]): void
 }
 
@@ -27,12 +27,12 @@ export class SnapshotFetch {
     this.#options = options
   }
 
-  /** The leader repeats its offer as long as the follower needs it, so that nothing here has a timer. */
+  /** Starts or retries a fetch. The leader repeats its offer with each heartbeat, so retries need no timer. */
   offered(from: NodeId, snapshot: SnapshotInfo): void {
     const fetch = this.#fetch
     if (fetch === null || !isSame(fetch.snapshot, snapshot)) {
       if (fetch?.isCompleting === true) return
-      // The last piece that is here comes once more: it may have been the last of all, and says so.
+      // Request the last stored piece again: it may be the final one, and only a response has the piece count.
       const asked = Math.max(0, this.#options.storage.receivedCount(snapshot) - 1)
       this.#fetch = { snapshot, from, asked, hasMoved: false, isCompleting: false }
       this.#ask(this.#fetch)
@@ -49,7 +49,7 @@ export class SnapshotFetch {
     const { storage } = this.#options
     if (fetch === null || fetch.isCompleting || !isSame(fetch.snapshot, snapshot)) return
     if (piece !== fetch.asked) return
-    // The snapshot of an empty state has none.
+    // The snapshot of an empty state has no pieces.
     if (pieceCount > 0 && piece === storage.receivedCount(snapshot)) storage.receivePiece(snapshot, piece, bytes)
     fetch.hasMoved = true
     fetch.asked = piece + 1
@@ -57,7 +57,7 @@ export class SnapshotFetch {
     fetch.isCompleting = true
     storage.completeReceived(fetch.snapshot, pieceCount, pieces => {
       this.#fetch = null
-      // What was damaged on the way is fetched again at the next offer.
+      // A corrupt snapshot is fetched again at the next offer.
       if (pieces !== null) this.#options.installed(fetch.snapshot, pieces)
     })
   }

@@ -6,10 +6,10 @@ import type { Outcome } from './outcome.ts'
 type Done<Result> = (outcome: Outcome<Result>) => void
 
 export class Waiting<Result> {
-  /** By index. */
+  /** Pending proposals by log index. */
   readonly #proposals = new Map<number, { readonly term: number; readonly done: Done<Result> }>()
   readonly #asked = new Map<number, Done<null>>()
-  /** Confirmed reads that wait for entries to be applied; their indexes never fall. */
+  /** Confirmed reads that wait for entries to be applied; their indexes never decrease. */
   #confirmed: { readonly index: number; readonly done: Done<null> }[] = []
   #readCount = 0
 

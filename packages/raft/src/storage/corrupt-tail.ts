@@ -1,9 +1,9 @@
-// Tells a corrupt last entry, which may have been acknowledged, from one that a power loss has torn.
+// Distinguishes a corrupt last entry, which may have been acknowledged, from one that a power loss has torn.
 import { type Disk, readWhole } from '@streambus/base'
 import { computeCrc, HEADER_BYTES, readCrc, readSizeInBytes } from '@streambus/protocol/records'
 import type { KeptTail } from '@streambus/storage-log'
 
-/** What a disk writes completely or not at all. */
+/** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
 /** How many zeros at the end of an entry are tried when its length field is in doubt. */
 const TRAILING_ZEROS_MAX = 16

@@ -17,20 +17,20 @@ export interface DiskStorageOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly directory: string
-  /** A database for snapshots that nobody else uses. Default: files in `directory`. */
+  /** A dedicated database for snapshots. Default: files in `directory`. */
   readonly snapshots?: SnapshotDatabase | undefined
-  /** For the first start. */
+  /** The identity to use if none is stored yet. */
   readonly identity: Identity
   /**
-   * For the first start of a cluster of one, whose `identity` is the same at each start: its state, before anything
-   * else is written. A start after a crash finds all of it, or asks again.
+   * Provides the initial state of a single-node cluster, whose `identity` must be the same at every startup. The state
+   * is written first. After a crash it is either complete, or this function is called again.
    */
   readonly founding?: (() => Founding) | undefined
-  /** A disk that fails may have lost anything that was not synced: the process has to end. */
+  /** Called after a disk failure. Any unsynced write may be lost, so the process must exit. */
   readonly onFatal: (error: Error) => void
-  /** The disk is full: gives up room that was kept for this log. False when there is none. Default: there is none. */
+  /** Frees reserved space when the disk is full. Returns false if none is left. Default: no reserve. */
   readonly makeRoom?: () => boolean
-  /** Something that was durable is damaged; the node fetches it again, and does not vote until then. */
+  /** Called when durable data is corrupt. The node fetches lost entries again, and does not vote until then. */
   readonly onDamage?: (what: string) => void
   /** The files are from a backup, which has no durable mark. The caller must not run a node on them. */
   readonly isBackup?: boolean
@@ -40,15 +40,15 @@ export interface DiskStorageOptions {
 }
 
 export interface Founding {
-  /** They lead from nothing to the first state. */
+  /** The commands that build the initial state from an empty state machine. */
   readonly commands: readonly Uint8Array[]
-  /** Where the log begins. Later terms are higher. */
+  /** The index of the first entry, and the initial term. Leaders are elected in higher terms. */
   readonly at: Position
 }
 
 export interface SnapshotProbe {
   saved(bytes: number, durationMs: number): void
-  /** There was no room. The log stays as long as it is, and another snapshot is tried later. */
+  /** Called when a snapshot fails for lack of space. The log is not compacted, and the snapshot is retried later. */
   failed(error: Error): void
 }
 
@@ -56,12 +56,12 @@ export interface OpenedStorage {
   readonly storage: DiskStorage
   readonly identity: Identity
   readonly stored: StoredState
-  /** The state machine's, as of `stored.snapshot`. */
+  /** The state machine's contents as of `stored.snapshot`. */
   readonly pieces: readonly Uint8Array[]
 }
 
 const FIRST: Position = { index: 1, term: 1 }
-/** After which a full disk may have room again. */
+/** The delay before a write is retried on a full disk. */
 const RETRY_MS = 1_000
 
 export class DiskStorage implements RaftStorage {
@@ -71,14 +71,14 @@ export class DiskStorage implements RaftStorage {
   readonly #snapshots: SnapshotStore
   readonly #copy: LogCopy
   #vote: StoredVote
-  /** A single voter needs no file for its term: see `#keepVote`. */
+  /** Whether the term is stored only in the log, which suffices for a single voter: see `#persistVote`. */
   #isTermInLog: boolean
   #hasFailed = false
-  /** Writes that are to follow when there is room. */
+  /** Writes that wait for free disk space. */
   readonly #held: { readonly write: Write; readonly durable: () => void }[] = []
   /** Index of the older of the two snapshots; 0 until there are two. */
   #oldestIndex = 0
-  /** One after the other: a snapshot is complete when all of its pieces are there. */
+  /** Serializes snapshot operations, so that a snapshot is completed only after all its pieces are written. */
   #queue: Promise<unknown> = Promise.resolve()
 
   private constructor(
@@ -95,8 +95,8 @@ export class DiskStorage implements RaftStorage {
   }
 
   /**
-   * Throws VoteUnreadable; LogCorrupt when this node is the only voter, because nobody else has what is damaged;
-   * DiskError.
+   * Opens and recovers the storage. Throws VoteUnreadable or DiskError. Throws LogCorrupt if this node is the only
+   * voter, because no peer can replace its corrupt data.
    */
   static async open(options: DiskStorageOptions): Promise<OpenedStorage> {
     const { disk, clock, directory, identity } = options
@@ -106,7 +106,7 @@ export class DiskStorage implements RaftStorage {
     const copy = new LogCopy(disk, clock, `${directory}/log.copy`)
     const { latest, isDamaged: isSnapshotDamaged } = await snapshots.open()
     const found = voteFile.tryRead()
-    // Without a vote, what is there must be that of a single voter, or it could vote twice.
+    // Without a vote file, only a single voter may start. Any other node could vote twice in a term.
     const unknown = { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true }
     const vote = found === null || found instanceof VoteUnreadable ? unknown : found
     const isBegun = found === vote || isSnapshotDamaged
@@ -132,8 +132,8 @@ export class DiskStorage implements RaftStorage {
   }
 
   /**
-   * The first state of a new cluster, as a snapshot: whoever else belongs to it fetches it from here. The cluster is
-   * there as soon as the snapshot is; a start after an earlier crash finds a new node.
+   * Stores the initial state of a new cluster as a snapshot, which the other members then fetch. The snapshot is the
+   * commit point: after an earlier crash, the node starts as a new one.
    */
   async found(membership: Membership, pieces: Iterable<Uint8Array>): Promise<StoredState> {
     const snapshot = { ...FIRST, membership }
@@ -148,7 +148,7 @@ export class DiskStorage implements RaftStorage {
     return { vote, snapshot, entries: [], recoverTo: null }
   }
 
-  /** A log on the disk like others, to be looked at. */
+  /** The statistics of the entry log, for monitoring. */
   get log(): { readonly sizeBytes: number; readonly indexFiles: IndexFiles; syncRunningMs(nowMs: number): number } {
     return this.#log
   }
@@ -161,7 +161,7 @@ export class DiskStorage implements RaftStorage {
     await this.#snapshots.close()
   }
 
-  /** The release before clusters wants a term as high as the log's in the file that it has made. */
+  /** Supports a downgrade: the release before clustering requires the vote file's term to be at least the log's. */
   #noteTerm(): void {
     if (this.#hasFailed || !this.#isTermInLog || !this.#voteFile.exists) return
     try {
@@ -171,7 +171,7 @@ export class DiskStorage implements RaftStorage {
     }
   }
 
-  /** As after a crash: nothing is written any more, and what was not synced may be lost. */
+  /** Closes the files without an fsync, as a crash would. Unsynced writes may be lost. */
   closeUnclean(): void {
     this.#hasFailed = true
     this.#log.closeUnclean()
@@ -205,7 +205,9 @@ export class DiskStorage implements RaftStorage {
     this.#enqueue(() => this.#saveIfThereIsRoom(info, pieces), done)
   }
 
-  /** The log behind the snapshot before the last stays, or all of it: with it, a snapshot that rots costs nothing. */
+  /**
+   * Keeps the entries after the second-latest snapshot, or all without one, so that a corrupt snapshot loses no data.
+   */
   dropPrefix(index: number): void {
     this.#orEnd(() => {
       this.#log.dropPrefix(Math.min(index, this.#oldestIndex))
@@ -233,7 +235,7 @@ export class DiskStorage implements RaftStorage {
     this.#enqueue(() => this.#snapshots.complete(info, pieceCount), done)
   }
 
-  /** Where there is no room, it is tried again: until then nothing is confirmed, and nothing later is written. */
+  /** Writes the queue in order. On a full disk it retries later, and no later write is issued or confirmed before. */
   #writeHeld(): void {
     this.#orEnd(() => {
       try {
@@ -249,7 +251,7 @@ export class DiskStorage implements RaftStorage {
   }
 
   #writeNow({ vote, restart, entries }: Write, durable: () => void): void {
-    // The term goes first: an entry of a term that this node has forgotten would be an entry of nobody.
+    // Persist the term first: after a crash, the log must not have entries of a term above the stored one.
     this.#keepVote(vote, restart, entries)
     if (restart !== null) this.#log.restartAfter(restart)
     this.#log.append(entries, durable)
@@ -271,13 +273,13 @@ export class DiskStorage implements RaftStorage {
   }
 
   /**
-   * Nobody asks a single voter for its vote, and its term is that of its last entry: it saves two syncs at each start.
-   * Before there is anybody else, the file has both.
+   * Persists the term and vote. A single voter skips the vote file, which saves two fsyncs per startup: it receives no
+   * vote requests, and its term is that of its last entry. The file is written before a second voter is added.
    */
   #keepVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
     const known = this.#vote
     const membership = membershipIn(entries) ?? restart?.membership
-    // A founder that fetches its log again passes through the time when it was the only voter.
+    // A recovering node may refetch old entries that list it as the only voter. They do not make it one again.
     const isStillAlone =
       membership === undefined ? known.isAlone : known.recoverTo === null && isAlone(known.id, membership)
     const next = { ...known, ...vote, isAlone: isStillAlone }
@@ -288,8 +290,8 @@ export class DiskStorage implements RaftStorage {
   }
 
   /**
-   * Whatever a disk refuses, nothing is written or confirmed any more, also when the process takes a moment to end: the
-   * entries of a term must not follow when the term itself could not be written.
+   * Runs a disk operation. After any error, nothing more is written or confirmed while the process exits: the entries
+   * of a term must not be stored if the term itself could not be.
    */
   #orEnd(run: () => void): void {
     if (this.#hasFailed) return
@@ -312,13 +314,13 @@ export class DiskStorage implements RaftStorage {
 }
 
 interface Begun extends Pick<OpenedLog, 'snapshot' | 'entries' | 'recoverTo'> {
-  /** At least. */
+  /** A lower bound of the current term. */
   readonly term: number
 }
 
 /**
- * The first state of a cluster of one is the beginning of its log, durable with the first entry of its leader: until
- * then, a start begins again.
+ * Writes the initial state of a single-node cluster as the first log entries. They become durable with the first
+ * leader's no-op entry. Until then, a restart repeats the bootstrap.
  */
 function begin({ founding, identity }: DiskStorageOptions, { log, recoverTo }: OpenedLog): Begun {
   const before = { index: 0, term: FOUNDING_TERM, membership: NOBODY }
@@ -340,7 +342,7 @@ function begin({ founding, identity }: DiskStorageOptions, { log, recoverTo }: O
 function keptVote(vote: StoredVote, { snapshot, entries, recoverTo, term }: Begun): StoredVote {
   const last = entries.at(-1) ?? snapshot
   const isSingle = recoverTo === null && isAlone(vote.id, membershipIn(entries) ?? snapshot.membership)
-  // The file of a single voter does not have each of its terms, nor has that of a new member with an old log.
+  // The log's term may exceed the vote file's on a single voter, and on a new member that kept its old log.
   return { ...vote, recoverTo, isAlone: isSingle, term: Math.max(vote.term, last.term, term) }
 }
 
@@ -350,7 +352,7 @@ interface Kept {
   readonly isNew: boolean
 }
 
-/** Throws VoteUnreadable when a vote is lost that somebody may have counted. */
+/** Writes the recovered vote if it changed. Throws VoteUnreadable if a candidate may have counted a lost vote. */
 function saveKept(voteFile: VoteFile, { found, kept, isNew }: Kept): void {
   const isUnreadable = found instanceof VoteUnreadable
   const isLost = isUnreadable || (found === null && !isNew)

@@ -2,15 +2,16 @@
 import { type Clock, crc32c, type Disk, type DiskError, type DiskFile, type Timer } from '@streambus/base'
 
 const SLOTS = 2
-/** Slots share no sector: a torn write spoils one. */
+/** Each slot has its own sector, so a torn write corrupts only one. */
 const SLOT_BYTES = 512
 const VALUE_BYTES = 8
 /** One fsync covers all writes of this period, and no commit waits for it. */
 const SYNC_DELAY_MS = 1_000
 
 /**
- * Two slots, written alternately. After a kill the mark is exact. After a power loss it may lack the writes since its
- * last fsync, and is then too low. It is never above what was durable.
+ * The durable mark is a file with the log's durable end offset. It has two slots, written alternately. After a kill the
+ * mark is exact. After a power loss it may lack the writes since its last fsync, and is then too low. It is never above
+ * what was durable.
  */
 export class DurableMark {
   readonly #file: DiskFile
@@ -29,7 +30,7 @@ export class DurableMark {
     this.isBlank = offset < 0
   }
 
-  /** Everything below `offset` is durable. */
+  /** Records that all entries below `offset` are durable. */
   write(offset: number): void {
     this.#slot = (this.#slot + 1) % SLOTS
     this.#writeSlot(this.#slot, offset)

@@ -34,12 +34,12 @@ export class EntryBatches {
   encode(entry: Entry): Buffer {
     this.#builder.reset()
     this.#builder.append({ ...this.#codec.toRecord(entry), headers: [], timestamp: this.#clock.wallMs() })
-    // The checksum of a batch leaves out its leader epoch, and the sequence of a producer is free here.
+    // The batch CRC does not cover the leader epoch, so the otherwise unused base sequence repeats the term.
     return this.#builder.build({ baseOffset: entry.index, leaderEpoch: entry.term, baseSequence: entry.term })
   }
 
   /**
-   * The batch that begins at `at`; null when there is none, or not as it was written. Its index is the only thing that
+   * Validates the batch that begins at `at`. Returns null if it is missing or corrupt. The index is the only field that
    * no checksum covers.
    */
   lookAt(bytes: Buffer, at: number): BatchPosition | null {
@@ -52,7 +52,7 @@ export class EntryBatches {
     return { index: readBaseOffset(bytes, at), term, at, sizeBytes }
   }
 
-  /** Throws on an entry that no version has written. */
+  /** Decodes a batch. Throws if it does not hold a known kind of entry. */
   entryOf(bytes: Buffer, { at, sizeBytes, index, term }: BatchPosition): Entry {
     let found: Entry | null = null
     forEachRecord(bytes.subarray(at, at + sizeBytes), {}, ({ key, value }) => {

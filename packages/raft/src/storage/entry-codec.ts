@@ -3,7 +3,7 @@ import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Entry, Membership, Position } from '../core/entry.ts'
 
-/** Keys of records that are no commands. */
+/** The record keys of no-op and membership entries. A command has a null key. */
 const LEADER = Buffer.from('leader')
 const MEMBERSHIP = Buffer.from('membership')
 
@@ -22,9 +22,9 @@ export class EntryCodec {
     return { key: MEMBERSHIP, value: Buffer.from(this.#packr.pack(entry.membership)) }
   }
 
-  /** Throws on a record that no version has written. */
+  /** Throws if the record is not a known kind of entry. */
   fromRecord({ key, value }: EntryRecord, { index, term }: Position): Entry {
-    // A copy: the record is a view of a buffer that is used again.
+    // Copy the command, because the record is a view of a reused buffer.
     if (key === null) return { kind: 'command', command: Buffer.from(value ?? []), index, term }
     if (LEADER.equals(key)) return { kind: 'leader', index, term }
     if (!MEMBERSHIP.equals(key)) throw new Error(`entry ${index} is of an unknown kind`)

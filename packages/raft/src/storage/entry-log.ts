@@ -18,10 +18,10 @@ import { EntryBatches } from './entry-batches.ts'
 import type { LogCopy } from './log-copy.ts'
 
 const READ_BYTES = 1024 * 1024
-/** What a batch of one entry has beside its command. */
+/** The space reserved for a single-entry batch in addition to its command. */
 const BATCH_OVERHEAD_BYTES = 128
 
-/** Entries are never refused for their size or thrown away for their age; small segments go soon after a snapshot. */
+/** Size limits and retention must not affect entries. Segments are small, so that a snapshot soon frees space. */
 const CONFIG: LogConfig = {
   ...LOG_CONFIG_DEFAULTS,
   maxMessageBytes: 64 * 1024 * 1024,
@@ -38,9 +38,9 @@ export interface EntryLogOptions {
   readonly onFatal: (error: DiskError) => void
   readonly makeRoom?: () => boolean
   readonly probe?: LogProbe
-  /** The first index of a log that is not there yet. */
+  /** The first index, if the log has to be created. */
   readonly beginsAt: number
-  /** Gets each entry, too, once it has begun. */
+  /** The log copy. While it is active, it also receives every entry. */
   readonly copy: LogCopy
 }
 
@@ -55,12 +55,12 @@ export class EntryLog {
   readonly #log: Log
   readonly #batches: EntryBatches
   #waiting: Waiting[] = []
-  /** How far the log must reach when it is opened. */
+  /** The minimum end offset at open. A shorter log has lost durable entries. */
   #expectedEndOffset: number
   #promisedBytes = 0
   #isClosed = false
 
-  /** Throws LogCorrupt when entries that were durable are damaged; nothing is cut or deleted then. */
+  /** Throws LogCorrupt if durable entries are corrupt. Nothing is truncated or deleted in that case. */
   constructor(options: EntryLogOptions) {
     this.#options = options
     this.#batches = new EntryBatches(options.clock)
@@ -78,13 +78,13 @@ export class EntryLog {
         ...(isNew ? { logStartOffset: options.beginsAt } : {}),
         recoveryPoint: this.#mark.offset,
         lowerRecoveryPoint: offset => {
-          // Not for a damaged segment that a start sets aside: whoever fills the log again must know how far it went.
+          // Keep the mark when recovery quarantines a segment: the repair must know where the log ended.
           if (isOpen) this.#mark.reset(offset)
         }
       })
       isOpen = true
       this.#checkReach()
-      // What recovery accepts it has synced. A new mark is fsynced, so that a blank one always means corruption.
+      // Recovery has fsynced the entries it accepted. A new mark is fsynced, so a blank one always means corruption.
       if (this.#mark.isBlank) this.#mark.reset(this.#log.logEndOffset)
       else this.#mark.write(this.#log.logEndOffset)
     } catch (error) {
@@ -94,14 +94,14 @@ export class EntryLog {
     this.#log.onDurable(() => this.#durable())
   }
 
-  /** The last entry that was durable, as far as it is known without the log itself. */
+  /** The index of the last durable entry according to the durable mark. Does not open the log. */
   static reachOf(disk: Disk, directory: string): number {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
     return mark.offset - 1
   }
 
-  /** Nothing shows whether the log has lost entries. */
+  /** Whether the durable mark is missing or corrupt, so that lost entries cannot be detected. */
   static lacksMark(disk: Disk, directory: string): boolean {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
@@ -113,14 +113,14 @@ export class EntryLog {
     return disk.exists(directory) || disk.exists(markPath(directory))
   }
 
-  /** The log is not there any more, and nothing is expected of the next one. */
+  /** Resets the durable mark after the log was quarantined, so that an empty log can be opened in its place. */
   static forget(disk: Disk, directory: string): void {
     const mark = new DurableMark(disk, markPath(directory))
     mark.reset(0)
     mark.close()
   }
 
-  /** With all that is remembered of it. */
+  /** Deletes the log and its durable mark. */
   static remove(disk: Disk, directory: string): void {
     disk.removeDirectory(directory)
     if (disk.exists(markPath(directory))) disk.unlink(markPath(directory))
@@ -142,7 +142,7 @@ export class EntryLog {
     return this.#log.indexFiles
   }
 
-  /** How long the sync under way has taken so far; 0 when none is. */
+  /** How long the fsync in flight has taken so far; 0 when none is. */
   syncRunningMs(nowMonotonicMs: number): number {
     return this.#log.syncRunningMs(nowMonotonicMs)
   }
@@ -169,14 +169,14 @@ export class EntryLog {
     return entries
   }
 
-  /** The next entry will be the one after `position`. Durable when it returns. */
+  /** Discards all entries, so that the next one has `index + 1`. Durable when it returns. */
   restartAfter({ index }: Position): void {
     this.#log.restartAt(index + 1)
     this.#options.copy.cutFrom(0)
     this.#clampWaiting()
   }
 
-  /** Room for one more entry, besides those that have theirs and are not written yet. False: there is none. */
+  /** Preallocates space for one entry, in addition to earlier reservations. Returns false if the disk is full. */
   reserve(commandBytes: number): boolean {
     const bytes = commandBytes + BATCH_OVERHEAD_BYTES
     if (!this.#log.reserve(this.#promisedBytes + bytes)) return false
@@ -184,7 +184,7 @@ export class EntryLog {
     return true
   }
 
-  /** What is behind the first of them is cut; `durable` is called when all that was written so far is. */
+  /** Truncates any conflicting suffix and appends `entries`. Calls `durable` once the write is fsynced. */
   append(entries: readonly Entry[], durable: () => void): void {
     const first = entries[0]
     if (first !== undefined && first.index < this.#log.logEndOffset) {
@@ -193,16 +193,16 @@ export class EntryLog {
       this.#clampWaiting()
     }
     this.add(entries)
-    // Nobody waits for what was added: it becomes durable with the next entries.
+    // Entries written by `add` need no fsync of their own: they become durable with the next entries.
     const isNothingNew = entries.length === 0 && this.#waiting.length === 0
     const endOffset = isNothingNew ? this.#log.durableEndOffset : this.#log.logEndOffset
     this.#waiting.push({ endOffset, durable })
-    // Never called back before this has returned.
+    // The callback must be asynchronous.
     if (this.#log.durableEndOffset >= endOffset) microtask(() => this.#durable())
     else this.#log.requestSync()
   }
 
-  /** Durable with the next `append` that has entries. */
+  /** Writes entries without an fsync. They become durable with the next non-empty `append`. */
   add(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(entry.index === this.#log.logEndOffset, 'the stored log has no holes')
@@ -241,7 +241,7 @@ export class EntryLog {
   #durable(): void {
     if (this.#isClosed) return
     const { durableEndOffset } = this.#log
-    // Before anybody is told: what was confirmed must not look like a torn tail after a crash.
+    // Write the mark before acknowledging: an acknowledged entry must not look like a torn tail after a crash.
     this.#mark.write(durableEndOffset)
     // A single voter has the log's copy as a second record of its end.
     if (!this.#options.copy.isActive) this.#mark.syncSoon(this.#options.clock, this.#options.onFatal)
@@ -262,7 +262,7 @@ export class EntryLog {
     this.#mark.reset(this.#expectedEndOffset)
   }
 
-  /** A log that ends before what was durable has lost something, however whole it looks. */
+  /** Throws LogCorrupt if the log ends before the durable mark, even if all its batches are valid. */
   #checkReach(): void {
     if (this.#log.logEndOffset >= this.#expectedEndOffset) return
     const problem = `it ends at ${this.#log.logEndOffset}, but was durable up to ${this.#expectedEndOffset}`
@@ -276,8 +276,8 @@ export class EntryLog {
 }
 
 /**
- * Zeros that were reserved are no torn end: only what was set aside is. And a log begins behind its first snapshot, not
- * at 0: whether it reaches back to the snapshot, its storage checks.
+ * Filters two false alarms from a probe. Preallocated zeros are not a torn tail, so only saved tail bytes are reported.
+ * A gap from offset 0 is normal, because the log starts after a snapshot; `LogRecovery` checks that the two connect.
  */
 function withoutFalseAlarms(probe: LogProbe, onTail: (tail: KeptTail) => void): LogProbe {
   let setAsideBytes = 0
@@ -295,7 +295,7 @@ function withoutFalseAlarms(probe: LogProbe, onTail: (tail: KeptTail) => void): 
   }
 }
 
-/** Beside the log, so that it outlives a log that is set aside. */
+/** The mark is outside the log's directory, so that it stays when the log is quarantined. */
 function markPath(directory: string): string {
   return `${directory}.durable`
 }

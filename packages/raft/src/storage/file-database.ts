@@ -18,7 +18,7 @@ export class FileDatabase implements SnapshotDatabase {
   async open(): Promise<void> {
     if (!this.#disk.exists(this.#directory)) return
     for (const { name } of this.#disk.list(this.#directory)) {
-      // A write that a crash has interrupted.
+      // A temporary file is left over from a write that a crash interrupted.
       if (name.endsWith(TEMPORARY)) this.#disk.unlink(`${this.#directory}/${name}`)
     }
   }
@@ -62,7 +62,7 @@ export class FileDatabase implements SnapshotDatabase {
       file.write([bytes], 0)
       await synced(file)
     } catch (error) {
-      // Of no use, and in the way on a full disk.
+      // Delete the partial file, which would waste space on a full disk.
       this.#disk.unlink(temporary)
       throw error
     } finally {

@@ -9,9 +9,9 @@ export interface CopiedRange {
 }
 
 /**
- * One file with the same batches as the log, from some entry behind the latest snapshot on. It is never synced: a kill
- * leaves it whole, a power cut may take its last seconds, and then the log has them. It has no entry that the log never
- * had. Where there is no room for it, there is none until the next start.
+ * One file with the same batches as the log, at least those after the latest snapshot. It is never fsynced: a killed
+ * process leaves it intact, and the log still has what a power loss drops from it. It never has an entry that the log
+ * did not have. If the disk is full, the copy is deleted until the next startup.
  */
 export class LogCopy {
   readonly #disk: Disk
@@ -26,12 +26,12 @@ export class LogCopy {
     this.#batches = new EntryBatches(clock)
   }
 
-  /** Whether it is being written, which is so only for a single voter. */
+  /** Whether the copy is being written. Only a single voter writes one. */
   get isActive(): boolean {
     return this.#file !== null
   }
 
-  /** What `read` would return, without its cost. Null: nothing. Throws DiskError. */
+  /** The first and last positions in the copy, or null if it is empty. Cheaper than `read`. Throws DiskError. */
   range(): CopiedRange | null {
     let first: Position | null = null
     let last: Position | null = null
@@ -42,14 +42,14 @@ export class LogCopy {
     return first === null || last === null ? null : { first, last }
   }
 
-  /** Entries from `fromIndex` on that follow each other, up to the first that cannot be read. Throws DiskError. */
+  /** Returns the consecutive entries from `fromIndex` up to the first unreadable one. Throws DiskError. */
   read(fromIndex = 0): Entry[] {
     const bytes = this.#bytes()
     const wanted = [...this.#whole(bytes)].filter(({ index }) => index >= fromIndex)
     return wanted.map(batch => this.#batches.entryOf(bytes, batch))
   }
 
-  /** From here on it has what the log has; `entries` are all that it needs. */
+  /** Starts mirroring the log. Rewrites the copy unless it covers `entries` and ends with the last of them. */
   follow(entries: readonly Entry[]): void {
     const range = this.range()
     const [first, last] = [entries[0], entries.at(-1)]
@@ -62,12 +62,12 @@ export class LogCopy {
     if (!isWhole) return this.begin(entries)
     this.#attempt(() => {
       this.#file = this.#disk.open(this.#path)
-      // What cannot be read is in the way.
+      // Truncate an unreadable tail, which would hide later appends.
       if (this.#file.sizeBytes() > this.#sizeBytes) this.#file.truncate(this.#sizeBytes)
     })
   }
 
-  /** Begins anew with these. A crash leaves what it had before, or them, or less. */
+  /** Replaces the copy with `entries`. A crash leaves the old entries, the new ones, or a part of them. */
   begin(entries: readonly Entry[]): void {
     this.close()
     this.#attempt(() => {
@@ -85,7 +85,7 @@ export class LogCopy {
     })
   }
 
-  /** Nothing when it has not begun. */
+  /** Does nothing while the copy is inactive. */
   append(batch: Uint8Array): void {
     if (this.#file === null) return
     this.#attempt(() => {
@@ -94,25 +94,25 @@ export class LogCopy {
     })
   }
 
-  /** As the log: removes `index` and all behind it. */
+  /** Removes the entry at `index` and all later entries. */
   cutFrom(index: number): void {
     if (this.#file !== null) this.begin(this.read().filter(entry => entry.index < index))
   }
 
-  /** A snapshot has everything up to `index`. */
+  /** Removes the entries up to `index`, which a snapshot covers. */
   dropPrefix(index: number): void {
     if (this.#file !== null) this.begin(this.read(index + 1))
   }
 
   /**
-   * There are other voters now. The removal is fsynced: a copy that returned after a power loss would make a node
-   * without a vote pass for a single voter.
+   * Deletes the copy once the cluster has other voters. The removal is fsynced: a copy that returned after a power loss
+   * would make a node without a vote pass for a single voter.
    */
   remove(): void {
     if (this.#unlink()) this.#disk.syncDirectory(parentOf(this.#path))
   }
 
-  /** False: there was no file. */
+  /** Returns false if there was no file to delete. */
   #unlink(): boolean {
     this.close()
     const paths = [this.#temporary, this.#path].filter(path => this.#disk.exists(path))
@@ -145,7 +145,7 @@ export class LogCopy {
     return `${this.#path}.tmp`
   }
 
-  /** Whatever fails, the log is what counts. Room is left to it. */
+  /** Runs `change`, and deletes the copy on a disk error. The log is authoritative, and needs the space more. */
   #attempt(change: () => void): void {
     try {
       change()

@@ -31,14 +31,17 @@ export function storedIdentity(disk: LostVoteOptions['disk'], directory: string)
   return found === null || found instanceof VoteUnreadable ? null : { cluster: found.cluster, id: found.id }
 }
 
-/** For snapshots in files. Costs one small read unless the vote or the log is missing. Throws DiskError. */
+/**
+ * Checks whether the node has lost its vote. Requires snapshots stored as files. Costs one small read unless the vote
+ * or the log is missing. Throws DiskError.
+ */
 export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> {
   const { disk, directory, identity } = options
   const found = new VoteFile(disk, `${directory}/vote`).tryRead()
   const hasLog = EntryLog.hasTraces(disk, `${directory}/log`)
   if (found !== null && !(found instanceof VoteUnreadable)) {
     if (found.isAlone || found.cluster !== identity.cluster) return 'kept'
-    // Without the log and its durable mark, nothing says which entries the node has acknowledged.
+    // Without the log and its durable mark, there is no record of which entries the node has acknowledged.
     return hasLog && found.id === identity.id ? 'kept' : 'lost'
   }
   // Only a single voter has a copy of its log.
@@ -57,7 +60,7 @@ export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> 
 /**
  * A node that forgot its vote could vote twice in a term, or acknowledge a deposed leader's entries. Under an id that
  * was never used it has promised nothing, and the leader adds it like any new member. Its log and snapshots stay: they
- * are valid whoever holds them. Durable when it returns. Throws DiskError.
+ * are valid under any id. Durable when it returns. Throws DiskError.
  */
 export function becomeNewMember({
   disk,

@@ -29,9 +29,9 @@ export interface OpeningOptions {
 export interface Known {
   readonly voteFile: VoteFile
   readonly vote: StoredVote
-  /** The latest that can be read; null: none. */
+  /** The latest readable snapshot, or null if there is none. */
   readonly snapshot: SnapshotInfo | null
-  /** There is a later one that cannot be read. */
+  /** Whether a later snapshot exists but is unreadable. */
   readonly isSnapshotDamaged: boolean
   /** This node has run before. */
   readonly isBegun: boolean
@@ -40,7 +40,7 @@ export interface Known {
 
 export interface OpenedLog {
   readonly log: EntryLog
-  /** Behind `snapshot`. */
+  /** The entries after `snapshot`. */
   readonly entries: readonly Entry[]
   readonly snapshot: SnapshotInfo
   readonly recoverTo: Position | null
@@ -57,7 +57,7 @@ export class Opening {
     this.#directory = `${options.directory}/log`
   }
 
-  /** Throws LogCorrupt when the only voter has lost something; DiskError. */
+  /** Throws LogCorrupt if the only voter has lost entries. Throws DiskError. */
   open(): OpenedLog {
     const { vote, isSnapshotDamaged } = this.#known
     // A log that has lost its tail may even show this node as the only voter.
@@ -90,20 +90,21 @@ export class Opening {
     }
   }
 
-  /** No snapshot: the log has to have everything. */
+  /** Without a snapshot, the log must be complete from its first entry. */
   #openWithout(log: EntryLog): OpenedLog {
     const { vote, isBegun } = this.#known
     const entries = log.readFrom(log.firstIndex)
     const snapshot = beforeFounding(entries)
     if (entries.length === 0 && vote.isAlone && isBegun) throw this.#corrupt('there is neither a log nor a snapshot')
-    // A single voter's empty log may begin anywhere: its founding was interrupted.
+    // A single voter's empty log may begin anywhere: its bootstrap was interrupted.
     if ((entries.length > 0 || !vote.isAlone) && log.firstIndex > snapshot.index + 1) throw this.#gap(log.firstIndex)
     return { log, entries, snapshot, recoverTo: vote.recoverTo }
   }
 
   /**
-   * What a power cut has torn off the log, its copy may still have. If the disk has lost what was synced, that is
-   * needed; if not, it is a proposal without an answer, and nothing else ever was in its place.
+   * Appends the entries that a power loss tore off the log but that its copy still has. If the disk lost fsynced data,
+   * they are needed. Otherwise they are unacknowledged proposals, which are safe to keep: no other entries had their
+   * indexes.
    */
   #withCopied(opened: OpenedLog): OpenedLog {
     const { log, entries, snapshot } = opened
@@ -118,7 +119,7 @@ export class Opening {
     const last = entries.at(-1) ?? snapshot
     if (more[0]?.index !== log.lastIndex + 1 || more[0].term < last.term) return opened
     log.add(more)
-    // Durable with that.
+    // Closing the log fsyncs the added entries.
     log.close()
     return { ...opened, log: this.#openLog(this.#directory), entries: [...entries, ...more] }
   }
@@ -132,21 +133,21 @@ export class Opening {
     return new EntryLog({ ...this.#options, directory, copy, beginsAt: this.#snapshot.index + 1 })
   }
 
-  /** Behind the snapshot. What it stands for is not read: damage there harms nobody. */
+  /** Reads the entries after the snapshot. Earlier entries are skipped, so corruption in them is harmless. */
   #entriesBehind(snapshot: SnapshotInfo, log: EntryLog): readonly Entry[] {
     const { vote } = this.#known
-    // Nobody else has ever written to the log of a single voter.
+    // No other leader has written to a single voter's log, so it cannot conflict with the snapshot.
     if (vote.isAlone && log.lastIndex >= snapshot.index) return log.readFrom(snapshot.index + 1)
     const entries = log.readFrom(snapshot.index)
     const same = entries.find(({ index }) => index === snapshot.index)
     const continues = same === undefined ? log.firstIndex === snapshot.index + 1 : same.term === snapshot.term
     if (continues) return entries.filter(({ index }) => index > snapshot.index)
-    // It is from before the snapshot was installed.
+    // The log predates the installed snapshot, so discard it.
     log.restartAfter(snapshot)
     return []
   }
 
-  /** The log of a single voter is damaged: its copy has what it has lost, or nobody. */
+  /** Rebuilds a single voter's corrupt log with the help of its copy. Rethrows `error` if entries are still missing. */
   #restore(error: LogCorrupt): OpenedLog {
     const { disk, clock, onDamage } = this.#options
     const directory = this.#directory
@@ -156,7 +157,7 @@ export class Opening {
     const entries = salvage({ disk, clock, directory, copied: copy.read(), fromIndex, reach })
     const isWhole = entries !== null && (known !== null || entries[0]?.term === FOUNDING_TERM)
     if (!isWhole) throw error
-    // The damaged log stays where it is until there is another one.
+    // The corrupt log stays in place until its replacement is complete.
     const restored = `${directory}.restored`
     EntryLog.remove(disk, restored)
     const snapshot = known ?? beforeFounding(entries)
@@ -192,12 +193,12 @@ export class Opening {
   #suspendVoting(): Position {
     const { disk } = this.#options
     const { vote, voteFile } = this.#known
-    // After a power cut the mark may be behind, and it may be damaged itself.
+    // Scan the segments too, because the mark may be corrupt, or out of date after a power loss.
     const lastBatch = disk.exists(this.#directory) ? findLastBatch(disk, this.#directory) : null
     const lastStored = (lastBatch?.endOffset ?? 0) - 1
     const reach = Math.max(EntryLog.reachOf(disk, this.#directory), lastStored)
     const recoverTo = { index: Math.max(reach, vote.recoverTo?.index ?? 0, this.#snapshot.index), term: vote.term }
-    // Before anything moves: a crash in between must not leave a voter that has forgotten.
+    // Persist this before any file is moved: after a crash, a node that has lost entries must not vote.
     voteFile.write({ ...vote, recoverTo })
     return recoverTo
   }
@@ -226,7 +227,7 @@ export class Opening {
   }
 }
 
-/** What a log without a snapshot follows: nothing, wherever its founding was. */
+/** The empty snapshot that precedes a log without a snapshot. Its index is just before the first bootstrap entry. */
 function beforeFounding([first]: readonly Entry[]): SnapshotInfo {
   return first?.term === FOUNDING_TERM ? { ...EMPTY, index: first.index - 1 } : EMPTY
 }

@@ -10,13 +10,13 @@ export interface SalvageOptions {
   /** The log's directory. */
   readonly directory: string
   readonly copied: readonly Entry[]
-  /** The first that is wanted; null: all, from the founding of the cluster on. */
+  /** The first index to recover, or null for all entries since the cluster's bootstrap. */
   readonly fromIndex: number | null
-  /** The last that was durable, as far as it is known. */
+  /** The last index known to have been durable. */
   readonly reach: number
 }
 
-/** Null: one is missing in both, or one that was durable is in neither. Changes nothing. Throws DiskError. */
+/** Merges the entries of log and copy. Returns null if an entry is missing from both. Read-only. Throws DiskError. */
 export function salvage(options: SalvageOptions): Entry[] | null {
   const { copied, fromIndex, reach } = options
   const found = new Map(copied.map(entry => [entry.index, entry]))
@@ -32,7 +32,7 @@ export function salvage(options: SalvageOptions): Entry[] | null {
   return entries
 }
 
-/** What the segments still have, those that a start has set aside among them. */
+/** Yields the valid entries in all segments, including quarantined ones. */
 function* readable({ disk, clock, directory }: SalvageOptions): Generator<Entry, void> {
   const batches = new EntryBatches(clock)
   if (!disk.exists(directory)) return
@@ -40,7 +40,7 @@ function* readable({ disk, clock, directory }: SalvageOptions): Generator<Entry,
     const file = parseLogFileName(name.replace(/\.corrupt$/, ''))
     if (file?.kind !== 'log') continue
     const bytes = readWhole(disk, `${directory}/${name}`)
-    // No checksum covers an index: one that does not follow the entry before it is wrong.
+    // No checksum covers an entry's index, so it must be checked against the previous entry's.
     let expected: number | null = file.baseOffset
     for (let at = 0; at < bytes.length; ) {
       const batch = batches.lookAt(bytes, at)

@@ -3,7 +3,7 @@ import { crc32c } from '@streambus/base'
 import type { Position, SnapshotInfo } from '../core/entry.ts'
 import type { FoundPiece } from '../node/interfaces.ts'
 
-/** What is used of `level`; any `abstract-level` database has it. Only this module may use the database. */
+/** The subset of the `abstract-level` API that the store uses. No other module may use the same database. */
 export interface SnapshotDatabase {
   open(): Promise<void>
   close(): Promise<void>
@@ -28,12 +28,12 @@ const CRC_BYTES = 4
 const KEPT = 2
 
 /**
- * Each write is synced: LevelDB may lose an older file of its own log and keep a newer one. So a manifest that is there
- * means that its pieces are, and they are still checked whenever they are read.
+ * Every write is fsynced, because LevelDB may lose an older file of its own log and keep a newer one. A manifest
+ * therefore implies that its pieces exist. Their checksums are still verified at every read.
  */
 export class SnapshotStore {
   readonly #database: SnapshotDatabase
-  /** Pieces of a snapshot that is on its way here, from the first one on. */
+  /** The snapshot being received, and the number of its consecutive pieces so far. */
   #received: { readonly snapshot: Position; count: number } | null = null
   /** Manifests of snapshots that could not be read at the start. */
   readonly #damaged = new Set<string>()
@@ -42,7 +42,9 @@ export class SnapshotStore {
     this.#database = database
   }
 
-  /** The latest snapshot that can be read. `isDamaged`: there is a later one that cannot; it stays where it is. */
+  /**
+   * Returns the latest readable snapshot. `isCorrupt` is true if a later one is unreadable; that one is not deleted.
+   */
   async open(): Promise<{ readonly latest: FoundSnapshot | null; readonly isDamaged: boolean }> {
     await this.#database.open()
     await this.#findReceived()
@@ -59,8 +61,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Its size when it is durable and has been read back, else null; the one before it stays, older ones go. When a write
-   * fails, nothing of it stays.
+   * Stores a snapshot durably and returns its size, or null if it cannot be read back. Keeps the previous snapshot and
+   * deletes older ones. If a write fails, the partial snapshot is deleted.
    */
   async save(info: SnapshotInfo, pieces: Iterable<Uint8Array>): Promise<number | null> {
     const keys: string[] = []
@@ -107,13 +109,13 @@ export class SnapshotStore {
     return this.#put(pieceKey(snapshot, piece), bytes)
   }
 
-  /** Null: what has arrived is not whole; it is forgotten. */
+  /** Completes a received snapshot and returns its pieces, or null if any is missing or corrupt. */
   async complete(info: SnapshotInfo, pieceCount: number): Promise<readonly Buffer[] | null> {
     this.#received = null
     return this.#finish(info, pieceCount)
   }
 
-  /** Reads back before the manifest is written: until then the snapshot does not exist. */
+  /** Verifies the pieces and then writes the manifest, which commits the snapshot. */
   async #finish(info: SnapshotInfo, pieceCount: number): Promise<readonly Buffer[] | null> {
     const pieces = await this.#pieces(info, pieceCount)
     if (pieces === null) return null
@@ -152,7 +154,7 @@ export class SnapshotStore {
     if (oldest === undefined || oldest === manifests[0]) return
     const old = manifests.filter(key => key < oldest)
     const pieces = await this.#database.keys({ gt: 'piece/', lt: oldest.replace('manifest/', 'piece/') }).all()
-    // Manifests first: one without its pieces would look like damage.
+    // Delete the manifests first, because a manifest without its pieces would look like corruption.
     await this.#drop(old)
     await this.#drop(pieces)
   }
@@ -164,7 +166,7 @@ export class SnapshotStore {
     )
   }
 
-  /** What an interrupted transfer has left: pieces behind the latest manifest. */
+  /** Finds the pieces of an interrupted transfer, which are newer than the latest manifest. */
   async #findReceived(): Promise<void> {
     const latest = (await this.#keys('manifest/')).at(-1)
     const from = latest === undefined ? 'piece/' : `${latest.replace('manifest/', 'piece/')}~`
@@ -188,7 +190,7 @@ export class SnapshotStore {
     return this.#database.batch([{ type: 'put', key, value, valueEncoding: 'buffer' }], { sync: true })
   }
 
-  /** Null: not there, or not what was written. */
+  /** Returns null if the value is missing or fails its checksum. */
   async #get(key: string): Promise<Buffer | null> {
     const value = await this.#database.get(key, { valueEncoding: 'buffer' })
     if (value === undefined || value.length < CRC_BYTES) return null

@@ -11,11 +11,11 @@ export interface Identity {
 export interface StoredVote extends Identity, VoteState {
   /** See `StoredState` of the core. */
   readonly recoverTo: Position | null
-  /** It is the only voter: what it loses, nobody else has. Here, because the log may be what is lost. */
+  /** Whether this node is the only voter, so that no peer can repair it. Stored here because the log may be lost. */
   readonly isAlone: boolean
 }
 
-/** The file is there and cannot be believed. */
+/** The vote file is corrupt, or is missing on a node that needs it. */
 export class VoteUnreadable extends Error {
   override readonly name = 'VoteUnreadable'
 
@@ -40,7 +40,7 @@ export class VoteFile {
     return this.#disk.exists(this.#path)
   }
 
-  /** Null: this node has never run. Throws VoteUnreadable, DiskError. */
+  /** Returns null if the file does not exist. Throws VoteUnreadable, DiskError. */
   read(): StoredVote | null {
     if (!this.exists) return null
     const text = readWhole(this.#disk, this.#path).toString()
@@ -49,7 +49,7 @@ export class VoteFile {
     return JSON.parse(json) as StoredVote
   }
 
-  /** As `read`, but returns VoteUnreadable. */
+  /** Like `read`, but returns VoteUnreadable instead of throwing it. */
   tryRead(): StoredVote | VoteUnreadable | null {
     try {
       return this.read()

@@ -13,7 +13,7 @@ export function frame(body: Uint8Array): Buffer {
   return bytes
 }
 
-/** Collects what arrives; nothing is set aside for a length that was only announced. */
+/** Reassembles frames from received chunks. It allocates no memory based on a frame's declared length. */
 export class FrameReader {
   /** Maximum body size; the peer may not be identified yet. */
   bytesMax: number
@@ -29,7 +29,7 @@ export class FrameReader {
     this.#bytes += chunk.length
   }
 
-  /** The next whole body, or null. A view of what has arrived. Throws FrameTooLarge. */
+  /** Returns the next complete body as a view of the received bytes, or null. Throws FrameTooLarge. */
   next(): Buffer | null {
     if (this.#bytes < LENGTH_BYTES) return null
     const first = this.#chunks[0] as Buffer

@@ -1,26 +1,26 @@
 // The connection handshake: two nodes exchange their identities and check that they are in the same cluster.
 import type { NodeId } from '../core/entry.ts'
 
-/** Raised when older versions would misunderstand what follows. */
+/** The transport's protocol version. Increment it for a change that older versions would misread. */
 export const WIRE_VERSION = 1
-/** More is not read from somebody unknown. */
+/** The maximum frame size before the peer is identified. */
 export const HELLO_BYTES_MAX = 4_096
 
 export interface Hello {
   readonly protocol: 'streambus-raft'
   readonly version: number
-  /** '' to find out which one is at an address; only with `to` null. */
+  /** The sender's cluster id. It may be '' if `to` is null, to discover the cluster at an address. */
   readonly cluster: string
   readonly from: NodeId
-  /** Where it is reached: whoever does not know it as a member answers there. */
+  /** The sender's advertised address. A receiver that does not know the sender as a member responds there. */
   readonly address: string
-  /** Null: whoever is at that address. */
+  /** The expected receiver, or null to accept any node at the address. */
   readonly to: NodeId | null
-  /** What follows the welcome is between the programs, not between the nodes. */
+  /** If true, the connection is passed to the host application after the handshake, and carries no Raft messages. */
   readonly isForProgram?: boolean
-  /** For the program there, whose greeting answers it. */
+  /** A request for the receiver's host application, which responds in `greeting`. */
   readonly question?: string
-  /** See Welcome. Older versions do not say it. */
+  /** Identifies the sender's process, as in the response. Older versions omit it. */
   readonly incarnation?: string
 }
 
@@ -29,14 +29,15 @@ export interface Welcome {
   readonly cluster: string
   /** Identifies the process: a different value means that the previous process has exited. */
   readonly incarnation: string
-  /** It has never belonged to a cluster. */
+  /** Whether the responding node has never belonged to a cluster. */
   readonly isNew: boolean
   /**
-   * Null: messages may follow. `another process`: the caller is a copy of a node that is connected here. `another
-   * quorum`: the operator has declared the caller lost, and the cluster has continued without it.
+   * Why the handshake was rejected, or null if it was accepted. `another process`: the caller is a copy of a node that
+   * is connected here. `another quorum`: the operator has declared the caller lost, and the cluster has continued
+   * without it.
    */
   readonly refusal: 'another cluster' | 'another node' | 'another version' | 'another process' | 'another quorum' | null
-  /** What the program there says to newcomers, or answers to their question. */
+  /** The host application's information for joining nodes, or its response to `question`. */
   readonly greeting: string
 }
 
@@ -47,7 +48,7 @@ export function refusalOf(hello: Hello, own: { readonly cluster: string; readonl
   return hello.to === null || hello.to === own.id ? null : 'another node'
 }
 
-/** Null: it is none. */
+/** Returns null if the bytes are not a valid handshake request. */
 export function readHello(bytes: Buffer): Hello | null {
   const value = parse(bytes)
   const isHello =

@@ -7,7 +7,7 @@ import { FrameReader, frame } from './frames.ts'
 import { HELLO_BYTES_MAX, type Hello, readWelcome, type Welcome } from './handshake.ts'
 import type { Socket } from './sockets.ts'
 
-/** Without a word from the other end for so long the connection is given up: TCP alone may take many minutes. */
+/** A connection is closed after this long without data from the peer. TCP's own timeout may take many minutes. */
 export const SILENCE_MS_MAX = 3_000
 const LOOK_MS = 20
 const REDIAL_MS = { first: 20, most: 1_000 }
@@ -18,17 +18,17 @@ export interface LinkOptions {
   readonly hello: Hello & { readonly to: NodeId }
   readonly queuedBytesMax: number
   dial(address: string): Socket
-  /** Messages arrive from now on; earlier ones may be lost. */
+  /** Called when the handshake succeeds. Messages sent earlier may have been lost. */
   connected(): void
-  /** A sign of life has come. */
+  /** Called for each keepalive from the peer. */
   alive(): void
-  /** The connection has ended; the process there may have, too. */
+  /** Called when the connection closes. The peer's process may still be running. */
   lost(): void
-  /** The process that was there has ended. */
+  /** Called when the peer's process is known to have exited. */
   gone(): void
-  /** The other end is connected to another process that is this node as well. */
+  /** Called when the peer rejects this node because it is connected to another process with the same node id. */
   refusedAsCopy(): void
-  /** The other end has continued without this node, which the operator has declared lost. */
+  /** Called when the peer rejects this node because the operator has declared it lost. */
   refusedAsLost(): void
 }
 
@@ -60,16 +60,16 @@ export class Link {
     return this.#isFirstAttempt
   }
 
-  /** There is a connection, and to another process than this one of the same node. */
+  /** Whether the link is connected to a different incarnation (process) of the peer. */
   isOtherThan(incarnation: string): boolean {
     return this.#isOpen && this.#incarnation !== incarnation
   }
 
-  /** False: there is no connection, or too much waits for it; the message is lost. */
+  /** Returns false and drops the message if the link is disconnected or its send buffer is full. */
   send(bytes: Buffer): boolean {
     const socket = this.#socket
     if (socket === null || !this.#isOpen || socket.writableLength > this.#options.queuedBytesMax) return false
-    // One write for all messages of a turn.
+    // Batch the messages of one event loop turn into one write.
     if (socket.writableCorked === 0) {
       socket.cork()
       microtask(() => socket.uncork())
@@ -78,7 +78,7 @@ export class Link {
     return true
   }
 
-  /** The other end has just been heard of: there is no need to wait any longer. */
+  /** Reconnects without waiting for the backoff, because the peer is known to be up. */
   wake(): void {
     if (this.#socket !== null || this.#isClosed) return
     this.#redial?.cancel()
@@ -111,17 +111,19 @@ export class Link {
     socket.on('close', () => this.#ended(code))
   }
 
-  /** The socket's own timeout would begin anew with everything that is sent, also when nothing of it arrives. */
+  /**
+   * Enforces the idle timeout. `socket.setTimeout` cannot, because every write resets it, even one that never arrives.
+   */
   #giveUpWhenSilent(socket: Socket, hasLooked = false): void {
     const { clock } = this.#options
     const leftMs = this.#heardMs + SILENCE_MS_MAX - clock.monotonicMs()
     if (leftMs > 0) this.#silence = clock.after(leftMs, () => this.#giveUpWhenSilent(socket))
     else if (hasLooked) socket.destroy()
-    // After a time without a processor this comes before what has arrived meanwhile is read.
+    // After a process pause, this timer fires before pending data is read, so check once more.
     else this.#silence = clock.after(LOOK_MS, () => this.#giveUpWhenSilent(socket, true))
   }
 
-  /** After the welcome only empty frames come: the other end is alive. */
+  /** After the handshake response, the peer sends only keepalives, which are empty frames. */
   #received(socket: Socket, reader: FrameReader, chunk: Buffer): void {
     this.#heardMs = this.#options.clock.monotonicMs()
     try {
@@ -143,7 +145,7 @@ export class Link {
   #welcomed(socket: Socket, { id, incarnation, refusal }: Welcome): void {
     this.#isFirstAttempt = false
     const isOther = this.#incarnation !== null && this.#incarnation !== incarnation
-    // Another process has its place, perhaps with another disk: in both cases the one that was there has ended.
+    // A different process now has the address, so the previous one has exited.
     if (isOther) this.#reportGone()
     if (refusal === 'another process') this.#options.refusedAsCopy()
     if (refusal === 'another quorum') this.#options.refusedAsLost()
@@ -166,14 +168,14 @@ export class Link {
     this.#socket = null
     this.#silence?.cancel()
     if (this.#isClosed) return
-    // Nobody listens any more: with its connections closed as well, the process has ended.
+    // A closed connection followed by a refused one means that the peer's process has exited.
     if (code === 'ECONNREFUSED') this.#reportGone()
     const delayMs = wasOpen ? 0 : this.#redialMs
     this.#redialMs = Math.min(this.#redialMs * 2, REDIAL_MS.most)
     this.#redial = this.#options.clock.after(delayMs, () => this.#dial())
   }
 
-  /** As soon as it is known: Node closes a socket only after it has handled all that came at the same time. */
+  /** Also called on `end` and `error`, because Node emits `close` only after the other I/O events of the same turn. */
   #reportLost(): void {
     if (this.#isLost || !this.#isOpen) return
     this.#isLost = true

@@ -4,22 +4,20 @@ import { HELLO_BYTES_MAX, type Hello, readWelcome, type Welcome, WIRE_VERSION } 
 import { SILENCE_MS_MAX } from './link.ts'
 import type { Socket, Sockets } from './sockets.ts'
 
-/** Rejects when nobody answers, or somebody who refuses. */
+/** Performs the handshake and closes the connection. Rejects if the peer is unreachable or rejects the handshake. */
 export async function meet(address: string, hello: Hello, sockets: Pick<Sockets, 'dial'>): Promise<Welcome> {
   const { socket, welcome } = await greet(address, hello, sockets)
   socket.destroy()
   return welcome
 }
 
-/**
- * For whoever does not belong to a cluster yet, and may not know which one it will be. The greeting answers `question`.
- */
+/** Performs an anonymous handshake, for a node without a cluster id. `greeting` has the response to `question`. */
 export function whoIsAt(address: string, sockets: Pick<Sockets, 'dial'>, question = ''): Promise<Welcome> {
   const nobody = { cluster: '', from: '', address: '', to: null, question }
   return meet(address, { protocol: 'streambus-raft', version: WIRE_VERSION, ...nobody }, sockets)
 }
 
-/** A connection after its welcome. Nobody listens to the socket: whoever takes it has to, at once. */
+/** Connects and performs the handshake. The caller must attach its listeners to the socket immediately. */
 export function greet(
   address: string,
   hello: Hello,

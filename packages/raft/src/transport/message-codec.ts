@@ -1,4 +1,4 @@
-// Messages as msgpack arrays, in the order of the fields below. What arrives is checked field by field.
+// Encodes messages as msgpack arrays, and validates every field when decoding.
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Entry, Member, Membership, Position, SnapshotInfo } from '../core/entry.ts'
@@ -7,7 +7,7 @@ import type { NodeMessage, ProgramMessage, TransferMessage } from '../node/inter
 
 type AnyBody = Body | TransferMessage['body'] | ProgramMessage['body']
 
-/** Their places are the numbers on the wire: only ever add at the end. */
+/** A kind's index in this list is its code on the wire, so new kinds must be appended. */
 const KINDS = [
   'pre-vote',
   'pre-vote-result',
@@ -138,7 +138,7 @@ function readBody(kind: AnyBody['kind'], fields: Fields): AnyBody {
   }
 }
 
-/** Indexes of entries follow from the one before them. */
+/** Entry indexes are not sent: they are consecutive after `previous`. */
 function readAppend(fields: Fields): AnyBody {
   const previous = fields.position()
   const commitIndex = fields.count()
@@ -154,7 +154,7 @@ function membershipFields({ voters, learners }: Membership): unknown[] {
   return [voters, learners].map(members => members.map(({ id, address }) => [id, address]))
 }
 
-/** A command is its bytes; a leader's first entry has none, a membership has two lists. */
+/** After the term, a command has its bytes, a no-op entry has nothing, and a membership has two lists. */
 function entryFields(entry: Entry): unknown[] {
   if (entry.kind === 'command') return [entry.term, entry.command]
   return entry.kind === 'leader' ? [entry.term] : [entry.term, ...membershipFields(entry.membership)]
@@ -184,7 +184,7 @@ function readMembers(fields: Fields): Member[] {
   })
 }
 
-/** Takes one value after the other and believes none. */
+/** Reads the fields of a message in order, and validates the type of each. */
 class Fields {
   readonly #values: readonly unknown[]
   #at = 0
@@ -212,7 +212,7 @@ class Fields {
     return this.#take('string') as string
   }
 
-  /** A copy. */
+  /** Returns a copy of the field's bytes. */
   bytes(): Buffer {
     const value = this.#values[this.#at++]
     if (!(value instanceof Uint8Array)) throw new BadMessage('a field is not a byte array')

@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls'
 export type Socket = net.Socket
 
 export interface Listening {
-  /** As it was given, with the port that was chosen when that was 0. */
+  /** The listen address, with the bound port in place of port 0. */
   readonly address: string
   close(): void
 }
@@ -14,16 +14,16 @@ export interface Listening {
 /** How connections are made; addresses are `host:port`. */
 export interface Sockets {
   dial(address: string): Socket
-  /** Without a host on every interface. */
+  /** An address without a host listens on all interfaces. */
   listen(address: string, accept: (socket: Socket) => void): Promise<Listening>
 }
 
-/** Both ends show a certificate that `ca` has signed: nobody else can be a member. */
+/** The mTLS credentials. Both peers must present a certificate signed by `ca`. */
 export interface TlsFiles {
   readonly key: string | Buffer
   readonly cert: string | Buffer
   readonly ca: string | Buffer
-  /** Whether it is that of a member. Default: it has the name by which a node is reached. */
+  /** Whether a certificate belongs to a cluster member. Default: the connecting side verifies the host name. */
   readonly isMember?: (certificate: X509Certificate) => boolean
 }
 
@@ -34,15 +34,16 @@ export function plainSockets(): Sockets {
   }
 }
 
-/** `address`: of the other end. `error`: of OpenSSL, with its code, or that the certificate is that of no member. */
+/** Receives the peer's address, and an OpenSSL error or the error that its certificate is not a member's. */
 export type OnRefused = (address: string, error: NodeJS.ErrnoException) => void
 
 /**
- * A function is asked before each connection, so that certificates can be replaced. `onRefused`: there is no
- * connection, because one end speaks no TLS, or has a certificate that the other does not trust.
+ * Creates mTLS sockets. If `given` is a function, it is called for each connection, so that certificates can be
+ * rotated. `onTlsError` is called when a connection fails because one side does not use TLS or has an untrusted
+ * certificate.
  */
 export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefused = () => {}): Sockets {
-  // Loaded where it is used: most programs do without.
+  // Loaded lazily, because most programs do not use TLS.
   const tls = process.getBuiltinModule('node:tls')
   const files = typeof given === 'function' ? given : (): TlsFiles => given
   const refuseStranger = (socket: TLSSocket, address: string): boolean => {
@@ -57,7 +58,7 @@ export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefu
   return {
     dial(address) {
       const own = files()
-      // Whoever says who is a member does not ask for names.
+      // `isMember` replaces host name verification.
       const byMember = own.isMember !== undefined && { checkServerIdentity: () => undefined }
       const socket = tls.connect({ ...own, ...byMember, ...remotePlaceOf(address) })
       socket.on('error', (error: NodeJS.ErrnoException) => {
@@ -70,7 +71,7 @@ export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefu
       const server = tls.createServer({ ...used, requestCert: true, rejectUnauthorized: true }, socket => {
         if (!refuseStranger(socket, socket.remoteAddress ?? '')) accept(socket)
       })
-      // With the end of a handshake its address is forgotten.
+      // A socket no longer has its remote address after a failed TLS handshake, so remember the latest one.
       let latest = ''
       server.prependListener('connection', (socket: Socket) => {
         latest = socket.remoteAddress ?? ''
@@ -96,7 +97,7 @@ function listen(server: net.Server, address: string): Promise<Listening> {
     server.listen({ port, ...(host !== '' && { host }) }, () => {
       const bound = server.address() as net.AddressInfo
       server.off('error', reject)
-      // Accepting may fail for want of descriptors; the next attempt may not.
+      // Ignore accept errors: running out of file descriptors is temporary.
       server.on('error', () => {})
       resolve({ address: `${host}:${bound.port}`, close: () => void server.close() })
     })
@@ -104,12 +105,12 @@ function listen(server: net.Server, address: string): Promise<Listening> {
 }
 
 interface Place {
-  /** '' where somebody only listens: every interface. */
+  /** In a listen address, '' means all interfaces. */
   readonly host: string
   readonly port: number
 }
 
-/** Whether it is an address at which somebody may be reached. */
+/** Whether the address is valid and has a host to connect to. */
 export function isRemote(address: string): boolean {
   return (parse(address)?.host ?? '') !== ''
 }
@@ -127,7 +128,7 @@ function placeOf(address: string): Place {
   return place
 }
 
-/** Null for anything but `host:port`; an IPv6 host is in brackets or not. */
+/** Parses `host:port`, or returns null. The brackets around an IPv6 host are optional. */
 function parse(address: string): Place | null {
   const at = address.lastIndexOf(':')
   const port = Number(address.slice(at + 1))

@@ -1,4 +1,4 @@
-// Messages between nodes over TCP: a server for what arrives, and a link to each member for what is sent.
+// The TCP transport: a server for inbound messages, and an outbound connection (link) to each member.
 import type { Clock, Timer } from '@streambus/base'
 import type { Member, NodeId } from '../core/entry.ts'
 import type { NodeMessage, ProgramMessage } from '../node/interfaces.ts'
@@ -12,7 +12,7 @@ import { isRemote, type Listening, type Socket, type Sockets } from './sockets.t
 export interface TransportLimits {
   /** Maximum size of one message; larger than the largest command. */
   readonly frameBytesMax: number
-  /** To one member; what is more is lost, and sent again by the leader. */
+  /** Maximum size of the send buffer per peer. Further messages are dropped, and the leader resends them. */
   readonly queuedBytesMax: number
   readonly connectionsMax: number
 }
@@ -27,27 +27,27 @@ export interface TcpTransportOptions {
   readonly cluster: string
   readonly id: NodeId
   readonly incarnation: string
-  /** Where others reach this node, if not where it listens; port 0 is the one where it does. */
+  /** The address that peers connect to, if it differs from the listen address. Port 0 stands for the bound port. */
   readonly advertised?: string | undefined
   readonly clock: Clock
   readonly sockets: Sockets
   readonly limits?: Partial<TransportLimits>
-  /** For who only asks who is here; see Hello and Welcome. */
+  /** Returns the application's response to the `question` of a handshake request. */
   greeting?(question: string): string
   /** Whether this node has never belonged to a cluster. */
   isNew(): boolean
   receive(message: NodeMessage): void
-  /** What the program on another node has told this one. */
+  /** Receives a message that a peer sent with `sendToApplication`. */
   told?(from: NodeId, bytes: Uint8Array): void
-  /** The program on another node has opened a connection to this one. Without it there are none. */
+  /** Receives a connection that a peer opened with `connectToApplication`. Default: the connection is closed. */
   visited?(from: NodeId, socket: Socket): void
   connected(id: NodeId): void
-  /** A sign of life, a few times a second, whether or not there is anything to say. */
+  /** Called for each keepalive, which a peer sends several times a second. */
   alive?(id: NodeId): void
-  /** The connection to a node has ended: `gone` follows if its process has, `connected` if not. */
+  /** Called when the connection to a peer closes. `gone` follows if its process has exited, otherwise `connected`. */
   lost?(id: NodeId): void
   gone(id: NodeId): void
-  /** A node is connected to another process with this id: one of the two runs on a copy of the other's data. */
+  /** Called when a peer is connected to another process with this node's id, which implies a copied data directory. */
   refusedAsCopy?(id: NodeId): void
   /** Whether the operator has declared a node lost. Its connections are rejected. */
   isLost?(id: NodeId): boolean
@@ -60,13 +60,13 @@ export interface TcpTransportOptions {
 /** A node that expects a member of its cluster at this address. */
 export interface Caller {
   readonly cluster: string
-  /** Where the caller is reached. */
+  /** The caller's advertised address. */
   readonly address: string
-  /** The member that it expects. */
+  /** The id of the member that the caller expects. */
   readonly to: NodeId
 }
 
-/** How often each node shows that it is there. */
+/** The interval between keepalives. */
 const ALIVE_MS = 250
 
 export class TcpTransport {
@@ -76,12 +76,12 @@ export class TcpTransport {
   readonly #links = new Map<NodeId, Link>()
   readonly #accepted = new Set<Socket>()
   #members: readonly Member[] = []
-  /** Who is connected here, and where he is reached: a new node has to answer a leader that it does not know. */
+  /** The peers of inbound connections. A joining node needs their addresses to respond to a leader it does not know. */
   readonly #guests = new Map<Socket, Member>()
   #address = ''
   #listening: Listening | null = null
   #alive: Timer | null = null
-  /** Messages that could not be sent. */
+  /** The number of messages that could not be sent. */
   lostCount = 0
 
   constructor(options: TcpTransportOptions) {
@@ -90,8 +90,8 @@ export class TcpTransport {
   }
 
   /**
-   * An empty host is every interface. Returns where others reach this node, with its port. Rejects when the address is
-   * taken.
+   * Listens on `address`, or on all interfaces if its host is empty. Returns the advertised address. Rejects if the
+   * address is in use.
    */
   async listen(address: string): Promise<string> {
     this.#listening = await this.#options.sockets.listen(address, socket => this.#accept(socket))
@@ -99,19 +99,19 @@ export class TcpTransport {
     const { advertised = this.#listening.address } = this.#options
     const bound = this.#listening.address.slice(this.#listening.address.lastIndexOf(':'))
     this.#address = advertised.replace(/:0$/, bound)
-    // Those that this node has connected to before do not know it.
+    // Reconnect, because earlier handshakes did not include the advertised address.
     for (const link of this.#links.values()) link.close()
     this.#links.clear()
     this.follow(this.#members)
     return this.#address
   }
 
-  /** Keeps a link to each of them that has an address, and to whoever is connected here. */
+  /** Keeps a link to each member that has an address, and to each peer with an inbound connection. */
   follow(members: readonly Member[]): void {
     this.#members = members
     for (const [socket, { id }] of this.#guests) if (this.#options.isLost?.(id) === true) socket.destroy()
-    // Who is connected here has said where he is reached now, which may be elsewhere than when he became a member.
-    // One that does not listen yet has no address, and whatever else a guest says must not end this process.
+    // The address in a peer's handshake overrides the one in the membership, which may be outdated. Invalid addresses
+    // are skipped: a peer that is not listening yet has none, and bad input must not crash this process.
     const reached = [...members, ...this.#guests.values()].filter(({ address }) => isRemote(address))
     const wanted = new Map(reached.map(({ id, address }) => [id, address]))
     wanted.delete(this.#options.id)
@@ -132,7 +132,7 @@ export class TcpTransport {
     this.#send(message)
   }
 
-  /** For the program on another node. False: it is lost; otherwise it arrives, unless the connection ends before. */
+  /** Sends bytes to a peer's host application. Returns false if they were dropped. A disconnect can still lose them. */
   tell(to: NodeId, bytes: Uint8Array): boolean {
     return this.#send({ from: this.#options.id, to, body: { kind: 'program', bytes } })
   }
@@ -143,12 +143,12 @@ export class TcpTransport {
     return isSent
   }
 
-  /** Where a node that is connected here says that it is reached; null: it is not connected, or does not say. */
+  /** The address that a peer advertised on its inbound connection, or null if there is none. */
   addressOf(id: NodeId): string | null {
     return [...this.#guests.values()].findLast(guest => guest.id === id && isRemote(guest.address))?.address ?? null
   }
 
-  /** A connection to the program on a member, which `visited` gets there. Rejects when there is none now. */
+  /** Opens a connection to a peer's host application, which receives it in `visited`. Does not retry. */
   async visit(to: NodeId): Promise<Socket> {
     const address = this.#links.get(to)?.address
     if (address === undefined) throw new Error(`node ${to} is unknown`)
@@ -157,12 +157,12 @@ export class TcpTransport {
     return socket
   }
 
-  /** Who is at an address. Rejects when nobody answers. */
+  /** Identifies the node at an address. Rejects if it is unreachable or rejects the handshake. */
   meet(address: string): Promise<Welcome> {
     return meet(address, this.#hello(null), this.#options.sockets)
   }
 
-  /** Nobody can connect any more; connections stay. */
+  /** Stops accepting connections, and keeps the existing ones. */
   stopListening(): void {
     this.#listening?.close()
     this.#listening = null
@@ -212,7 +212,7 @@ export class TcpTransport {
       if (this.#guests.delete(socket)) this.follow(this.#members)
     }
     const received = (chunk: Buffer): void => {
-      // Refused: what follows is of no interest.
+      // Ignore data that follows a rejected handshake.
       if (socket.writableEnded) return
       try {
         reader.push(chunk)
@@ -237,12 +237,12 @@ export class TcpTransport {
         socket.destroy()
       }
     }
-    // Whoever connects has to say who he is; a member that has nothing to say keeps its connection.
+    // The timeout applies only to the handshake. An idle member keeps its connection.
     socket.setTimeout(SILENCE_MS_MAX, () => from === null && socket.destroy())
     socket.on('close', left).on('data', received)
   }
 
-  /** Null: it was refused. */
+  /** Responds to a handshake request. Returns the request, or null if it was rejected. */
   #welcome(socket: Socket, body: Buffer): Hello | null {
     const hello = readHello(body)
     if (hello === null) throw new BadHello('the peer is not a cluster node')
@@ -265,7 +265,7 @@ export class TcpTransport {
         this.#options.misdialed?.({ cluster: hello.cluster, address, to })
       return null
     }
-    // Who only wants to know who is here gives no address to answer to.
+    // Discovery handshakes and application connections need no link in return.
     if (hello.to !== null && hello.isForProgram !== true) {
       this.#guests.set(socket, { id: hello.from, address: hello.address })
       this.follow(this.#members)
@@ -279,7 +279,10 @@ export class TcpTransport {
     return refusalOf(hello, this.#options) ?? (this.#isCopy(hello) ? 'another process' : null)
   }
 
-  /** A process that has ended has lost its connections. One whose machine is gone keeps them until it was silent. */
+  /**
+   * Whether another process with the sender's node id is connected. An exited process loses its connections at once,
+   * but after a machine failure they remain until the idle timeout.
+   */
   #isCopy({ from, to, incarnation }: Hello): boolean {
     return to !== null && incarnation !== undefined && this.#links.get(from)?.isOtherThan(incarnation) === true
   }
@@ -294,7 +297,7 @@ export class TcpTransport {
 
   #sayAlive(): void {
     const empty = frame(new Uint8Array(0))
-    // Nobody else: the first word that anybody hears has to be the welcome.
+    // Only peers that completed the handshake get keepalives, because the first frame must be the handshake response.
     for (const socket of this.#guests.keys()) if (socket.writableLength === 0) socket.write(empty)
     this.#alive = this.#options.clock.after(ALIVE_MS, () => this.#sayAlive())
   }
@@ -308,7 +311,7 @@ class BadHello extends Error {
   override readonly name = 'BadHello'
 }
 
-/** What ends a connection and nothing else; everything else is a bug, and ends the process. */
+/** Whether an error only closes the connection. Any other error is a bug, and crashes the process. */
 function isBadInput(error: unknown): boolean {
   return error instanceof Error && ['BadHello', 'BadMessage', 'FrameTooLarge'].includes(error.name)
 }

@@ -5,7 +5,7 @@ import { RaftLog } from '../../src/core/log.ts'
 
 const FIRST: Membership = { voters: [{ id: 'first', address: '' }], learners: [] }
 
-/** A list of everything, of which nothing is ever forgotten. */
+/** The reference model: a plain list of all entries, which is never compacted. */
 interface Model {
   entries: Entry[]
   firstIndex: number
@@ -57,7 +57,7 @@ function run(log: RaftLog, model: Model, what: Step): void {
   }
 }
 
-test('the log is a list that forgets its beginning', () => {
+test('the log behaves like a list with a compacted prefix', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const log = new RaftLog({ index: 0, term: 0, membership: FIRST }, [])

@@ -11,7 +11,7 @@ test('what a majority has reached is the largest value that more than half are a
   )
 })
 
-test('nobody agrees without voters', () => {
+test('there is no majority without voters', () => {
   expect(reachedByMajority([])).toBe(-1)
   expect([1, 2, 3, 4, 5].map(majorityOf)).toEqual([1, 2, 2, 3, 3])
 })

@@ -16,7 +16,7 @@ function node(members: Membership, options: { entries?: Entry[]; limits?: Partia
   return new Raft({ id: 'n1', stored: { vote, snapshot, entries, recoverTo: null }, prng: new SeededPrng(1), limits })
 }
 
-/** Does all that the node wants as if its disk were quick; returns what it would send. */
+/** Executes all Readys with instant fsyncs, and returns the messages to send. */
 function settle(raft: Raft): Message[] {
   const sent: Message[] = []
   for (let ready = raft.takeReady(); ready !== null; ready = raft.takeReady()) {
@@ -36,7 +36,7 @@ test('a quorum of one leads at once, without a tick', () => {
   expect([raft.role, raft.commitIndex]).toEqual(['leader', 1])
 })
 
-test('whoever has just started asks for votes at its first tick: when all have, nobody waits for a timeout', () => {
+test('a node campaigns at its first tick, so a restarted cluster waits for no election timeout', () => {
   const raft = node(membershipOf('n1', 'n2', 'n3'))
   expect(settle(raft)).toEqual([])
   raft.tick()
@@ -46,7 +46,7 @@ test('whoever has just started asks for votes at its first tick: when all have, 
   ])
 })
 
-test('proposals are refused by name', () => {
+test('a rejected proposal has a reason', () => {
   expect(node(membershipOf('n1', 'n2')).propose(new Uint8Array(1))).toBe('not-leader')
   const raft = node(membershipOf('n1'), { limits: { commandBytesMax: 10, uncommittedBytesMax: 100 } })
   settle(raft)
@@ -59,7 +59,7 @@ test('proposals are refused by name', () => {
   expect(raft.propose(new Uint8Array(10))).toEqual({ index: 5, term: 1 })
 })
 
-test('a membership without voters, or a change that changes nothing, is senseless', () => {
+test('a membership without voters, or a change that changes nothing, is rejected', () => {
   const raft = node(membershipOf('n1'))
   settle(raft)
   expect(raft.changeMembership({ kind: 'remove', id: 'n1' })).toBe('senseless')
@@ -70,7 +70,7 @@ test('a membership without voters, or a change that changes nothing, is senseles
   expect(raft.changeMembership({ kind: 'add-learner', member: { id: 'n1', address: '' } })).toBe('senseless')
 })
 
-test('a member that is reached elsewhere stays what it is', () => {
+test('an address change keeps the role of the member', () => {
   const raft = node(membershipOf('n1'))
   settle(raft)
   raft.changeMembership({ kind: 'move', member: { id: 'n1', address: 'b:1' } })
@@ -80,7 +80,7 @@ test('a member that is reached elsewhere stays what it is', () => {
   expect(raft.changeMembership({ kind: 'move', member: { id: 'n2', address: 'b:1' } })).toBe('senseless')
 })
 
-test('a learner that lacks too much is not promoted', () => {
+test('a lagging learner is not promoted', () => {
   const raft = node(membershipOf('n1'), { limits: { promotionLagMax: 2 } })
   settle(raft)
   raft.changeMembership({ kind: 'add-learner', member: { id: 'n2', address: '' } })
@@ -89,7 +89,7 @@ test('a learner that lacks too much is not promoted', () => {
   expect(raft.changeMembership({ kind: 'promote', id: 'n2' })).toBe('not-caught-up')
 })
 
-test('a learner that hears nothing more from a leader does not name it', () => {
+test('a learner clears its leader after the election timeout', () => {
   const raft = node({ ...membershipOf('n2', 'n3'), learners: [{ id: 'n1', address: '' }] })
   const heartbeat = { from: 'n2', to: 'n1', term: 1, body: { kind: 'heartbeat', commitIndex: 0, round: 1 } } as const
   raft.step(heartbeat)
@@ -107,18 +107,18 @@ test('a snapshot that arrives too late does not replace a log that has more', ()
   expect(raft.snapshotInstalled({ index: 2, term: 1, membership })).toBe(false)
   settle(raft)
   expect([raft.commitIndex, raft.log.lastIndex]).toEqual([2, 3])
-  // One that the log does not agree with does.
+  // A snapshot that conflicts with the log does replace it.
   expect(raft.snapshotInstalled({ index: 3, term: 2, membership })).toBe(true)
   expect([raft.commitIndex, raft.appliedIndex, raft.log.firstIndex, raft.log.lastIndex]).toEqual([3, 3, 4, 3])
 })
 
-test('limits that do not fit together are refused', () => {
+test('inconsistent limits are rejected', () => {
   const members = membershipOf('n1')
   expect(() => node(members, { limits: { electionTicks: 2, heartbeatTicks: 1 } })).toThrow(/three times/)
   expect(() => node(members, { limits: { readsMax: 0 } })).toThrow(/readsMax/)
 })
 
-test('a message for another node is not for this one', () => {
+test('a message addressed to another node is ignored', () => {
   const raft = node(membershipOf('n1', 'n2'))
   raft.step({ from: 'n2', to: 'n9', term: 7, body: { kind: 'heartbeat', commitIndex: 0, round: 1 } })
   expect([raft.term, settle(raft)]).toEqual([0, []])

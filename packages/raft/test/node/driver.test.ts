@@ -8,7 +8,7 @@ import { Driver, type DriverOptions } from '../../src/node/driver.ts'
 import { Counter } from '../counter.ts'
 import { SimDisk } from '../sim/disk.ts'
 
-/** A node whose disk does everything when it is told to. */
+/** A node whose disk operations complete only when the test triggers them. */
 function start(members: string[], options: Partial<DriverOptions<number>> = {}) {
   const membership = { voters: members.map(id => ({ id, address: `${id}:1` })), learners: [] }
   const pending: (() => void)[] = []
@@ -40,13 +40,13 @@ function start(members: string[], options: Partial<DriverOptions<number>> = {}) 
   return { driver: driver as unknown as Driver<number>, finishDisk }
 }
 
-test('a node that starts knows its members before anybody has said anything', () => {
+test('a starting node reports its membership before it receives a message', () => {
   const seen: Membership[] = []
   start(['n1', 'n2', 'n3'], { onMembership: membership => void seen.push(membership) })
   expect(seen.map(({ voters }) => voters.map(({ id }) => id))).toEqual([['n1', 'n2', 'n3']])
 })
 
-test('a leader may decide when it has applied its first entry, and hears that it no longer leads', () => {
+test('onLeading follows the no-op entry, and onDeposed the loss of leadership', () => {
   const told: string[] = []
   const { driver, finishDisk } = start(['n1'], {
     onLeading: term => void told.push(`leads term ${term}`),
@@ -60,7 +60,7 @@ test('a leader may decide when it has applied its first entry, and hears that it
   expect(told).toEqual(['leads term 1', 'proposal done: false', 'deposed'])
 })
 
-test('what is proposed while a command is applied comes after it', () => {
+test('a command proposed during an apply is applied after it', () => {
   const { driver, finishDisk } = start(['n1'])
   finishDisk()
   const results: unknown[] = []
@@ -75,7 +75,7 @@ test('what is proposed while a command is applied comes after it', () => {
   ])
 })
 
-test('who changes the members hears that a newcomer lacks too much, and that this node no longer leads', async () => {
+test('changeMembers reports a lagging learner, and the loss of leadership', async () => {
   const clock = new ManualClock()
   const { driver, finishDisk } = start(['n1'])
   finishDisk()
@@ -96,7 +96,7 @@ test('who changes the members hears that a newcomer lacks too much, and that thi
   const { index, term } = driver.raft.log.last
   const body = { kind: 'append-result', outcome: 'accepted', at: { index, term }, previousIndex: 0 } as const
   driver.receive({ from: 'n2', to: 'n1', term, body: { ...body, isRecovering: false } })
-  // It has a vote now, and says nothing any more.
+  // The learner becomes a voter, and stops responding.
   expect(await change({ kind: 'promote', id: 'n2' })).toBe('unknown')
   expect(driver.raft.role).not.toBe('leader')
 })

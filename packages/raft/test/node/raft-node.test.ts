@@ -58,7 +58,7 @@ async function propose(nodes: readonly Started[], word: string): Promise<number>
   }
 }
 
-test('a cluster of one commits, and knows everything after a restart', async () => {
+test('a single-node cluster commits, and keeps its state across a restart', async () => {
   const directory = newDirectory()
   const first = await start(directory, { founders: ['alone'] })
   await vi.waitFor(() => expect(first.node.status.role).toBe('leader'))
@@ -72,7 +72,7 @@ test('a cluster of one commits, and knows everything after a restart', async () 
   expect(second.node.status.id).toBe(first.node.status.id)
 })
 
-test('members are added, the leader stops, the others go on, and it comes back', async () => {
+test('members are added, the leader stops, the cluster fails over, and the old leader rejoins', async () => {
   const directory = newDirectory()
   const first = await start(directory, { founders: ['alone'], listen: '127.0.0.1:0' })
   await propose([first], 'a')
@@ -95,7 +95,7 @@ test('members are added, the leader stops, the others go on, and it comes back',
   await vi.waitFor(() => expect(back.machine.words).toEqual(['a', 'b', 'c']))
 })
 
-test('a member that was away for too long gets a snapshot', async () => {
+test('a member that was down for too long gets a snapshot', async () => {
   const first = await start(newDirectory(), { founders: ['alone'], snapshotAfterBytes: 1_000 })
   await propose([first], 'first')
   for (let i = 0; i < 3_000; i += 100) {
@@ -107,7 +107,7 @@ test('a member that was away for too long gets a snapshot', async () => {
   expect(late.machine.words).toHaveLength(3_001)
 })
 
-test('a start that fails leaves nothing behind that would keep the next one from its directory', async () => {
+test('a failed startup releases the directory for the next one', async () => {
   const other = await start(newDirectory())
   const directory = newDirectory()
   const failed = start(directory, { listen: other.node.status.address })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { type Found, firstFound } from '../sim/first-found.ts'
 
-// Each of these bugs violates something in one of these seeds. They take their time once, whatever the count of tests.
+// Each of these bugs violates a property in one of these seeds. The seeds run once for all tests.
 const SEEDS = 100
 let found: Found | null | undefined
 

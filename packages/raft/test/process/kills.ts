@@ -1,4 +1,4 @@
-// Real processes under kill −9, with clients that remember what they were told.
+// Kills real processes with SIGKILL while clients record their responses.
 
 import { Random } from '../../../../tests/sim/kit/random.ts'
 import { Violation } from '../../../../tests/sim/kit/violation.ts'
@@ -11,13 +11,13 @@ const PROCESSES = [0, 1, 2] as const
 export interface KillOptions {
   readonly cycles: number
   readonly seed: number
-  /** For data, emptied by whoever made it. */
+  /** The data directory, which the caller cleans up. */
   readonly directory: string
   readonly say?: (line: string) => void
 }
 
 export interface KillOutcome {
-  /** From the kill of a leader to the end of the first write that began after it. */
+  /** The times from the kill of a leader to the end of the first write that began after it. */
   readonly gapsMs: readonly number[]
   readonly writes: number
   readonly reads: number
@@ -28,7 +28,7 @@ interface Written {
   readonly version: number
 }
 
-/** Throws Violation when an answer cannot be explained by one order of all writes, or a confirmed write is gone. */
+/** Throws Violation when a result cannot be explained by one order of all writes, or a confirmed write is gone. */
 export async function runKills({ cycles, seed, directory, say }: KillOptions): Promise<KillOutcome> {
   const random = new Random(seed)
   const cluster = await ExampleCluster.start(directory)

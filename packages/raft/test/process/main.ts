@@ -1,4 +1,4 @@
-// `npm run test:long raft-kills`: three processes, killed again and again, under clients that check every answer.
+// `npm run test:long raft-kills`: three processes, killed repeatedly, under clients that check every result.
 
 import { quantile } from '../../../../tools/quantile.ts'
 import { parseOptions } from '../../../../tools/script-options.ts'

@@ -18,7 +18,7 @@ interface Committed {
   readonly inTerm: number
 }
 
-/** Knows everything that ever happened in the cluster, over crashes and restarts. */
+/** Checks the safety properties against the cluster's whole history, across crashes and restarts. */
 export class Checks {
   readonly #leaders = new Map<number, NodeId>()
   readonly #entries = new Map<string, { readonly text: string; readonly previousTerm: number | null }>()
@@ -28,14 +28,14 @@ export class Checks {
   readonly #committed: (Committed | undefined)[] = []
   readonly #states: (number | undefined)[] = []
   readonly #indexOfCommand = new Map<string, number>()
-  /** By process. */
+  /** The last observed state of each process. */
   #seen = new WeakMap<Raft, Seen>()
 
   get committedIndex(): number {
     return Math.max(0, this.#committed.length - 1)
   }
 
-  /** Log matching: an entry says what came before it, on every disk. */
+  /** Log Matching: an entry has the same predecessor on every disk. */
   synced(id: NodeId, entries: readonly Entry[], previousTerm: number | null): void {
     let previous = previousTerm
     for (const entry of entries) {
@@ -54,7 +54,7 @@ export class Checks {
     }
   }
 
-  /** What leaves a node can no longer be taken back, whatever happens to its disk. */
+  /** Checks a sent message, which binds its sender regardless of what happens to the sender's disk. */
   sent(message: NodeMessage): void {
     if (isTransfer(message)) return
     const { from, to, term, body } = message
@@ -84,7 +84,7 @@ export class Checks {
     seen.lastIndex = log.lastIndex
     if (commitIndex === seen.commitIndex) return
     holds(commitIndex > seen.commitIndex, 'commit index', () => `that of ${raft.id} fell to ${commitIndex}`)
-    // What a majority has of an earlier term can still be replaced, unless an entry of this term is behind it.
+    // An earlier term's entry on a majority can still be replaced, unless an entry of this term follows it.
     const isOwn = raft.role !== 'leader' || log.termAt(commitIndex) === term
     holds(isOwn, 'commit in the own term', () => `${raft.id} commits ${commitIndex} in term ${term} by counting`)
     const fromIndex = Math.max(seen.commitIndex + 1, log.firstIndex)
@@ -116,7 +116,7 @@ export class Checks {
     this.#hasCommitted(raft, this.committedIndex)
   }
 
-  /** Leader completeness; what is right before an entry is right by log matching. */
+  /** Checks Leader Completeness for one entry. Log Matching extends it to all earlier entries. */
   #hasCommitted(leader: Raft, index: number): void {
     const committed = this.#committed[index]
     if (committed === undefined || leader.term <= committed.inTerm || index < leader.log.firstIndex - 1) return

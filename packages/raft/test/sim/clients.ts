@@ -1,4 +1,4 @@
-// Clients of the simulated cluster: they write and read all the time, and remember what they were told.
+// Clients of the simulated cluster: they write and read continuously, and record the responses.
 
 import type { Random } from '../../../../tests/sim/kit/random.ts'
 import type { Outcome } from '../../src/node/outcome.ts'
@@ -6,7 +6,7 @@ import type { Cluster } from './cluster.ts'
 import { History } from './history.ts'
 
 const THINK_MS_MAX = 20
-/** Then a client gives up on an answer and asks somebody else. */
+/** After this timeout, a client abandons its request and picks a node again. */
 const PATIENCE_MS = 250
 
 export class Clients {
@@ -14,7 +14,7 @@ export class Clients {
   readonly #sim: Cluster
   readonly #random: Random
   #count = 0
-  /** Counts the starts: what an earlier one has begun ends with it. */
+  /** Counts the calls of `start`, so that clients of an earlier round stop. */
   #round = 0
 
   constructor(sim: Cluster) {
@@ -51,7 +51,7 @@ export class Clients {
     const process = this.#choose()
     const answered = (outcome: Outcome<number | null>): void => {
       this.#sim.say(() => `${process.id} answers ${text}: ${outcome.isDone ? 'done' : outcome.why}`)
-      // An answer that comes after the client has gone still has to be true.
+      // A response that arrives after the client's timeout must still be linearizable.
       if (outcome.isDone) this.history.end(operation, outcome.result ?? process.version)
       over()
     }
@@ -61,7 +61,7 @@ export class Clients {
     })
   }
 
-  /** Mostly a leader; there may be several that think so. */
+  /** Usually picks a leader, which may be a stale one. */
   #choose() {
     const all = [...this.#sim.processes.values()]
     const leaders = all.filter(({ driver }) => driver?.raft.role === 'leader')

@@ -1,4 +1,4 @@
-// All processes of a simulation, for clients and for whatever makes trouble.
+// The view of a simulated cluster that clients and the fault injector use.
 import type { NodeId } from '../../src/core/entry.ts'
 import type { Raft } from '../../src/core/raft.ts'
 import type { SimProcess } from './process.ts'
@@ -8,10 +8,10 @@ export interface Cluster extends World {
   readonly processes: ReadonlyMap<NodeId, SimProcess>
   /** The leader of the latest term, if there is one. */
   readonly leader: SimProcess | null
-  /** An empty node, which knows nobody. */
+  /** Adds an empty node without a membership. */
   addProcess(): SimProcess
-  /** Nobody's disk syncs for so long. */
+  /** Stalls the fsyncs of all disks for `ms`. */
   stallDisks(ms: number): void
-  /** A node hears that the process of `id` has ended, whether it is true or not. */
+  /** Reports to a node, rightly or wrongly, that the process of `id` has exited. */
   gone(driver: { readonly raft: Raft; work(): void }, id: NodeId): void
 }

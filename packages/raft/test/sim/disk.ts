@@ -1,4 +1,4 @@
-// A disk as the storage of a node sees it: what is synced stays, what is only written may go with the power.
+// A model of a node's storage: fsynced data is durable, and a power loss may drop unsynced writes.
 import type { Write } from '../../src/core/durability.ts'
 import type { Entry, Position, SnapshotInfo, VoteState } from '../../src/core/entry.ts'
 import { NOBODY } from '../../src/core/membership.ts'
@@ -13,14 +13,14 @@ interface StoredSnapshot {
 export class SimDisk implements ProcessDisk {
   #vote: VoteState = { term: 0, vote: null }
   #snapshots: StoredSnapshot[] = []
-  /** Behind what the stored log begins. */
+  /** The position before the first stored entry. */
   #base: Position = { index: 0, term: 0 }
   #entries: Entry[] = []
   #syncedIndex = 0
-  /** Syncs under way, each with the last entry that it covers. */
+  /** Fsyncs in flight, each with the last entry that it covers. */
   #syncs: { index: number }[] = []
   #recoverTo: Position | null = null
-  /** Writes that wait for the one before them; a process that ends takes them along. */
+  /** Queued writes, which are lost if the process exits. */
   #writes: (() => void)[] = []
   #received: { readonly snapshot: Position; readonly pieces: Uint8Array[] } | null = null
 
@@ -32,7 +32,7 @@ export class SimDisk implements ProcessDisk {
     return this.#recoverTo !== null
   }
 
-  /** What a start finds: the latest snapshot, and of the log what fits to it. */
+  /** Recovers the latest snapshot and the log entries that continue it. */
   open(world: DiskWorld, opened: (found: Opened) => void): void {
     opened({ ...this.#found(), storage: this.storage(world) })
   }
@@ -46,21 +46,21 @@ export class SimDisk implements ProcessDisk {
     return { stored: { vote: this.#vote, snapshot: info, entries, recoverTo: this.#recoverTo }, pieces }
   }
 
-  /** The power goes: of what was not synced, the first `keep` entries survive. */
+  /** Simulates a power loss that keeps the first `keep` unsynced entries. */
   cutPower(keep: number): void {
     this.#cutAfter(this.#syncedIndex + keep)
     this.endProcess()
     this.#received = null
   }
 
-  /** The process dies: what was written is there, and synced before it counts. */
+  /** Simulates a process crash. Written entries survive, and recovery fsyncs them. */
   endProcess(): void {
     this.#writes = []
     this.#syncs = []
     this.#syncedIndex = this.#lastIndex
   }
 
-  /** Entries that were synced are damaged from `share` of the log on. The storage knows how far it reached. */
+  /** Corrupts the durable entries after the fraction `share` of the log. The storage still knows the old end. */
   rot(share: number): void {
     const index = this.#lastIndex
     this.#cutAfter(this.#base.index + Math.floor(this.#entries.length * share))
@@ -107,7 +107,7 @@ export class SimDisk implements ProcessDisk {
     }
   }
 
-  /** What has left the node before it is written must not need it. */
+  /** Delays the write, to check that messages sent before it do not depend on it. */
   #writeNext(world: DiskWorld): void {
     world.later(() => {
       this.#writes[0]?.()
@@ -152,7 +152,7 @@ export class SimDisk implements ProcessDisk {
     return this.#base.index + this.#entries.length
   }
 
-  /** Durable when it returns, as cuts of a log are. What was cut is not made durable by a sync that began before. */
+  /** Truncates durably, as the real log does. An earlier fsync no longer covers the truncated indexes. */
   #cutAfter(index: number): void {
     if (index >= this.#lastIndex) return
     this.#entries.length = index - this.#base.index
@@ -179,7 +179,7 @@ export class SimDisk implements ProcessDisk {
     this.#base = { index, term }
   }
 
-  /** The latest one and the one before it. */
+  /** Keeps the two latest snapshots. */
   #keep(snapshot: StoredSnapshot): void {
     const all = [...this.#snapshots, snapshot].sort((a, b) => a.info.index - b.info.index)
     this.#snapshots = all.slice(-2)

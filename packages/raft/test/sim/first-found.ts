@@ -1,4 +1,4 @@
-// Looks for the first seed in which something happens that must not.
+// Finds the first seed that violates a property.
 
 import type { Violation } from '../../../../tests/sim/kit/violation.ts'
 import { simulate } from './simulation.ts'
@@ -8,7 +8,7 @@ export interface Found {
   readonly violation: Violation
 }
 
-/** Null: there is none in seeds 1 … `seedsMax`. */
+/** Returns null if none of the seeds 1 … `seedsMax` has a violation. */
 export function firstFound(seedsMax: number): Found | null {
   for (let seed = 1; seed <= seedsMax; seed++) {
     const { violation } = simulate({ seed })

@@ -1,16 +1,16 @@
-// What clients asked and were told, and whether one order of everything explains it.
+// Records client operations and checks that they are linearizable.
 import { holds } from '../../../../tests/sim/kit/violation.ts'
 
 export interface Operation {
   readonly text: string
   readonly isWrite: boolean
-  /** The highest version that anybody had been told of when it began. */
+  /** The highest version returned to any client before this operation began. */
   readonly floor: number
 }
 
 /**
- * Linearizability. Every write has its place in the log and every read saw the log up to a place, so that the order is
- * given; what is left to check is real time: who begins after somebody was answered comes after him in the log.
+ * Checks linearizability. The log index of each write and read already gives a total order, so only real time remains
+ * to check: an operation that begins after another has completed must follow it in the log.
  */
 export class History {
   #told = 0
@@ -29,7 +29,7 @@ export class History {
     return { text, isWrite, floor: this.#told }
   }
 
-  /** `index`: where the write is, or up to where the read saw. Those that never end may have happened or not. */
+  /** Completes an operation at its log `index`. An operation that never completes may or may not have taken effect. */
   end({ text, isWrite, floor }: Operation, index: number): void {
     const isAfter = isWrite ? index > floor : index >= floor
     holds(isAfter, 'linearizability', () => `${text} is at ${index}, but began when ${floor} had been told`)

@@ -12,14 +12,14 @@ const USAGE = `usage: npm run test:long raft -- [options]
   --lines N  with --seed: the length of that trace (default 400)
   --storage  uses the real storage on simulated disks, some of which fail; several times slower`
 
-/** Of a thousand writes and syncs, in every third seed. */
+/** Failures per thousand writes and fsyncs, in every third seed. */
 const FAILURES = 2
 
 interface Options {
   readonly first: number
   readonly count: number
   readonly isStorageReal: boolean
-  /** Of a transcript; null: none. */
+  /** The number of transcript lines to print, or null for no transcript. */
   readonly lines: number | null
 }
 

@@ -1,10 +1,10 @@
-// What outlives a simulated process: its disk, as the process and whoever breaks it see it.
+// The interface of a simulated disk, which outlives its process.
 import type { Entry } from '../../src/core/entry.ts'
 import type { StoredState } from '../../src/core/raft.ts'
 import type { RaftStorage } from '../../src/node/interfaces.ts'
 
 export interface DiskWorld {
-  /** Writes begin some time after they were asked for, still in their order. */
+  /** Whether writes are delayed. They still run in order. */
   readonly isWriteLate: boolean
   /** Runs `run` in the process when the disk is done, unless the process has ended by then. */
   later(run: () => void): void
@@ -12,9 +12,9 @@ export interface DiskWorld {
   enter(run: () => void): void
   /** A place between two steps, where the process may be killed: then it throws. */
   point(name: string): void
-  /** For checks: these entries are on this disk now, behind one of `previousTerm`. */
+  /** Reports newly durable entries to the checks. The entry before them has `previousTerm`. */
   synced(entries: readonly Entry[], previousTerm: number | null): void
-  /** The disk has failed: the process ends. */
+  /** Reports a disk failure, which crashes the process. */
   failed(): void
 }
 
@@ -28,9 +28,9 @@ export interface ProcessDisk {
   /** Entries that were durable are lost, and a leader has not sent them again. */
   readonly isDamaged: boolean
   open(world: DiskWorld, opened: (found: Opened) => void): void
-  /** Of what was not synced, a part may survive. */
+  /** Simulates a power loss, which some unsynced writes may survive. */
   cutPower(keep: number): void
   endProcess(): void
-  /** Entries that were synced are damaged from `share` of the log on. */
+  /** Corrupts durable entries at the fraction `share` of the log. */
   rot(share: number): void
 }

@@ -8,7 +8,7 @@ import { SimMachine } from './machine.ts'
 import type { DiskWorld, Opened, ProcessDisk } from './process-disk.ts'
 import type { World } from './world.ts'
 
-/** Thrown where the process is killed; nothing behind that place happens. */
+/** Thrown at a kill point, so that no later code runs. */
 class Killed extends Error {}
 
 export const SIM_LIMITS = {
@@ -32,7 +32,7 @@ export class SimProcess {
   #isOpening = false
   #isPaused = false
   #waiting: (() => void)[] = []
-  /** Its disk is gone for ever. */
+  /** Whether the node's disk is permanently lost. */
   isLost = false
 
   constructor(sim: World, id: NodeId, first?: SnapshotInfo) {
@@ -55,7 +55,7 @@ export class SimProcess {
     return this.#driver !== null
   }
 
-  /** Its vote is not to be counted on. */
+  /** Whether the node cannot vote, because it has lost its disk or entries. */
   get isDamaged(): boolean {
     return this.isLost || this.#disk.isDamaged
   }
@@ -79,13 +79,13 @@ export class SimProcess {
   }
 
   #begin({ stored, pieces, storage }: Opened): void {
-    // What was written before the process ended has been synced by now.
+    // What was written before the process ended has been fsynced by now.
     if (stored.entries.length > 0) this.#sim.checks.synced(this.id, stored.entries, stored.snapshot.term)
     const machine = new SimMachine((...what) => this.#sim.checks.applied(this.id, ...what))
     machine.restore(pieces)
     this.#machine = machine
     this.#isPaused = false
-    // What the process does as it starts may kill it, too.
+    // The process may also be killed during startup.
     const isAlive = this.#guarded(() => {
       this.#driver = new Driver({
         id: this.id,
@@ -102,7 +102,7 @@ export class SimProcess {
     if (isAlive) this.#tick(this.#driver)
   }
 
-  /** An event of this process. Nothing when it does not run; later when it is paused. */
+  /** Runs an event in this process. The event is dropped if the process is down, and delayed if it is paused. */
   run(action: (driver: Driver<number>) => void): void {
     const driver = this.#driver
     if (driver === null) return
@@ -113,7 +113,7 @@ export class SimProcess {
     if (this.#guarded(() => action(driver))) this.#sim.checks.afterEvent(driver.raft, () => this.#sim.leaders())
   }
 
-  /** kill −9, or the power goes: then what was not synced may be gone, from the end on. */
+  /** Kills the process, or simulates a power loss, which may drop a suffix of the unsynced entries. */
   end(how: 'killed' | 'without power'): void {
     if (this.#driver === null) return
     this.#sim.say(() => `${this.id} is ${how}`)
@@ -177,7 +177,7 @@ export class SimProcess {
     this.#sim.send(message)
   }
 
-  /** False: the process ended in it. */
+  /** Returns false if the process was killed during `action`. */
   #guarded(action: () => void): boolean {
     try {
       action()

@@ -14,16 +14,16 @@ export interface RealDiskOptions {
   readonly first: SnapshotInfo | undefined
   readonly clock: Clock
   readonly random: Random
-  /** How many of a thousand writes and syncs fail. */
+  /** How many of a thousand writes and fsyncs fail. */
   readonly failures: number
 }
 
-/** Syncs end when the world says so; any subset of unsynced sectors survives a power cut. */
+/** The simulation decides when fsyncs complete; any subset of unsynced sectors survives a power loss. */
 export class RealDisk implements ProcessDisk {
   readonly #options: RealDiskOptions
   readonly #disk = new MemoryDisk({ syncs: 'manual' })
   #isNew = true
-  /** Syncs whose end is planned. */
+  /** The number of fsyncs whose completion is scheduled. */
   #expected = 0
   isDamaged = false
 
@@ -35,7 +35,7 @@ export class RealDisk implements ProcessDisk {
     void this.#open(world).then(opened)
   }
 
-  /** Syncs that nobody has looked after: `end` ends the oldest one. */
+  /** Schedules the completion of new fsyncs. `end` completes the oldest. */
   newSyncs(later: (end: () => void) => void): void {
     const boot = this.#disk.boot
     for (; this.#expected < this.#disk.pendingSyncs; this.#expected++) {
@@ -57,7 +57,7 @@ export class RealDisk implements ProcessDisk {
     this.#expected = 0
   }
 
-  /** One bit of one segment. */
+  /** Flips one bit of one segment. */
   rot(share: number): void {
     const segments = this.#disk.list(LOG).filter(({ name }) => name.endsWith('.log'))
     const paths = segments.map(({ name }) => `${LOG}/${name}`).filter(path => (this.#disk.sizeOf(path) ?? 0) > 0)
@@ -81,12 +81,12 @@ export class RealDisk implements ProcessDisk {
     const isFounded = this.#isNew && first !== undefined
     this.#isNew = false
     const stored = isFounded ? await found.storage.found(first.membership, []) : found.stored
-    // Damage behind the last entry does no harm.
+    // Corruption after the last entry does no harm.
     this.isDamaged = stored.recoverTo !== null
     return { stored, pieces: found.pieces, storage: this.#inWorld(found, world) }
   }
 
-  /** Answers are events of the process, and durable entries are made known. */
+  /** Wraps the storage, to run its callbacks as process events and to report durable entries. */
   #inWorld({ storage }: OpenedStorage, world: DiskWorld): RaftStorage {
     const shadow = new Shadow(world)
     return {
@@ -120,13 +120,13 @@ export class RealDisk implements ProcessDisk {
   #maybeFail(): void {
     const { random, failures } = this.#options
     if (!random.chance(failures / 1_000)) return
-    // As on Linux: what a failed sync did not write counts as written from then on.
+    // As on Linux: what a failed fsync did not write counts as written from then on.
     if (random.chance(0.5)) this.#disk.failNext('sync', { code: 'EIO', marksClean: true })
     else this.#disk.failNext('write', { code: 'EIO', shortBytes: random.below(50) })
   }
 }
 
-/** What has been written, to tell which entries a sync has covered. */
+/** Tracks the written entries, to determine which of them an fsync covers. */
 class Shadow {
   readonly #world: DiskWorld
   readonly #entries = new Map<number, Entry>()

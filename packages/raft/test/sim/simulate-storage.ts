@@ -19,7 +19,7 @@ function clockOf(events: Timeline) {
   }
 }
 
-/** `failures`: how many of a thousand writes and syncs of a disk fail. */
+/** `failures`: how many of a thousand writes and fsyncs of a disk fail. */
 export async function simulateStorage(options: SimulationOptions & { readonly failures: number }): Promise<Outcome> {
   const { failures } = options
   const disks: RealDisk[] = []
@@ -37,7 +37,7 @@ export async function simulateStorage(options: SimulationOptions & { readonly fa
   const events = simulation.play()
   for (let step = events.next(); ; step = events.next()) {
     if (step.done === true) return step.value
-    // Whatever a promise still has to say belongs to the event that has just ended.
+    // Drain the pending promises, which belong to the event that has just run.
     await new Promise(resolve => setImmediate(resolve))
     for (const disk of disks) disk.newSyncs(endSyncLater)
   }

@@ -4,11 +4,11 @@ import { simulateStorage } from './simulate-storage.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
 
 // `npm run test:long raft` runs thousands of seeds.
-test('whatever goes wrong, nothing is violated, and the cluster recovers', () => {
+test('no fault violates a safety property, and the cluster recovers', () => {
   expect(firstFound(25)).toBeNull()
 })
 
-test('the same on the storage of the product, with disks that fail', async () => {
+test('the real storage on failing disks violates no safety property', async () => {
   for (let seed = 1; seed <= 6; seed++) {
     expect({ seed, violation: (await simulateStorage({ seed, failures: 2 })).violation }).toEqual({
       seed,
@@ -23,7 +23,7 @@ test('the same seed is the same run, and another seed another one', () => {
   expect(outcomes[2]?.fingerprint).not.toBe(outcomes[0]?.fingerprint)
 })
 
-test('a transcript tells the run and does not change it', () => {
+test('a transcript records the run and does not change it', () => {
   const lines: string[] = []
   expect(simulate({ seed: 7, say: line => void lines.push(line) })).toEqual(simulate({ seed: 7 }))
   expect(lines.join('\n')).toMatch(/n\d → n\d in term 1: vote for me/)

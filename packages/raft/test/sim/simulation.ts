@@ -1,4 +1,4 @@
-// One seed, one run of a whole cluster in virtual time: trouble for a while, then it has to recover.
+// Simulates a cluster in virtual time for one seed: a period of faults, after which the cluster must recover.
 
 import { SimNetwork } from '../../../../tests/sim/kit/network.ts'
 import { Random } from '../../../../tests/sim/kit/random.ts'
@@ -20,7 +20,7 @@ import { Trouble } from './trouble.ts'
 
 const TROUBLE_MS = 4_000
 const RECOVERY_MS = 6_000
-/** Between the signals of the transport and the events that cause them. */
+/** The delay between an event and the transport's notification of it. */
 const NOTICE_MS = 3
 
 export interface NewDisk {
@@ -39,18 +39,18 @@ export interface SimulationOptions {
   readonly killAtStep?: number
   /** Default: a model of a disk, which needs no time. */
   readonly newDisk?: (options: NewDisk) => ProcessDisk
-  /** How long there is trouble; 4 seconds by default. */
+  /** How long faults are injected. Default: 4 seconds. */
   readonly troubleMs?: number
 }
 
 export interface Outcome {
   readonly violation: Violation | null
-  /** The same for the same seed. */
+  /** A hash of the run, which is equal for equal seeds. */
   readonly fingerprint: number
   readonly events: number
   readonly writes: number
   readonly reads: number
-  /** Steps of storages. */
+  /** The number of storage steps on all nodes. */
   readonly steps: number
 }
 
@@ -130,7 +130,7 @@ export class Simulation implements Cluster {
     return running.sort((a, b) => (b.driver?.raft.term ?? 0) - (a.driver?.raft.term ?? 0))[0] ?? null
   }
 
-  /** An empty node, which knows nobody. */
+  /** Adds an empty node without a membership. */
   addProcess(): SimProcess {
     const process = new SimProcess(this, `n${this.processes.size + 1}`)
     this.processes.set(process.id, process)
@@ -143,7 +143,7 @@ export class Simulation implements Cluster {
     return Math.max(0, this.#stallUntilMs - this.events.nowMs) + 0.1 + (random.u32() / 2 ** 32) * longest
   }
 
-  /** Nobody's disk syncs before that. */
+  /** Stalls the fsyncs of all disks for `ms`. */
   stallDisks(ms: number): void {
     this.say(() => `disks stand still for ${ms} ms`)
     this.#stallUntilMs = this.events.nowMs + ms
@@ -155,7 +155,7 @@ export class Simulation implements Cluster {
     return !this.#isCalm && random.chance(this.swarm.killAtPoint)
   }
 
-  /** The others notice by their connections; not always, and not all. */
+  /** Notifies a random subset of the peers that a process has exited, as closed connections would. */
   ended(id: NodeId): void {
     for (const other of this.processes.values()) {
       if (other.id === id || this.random.chance(0.2)) continue
@@ -200,7 +200,7 @@ export class Simulation implements Cluster {
     }
   }
 
-  /** Moves with everything that matters, so that two runs that differ anywhere end with different fingerprints. */
+  /** Hashes the relevant state, so that two runs that differ anywhere end with different fingerprints. */
   #mark(): number {
     let mark = Math.trunc(this.events.nowMs * 1_000)
     for (const { driver } of this.processes.values()) {
@@ -209,7 +209,7 @@ export class Simulation implements Cluster {
     return mark
   }
 
-  /** From here on nothing goes wrong: whoever still has a disk must agree and go on. */
+  /** Stops the faults. All nodes that still have a disk must then converge and make progress. */
   *#recover(): Generator<void, void> {
     this.say(() => 'all trouble ends')
     this.#isCalm = true
@@ -217,7 +217,7 @@ export class Simulation implements Cluster {
     this.#trouble.stop()
     this.network.heal(networkFaults(NO_FAULTS))
     for (const { id } of this.processes.values()) this.#restart(id)
-    // First without a word from clients: what is left of the trouble has to be settled by the cluster itself.
+    // The cluster must first converge without client requests.
     this.clients.stop()
     yield* this.#runUntil(() => this.#unsettled())
     const written = this.clients.history.writes
@@ -225,7 +225,7 @@ export class Simulation implements Cluster {
     yield* this.#runUntil(() => (this.clients.history.writes > written ? null : 'nothing was committed'))
   }
 
-  /** `missing` says what is not as it has to be; null: nothing. */
+  /** Runs until `missing`, which describes an unmet condition, returns null. */
   *#runUntil(missing: () => string | null): Generator<void, void> {
     const untilMs = this.events.nowMs + RECOVERY_MS
     for (let what = missing(); what !== null; what = missing()) {

@@ -1,16 +1,16 @@
-// Which kinds of trouble a seed has, and how much: every seed is another mixture, and most kinds are off in many.
+// Swarm testing: each seed enables a different mix of fault kinds and rates.
 
 import type { Random } from '../../../../tests/sim/kit/random.ts'
 import type { LinkFaults } from './links.ts'
 
-/** How often per second of virtual time. */
+/** Fault rates per second of virtual time. */
 export interface Rates {
   readonly kill: number
   readonly power: number
   readonly blackout: number
   readonly pause: number
   readonly partition: number
-  /** Of the leader, which does not know that it is cut off. */
+  /** Network partitions that isolate the leader without notifying it. */
   readonly isolation: number
   readonly oneWay: number
   readonly stall: number
@@ -26,7 +26,7 @@ export interface Swarm {
   readonly voters: number
   readonly clients: number
   readonly rates: Rates
-  /** At each step of the storage. */
+  /** The probability of a kill at each storage step. */
   readonly killAtPoint: number
   readonly network: LinkFaults
   readonly diskMsMax: number
@@ -38,7 +38,7 @@ export interface Swarm {
 
 export function drawSwarm(random: Random): Swarm {
   const maybe = (most: number): number => (random.chance(0.5) ? 0 : (random.between(1, 100) / 100) * most)
-  // Some bugs need two of a kind in a few milliseconds.
+  // Some bugs need two faults of one kind within a few milliseconds.
   const often = (most: number): number => maybe(random.chance(0.15) ? 10 * most : most)
   return {
     voters: random.pick([1, 2, 3, 3, 3, 3, 5, 5]),

@@ -1,4 +1,4 @@
-// What goes wrong in a simulation, and what operators do meanwhile.
+// Injects faults and operator actions into a simulation.
 
 import type { Random } from '../../../../tests/sim/kit/random.ts'
 import type { Membership, NodeId } from '../../src/core/entry.ts'
@@ -107,11 +107,11 @@ export class Trouble {
     })
   }
 
-  /** Only a minority of the voters may lose what they had: more is a loss that no algorithm survives. */
+  /** Only a minority of the voters may lose data, because no algorithm survives more. */
   #mayLose(process: SimProcess): boolean {
     if (process.isDamaged || process.driver === null) return false
     for (const other of this.#sim.processes.values()) {
-      // One that does not run may have a membership that nobody else knows.
+      // A stopped node may have a membership that no other node knows.
       if (other.isLost) continue
       if (other.driver === null) return false
       const { voters } = other.driver.raft.membership
@@ -126,7 +126,7 @@ export class Trouble {
   }
 
   #changeMembership(): void {
-    // Decided when the leader does it: an operator looks at the cluster before he removes anybody.
+    // Choose the change when the leader runs it, as an operator checks the cluster before removing a member.
     this.#sim.leader?.run(driver => {
       const change = this.#chooseChange(driver.raft.membership)
       if (change === null) return

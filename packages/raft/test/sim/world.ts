@@ -1,4 +1,4 @@
-// What the parts of a simulation see of the whole.
+// The interface of the simulation that its components use.
 
 import type { SimNetwork } from '../../../../tests/sim/kit/network.ts'
 import type { Random } from '../../../../tests/sim/kit/random.ts'
@@ -10,7 +10,7 @@ import type { Checks } from './checks.ts'
 import type { ProcessDisk } from './process-disk.ts'
 import type { Swarm } from './swarm.ts'
 
-/** For a single process. */
+/** The simulation as one process sees it. */
 export interface World {
   readonly random: Random
   readonly swarm: Swarm

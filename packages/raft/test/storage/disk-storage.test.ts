@@ -48,7 +48,7 @@ function positions({ stored }: OpenedStorage): string[] {
   return stored.entries.map(({ index, term }) => `${index}@${term}`)
 }
 
-/** Writes in order and ends every sync; resolves when the last write is durable. */
+/** Writes in order and ends every fsync; resolves when the last write is durable. */
 function write(place: Place, { storage }: OpenedStorage, entries: Entry[], term = 1): Promise<void> {
   const vote = { term, vote: 'n2' }
   return new Promise(resolve => {
@@ -57,7 +57,7 @@ function write(place: Place, { storage }: OpenedStorage, entries: Entry[], term 
   })
 }
 
-test('a new node knows nobody, and keeps its id', async () => {
+test('a new node has no membership, and keeps its id', async () => {
   const place = newPlace()
   const first = await open(place)
   expect(first.stored).toMatchObject({ vote: { term: 0, vote: null }, snapshot: { index: 0 }, entries: [] })
@@ -65,7 +65,7 @@ test('a new node knows nobody, and keeps its id', async () => {
   expect((await open(place)).identity).toEqual({ cluster: 'test', id: 'n1' })
 })
 
-test('all kinds of entries come back as they were', async () => {
+test('all kinds of entries survive a restart', async () => {
   const place = newPlace()
   const entries: Entry[] = [
     { kind: 'leader', index: 1, term: 1 },
@@ -80,7 +80,7 @@ test('all kinds of entries come back as they were', async () => {
   expect(stored.vote).toEqual({ term: 1, vote: 'n2' })
 })
 
-test('what was called durable survives any power cut, cuts included', async () => {
+test('durable writes and truncations survive any power loss', async () => {
   const step = fc.record({ cut: fc.nat(3), count: fc.integer({ min: 1, max: 3 }), isSynced: fc.boolean() })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 8 }), fc.nat(), async (steps, seed) => {
@@ -92,7 +92,7 @@ test('what was called durable survives any power cut, cuts included', async () =
       for (const { cut, count, isSynced } of steps) {
         term++
         log = log.slice(0, Math.max(0, log.length - cut))
-        // A cut is durable, too: what it took must not come back.
+        // A truncation is durable too: the removed entries must not reappear.
         durable = durable.slice(0, log.length)
         const entries = Array.from({ length: count }, (_, i) => command(log.length + 1 + i, term))
         log = [...log, ...entries]
@@ -114,7 +114,7 @@ test('what was called durable survives any power cut, cuts included', async () =
   )
 })
 
-test('damaged entries are set aside, and the node does not vote until it has them again', async () => {
+test('corrupt entries are quarantined, and the node does not vote until it has them again', async () => {
   const place = newPlace()
   const opened = await open(place)
   const founded = await opened.storage.found(THREE, [Buffer.from('state')])
@@ -127,7 +127,7 @@ test('damaged entries are set aside, and the node does not vote until it has the
   expect(pieces).toEqual([Buffer.from('state')])
   expect(place.damage.join()).toMatch(/It is kept as \/raft\/log\.damaged-1/)
   expect(place.disk.exists('/raft/log.damaged-1')).toBe(true)
-  // It does not forget that in a restart, and does when a leader has filled the log.
+  // The recovering state survives a restart, and ends when a leader has resent the entries.
   place.disk.kill()
   expect((await open(place)).stored.recoverTo).toEqual({ index: 4, term: 5 })
   storage.recovered()
@@ -145,7 +145,7 @@ test('no flipped bit of an entry goes unnoticed, whether its checksum covers it 
     sizeBytes = place.disk.sizeOf(path) as number
     place.disk.flipBit(path, at, at % 8)
     const { stored } = await open(place)
-    // Or it could vote for somebody who does not have them.
+    // Otherwise the node could vote for a candidate that lacks the entries.
     if (stored.recoverTo !== null) expect([at, stored.recoverTo.index]).toEqual([at, 3])
     else expect({ at, entries: stored.entries }).toEqual({ at, entries })
   }
@@ -153,7 +153,7 @@ test('no flipped bit of an entry goes unnoticed, whether its checksum covers it 
 
 const ALONE: Membership = { voters: [{ id: 'n1', address: '' }], learners: [] }
 
-test('a snapshot that finds no room leaves nothing, and the log as it is', async () => {
+test('a snapshot on a full disk leaves no files, and does not change the log', async () => {
   const disk = new MemoryDisk()
   const place = { disk, snapshots: new FileDatabase(disk, '/raft/snapshots'), damage: [] }
   const opened = await open(place)
@@ -169,7 +169,7 @@ test('a snapshot that finds no room leaves nothing, and the log as it is', async
   expect(positions(await open(place))).toEqual(['2@4'])
 })
 
-test('an entry that has its room is written on a disk that is full', async () => {
+test('an entry with reserved space is written on a full disk', async () => {
   const disk = new MemoryDisk({ capacityBytes: 400_000 })
   const place = { disk, snapshots: new FileDatabase(disk, '/raft/snapshots'), damage: [] }
   const opened = await open(place)
@@ -184,7 +184,7 @@ test('an entry that has its room is written on a disk that is full', async () =>
   expect(positions(await open(place))).toEqual(['2@1'])
 })
 
-test('what finds no room is written when there is some, in its order', async () => {
+test('writes that find the disk full are retried in order', async () => {
   const place = { ...newPlace(), clock: new ManualClock() }
   const { storage } = await open(place)
   const end = place.disk.failAlways('write', { code: 'ENOSPC', path: '/raft' })
@@ -204,7 +204,7 @@ test('what finds no room is written when there is some, in its order', async () 
   expect(durable).toEqual([])
   end()
   place.clock.advance(1_000)
-  // The second one came after the sync for the first had begun.
+  // The second one came after the fsync for the first had begun.
   for (let sync = 0; sync < 2; sync++) place.disk.completeSyncs()
   expect(durable).toEqual([1, 2])
   place.disk.crash()
@@ -228,7 +228,7 @@ test('after a term that could not be written, its entries are not written either
   expect([stored.vote.term, stored.entries.length]).toEqual([1, 1])
 })
 
-test('a vote that cannot be read is an error that says what to do', async () => {
+test('an unreadable vote fails with a remedy', async () => {
   const place = newPlace()
   await write(place, await open(place), [])
   place.disk.crash()
@@ -236,7 +236,7 @@ test('a vote that cannot be read is an error that says what to do', async () => 
   await expect(open(place)).rejects.toThrow(/could vote twice in one term. Remove the node/)
 })
 
-test('a damaged snapshot is replaced by the one before it, or by a fetched one', async () => {
+test('a corrupt snapshot is replaced by the one before it, or by a fetched one', async () => {
   const place = newPlace()
   const opened = await open(place)
   await opened.storage.found(THREE, [Buffer.from('one')])
@@ -251,7 +251,7 @@ test('a damaged snapshot is replaced by the one before it, or by a fetched one',
   const before = await open(place)
   expect([before.pieces, positions(before)]).toEqual([[Buffer.from('one')], ['2@1', '3@1']])
   expect(place.damage.join()).toContain('/raft/snapshots: the latest snapshot is corrupt')
-  // The entries behind it stay as long as it may be needed.
+  // The entries after it stay as long as it may be needed.
   before.storage.dropPrefix(3)
   place.disk.kill()
   expect(positions(await open(place))).toEqual(['2@1', '3@1'])
@@ -260,7 +260,7 @@ test('a damaged snapshot is replaced by the one before it, or by a fetched one',
   expect((await open(place)).stored).toMatchObject({ recoverTo: { index: 3 }, entries: [] })
 })
 
-test('without a database, snapshots are files that survive a power cut', async () => {
+test('without a database, snapshots are files that survive a power loss', async () => {
   const disk = new MemoryDisk()
   const snapshots = new FileDatabase(disk, '/snapshots')
   const place = { disk, snapshots, damage: [] }
@@ -290,7 +290,7 @@ test('a received piece counts before it is written', async () => {
   expect(String(await new Promise(resolve => storage.completeReceived(snapshot, 3, resolve)))).toBe('a,b,c')
 })
 
-test('pieces of a snapshot that is on its way survive a restart', async () => {
+test('the pieces of a partly received snapshot survive a restart', async () => {
   const place = newPlace()
   const { storage } = await open(place)
   const snapshot = { index: 9, term: 2, membership: THREE }

@@ -1,4 +1,4 @@
-// A snapshot database in memory, whose values can rot.
+// A snapshot database in memory, whose values can be corrupted.
 import type { SnapshotDatabase } from '../../src/storage/snapshot-store.ts'
 
 export class MemoryDatabase implements SnapshotDatabase {
@@ -22,7 +22,7 @@ export class MemoryDatabase implements SnapshotDatabase {
     return { all: async () => [...this.values.keys()].filter(key => key > gt && key < lt).sort() }
   }
 
-  /** One bit of the first value whose key begins so. */
+  /** Flips one bit of the last value whose key has this prefix. */
   rot(prefix: string): void {
     const key = [...this.values.keys()].sort().findLast(each => each.startsWith(prefix)) as string
     const value = Buffer.from(this.values.get(key) as Buffer)

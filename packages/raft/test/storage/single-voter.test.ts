@@ -12,7 +12,7 @@ const founding = (): Founding => ({ commands: [Buffer.from('one')], at: { index:
 interface Life {
   readonly disk: MemoryDisk
   readonly opened: OpenedStorage
-  /** What a start must find. */
+  /** The state that startup must recover. */
   readonly state: string
 }
 
@@ -49,13 +49,13 @@ async function snapshot({ storage }: OpenedStorage, index: number, state: string
   storage.dropPrefix(index)
 }
 
-/** All commands so far: a snapshot has those that it stands for. */
+/** All commands so far, from the snapshot and the log. */
 function stateOf({ pieces, stored }: OpenedStorage): string {
   const commands = stored.entries.flatMap(entry => (entry.kind === 'command' ? [Buffer.from(entry.command)] : []))
   return [...pieces, ...commands].join(' ')
 }
 
-/** From the founding on; the last of them has more than one snapshot. */
+/** Histories of a node since its bootstrap. The last has more than one snapshot. */
 const LIVES: Readonly<Record<string, () => Promise<Life>>> = {
   async founded() {
     const disk = new MemoryDisk()
@@ -95,7 +95,7 @@ function cut(disk: MemoryDisk, path: string, sizeBytes: number): void {
 
 for (const [name, live] of Object.entries(LIVES)) {
   for (const end of ['a kill', 'a clean stop'] as const) {
-    test(`${name}: whatever rots or is cut after ${end}, nothing is lost`, async () => {
+    test(`${name}: no corrupt or truncated file loses data after ${end}`, async () => {
       const begin = async (): Promise<Life> => {
         const life = await live()
         if (end === 'a clean stop') await life.opened.storage.close()
@@ -120,7 +120,7 @@ for (const [name, live] of Object.entries(LIVES)) {
           const found = await open(disk)
           expect([path, what, stateOf(found)]).toEqual([path, what, state])
           expect(found.stored.vote.term).toBeGreaterThanOrEqual(4)
-          // And it goes on with as much as before.
+          // The repaired node continues with the same redundancy as before.
           const last = found.stored.entries.at(-1)?.index as number
           await write(found, found.stored.vote.term + 1, [[last + 1, 'more']])
           disk.kill()
@@ -131,7 +131,7 @@ for (const [name, live] of Object.entries(LIVES)) {
   }
 }
 
-test('a log that is damaged is kept, and its copy has what it has lost', async () => {
+test('a corrupt log is quarantined and restored from its copy', async () => {
   const { disk } = await (LIVES['founded'] as () => Promise<Life>)()
   disk.kill()
   disk.flipBit('/raft/log/00000000000000000005.log', 100, 3)
@@ -143,7 +143,7 @@ test('a log that is damaged is kept, and its copy has what it has lost', async (
   expect(disk.exists('/raft/log.damaged-1/00000000000000000005.log')).toBe(true)
 })
 
-test('with the copy damaged, too, it does not start, however often it is tried', async () => {
+test('if the copy is corrupt too, every startup fails', async () => {
   for (const harm of ['rot', 'cut'] as const) {
     const { disk } = await (LIVES['founded'] as () => Promise<Life>)()
     disk.kill()
@@ -166,7 +166,7 @@ test('entries before the first one of a new log are not reported as missing', as
   expect(holes).toEqual([])
 })
 
-test('a founding that a crash ends before anything was confirmed begins again', async () => {
+test('a bootstrap that crashes before the first commit is repeated', async () => {
   const disk = new MemoryDisk()
   await open(disk)
   for (const end of ['kill', 'crash'] as const) {
@@ -175,7 +175,7 @@ test('a founding that a crash ends before anything was confirmed begins again', 
   }
 })
 
-test('a single voter that others founded begins no other cluster when everything is gone', async () => {
+test('a single voter that has lost its log and snapshots does not bootstrap a new cluster', async () => {
   const disk = new MemoryDisk()
   const opened = await open(disk, null)
   await opened.storage.found(ALONE, [Buffer.from('one')])
@@ -187,7 +187,7 @@ test('a single voter that others founded begins no other cluster when everything
   await expect(open(disk, null)).rejects.toThrow('neither a log nor a snapshot')
 })
 
-test('a clean stop writes the term into a vote that is there, for the release that wants it', async () => {
+test('a clean shutdown writes the term to an existing vote file, for a downgrade', async () => {
   const { disk, opened } = await (LIVES['founded'] as () => Promise<Life>)()
   await opened.storage.close()
   expect(disk.exists('/raft/vote'), 'a new node needs none').toBe(false)

@@ -13,23 +13,23 @@ interface Node {
   readonly id: NodeId
   readonly disk: SimDisk
   driver: Driver<number> | null
-  /** What its disk still has to do. */
+  /** The node's pending disk operations. */
   pending: (() => void)[]
   isDiskHeld: boolean
 }
 
-/** Timeouts do not differ: who stands for election is said by the transcript. */
+/** Election timeouts are not randomized, because the transcript decides which node campaigns. */
 const NO_CHANCE = { u32: () => SIM_LIMITS.electionTicks / 2, bytes: (count: number) => new Uint8Array(count) }
 
 export class TranscriptCluster {
-  /** Of nodes that start from now on. */
+  /** Applies to nodes that start later. */
   messageBytesMax = 1_000
   readonly #nodes = new Map<NodeId, Node>()
   readonly #cuts = new Set<NodeId>()
   #messages: NodeMessage[] = []
   #said: string[] = []
 
-  /** What has happened since the last call. */
+  /** Returns the events since the last call. */
   takeLines(): string[] {
     return this.#said.splice(0)
   }
@@ -70,7 +70,7 @@ export class TranscriptCluster {
     })
   }
 
-  /** `isPowerLost`: what was not synced goes, too. */
+  /** With `isPowerLost`, unsynced writes are lost too. */
   stop(id: NodeId, isPowerLost: boolean): void {
     const node = this.#node(id)
     node.driver?.stop()
@@ -93,7 +93,7 @@ export class TranscriptCluster {
     this.#node(id).isDiskHeld = isHeld
   }
 
-  /** Time passes for one node until it stands for election, or gives up leading. */
+  /** Ticks one node until it campaigns or steps down. */
   timeout(id: NodeId): void {
     const driver = this.driver(id)
     const { role, term } = driver.raft
@@ -103,7 +103,7 @@ export class TranscriptCluster {
     }
   }
 
-  /** Time passes until the node no longer believes in its leader; it does not stand for election yet. */
+  /** Ticks a node for the minimum election timeout, so that it grants votes but does not campaign yet. */
   quiet(id: NodeId): void {
     for (let tick = 0; tick < SIM_LIMITS.electionTicks; tick++) this.driver(id).tick()
   }
@@ -122,13 +122,13 @@ export class TranscriptCluster {
     this.#said.push(line)
   }
 
-  /** Disks and messages go on until nothing is left to do. */
+  /** Runs disk operations and delivers messages until none are left. */
   settle(): void {
     for (let step = 0; step < 10_000; step++) if (!this.runDisks() && !this.#deliverNext()) return
     throw new Error('the cluster does not come to rest')
   }
 
-  /** Only what is on its way between these two now. */
+  /** Delivers only the messages now in flight from `from` to `to`. */
   deliver(from: NodeId, to: NodeId): void {
     const isMeant = (message: NodeMessage): boolean => message.from === from && message.to === to
     const messages = this.#messages.filter(isMeant)
@@ -154,7 +154,7 @@ export class TranscriptCluster {
     }
   }
 
-  /** The disk does the oldest thing that it has to do, and no more. */
+  /** Runs the node's oldest pending disk operation. */
   stepDisk(id: NodeId): void {
     this.#node(id).pending.shift()?.()
   }

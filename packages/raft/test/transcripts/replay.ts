@@ -19,24 +19,24 @@ function changeOf([kind, id = '']: readonly string[]): MembershipChange {
   throw new Error(`a change is add, promote or remove, not ${kind}`)
 }
 
-/** What a transcript may say; each line is one command. */
+/** The commands of a transcript, one per line. */
 const COMMANDS: Readonly<Record<string, Command>> = {
-  /** `nodes n1 n2 n3`: they vote, their logs are empty. */
+  /** `nodes n1 n2 n3` starts voters with empty logs. */
   nodes(cluster, ids) {
     const first = { index: 0, term: 0, membership: asMembership(ids) }
     for (const id of ids) cluster.add(id, first)
   },
-  /** `logs n1=1,1,2 n2=1`: the same, with entries of these terms. */
+  /** `logs n1=1,1,2 n2=1` starts voters whose entries have these terms. */
   logs(cluster, words) {
     const pairs = words.map(word => word.split('=') as [string, string])
     const first = { index: 0, term: 0, membership: asMembership(pairs.map(([id]) => id)) }
     for (const [id, terms] of pairs) cluster.add(id, first, terms === '' ? [] : terms.split(',').map(Number))
   },
-  /** For nodes that start from now on: each entry travels alone. */
+  /** Nodes that start later send one entry per message. */
   'single-entries': cluster => {
     cluster.messageBytesMax = 1
   },
-  /** `empty n4`: knows nobody and belongs to nobody yet. */
+  /** `empty n4` starts a node without a membership. */
   empty: (cluster, ids) => ids.forEach(id => cluster.add(id, undefined)),
   timeout: (cluster, ids) => ids.forEach(id => cluster.timeout(id)),
   quiet: (cluster, ids) => ids.forEach(id => cluster.quiet(id)),
@@ -80,7 +80,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   deliver: (cluster, [from = '', to = '']) => cluster.deliver(from, to),
   'lose-messages': cluster => cluster.loseMessages(),
   settle: cluster => cluster.settle(),
-  /** The same, without a word. */
+  /** Settles the cluster without printing the events. */
   quietly(cluster) {
     cluster.settle()
     cluster.takeLines()
@@ -88,7 +88,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   show: cluster => cluster.describe()
 }
 
-/** The transcript as it would have to be: the same commands, each stanza with what follows from it. */
+/** Runs a transcript's commands, and returns the transcript with their actual output. */
 export function replay(transcript: string): string {
   const cluster = new TranscriptCluster()
   const stanzas = transcript.trimEnd().split('\n\n')

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { replay } from './replay.ts'
 
-// The files say what must happen. `REWRITE=1` writes what does happen: to be read like any other change.
+// The files hold the expected output. `REWRITE=1` replaces it with the actual output; review that diff.
 const DIRECTORY = new URL('../../testdata/', import.meta.url)
 
 for (const name of readdirSync(DIRECTORY)) {

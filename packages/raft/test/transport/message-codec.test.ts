@@ -76,7 +76,7 @@ test('messages of a snapshot transfer have no term', () => {
   }
 })
 
-test('bytes that are no message are refused by name, and the next message is read', () => {
+test('invalid bytes throw BadMessage, and the next message is decoded', () => {
   const codec = new MessageCodec()
   const decode = (what: Uint8Array): unknown => {
     try {

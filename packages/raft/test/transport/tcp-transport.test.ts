@@ -50,7 +50,7 @@ function heartbeat(from: string, to: string): NodeMessage {
   return { from, to, term: 1, body: { kind: 'heartbeat', commitIndex: 0, round: 0 } }
 }
 
-/** What a stranger gets back until the connection is closed. */
+/** Returns what a raw client receives until the connection is closed. */
 function talkTo(address: string, bytes: Buffer): Promise<string> {
   const [host, port] = address.split(':')
   return new Promise(resolve => {
@@ -63,19 +63,19 @@ function talkTo(address: string, bytes: Buffer): Promise<string> {
   })
 }
 
-test('a message reaches a member, and the answer whoever is not one yet', async () => {
+test('a message reaches a member, and the response reaches a sender that is not a member', async () => {
   const a = await start('a')
   const b = await start('b')
   a.transport.follow([{ id: 'b', address: b.address }])
   await vi.waitFor(() => expect(a.heard).toEqual(['b connected']))
   a.transport.send(heartbeat('a', 'b'))
-  // The way back may take longer than the message.
+  // The reverse connection may be established after the message arrives.
   await vi.waitFor(() => expect(new Set(b.heard)).toEqual(new Set(['a connected', 'a heartbeat'])))
   b.transport.send(heartbeat('b', 'a'))
   await vi.waitFor(() => expect(a.heard).toEqual(['b connected', 'b heartbeat']))
 })
 
-test('programs talk over the same connections, with members whose address has changed, too', async () => {
+test('application messages use the same connections, also after an address change', async () => {
   const told: string[] = []
   const a = await start('a', { told: (from, bytes) => void told.push(`${from}: ${Buffer.from(bytes).toString()}`) })
   const b = await start('b')
@@ -87,7 +87,7 @@ test('programs talk over the same connections, with members whose address has ch
   await vi.waitFor(() => expect(a.heard).toContain('b connected'))
 })
 
-test('a program visits the one on another node, which gets the connection for itself', async () => {
+test('an application opens a dedicated connection to a peer', async () => {
   const visited = (from: string, socket: net.Socket) =>
     void socket.on('data', chunk => socket.write(`${from} said ${chunk.toString()}`))
   const a = await start('a')
@@ -105,16 +105,16 @@ test('a program visits the one on another node, which gets the connection for it
   await new Promise(resolve => void refused.once('close', resolve).resume())
 })
 
-test('who belongs to no cluster yet may ask which one is here', async () => {
+test('a node without a cluster can discover the cluster at an address', async () => {
   const options = { greeting: (question: string) => `welcome ${question}`, advertised: 'localhost:0' }
-  // On every interface, with the port that was free.
+  // Listen on all interfaces, on an ephemeral port.
   const { address } = await start('a', options, ':0')
   expect(address).toMatch(/^localhost:[1-9]\d+$/)
   const welcome = { id: 'a', cluster: 'test', greeting: 'welcome home' }
   expect(await whoIsAt(address, plainSockets(), 'home')).toMatchObject(welcome)
 })
 
-test('the first word to whoever connects is the welcome, however long he takes', async () => {
+test('the first frame to a peer is the handshake response, however late its request is', async () => {
   const clock = new ManualClock()
   const { address } = await start('a', { clock })
   const [host, port] = address.split(':')
@@ -133,7 +133,7 @@ test('the first word to whoever connects is the welcome, however long he takes',
   socket.destroy()
 })
 
-test('a process that ends is noticed at once, and so is one that took its place', async () => {
+test('an exited or replaced process is detected immediately', async () => {
   const a = await start('a')
   const b = await start('b')
   a.transport.follow([{ id: 'b', address: b.address }])
@@ -147,7 +147,7 @@ test('a process that ends is noticed at once, and so is one that took its place'
   await vi.waitFor(() => expect(a.heard.slice(3)).toEqual(['b gone', 'b connected']))
 })
 
-test('a copy of a node that is connected is refused, and heard as soon as that has ended', async () => {
+test('a duplicate of a connected node is rejected until the original has exited', async () => {
   const a = await start('a')
   const b = await start('b')
   a.transport.follow([{ id: 'b', address: b.address }])
@@ -167,7 +167,7 @@ test('a copy of a node that is connected is refused, and heard as soon as that h
   expect(a.transport.addressOf('b')).toBe(copy.address)
 })
 
-test('a connection over which nothing comes back is given up, however much is sent', async () => {
+test('a connection that receives nothing times out, however much is sent', async () => {
   const welcome = { id: 'b', cluster: 'test', incarnation: '1', isNew: false, refusal: null, greeting: '' }
   let isClosed = false
   const silent = net.createServer(socket => {
@@ -188,7 +188,7 @@ test('a connection over which nothing comes back is given up, however much is se
   await vi.waitFor(() => expect(isClosed).toBe(true))
 })
 
-test('nodes of other clusters, and other nodes at the same address, are refused', async () => {
+test('nodes of other clusters, and other nodes at the same address, are rejected', async () => {
   const a = await start('a')
   const other = await start('x', { cluster: 'other' })
   await expect(a.transport.meet(other.address)).rejects.toThrow(/it belongs to another cluster/)
@@ -197,7 +197,7 @@ test('nodes of other clusters, and other nodes at the same address, are refused'
   expect(a.heard).toEqual([])
 })
 
-test('who is no node, announces too much or speaks for others is disconnected', async () => {
+test('an invalid handshake, an oversized frame or a wrong sender closes the connection', async () => {
   const { address, heard } = await start('a')
   const hello = { protocol: 'streambus-raft', version: 1, cluster: 'test', from: 'b', address: 'b:1', to: 'a' }
   const greeting = frame(Buffer.from(JSON.stringify(hello)))
@@ -212,7 +212,7 @@ test('who is no node, announces too much or speaks for others is disconnected', 
   expect(heard.filter(what => what.includes('heartbeat'))).toEqual([])
 })
 
-test('a node that is reached nowhere yet harms nobody, and is answered as soon as it is', async () => {
+test('a node without an address is tolerated, and gets responses once it has one', async () => {
   const b = await start('b')
   const a = newTransport('a')
   a.transport.follow([{ id: 'b', address: b.address }])

@@ -10,7 +10,7 @@ const hasOpenssl = spawnSync('openssl', ['version']).status === 0
 const { path: directory, remove } = tempDir('raft-tls')
 afterAll(remove)
 
-/** A certificate that signs itself, for 127.0.0.1; its own authority. */
+/** A self-signed certificate for 127.0.0.1, which is its own CA. */
 function certificate(name: string): Sockets {
   const [key, cert] = [`${directory}/${name}.key`, `${directory}/${name}.pem`]
   const request = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '2']
@@ -33,7 +33,7 @@ function start(id: string, sockets: Sockets, heard: string[]): TcpTransport {
   })
 }
 
-test.skipIf(!hasOpenssl)('members with a certificate of the same authority talk, and nobody else', async () => {
+test.skipIf(!hasOpenssl)('only members with a certificate from the same CA can connect', async () => {
   const ours = certificate('ours')
   const heard: string[] = []
   const a = start('a', ours, heard)

@@ -9,34 +9,39 @@ import { RecordWalk } from './record-walk.ts'
 import type { CompactionStats } from './stats.ts'
 import type { TransactionWalk } from './transactions.ts'
 
-/** What the log knows of an active producer; its last batch has to stay, or its next sequence would look wrong. */
+/** The last write of an active producer. Compaction keeps that batch, because sequence validation depends on it. */
 export interface LastRecord {
   readonly producerId: number
   readonly producerEpoch: number
-  /** −1: it has written nothing in its epoch, which a marker has begun. */
+  /** The last offset of the producer's data, or −1 if a marker began its epoch and no data has followed. */
   readonly lastDataOffset: number
 }
 
 export interface FilterRules {
   readonly map: KeyMap
-  /** The map knows the keys below. */
+  /** The key map covers the offsets below this one. */
   readonly endOffset: number
-  /** The last batch before it stays, so that the log's end can be read from its batches. */
+  /** The end of the cleanable range. Its last batch is kept, so that the end offset can be read from the batches. */
   readonly upToOffset: number
   readonly nowMs: number
   readonly skips?: TimeSkips
   readonly deleteRetentionMs: number
-  /** Tombstones and markers from here on stay, however old they are, and get no delete horizon. */
+  /** Tombstones and markers at or above this offset are kept, however old they are, and get no delete horizon. */
   readonly purgeLimit: number
   readonly lastRecords: ReadonlyMap<number, LastRecord>
   readonly transactions: TransactionWalk
   readonly stats: CompactionStats
 }
 
-/** `drop` it, `copy` its bytes, leave its header only (`empty`), or `rebuild` it from the records that are kept. */
+/**
+ * What happens to a batch: it is dropped, copied, reduced to its header (`empty`), or rebuilt from the kept records.
+ */
 export type Verdict = 'drop' | 'copy' | 'empty' | 'rebuild'
 
-/** `horizonMs` −1: none. A horizon was set `delete.retention.ms` before it, and the skips since then count. */
+/**
+ * Whether a delete horizon (−1 if none) has passed. Time that a test has skipped counts from when the horizon was set,
+ * which is `delete.retention.ms` before it.
+ */
 export function hasHorizonPassed(
   horizonMs: number,
   { nowMs, skips, deleteRetentionMs }: Pick<FilterRules, 'nowMs' | 'skips' | 'deleteRetentionMs'>
@@ -44,17 +49,17 @@ export function hasHorizonPassed(
   return horizonMs >= 0 && horizonMs <= nowMs + skippedMs(skips, horizonMs - deleteRetentionMs)
 }
 
-/** Decides batch by batch, record by record what stays, in the order of the log. The rules are Kafka's. */
+/** Decides which batches and records are kept, by Kafka's rules. It must see the batches in offset order. */
 export class BatchFilter {
-  /** The records of the batch of the last verdict. */
+  /** The records of the batch last passed to `decide`. */
   readonly walk = new RecordWalk()
-  /** 1 for each record that is kept; the first `recordCount` are meant. */
+  /** Holds 1 for each kept record. Only the first `recordCount` elements are valid. */
   keeps = new Uint8Array(1024)
   recordCount = 0
   keptCount = 0
   /** Largest timestamp of the kept records of a batch with CreateTime. */
   maxTimestamp = -1
-  /** Delete horizon that the batch is to get now; −1: none. */
+  /** The delete horizon to set on the batch, or −1 if none. */
   newHorizonMs = -1
   /** One past the last tombstone or marker that has expired and was removed so far; 0: none was. */
   purgedOffset = 0
@@ -82,7 +87,7 @@ export class BatchFilter {
     const horizonMs = (batch.attributes & DELETE_HORIZON_BIT) === 0 ? -1 : readBaseTimestamp(bytes, at)
     const isExpired = hasHorizonPassed(horizonMs, this.#rules)
     const { isControl } = batch
-    // The walk has to see every transactional batch.
+    // The transaction tracker must see every transactional batch.
     const isPointless = isControl
       ? transactions.isMarkerOfNothing(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
       : transactions.isAborted(batch)
@@ -96,7 +101,7 @@ export class BatchFilter {
     stats.recordsKept += this.keptCount
     if (this.keptCount === 0) return this.#emptied(reader)
     const isAwaited = this.#hasTombstone || (isPointless && isControl)
-    // Kafka starts the clock of tombstones that no round has reached yet, too; here a round's end is the start for all.
+    // Unlike in Kafka, a tombstone gets its delete horizon only once a round's key map covers it.
     const lacksHorizon = this.#isPurging && isAwaited && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
     // A replica that copied an expired horizon would remove a value and its tombstone in one round, and a consumer
     // that had just read the value would keep it.
@@ -118,7 +123,7 @@ export class BatchFilter {
     const last = batch.producerId < 0 ? undefined : this.#rules.lastRecords.get(batch.producerId)
     if (last === undefined) return false
     if (last.lastDataOffset >= 0) return batch.lastOffset === last.lastDataOffset
-    // The marker that brought the epoch keeps fencing older ones.
+    // Keep the marker that began the producer's epoch, because it fences older epochs.
     return batch.isControl && batch.producerEpoch === last.producerEpoch
   }
 

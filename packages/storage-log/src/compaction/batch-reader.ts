@@ -6,16 +6,16 @@ import { StoredBatch } from '../segment/stored-batch.ts'
 import { account, type CompactionHooks } from './hooks.ts'
 
 export interface BatchReaderOptions {
-  /** Size of one read; a larger batch gets a buffer of its own for as long as it is looked at. */
+  /** The size of one read. A larger batch gets a temporary buffer of its own. */
   readonly chunkBytes: number
-  /** No batch can be larger; a length field that says more is damage. */
+  /** The maximum batch size. A larger length field is corrupt. */
   readonly batchBytesMax: number
   readonly hooks: CompactionHooks
 }
 
 /**
- * Whole batches of segment files one after the other, each with a valid CRC: what is rewritten gets a new CRC, so
- * damage must not get that far. Batches are views into buffers that the next call overwrites.
+ * Iterates over the batches of segment files and verifies each CRC, because rewriting a batch would give corrupt data a
+ * valid one. A batch is a view of a buffer that the next call overwrites.
  */
 export class BatchReader {
   readonly batch = new StoredBatch()
@@ -39,7 +39,7 @@ export class BatchReader {
     this.bytes = this.#chunk
   }
 
-  /** Goes on with another file, whose first `sizeBytes` bytes are batches. The caller closes it. */
+  /** Continues with another file, whose first `sizeBytes` bytes are batches. The caller closes it. */
   begin(file: DiskFile, sizeBytes: number): void {
     this.#file = file
     this.#until = sizeBytes
@@ -48,7 +48,9 @@ export class BatchReader {
     this.#chunkBytes = 0
   }
 
-  /** False at the end of the file. Throws LogCorrupt, DiskError, CompactionStopped. */
+  /**
+   * Advances to the next batch. Returns false at the end of the file. Throws LogCorrupt, DiskError, CompactionStopped.
+   */
   next(): boolean {
     this.position = this.#next
     const left = this.#until - this.position

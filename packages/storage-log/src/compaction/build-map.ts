@@ -22,9 +22,9 @@ export interface BuildMapOptions {
 
 /**
  * Puts the keys of the dirty records into the map; aborted ones replace nothing and stay out. Returns the offset below
- * which the map knows every key: `upToOffset`, or the end of the last whole batch that fitted. Keys of a batch that
- * fitted in part may stay in the map: they only say that an older record was replaced, which is true.
- * Throws LogCorrupt, DiskError, CompactionStopped.
+ * which the map has every key: `upToOffset`, or the end of the last whole batch that fitted. Keys of a batch that
+ * fitted in part may stay in the map: they only show that an older record was replaced, which is true. Throws
+ * LogCorrupt, DiskError, CompactionStopped.
  */
 export function buildKeyMap(options: BuildMapOptions): number {
   const { reader, firstDirtyOffset } = options
@@ -51,7 +51,7 @@ export function buildKeyMap(options: BuildMapOptions): number {
   return endOffset
 }
 
-/** False when the map is full. */
+/** Returns false if the map is full. */
 function addBatch({ reader, transactions, map, firstDirtyOffset }: BuildMapOptions): boolean {
   const { batch, bytes, at } = reader
   if (batch.isControl) {

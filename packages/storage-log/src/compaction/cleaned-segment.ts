@@ -10,7 +10,7 @@ import { CLEANED_SUFFIX } from './swap-plan.ts'
 /** Index entries hold positions in 31 bits. */
 const SEGMENT_BYTES_MAX = 2 ** 31 - 1
 
-/** One large sync at the end would hold up the syncs of producers on the same filesystem for as long as it takes. */
+/** One large fsync at the end would hold up the fsyncs of producers on the same filesystem for as long as it takes. */
 const SYNC_BYTES = 4 * 1024 * 1024
 
 export interface CleanedSegmentOptions {
@@ -18,7 +18,7 @@ export interface CleanedSegmentOptions {
   readonly directory: string
   readonly baseOffset: number
   readonly indexIntervalBytes: number
-  /** The limit of the data file and its indexes; see `isTooLarge`. */
+  /** The maximum total size of the data file and its indexes; see `isTooLarge`. */
   readonly bytesMax: number
   /** Collects small writes; only one segment uses it at a time. */
   readonly buffer: Buffer
@@ -29,7 +29,7 @@ export interface CleanedSegmentOptions {
 export class CleanedSegment {
   sizeBytes = 0
   maxTimestampMs = -1
-  /** It has exceeded `bytesMax` and ignores further batches, so it must be abandoned. */
+  /** Whether the segment has exceeded `bytesMax`. It then ignores further batches, and must be abandoned. */
   isTooLarge: boolean
   readonly #options: CleanedSegmentOptions
   readonly #file: DiskFile
@@ -72,7 +72,7 @@ export class CleanedSegment {
   }
 
   /**
-   * All files are durable when it returns; their names need a sync of the directory. `endOffset` is where the next
+   * All files are durable when it returns; their names need an fsync of the directory. `endOffset` is where the next
    * segment begins. Throws DiskError.
    */
   finish(endOffset: number): void {
@@ -89,11 +89,11 @@ export class CleanedSegment {
     const maxTimestampOffset = this.maxTimestampMs < 0 ? -1 : baseOffset + this.#maxTimestampOffset
     const { maxTimestampMs, sizeBytes: logBytes } = this
     const seal = { endOffset, maxTimestampMs, maxTimestampOffset, logBytes }
-    // No consumer has to be told of aborted transactions: a round leaves no data of them in front of their markers.
+    // The transaction index is empty, because compaction has removed the records of aborted transactions.
     this.#saveIndex('txnindex', encodeTransactionIndex({ aborted: [], seal }))
   }
 
-  /** Instead of `finish`. */
+  /** Closes the data file without completing the segment. */
   abandon(): void {
     this.#file.close()
   }

@@ -19,10 +19,10 @@ export interface CompactionInput {
   readonly directory: string
   /** All segments, ascending; the last one is active. */
   readonly segments: readonly SegmentFacts[]
-  /** From the plan. */
+  /** The dirty range to compact, from `planCompaction`. */
   readonly firstDirtyOffset: number
   readonly upToOffset: number
-  /** min(high watermark, durable end): a marker below cannot be taken back. */
+  /** The lower of the high watermark and the durable end offset. Markers below it cannot be truncated. */
   readonly decidedOffset: number
   readonly config: Pick<
     CompactionConfig,
@@ -30,13 +30,16 @@ export interface CompactionInput {
   >
   readonly nowMs: number
   readonly skips?: TimeSkips
-  /** Tombstones and markers from here on stay, because another replica may still need them. Default: no limit. */
+  /**
+   * Tombstones and markers from this offset on are kept, because another replica may still need them. Default: no
+   * limit.
+   */
   readonly purgeLimit?: number
   /** Disk space for the round, which then merges no segments and skips those that do not fit. Default: no limit. */
   readonly spareBytes?: number | undefined
   /** Memory for keys, 24 bytes each at 90 % [log.cleaner.dedupe.buffer.size / log.cleaner.threads]. */
   readonly keyMapBytes: number
-  /** From a source of chance, new for every round. */
+  /** A random seed, which must be new for every round. */
   readonly hashSeed: HashSeed
   /** Size of one read and of one write [half of log.cleaner.io.buffer.size / log.cleaner.threads]. Default 512 KiB. */
   readonly ioBytes?: number
@@ -45,9 +48,12 @@ export interface CompactionInput {
 }
 
 export interface CompactionResult {
-  /** `stopped`: `shouldStop` said so. What `onGroup` took may be swapped in all the same, all other files are gone. */
+  /**
+   * `stopped` means that `shouldStop` cancelled the round. Groups passed to `onGroup` may still be swapped in; all
+   * other cleaned files are deleted.
+   */
   readonly outcome: 'done' | 'stopped'
-  /** To be swapped in, in this order, by `swapIn`. Groups that `onGroup` took are not in here. */
+  /** The cleaned segments to pass to `swapIn`, in order. Excludes those passed to `onGroup`. */
   readonly groups: readonly CleanedGroup[]
   /** The new first dirty offset, once all groups are swapped in. */
   readonly endOffset: number
@@ -59,13 +65,13 @@ export interface CompactionHost {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly hooks?: CompactionHooks
   /**
-   * Takes each group as soon as it is durable, so that the disk holds one group twice and not the whole log. They have
-   * to be swapped in in this order; the round does not wait for it.
+   * Receives each cleaned segment as soon as it is durable, so that compaction needs extra space for one group instead
+   * of the whole log. The caller must swap them in in order. The round does not wait for that.
    */
   readonly onGroup?: (group: CleanedGroup) => void
 }
 
-/** The first dirty batch has more new keys than the map has room; nothing was changed. */
+/** The first dirty batch has more distinct keys than the key map can hold. The log is unchanged. */
 export class KeyMapTooSmall extends Error {
   override readonly name = 'KeyMapTooSmall'
 
@@ -78,13 +84,13 @@ export class KeyMapTooSmall extends Error {
 }
 
 const IO_BYTES_DEFAULT = 512 * 1024
-/** No request is larger, so no batch is, whatever max.message.bytes was when it came. */
+/** The maximum request size, which limits a batch regardless of max.message.bytes at the time of its append. */
 const BATCH_BYTES_MAX = 100 * 1024 * 1024
 
 /**
  * One cleaning round, synchronous: reads the log up to `upToOffset`, leaves cleaned segments beside the old ones and
  * changes nothing else. Memory: the key map, two I/O buffers, one batch decompressed (64 MiB at most) and rebuilt, and
- * 60 bytes per aborted transaction. Throws KeyMapTooSmall, LogCorrupt (a damaged batch is never rewritten), DiskError;
+ * 60 bytes per aborted transaction. Throws KeyMapTooSmall, LogCorrupt (a corrupt batch is never rewritten), DiskError;
  * then all files that `onGroup` did not take are gone.
  */
 export function compactLog(input: CompactionInput, host: CompactionHost): CompactionResult {

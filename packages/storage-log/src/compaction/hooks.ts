@@ -1,15 +1,15 @@
 // Callbacks that slow down or stop a round of compaction while it runs.
-/** How a round is held back and called off. All are called between chunks, from the thread that cleans. */
+/** Callbacks that throttle or cancel a compaction round. The cleaner thread calls them between chunks. */
 export interface CompactionHooks {
-  /** `bytes` were read or written; may block to keep a rate [log.cleaner.io.max.bytes.per.second]. */
+  /** Reports bytes read or written. May block to enforce log.cleaner.io.max.bytes.per.second. */
   throttle(bytes: number): void
-  /** True ends the round: its files are removed and nothing has changed. */
+  /** Returning true cancels the round, which then deletes its unfinished files. */
   shouldStop(): boolean
 }
 
 export const NO_HOOKS: CompactionHooks = { throttle() {}, shouldStop: () => false }
 
-/** Thrown between two chunks when `shouldStop` says so; `compactLog` catches it. */
+/** Thrown between two chunks when `shouldStop` returns true; `compactLog` catches it. */
 export class CompactionStopped extends Error {
   override readonly name = 'CompactionStopped'
 }

@@ -1,15 +1,15 @@
 // Hashes record keys with SipHash, so that compaction can store 128 bits in place of a key.
-/** 128 bits that nobody outside knows; four unsigned 32-bit words. */
+/** A secret 128-bit hash key, as four unsigned 32-bit words. */
 export type HashSeed = readonly [number, number, number, number]
 
 /**
  * SipHash-2-4 with 128 bits of output (Aumasson, Bernstein: "SipHash: a fast short-input PRF", 2012), on 32-bit halves
- * because JavaScript's integers have 32 bits. Less than half the time of a digest of node:crypto for keys of 16
- * bytes, and it allocates nothing.
+ * because JavaScript's integers have 32 bits. Less than half the time of a digest of node:crypto for keys of 16 bytes,
+ * and it allocates nothing.
  *
- * Why a hash may stand for a key: two of n keys collide with a chance below n² / 2^129, which for a map of a billion
- * keys is 10^-21. Whoever picks the keys cannot do better, because finding collisions takes the seed; a new seed per
- * round also means that no pair of keys collides twice.
+ * A hash can safely replace a key: two of n keys collide with a chance below n² / 2^129, which for a map of a billion
+ * keys is 10^-21. A producer that picks the keys cannot do better, because finding collisions requires the seed; a new
+ * seed per round also means that no pair of keys collides twice.
  */
 export class KeyHash {
   /** The hash of the last `update`, as unsigned words. */

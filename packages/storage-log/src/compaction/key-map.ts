@@ -3,25 +3,25 @@ import { type HashSeed, KeyHash } from './key-hash.ts'
 
 /** 16 bytes of hash and 8 of offset, as in Kafka. */
 const KEY_MAP_ENTRY_BYTES = 24
-/** Above it linear probing gets slow. */
+/** Linear probing becomes slow above this load factor. */
 const LOAD_FACTOR = 0.9
 
 /**
- * The last offset of every key of a log's dirty part, in a fixed amount of memory: open addressing, linear probing, no
- * deletion. Keys are known by 128 bits of hash only; `KeyHash` says why that loses nothing. Full means `put` refuses: a
- * cleaning round then ends before the batch that did not fit.
+ * Kafka's offset map: the last offset of every key in a log's dirty section, in a fixed amount of memory. It uses open
+ * addressing with linear probing, and stores only a 128-bit hash of each key (`KeyHash` explains why that is safe).
+ * When the map is full, the round ends before the batch that did not fit.
  */
 export class KeyMap {
   readonly capacity: number
   readonly #slots: number
   readonly #hash: KeyHash
-  /** Four words a slot. */
+  /** The key hashes, four words per slot. */
   readonly #words: Uint32Array<ArrayBuffer>
   /** Offset + 1; 0 is an empty slot. */
   readonly #offsets: Float64Array<ArrayBuffer>
   #size = 0
 
-  /** `bytes` of memory, at least 48; `seed` is to be new for every round. */
+  /** Allocates `bytes` of memory, at least 48. `seed` must be new for every round. */
   constructor(bytes: number, seed: HashSeed) {
     this.#slots = Math.floor(bytes / KEY_MAP_ENTRY_BYTES)
     this.capacity = Math.floor(this.#slots * LOAD_FACTOR)
@@ -49,7 +49,7 @@ export class KeyMap {
     this.#offsets.buffer.transfer(0)
   }
 
-  /** Offsets have to rise. False, and nothing changed, when the key is new and the map full. */
+  /** Records a key's offset; offsets must increase. Returns false if the key is new and the map is full. */
   put(bytes: Buffer, from: number, to: number, offset: number): boolean {
     const slot = this.#slotOf(bytes, from, to)
     if (this.#offsets[slot] === 0) {
@@ -61,7 +61,7 @@ export class KeyMap {
     return true
   }
 
-  /** −1: the key is not in the map. */
+  /** Returns the key's last offset, or −1 if the key is not in the map. */
   get(bytes: Buffer, from: number, to: number): number {
     return (this.#offsets[this.#slotOf(bytes, from, to)] as number) - 1
   }
@@ -72,7 +72,7 @@ export class KeyMap {
     const hash = this.#hash.words
     const words = this.#words
     let slot = Math.floor(((hash[0] as number) / 2 ** 32) * this.#slots)
-    // Ends because the load factor leaves slots empty.
+    // The loop terminates, because the load factor leaves some slots empty.
     while (this.#offsets[slot] !== 0) {
       const at = slot * 4
       const isKey =

@@ -1,7 +1,7 @@
 // The producer state that compaction needs.
 import type { LastRecord } from './batch-filter.ts'
 
-/** What the log knows of its producers' last batches. */
+/** Extracts each producer's last write from the producer state. */
 export function lastRecordsOf(
   producers: Iterable<{
     readonly producerId: number

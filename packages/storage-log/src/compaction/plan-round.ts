@@ -8,22 +8,22 @@ import type { CompactionInput } from './compact-log.ts'
 import { lastRecordsOf } from './last-records.ts'
 import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentFacts, segmentFacts } from './plan.ts'
 
-/** What the log does not know itself. */
+/** The inputs of compaction planning that come from outside the log. */
 export interface RoundBounds {
   /** First dirty offset of the checkpoint; −1: none. */
   readonly checkpointed: number
   readonly lastStableOffset: number
   readonly highWatermark: number
-  /** Trusted wall time: ages are judged by it. */
+  /** The trusted wall-clock time, against which record ages are measured. */
   readonly nowMs: number
 }
 
-/** What of `CompactionInput` comes from the log; the rest is memory, chance and rate. */
+/** The part of `CompactionInput` that comes from the log. The cleaner adds the buffer sizes and the hash seed. */
 export type RoundInput = Omit<CompactionInput, 'keyMapBytes' | 'hashSeed' | 'ioBytes'>
 
 export interface CompactionRound {
   readonly plan: CompactionPlan
-  /** To be given back with each group, so that a truncation in between is noticed. */
+  /** The log's truncation count. Pass it to `Log.swapIn`, which uses it to detect a truncation during the round. */
   readonly generation: number
   readonly input: () => RoundInput
 }
@@ -64,7 +64,7 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   })
   const input = (): RoundInput => ({
     directory: log.directory,
-    // Segments that go by age are not put together over all ages: then those of clean ones count as well.
+    // With time-based retention, merging is limited by age, so the timestamps of clean segments are needed too.
     segments: config.retentionMs < 0 ? facts : factsFrom(-1),
     firstDirtyOffset: dirtyFrom,
     upToOffset: plan.upToOffset,
@@ -77,7 +77,7 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   return { plan, generation: options.generation, input }
 }
 
-/** Moves the segment's times back by the skips since then, so that the rules of compaction see its age. */
+/** Moves the segment's timestamps back by the time that a test has skipped since, so that compaction sees its age. */
 function backdated(facts: SegmentFacts, { firstAppendMs, lastAppendMs }: AppendTimes, skips: TimeSkips): SegmentFacts {
   if (skips === undefined) return facts
   const back = (ms: number, appendMs: number | undefined): number =>

@@ -1,7 +1,7 @@
 // Rules of compaction: which segments can be compacted, when a round is due, and which segments are merged.
 import type { LogConfig } from '../config.ts'
 
-/** What planning and cleaning need to know of a segment. Plain data: it crosses threads. */
+/** The segment metadata that compaction needs. It is plain data, because it is sent to a worker thread. */
 export interface SegmentFacts {
   readonly baseOffset: number
   /** One past the last offset; for all but the active segment the next one's base offset. */
@@ -11,9 +11,9 @@ export interface SegmentFacts {
   readonly indexBytes: number
   /** Timestamp of the first batch; −1 when there is none or it is not known. */
   readonly firstTimestampMs: number
-  /** −1 when no record has a timestamp. */
+  /** The largest record timestamp, or −1 if no record has one. */
   readonly maxTimestampMs: number
-  /** Stands in for timestamps that records do not have; −1 when it is not known. */
+  /** The time of the last write, used if the records have no timestamps; −1 if unknown. */
   readonly lastModifiedMs: number
 }
 
@@ -23,8 +23,8 @@ const INT32_MAX = 2 ** 31 - 1
 const INDEX_ENTRY_BYTES = 12
 
 /**
- * Facts of one segment of a log. Looks up timestamps, which may cost a read, only above `firstDirtyOffset`: nobody asks
- * for those of clean segments. The index size is an upper bound.
+ * Collects a segment's metadata. Timestamps may cost a read, so they are looked up only for segments above
+ * `firstDirtyOffset`. The index size is an upper bound.
  */
 export function segmentFacts(
   segment: Omit<SegmentFacts, 'indexBytes' | 'lastModifiedMs'> & { readonly writtenMs: number },
@@ -43,7 +43,7 @@ export function segmentFacts(
   }
 }
 
-/** What compaction reads of a log's settings. */
+/** The log settings that compaction uses. */
 export type CompactionConfig = Pick<
   LogConfig,
   | 'minCompactionLagMs'
@@ -58,9 +58,9 @@ export type CompactionConfig = Pick<
   Partial<Pick<LogConfig, 'retentionMs' | 'segmentMs'>>
 
 export interface PlanInput {
-  /** Ascending, without gaps; the last one is active. */
+  /** All segments in offset order. The last is the active segment. */
   readonly segments: readonly SegmentFacts[]
-  /** From `firstDirtyOffset()`. */
+  /** The result of `firstDirtyOffset()`. */
   readonly firstDirtyOffset: number
   /** First offset of the oldest transaction that is undecided below the high watermark; the high watermark if none. */
   readonly lastStableOffset: number
@@ -73,8 +73,7 @@ export interface PlanInput {
 export interface CompactionPlan {
   readonly firstDirtyOffset: number
   /**
-   * A round looks at nothing from here on. Base offset of a segment; equal to `firstDirtyOffset` or below: nothing to
-   * do.
+   * The first uncleanable offset, which is a segment's base offset. At or below `firstDirtyOffset`, there is no work.
    */
   readonly upToOffset: number
   readonly cleanBytes: number
@@ -87,8 +86,8 @@ export interface CompactionPlan {
 }
 
 /**
- * Where dirt begins. A checkpoint below the log start or beyond the log end is of another history: then everything is
- * dirty, which costs work and no data. `checkpointed` −1: there is none.
+ * Returns the first dirty offset. If the checkpoint is missing (−1) or outside the log, the whole log is dirty, which
+ * costs work but loses no data.
  */
 export function firstDirtyOffset(
   checkpointed: number,
@@ -99,8 +98,8 @@ export function firstDirtyOffset(
 }
 
 /**
- * What a cleaning round may touch and whether it is worth it. Only whole segments below the last stable offset, the
- * high watermark, the durable end and the active segment, up to the first that holds a record younger than
+ * Computes the cleanable range and whether compaction is due. The range has only whole segments below the last stable
+ * offset, the high watermark, the durable end and the active segment, up to the first that holds a record younger than
  * min.compaction.lag.ms.
  */
 export function planCompaction(input: PlanInput): CompactionPlan {
@@ -134,7 +133,7 @@ export function planCompaction(input: PlanInput): CompactionPlan {
   }
 }
 
-/** Rounded down to a segment's base offset. */
+/** The first uncleanable offset, rounded down to a segment's base offset. */
 function uncleanableFrom(input: PlanInput): number {
   const { segments } = input
   const active = segments.at(-1)
@@ -151,9 +150,9 @@ function uncleanableFrom(input: PlanInput): number {
 }
 
 /**
- * Splits segments into neighbours that become one each, so that cleaned segments do not dwindle: together at most
- * segment.bytes, indexes at most segment.index.bytes, and no offset farther from the base than an index entry can say.
- * Where records go by age as well, together at most segment.ms: one segment goes only with its newest record.
+ * Groups adjacent segments to be merged, so that compaction does not leave many tiny ones. A group must fit into
+ * segment.bytes and segment.index.bytes, and its relative offsets into an index entry. With time-based retention it
+ * also spans at most segment.ms, because a segment is deleted only when its newest record expires.
  */
 export function groupSegments(
   segments: readonly SegmentFacts[],
@@ -174,7 +173,7 @@ export function groupSegments(
       sizeBytes + segment.sizeBytes <= config.segmentBytes &&
       indexBytes + segment.indexBytes <= config.indexBytesMax &&
       together.newestMs - together.oldestMs <= spanMaxMs &&
-      // An empty segment has no offsets to say, and would otherwise stay for ever.
+      // An empty segment has no offsets to index, and would otherwise never be merged.
       (segment.sizeBytes === 0 || segment.endOffset - 1 - first.baseOffset <= INT32_MAX)
     if (!fits) {
       group = []

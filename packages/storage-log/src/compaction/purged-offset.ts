@@ -2,7 +2,9 @@
 import type { Disk } from '@streambus/base'
 import { readCheckpoint, writeCheckpoint } from '../directory/checkpoints.ts'
 
-/** In the partition's directory, in checkpoint format with the single line "offset". Without it the offset is 0. */
+/**
+ * A file in the partition's directory, in checkpoint format with the single line "offset". Without it the offset is 0.
+ */
 export const PURGED_OFFSET_FILE = 'purged-offset'
 
 /** The file is read at first use, because only replicated or compacted logs need it. */
@@ -16,7 +18,7 @@ export class PurgedOffset {
     this.#path = `${directory}/${PURGED_OFFSET_FILE}`
   }
 
-  /** Null: the file is corrupt. Throws DiskError. */
+  /** Returns the offset, or null if the file is corrupt. Throws DiskError. */
   get(): number | null {
     if (this.#offset !== undefined) return this.#offset
     const { rows, problem } = readCheckpoint(this.#disk, this.#path, 1)

@@ -56,7 +56,7 @@ export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
   return result
 }
 
-/** The reader's batch without its records: what it says of offsets, producer, sequence and epoch stays. */
+/** Returns the current batch without its records. The header keeps its offsets, producer, sequence and epoch. */
 export function emptyBatch({ bytes, at }: BatchReader): Buffer {
   const result = Buffer.from(bytes.subarray(at, at + HEADER_BYTES))
   result.writeInt32BE(HEADER_BYTES - PREFIX_BYTES, LENGTH_AT)
@@ -78,14 +78,14 @@ function writeShifted(target: Buffer, at: number, walk: BatchFilter['walk'], shi
   return to + walk.records.copy(target, to, walk.offsetDeltaAt, walk.end)
 }
 
-/** The byte behind the record's length. */
+/** Returns the record's attributes byte, which follows its length. */
 function attributesOf({ records, start }: BatchFilter['walk']): number {
   let at = start
   while ((records[at] as number) >= 0x80) at++
   return records[at + 1] as number
 }
 
-/** Exact below 2^52, and beyond it for what is not negative. */
+/** Zigzag-encodes a value. The result is exact for magnitudes below 2^52, and for all non-negative values. */
 function zigZagOf(value: number): number {
   return value >= 0 ? value * 2 : -value * 2 - 1
 }

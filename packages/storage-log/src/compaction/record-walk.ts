@@ -10,30 +10,32 @@ import {
 import { VarintCursor } from '../segment/varint-cursor.ts'
 import type { BatchReader } from './batch-reader.ts'
 
-/** Length, attributes, two deltas, lengths of key and value, count of headers. */
+/**
+ * The smallest record has one byte each for length, attributes, two deltas, key and value lengths, and header count.
+ */
 export const RECORD_BYTES_MIN = 7
 
-/** The records of one batch after the other, as positions in their decompressed bytes; the same object for each. */
+/** Iterates over the records of a batch without an object per record. Its fields locate the current record. */
 export class RecordWalk {
-  /** The batch's records, decompressed; positions below are in here. */
+  /** The batch's decompressed records. The position fields refer to this buffer. */
   records: Buffer = Buffer.alloc(0)
-  /** The whole record with its length, start … end. */
+  /** The current record, including its length prefix, is at [start, end). */
   start = 0
   end = 0
-  /** Where the timestamp delta ends and the offset delta begins; both lie behind one byte of attributes. */
+  /** The position of the offset delta, which follows the attributes byte and the timestamp delta. */
   offsetDeltaAt = 0
   timestampDelta = 0
   offsetDelta = 0
   keyAt = 0
-  /** −1: no key. */
+  /** The key length, or −1 for a null key. */
   keyBytes = -1
-  /** −1: a tombstone. */
+  /** The value length, or −1 for a tombstone. */
   valueBytes = -1
   #left = 0
   #reader: BatchReader | null = null
   #cursor = new VarintCursor(this.records)
 
-  /** Begins with the reader's current batch, whose header says it has `count` records. Throws LogCorrupt. */
+  /** Starts iterating over the reader's current batch, whose header declares `count` records. Throws LogCorrupt. */
   begin(reader: BatchReader, count: number): void {
     this.#reader = reader
     this.records = count === 0 ? Buffer.alloc(0) : recordsOf(reader)

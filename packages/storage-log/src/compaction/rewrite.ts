@@ -1,4 +1,4 @@
-// Merges neighbouring segments into one compacted `.cleaned` segment.
+// Merges adjacent segments into one compacted `.cleaned` segment.
 import type { Disk } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
@@ -19,7 +19,7 @@ export interface RewriteOptions {
   readonly filter: BatchFilter
   readonly writeBuffer: Buffer
   readonly hooks: CompactionHooks
-  /** The limit of the cleaned segment with its indexes. */
+  /** The maximum size of the cleaned segment, including its indexes. */
   readonly bytesMax: number
 }
 
@@ -27,9 +27,9 @@ export interface RewriteOptions {
 export interface CleanedGroup {
   /** Base offsets of the segments that it replaces, ascending; the first is also its own. */
   readonly replaced: readonly number[]
-  /** Sizes of their data files when they were read. */
+  /** The sizes of the replaced data files when compaction read them. */
   readonly replacedBytes: readonly number[]
-  /** Facts for the segment that takes their place. */
+  /** This field and the next four describe the cleaned segment. */
   readonly baseOffset: number
   readonly endOffset: number
   readonly sizeBytes: number
@@ -40,10 +40,10 @@ export interface CleanedGroup {
 }
 
 /**
- * Copies what the filter keeps of neighbouring segments into one `.cleaned` segment beside them, durable with its
- * indexes and its manifest. Null if nothing would change, and 'skipped' if the result exceeds `bytesMax`. Groups have
- * to come in the order of the log, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped. Files
- * remain only if it returns a group.
+ * Copies what the filter keeps of adjacent segments into one `.cleaned` segment beside them, durable with its indexes
+ * and its manifest. Null if nothing would change, and 'skipped' if the result exceeds `bytesMax`. Groups have to come
+ * in the order of the log, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped. Files remain only
+ * if it returns a group.
  */
 export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOptions): CleanedGroup | 'skipped' | null {
   const { disk, directory } = options
@@ -72,7 +72,7 @@ export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOpt
   }
 }
 
-/** Whether anything but whole batches was copied. */
+/** Copies the kept records into `cleaned`. Returns true if any batch was dropped or changed. */
 function copySegments(group: readonly SegmentFacts[], cleaned: CleanedSegment, options: RewriteOptions): boolean {
   let isChanged = false
   let isDone = false
@@ -104,7 +104,7 @@ function copySegments(group: readonly SegmentFacts[], cleaned: CleanedSegment, o
   }
 }
 
-/** True when the batch went over as it was. */
+/** Returns true if the batch was copied unchanged. */
 function copyBatch(cleaned: CleanedSegment, { reader, filter }: RewriteOptions): boolean {
   const { bytes, at, batch } = reader
   const verdict = filter.judge(reader)

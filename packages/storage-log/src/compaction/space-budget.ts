@@ -6,7 +6,10 @@ import type { AbortedRange } from './transactions.ts'
 /** The files of a cleaned segment and its manifest take whole blocks. */
 const FILES_BYTES = 5 * 4096
 
-/** Counts all cleaned segments of the round, because it does not wait until their old files are deleted. */
+/**
+ * Limits what a round writes on a nearly full disk; segments that do not fit are skipped. All cleaned segments of the
+ * round count, because it does not wait until the old files are deleted.
+ */
 export class SpaceBudget {
   /** The end offset of the last skipped segment; −1: none was skipped. */
   skippedEndOffset = -1

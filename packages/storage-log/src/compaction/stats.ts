@@ -1,12 +1,12 @@
 // Counts what one round of compaction read, kept and removed.
-/** What one round did. Plain data: it crosses threads. */
+/** The statistics of one compaction round. They are plain data, because they are sent between threads. */
 export interface CompactionStats {
-  /** Read to find the last offset of every key, and how many there are. */
+  /** The bytes read to build the key map. */
   mapBytesRead: number
   keys: number
   /** The key map was full before the end: the round ended early, and another one is due. */
   isMapFull: boolean
-  /** Read and written while rewriting. */
+  /** The bytes read while rewriting segments. */
   bytesRead: number
   bytesWritten: number
   /** Segments that stay as they are for lack of disk space. The counts of records include theirs. */
@@ -17,7 +17,7 @@ export interface CompactionStats {
   keylessDropped: number
   tombstonesDropped: number
   abortedDropped: number
-  /** Commit and abort markers. */
+  /** The number of commit and abort markers removed. */
   markersDropped: number
   /** The earliest delete horizon of the tombstones and markers that were kept; −1: none. */
   nextHorizonMs: number

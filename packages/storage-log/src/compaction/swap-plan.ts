@@ -3,7 +3,7 @@ import { crc32c } from '@streambus/base'
 import { parseRows, printRows } from '../directory/checkpoints.ts'
 import { logFileName } from '../file-names.ts'
 
-/** What the cleaned segment is called until it is in place. */
+/** The suffix of a cleaned segment's files until they are swapped in. */
 export const CLEANED_SUFFIX = '.cleaned'
 const SWAP_SUFFIX = '.swap'
 /** The files of a segment. */
@@ -20,14 +20,16 @@ export type SwapStep =
 
 export interface SwapRecovery {
   readonly steps: readonly SwapStep[]
-  /** Not null: nothing may be opened and nothing was planned; why, and in which file. */
+  /**
+   * The corrupt or missing file that prevents recovery, or null. If set, there are no steps and the log must not open.
+   */
   readonly damaged: { readonly name: string; readonly reason: string } | null
 }
 
 export interface SwapRecoveryInput {
   /** Names in the partition directory. */
   readonly names: readonly string[]
-  /** Text of every file that `isManifestName` says yes to. */
+  /** The contents of each swap manifest, by file name. */
   readonly manifests: ReadonlyMap<string, string>
 }
 
@@ -48,7 +50,7 @@ export function printManifest(replaced: readonly number[]): string {
   return printRows([...rows, `crc ${crc32c(Buffer.from(rows.join('\n')))}`])
 }
 
-/** Null when the text is not a whole manifest. */
+/** Returns the base offsets in a manifest, or null if it is incomplete or corrupt. */
 export function parseManifest(text: string): number[] | null {
   const rows = parseRows(text, 2)
   const last = rows?.pop()
@@ -59,13 +61,12 @@ export function parseManifest(text: string): number[] | null {
 }
 
 /**
- * Brings a directory out of any crash during a swap, to the old or to the new contents. Pure. Steps between two syncs
- * may reach the disk in any order or not at all: planning again after the crash gives the rest.
+ * Plans the steps that complete or undo a swap interrupted by a crash. Does no I/O. Steps between two fsyncs may reach
+ * the disk in any order or not at all; planning again after another crash yields the remaining ones.
  *
- * The manifest is the commit: it appears by one rename after the cleaned files were durable, and goes after the last
- * old file has gone. With it the swap is finished, without it the cleaned files are dropped. A `.swap` data file is not
- * ours (Kafka writes them, without a manifest): it is taken when its segment is missing, as then nothing else has its
- * records.
+ * The manifest is the commit point. It is renamed into place after the cleaned files are durable, and deleted after the
+ * last old file. With a manifest the swap is completed; without one the cleaned files are deleted. Only Kafka writes
+ * `.swap` data files, without a manifest. One is used if its segment is missing, because no other file has its records.
  */
 export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
   const names = new Set(input.names)
@@ -85,7 +86,7 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
   return { steps, damaged: null }
 }
 
-/** Steps from a manifest to the new contents, whatever of them was done before. `names` is kept up to date. */
+/** Adds the remaining steps of a committed swap to `steps`, and updates `names` to match. */
 export function finish(replaced: readonly number[], names: Set<string>, steps: SwapStep[]): void {
   const base = replaced[0] as number
   for (const kind of SEGMENT_KINDS) {
@@ -100,7 +101,7 @@ export function finish(replaced: readonly number[], names: Set<string>, steps: S
     steps.push({ do: 'sync' })
   }
   remove(manifestName(base), names, steps)
-  // A manifest that comes back would remove segments that were created since under the same names.
+  // If the manifest reappeared after a power loss, recovery would delete newer segments with the same names.
   steps.push({ do: 'sync' })
 }
 
@@ -113,8 +114,8 @@ function missingSegment(replaced: readonly number[], names: ReadonlySet<string>)
 }
 
 /**
- * The manifest cannot be read, but the data file was not renamed yet, and old files go after that. The indexes may have
- * been renamed: they are caches.
+ * Undoes a swap whose manifest is corrupt. That is safe while the data file is not renamed, because old segments are
+ * deleted only afterwards. The indexes may already be renamed, so they are deleted and later rebuilt.
  */
 function undo(manifest: string, names: Set<string>, steps: SwapStep[]): void {
   const base = Number.parseInt(manifest, 10)

@@ -13,17 +13,17 @@ import {
   type SwapStep
 } from './swap-plan.ts'
 
-/** Which segments become one; the cleaned files lie beside them under the first one's base offset. */
+/** The segments that a cleaned segment replaces. Its files are named after the first one's base offset. */
 export interface Replacement {
   /** Base offsets, ascending. */
   readonly replaced: readonly number[]
-  /** Sizes of their data files when they were read. */
+  /** The sizes of the replaced data files when compaction read them. */
   readonly replacedBytes: readonly number[]
 }
 
 /**
- * The manifest as the cleaner leaves it, not yet in force; the files it is about must be synced. Durable with its name
- * when it returns, and with it the names of the cleaned files. Throws DiskError.
+ * Writes the uncommitted manifest. The cleaned files must already be fsynced. When it returns, the manifest and the
+ * names of all these files are durable. Throws DiskError.
  */
 export function writeManifest(disk: Disk, directory: string, replaced: readonly number[]): void {
   const path = `${directory}/${manifestName(replaced[0] as number)}${CLEANED_SUFFIX}`
@@ -40,15 +40,14 @@ export function writeManifest(disk: Disk, directory: string, replaced: readonly 
 }
 
 /**
- * Puts a cleaned segment in the place of those it replaces, in one synchronous step with three or four syncs of the
- * directory. Close their handles before and open new ones after.
+ * Replaces segments with their cleaned segment, synchronously, with three or four directory fsyncs. The caller closes
+ * their handles before, and opens new ones afterwards.
  *
- * False, and the cleaned files are gone, when one of the replaced segments is no longer there (retention was faster) or
- * has another size. A log that was cut back must not come here with what was cleaned before: its segments may have the
- * same names and sizes again.
+ * Returns false and deletes the cleaned files if a replaced segment has changed size or was deleted by retention. Never
+ * swap in a segment that was cleaned before a truncation: new segments may have the same names and sizes.
  *
- * Throws DiskError: the segments on disk may be the old or the new ones, and only `recoverSwaps` makes that certain, so
- * the log must not be used any more.
+ * After a DiskError the log must not be used until `recoverSwaps` has run, because the disk may have the old or the new
+ * segments.
  */
 export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes }: Replacement): boolean {
   const base = replaced[0] as number
@@ -69,7 +68,7 @@ export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes 
   return true
 }
 
-/** Removes what a round has left behind that is not going to be swapped in. Throws DiskError. */
+/** Deletes the files of a cleaned segment that will not be swapped in. Throws DiskError. */
 export function dropCleaned(disk: Disk, directory: string, baseOffset: number): void {
   for (const path of cleanedPaths(directory, baseOffset)) if (disk.exists(path)) disk.unlink(path)
 }
@@ -80,8 +79,8 @@ function cleanedPaths(directory: string, baseOffset: number): string[] {
 }
 
 /**
- * To be called at the start of a partition before anything else looks at its directory; `names` are in it now. Returns
- * how many steps it took; 0 after a normal stop. Throws LogCorrupt, DiskError.
+ * Completes or undoes interrupted swaps. It must be the first step of log recovery; `names` is the directory listing.
+ * Returns the number of steps executed, which is 0 after a clean shutdown. Throws LogCorrupt, DiskError.
  */
 export function recoverSwaps(disk: Disk, directory: string, names = namesIn(disk, directory)): number {
   const manifests = new Map<string, string>()

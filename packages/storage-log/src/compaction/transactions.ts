@@ -11,16 +11,19 @@ import type { SegmentFacts } from './plan.ts'
 
 export interface AbortedRange {
   readonly producerId: number
-  /** First offset of its data that is still in the log. */
+  /** The first offset of the transaction's data that is still in the log. */
   readonly firstOffset: number
   /** Offset of the abort marker. */
   readonly lastOffset: number
 }
 
 const SCAN_CHUNK_BYTES = 256 * 1024
-/** A marker has 78 bytes. */
+/** The read limit for a control batch. A normal transaction marker has 78 bytes. */
 const MARKER_BYTES_MAX = 1024
-/** About 60 MB. A round that finds more ends before the segment after; a segment always fits, or nothing would move. */
+/**
+ * Limits a round's aborted transactions to about 60 MB. Beyond it, the round ends at the next segment boundary, but it
+ * always includes one dirty segment so that compaction makes progress.
+ */
 const ABORTED_MAX = 1 << 20
 
 export interface TransactionScanOptions {
@@ -30,18 +33,17 @@ export interface TransactionScanOptions {
   readonly segments: readonly SegmentFacts[]
   readonly firstDirtyOffset: number
   readonly upToOffset: number
-  /** A marker counts below here: it is on disk and will not be taken back. */
+  /** Only markers below this offset count, because they are durable and cannot be truncated. */
   readonly decidedOffset: number
   readonly hooks: CompactionHooks
 }
 
 /**
- * The aborted transactions with data below `upToOffset`, by first offset. Read from the log and not from an index: an
- * aborted record that passes for a committed one deletes the value it never replaced. Looks at headers and markers
- * only.
+ * Finds the aborted transactions with data below `upToOffset`, sorted by first offset. It reads batch headers and
+ * markers instead of trusting an index: an aborted record mistaken for a committed one would delete a valid value.
  *
- * Returns a lower `upToOffset`, a base offset of a segment again, when a transaction below it is not decided.
- * Throws LogCorrupt, DiskError, CompactionStopped.
+ * If a transaction in the range is undecided, the returned `upToOffset` is lowered to its segment's base offset. Throws
+ * LogCorrupt, DiskError, CompactionStopped.
  */
 export function findAborted(options: TransactionScanOptions): { aborted: AbortedRange[]; upToOffset: number } {
   const scan = new TransactionScan(options.upToOffset, options.decidedOffset)
@@ -93,7 +95,7 @@ class TransactionScan {
   }
 }
 
-/** False when everything from here on is undecided. */
+/** Scans one segment. Returns false once the scan has reached `decidedOffset`. */
 function scanFile(options: TransactionScanOptions, segment: SegmentFacts, scan: TransactionScan): boolean {
   const path = `${options.directory}/${logFileName(segment.baseOffset, 'log')}`
   const file = options.disk.open(path, { readOnly: true })
@@ -128,8 +130,8 @@ function storedMarker(file: DiskFile, position: number, sizeBytes: number): EndM
 }
 
 /**
- * Walks the log's batches in order and says which data is of an aborted transaction, and which markers have no data in
- * front of them any more (KIP-98, KIP-534).
+ * Follows the log's batches in order, to identify aborted data and the markers whose transaction has no data left
+ * (KIP-98, KIP-534).
  */
 export class TransactionWalk {
   readonly #aborted: readonly AbortedRange[]
@@ -138,12 +140,12 @@ export class TransactionWalk {
   readonly #ongoing = new Set<number>()
   readonly #withData = new Set<number>()
 
-  /** By first offset, as `findAborted` returns them. */
+  /** `aborted` must be sorted by first offset, as `findAborted` returns it. */
   constructor(aborted: readonly AbortedRange[]) {
     this.#aborted = aborted
   }
 
-  /** Whether the data batch is of an aborted transaction. */
+  /** Whether the data batch belongs to an aborted transaction. */
   isAborted(batch: StoredBatch): boolean {
     if (!batch.isTransactional) return false
     this.#beginUpTo(batch)
@@ -162,7 +164,7 @@ export class TransactionWalk {
     for (; this.#next < this.#aborted.length; this.#next++) {
       const transaction = this.#aborted[this.#next] as AbortedRange
       if (transaction.firstOffset > batch.baseOffset) return
-      // A walk may begin behind transactions that have ended.
+      // Skip transactions that ended before the first batch of this pass.
       if (transaction.lastOffset >= batch.baseOffset) this.#ongoing.add(transaction.producerId)
     }
   }

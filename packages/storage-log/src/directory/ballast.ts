@@ -7,10 +7,10 @@ const FILE = '.ballast'
 export const BALLAST_BYTES = 1024 * 1024
 
 /**
- * Room on a full disk for what must be written there: a file that is for nothing but to be dropped. Deleting records
- * and topics writes a few kilobytes first, and so do checkpoints, a start and a stop; without it a broker that filled
- * its disk could neither free it nor come back. Whoever drops it must keep producers away until it is taken on again:
- * they would eat the room, and the next start would find none.
+ * The ballast file reserves space for essential writes on a full disk. Deleting records or topics first writes a few
+ * kilobytes, as do checkpoints, startup and shutdown. Without it, a broker with a full disk could neither free space
+ * nor restart. After releasing it, the broker must reject producers until it is allocated again, or they would use up
+ * the space.
  */
 export class Ballast {
   readonly #disk: Disk
@@ -24,19 +24,19 @@ export class Ballast {
     this.#isThere = disk.exists(this.#path)
   }
 
-  /** False from a drop until it was taken on again. */
+  /** Whether the ballast file exists. */
   get isThere(): boolean {
     return this.#isThere
   }
 
-  /** `listener` hears at once when it was given, before anything else can be written. */
+  /** Sets the listener that `release` calls synchronously, before any other write can use the freed space. */
   onGiven(listener: () => void): void {
     this.#onGiven = listener
   }
 
   /**
-   * Runs `change`; if the disk is full, once more without the ballast. Only for what keeps the broker operable, is
-   * small, and can be run again after it found no room. Throws what `change` throws, and DiskError.
+   * Runs `change`. If the disk is full, releases the ballast and retries once. Use it only for small, essential writes
+   * that are safe to retry. Throws the errors of `change`, and DiskError.
    */
   withRoom<T>(change: () => T): T {
     try {
@@ -47,11 +47,11 @@ export class Ballast {
     }
   }
 
-  /** The disk is full: drops it. False when it is not there: then there is no more room to be had. Throws DiskError. */
+  /** Deletes the ballast to free space on a full disk. Returns false if it is already released. Throws DiskError. */
   give(): boolean {
     if (!this.#isThere) return false
     this.drop()
-    // Journaling filesystems give blocks back with the commit of what freed them.
+    // A journaling file system frees the blocks only when the deletion is committed.
     this.#disk.syncDirectory(this.#directory)
     this.#onGiven()
     return true
@@ -62,7 +62,7 @@ export class Ballast {
     if (this.#disk.exists(this.#path)) this.#disk.unlink(this.#path)
   }
 
-  /** False when there is no room for it now. Throws any other DiskError. */
+  /** Creates the ballast file. Returns false if disk space or descriptors are exhausted. Throws any other DiskError. */
   takeOn(): boolean {
     if (this.#isThere && this.#disk.exists(this.#path)) return true
     this.#isThere = this.#write()
@@ -89,7 +89,10 @@ export class Ballast {
   }
 }
 
-/** A hole reserves nothing, nor do zeros where the filesystem compresses. One native call: every start needs it. */
+/**
+ * Pseudorandom bytes, because a sparse file reserves no space, nor do zeros on a compressing file system. A single
+ * native call generates them, to keep startup fast.
+ */
 function incompressible(sizeBytes: number): Uint8Array {
   const fixed = new Uint8Array(16)
   return createCipheriv('aes-128-ctr', fixed, fixed).update(new Uint8Array(sizeBytes))

@@ -27,13 +27,13 @@ export function printRows(rows: readonly string[]): string {
   return `0\n${rows.length}\n${rows.map(row => `${row}\n`).join('')}`
 }
 
-/** What a file says; `problem` is why it is not believed, and then there are no rows. */
+/** The rows of a checkpoint file. If the file is invalid, `problem` is the reason and there are no rows. */
 export interface CheckpointRows {
   readonly rows: readonly (readonly string[])[]
   readonly problem: string | null
 }
 
-/** The rows of a checkpoint and the checksum line behind them. A missing file has no rows and no problem. */
+/** Reads a checkpoint and verifies its checksum line. A missing file has no rows and no problem. */
 export function readCheckpoint(disk: Disk, path: string, fieldsPerLine: number): CheckpointRows {
   return disk.exists(path) ? parseCheckpoint(readWhole(disk, path), fieldsPerLine) : { rows: [], problem: null }
 }
@@ -55,8 +55,8 @@ export function writeCheckpoint(disk: Disk, path: string, rows: readonly string[
 }
 
 /**
- * Reads a checkpoint of a log directory. A damaged file gives an empty list, as a missing one does: every offset in it
- * only saves work, so forgetting one is safe. The caller says so aloud.
+ * Reads an offset checkpoint of a log directory. A corrupt or missing file yields no entries. That is safe, because the
+ * offsets only save work. The caller logs `problem`.
  */
 export function readOffsetCheckpoint(
   disk: Disk,

@@ -6,9 +6,9 @@ const LINE = /^# crc32c ([0-9a-f]{8})\n$/
 const LINE_BYTES = PREFIX.length + 9
 
 /**
- * Small text files end with a line `# crc32c <8 hex digits>` over every byte before it: their numbers decide what is
- * deleted, cut or called clean, and a flipped bit makes one number into another. Kafka's tools refuse the extra line;
- * none of them is ever pointed at these files.
+ * Appends the line `# crc32c <8 hex digits>`, which covers all preceding bytes. The offsets in small text files decide
+ * what is deleted, truncated or compacted, so a flipped bit must be detected. Kafka's tools reject the extra line, and
+ * must not be run on these files.
  */
 export function withChecksumLine(text: string): string {
   const crc = crc32c(Buffer.from(text)).toString(16).padStart(8, '0')
@@ -16,8 +16,8 @@ export function withChecksumLine(text: string): string {
 }
 
 /**
- * The bytes before the line; `problem` is null when the line is there and right. A file without the line is not
- * believed either: a flipped bit may have made the line into something else.
+ * Separates the text from its checksum line; `problem` is null if the checksum matches. A file without the line is also
+ * invalid, because a flipped bit may have made the line unrecognizable.
  */
 export function splitChecksumLine(bytes: Buffer): {
   readonly text: string

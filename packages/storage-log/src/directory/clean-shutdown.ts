@@ -4,8 +4,8 @@ import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
 const FILE = '.kafka_cleanshutdown'
 
 /**
- * The file that says "everything in this log directory was synced and its checkpoints are true". Written last at a
- * clean stop; taken away, durably, before the first write after a start: otherwise a crash would look clean.
+ * The marker file shows that all logs of the directory are fsynced and its checkpoints are exact. It is the last write
+ * of a clean shutdown. Startup deletes it durably before the first write, or a later crash would look clean.
  */
 export class CleanShutdownMarker {
   readonly #disk: Disk
@@ -17,7 +17,7 @@ export class CleanShutdownMarker {
     this.#directory = directory
   }
 
-  /** The marker's broker epoch, or null after an unclean stop. Deletes the marker and syncs the directory. */
+  /** The marker's broker epoch, or null after an unclean shutdown. Deletes the marker and fsyncs the directory. */
   take(): { brokerEpoch: number } | null {
     const path = this.path
     if (!this.#disk.exists(path)) return null
@@ -29,12 +29,12 @@ export class CleanShutdownMarker {
     return marker
   }
 
-  /** Whether `take` found a marker that is not to be believed. */
+  /** Whether `take` found a corrupt marker. */
   get wasDamaged(): boolean {
     return this.#wasDamaged
   }
 
-  /** Durable when it returns. Only after all logs were closed clean and all checkpoints were written. */
+  /** Writes the marker durably. Call it only after all logs are closed cleanly and all checkpoints are written. */
   write(brokerEpoch: number): void {
     replaceWhole(this.#disk, this.path, Buffer.from(print(brokerEpoch)))
   }
@@ -44,13 +44,13 @@ export class CleanShutdownMarker {
   }
 }
 
-/** Kafka's JSON, with a checksum that its readers pass over. */
+/** Formats the marker as Kafka's JSON, plus a checksum field that Kafka ignores. */
 function print(brokerEpoch: number): string {
   const crc = crc32c(Buffer.from(JSON.stringify({ version: 0, brokerEpoch })))
   return JSON.stringify({ version: 0, brokerEpoch, crc32c: crc.toString(16).padStart(8, '0') })
 }
 
-/** Null for a text that no clean stop of ours has left as it is. */
+/** Returns null unless the text is an intact marker written by StreamBus. */
 export function parseCleanMarker(text: string): { brokerEpoch: number } | null {
   try {
     const value: unknown = JSON.parse(text)

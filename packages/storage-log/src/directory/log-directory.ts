@@ -22,18 +22,18 @@ type Checkpointed = Pick<LogOptions, 'recoveryPoint' | 'logStartOffset' | 'first
 
 const NOWHERE: Checkpointed = {}
 
-/** What the checkpoints say of a log. */
+/** The checkpointed offsets of one log. */
 export interface CheckpointedLog {
   readonly topic: string
   readonly partition: number
-  /** All records below are durable. */
+  /** All records below this offset are durable. */
   readonly recoveryPoint: number
   readonly logStartOffset: number
-  /** Where there are other replicas: all records below are committed. */
+  /** The high watermark. Set only for replicated partitions. */
   readonly highWatermark?: number
 }
 
-/** What follows when a checkpoint counts as missing. */
+/** The consequence of ignoring each checkpoint file, for the operator's log. */
 const WITHOUT = {
   [RECOVERY_POINT_CHECKPOINT]:
     'after an unclean shutdown the last segments are fully validated, and invalid bytes at their ends are treated as torn writes',
@@ -42,25 +42,25 @@ const WITHOUT = {
   [HIGH_WATERMARK_CHECKPOINT]: 'replicated records are served again once the followers have fetched'
 } as const
 
-/** One `log.dirs` entry: its lock, its clean marker, its checkpoints and the partitions in it. */
+/** One `log.dirs` entry: its lock, its clean shutdown marker, its checkpoints and the partitions in it. */
 export class LogDirectory {
   readonly path: string
-  /** Whether the last stop was clean. The marker is gone already. */
+  /** Whether the last shutdown was clean. `open` has already deleted the marker. */
   readonly cleanStart: boolean
-  /** The broker epoch of the last clean stop; −1 after an unclean one. */
+  /** The broker epoch of the last clean shutdown; −1 after an unclean one. */
   readonly previousBrokerEpoch: number
-  /** Its checkpoints and its marker use it by themselves. */
+  /** The directory's reserved disk space. Writes of checkpoints and of the marker release it automatically. */
   readonly ballast: Ballast
   /** The journal shared by the directory's partitions. */
   readonly journal: Journal
   readonly soleReplicas: SoleReplicas
-  /** The last process has left one. */
+  /** Whether the previous process left journal files. */
   readonly hadJournal: boolean
-  /** Files of this directory that were damaged and count as missing; to be said aloud. */
+  /** The corrupt files that were treated as missing. The caller logs them. */
   readonly ignored: readonly IgnoredFile[]
   readonly #disk: Disk
   readonly #lock: { release(): void }
-  /** What the checkpoints on the disk say. */
+  /** These four maps mirror the checkpoint files, by partition directory name. */
   #recoveryPoints: Map<string, OffsetEntry>
   #firstDirty: Map<string, OffsetEntry>
   #logStarts: Map<string, OffsetEntry>
@@ -71,14 +71,14 @@ export class LogDirectory {
   /** Creates the directory when it is missing and locks it. Throws DiskError; ELOCKED names the holder. */
   static open(disk: Disk, path: string): LogDirectory {
     makeDurableDirectory(disk, path)
-    // Says so when a file has its name.
+    // Throws if the path is a regular file.
     disk.makeDirectory(path)
     const ballast = new Ballast(disk, path)
-    // No room means that nobody holds it: the ballast is ours.
+    // A disk-full error means that no other process holds the lock, so the ballast may be released.
     const lock = ballast.withRoom(() => disk.lock(`${path}/.lock`))
     try {
       const directory = new LogDirectory(disk, lock, { path, ballast })
-      // A process that was killed may have left partitions here whose names only the page cache has.
+      // A killed process may have created partition directories whose names are not fsynced yet.
       const isUsed = disk.list(path).some(({ name }) => !name.startsWith('.'))
       if (isUsed && !directory.cleanStart) disk.syncDirectory(path)
       return directory
@@ -120,7 +120,7 @@ export class LogDirectory {
     this.ignored = ignored
   }
 
-  /** `listener` is called before the directory has a journal, and after a clean stop has removed it. */
+  /** `listener` is called before the directory has a journal, and after a clean shutdown has removed it. */
   onJournal(listener: (isThere: boolean) => void): void {
     this.#onJournal = listener
   }
@@ -139,7 +139,7 @@ export class LogDirectory {
     return `${this.path}/${partitionDirectoryName(topic, partition)}`
   }
 
-  /** What the last checkpoints said about a partition, to be passed to `Log.open`. */
+  /** The partition's checkpointed offsets, as options for `Log.open`. */
   checkpointOf(topic: string, partition: number): Checkpointed {
     const key = partitionDirectoryName(topic, partition)
     const recoveryPoint = this.#recoveryPoints.get(key)?.offset
@@ -152,14 +152,14 @@ export class LogDirectory {
     }
   }
 
-  /** Up to where the records of a replicated partition were known to be committed; 0 when that is not known. */
+  /** The checkpointed high watermark of a replicated partition, or 0 if there is none. */
   highWatermarkOf(topic: string, partition: number): number {
     return this.#highWatermarks.get(partitionDirectoryName(topic, partition))?.offset ?? 0
   }
 
   /**
-   * Records of a partition from `offset` on are going to be cut: the checkpoint no longer promises them when this
-   * returns. Throws DiskError.
+   * Durably lowers the partition's first dirty offset, high watermark and recovery point to at most `offset`. Call it
+   * before truncating the log there. Throws DiskError.
    */
   lowerCheckpoints(topic: string, partition: number, offset: number): void {
     if (this.firstDirtyOffsetOf(topic, partition) > offset) this.saveFirstDirtyOffset(topic, partition, offset)
@@ -171,8 +171,8 @@ export class LogDirectory {
   }
 
   /**
-   * These partitions begin anew: what the checkpoints say is of deleted ones with their names. Durable when it returns.
-   * Throws DiskError.
+   * Removes the checkpoint and journal entries of partitions that are being created, because they belong to deleted
+   * partitions of the same name. Durable when it returns. Throws DiskError.
    */
   forgetCheckpoints(partitions: Iterable<{ readonly topic: string; readonly partition: number }>): void {
     const recoveryPoints = new Map(this.#recoveryPoints)
@@ -200,7 +200,10 @@ export class LogDirectory {
     this.#logStarts = logStarts
   }
 
-  /** For a log that moves here. `firstDirtyOffset`: −1 if unknown. Durable when it returns. Throws DiskError. */
+  /**
+   * Checkpoints a log that moves into this directory. `firstDirtyOffset`: −1 if unknown. Durable when it returns.
+   * Throws DiskError.
+   */
   adoptCheckpoints(log: CheckpointedLog, firstDirtyOffset: number): void {
     const { topic, partition, recoveryPoint, highWatermark } = log
     const key = partitionDirectoryName(topic, partition)
@@ -212,12 +215,12 @@ export class LogDirectory {
     this.#saveRecoveryPoint({ topic, partition, offset: recoveryPoint })
   }
 
-  /** Up to where compaction has cleaned a partition; −1 when that is not known. */
+  /** The partition's first dirty offset in the cleaner checkpoint, or −1 if there is none. */
   firstDirtyOffsetOf(topic: string, partition: number): number {
     return this.#firstDirty.get(partitionDirectoryName(topic, partition))?.offset ?? -1
   }
 
-  /** After a compaction round was swapped in; null when the partition is deleted. Durable when it returns. */
+  /** Durably stores the first dirty offset, only after a round's segments are swapped in. Null removes the entry. */
   saveFirstDirtyOffset(topic: string, partition: number, offset: number | null): void {
     const key = partitionDirectoryName(topic, partition)
     if (offset === null && !this.#firstDirty.has(key)) return
@@ -227,7 +230,7 @@ export class LogDirectory {
     this.#saveFirstDirty(changed)
   }
 
-  /** `topic` is deleted. Durable when it returns. */
+  /** Removes a deleted topic from the cleaner checkpoint. Durable when it returns. */
   forgetFirstDirtyOffsets(topic: string): void {
     const kept = [...this.#firstDirty].filter(([, entry]) => entry.topic !== topic)
     if (kept.length === this.#firstDirty.size) return
@@ -239,7 +242,7 @@ export class LogDirectory {
     this.#alsoCheckpointed.push(row)
   }
 
-  /** Durable when it returns. To be called about once a minute, and at a clean stop before `markClean`. */
+  /** Writes the checkpoints durably. Call it about once a minute, and before `markClean` at a clean shutdown. */
   saveCheckpoints(logs: Iterable<CheckpointedLog>): void {
     const recovery: OffsetEntry[] = []
     const starts: OffsetEntry[] = []
@@ -254,11 +257,11 @@ export class LogDirectory {
     this.#recoveryPoints = byPartition(recovery)
     this.#write(LOG_START_CHECKPOINT, starts)
     this.#logStarts = byPartition(starts)
-    // No file, and no sync for it, where nothing is replicated.
+    // Skip the file and its fsync if no partition is replicated.
     if (highWatermarks.length + this.#highWatermarks.size > 0) this.#saveHighWatermarks(byPartition(highWatermarks))
   }
 
-  /** The very last write of a clean stop. Nothing where the journal is still needed: the next start will use it. */
+  /** Writes the clean shutdown marker, as the last write. Skips it if the next startup must replay the journal. */
   markClean(brokerEpoch: number): void {
     if (!this.journal.close()) return
     removeJournal(this.#disk, this.path)

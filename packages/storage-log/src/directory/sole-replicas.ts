@@ -58,7 +58,7 @@ export class SoleReplicas {
     }
   }
 
-  /** For a directory that the broker removes on purpose. Durable when it returns. Throws DiskError. */
+  /** Unlists a partition whose directory the broker removes on purpose. Durable when it returns. Throws DiskError. */
   remove(partition: PartitionId): void {
     if (this.has(partition)) this.save(this.all().filter(each => lineOf(each) !== lineOf(partition)))
   }

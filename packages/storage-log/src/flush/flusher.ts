@@ -5,7 +5,7 @@ import type { JournaledLog } from '../journal/journaled-log.ts'
 import type { FlushTrigger, LogProbe } from '../log-probe.ts'
 import type { Segment } from '../segment/segment.ts'
 
-/** The log's present end; functions, because both change. */
+/** Accessors for the log's current end offset and active segment. */
 export interface FlushSource {
   readonly logEndOffset: () => number
   readonly activeSegment: () => Segment
@@ -23,13 +23,13 @@ export interface FlusherOptions {
 }
 
 /**
- * Group commit of one log: at most one sync is under way, and it covers exactly what was written before it began.
- * What was written meanwhile waits for the next one, which starts at once if somebody asked. Any error is final: after
- * a failed fdatasync the page cache may call lost pages clean, so a second one that succeeds would prove nothing.
+ * The group commit of one log. At most one fsync is in flight, and it covers exactly the writes made before it began.
+ * Later writes wait for the next fsync, which follows immediately if requested. Any error is fatal: after a failed
+ * fdatasync the kernel may mark lost pages clean, so a successful retry would prove nothing.
  */
 export class Flusher implements JournaledLog {
   readonly name: string
-  /** What the sync under way covers of the segment's file. */
+  /** The fsync in flight covers bytes [fromBytes, untilBytes) of this segment. */
   segment: Segment
   fromBytes = 0
   untilBytes = 0
@@ -46,14 +46,14 @@ export class Flusher implements JournaledLog {
   #durable: number
   #notified: number
   #isRunning = false
-  /** So much of the active segment's file is durable, there or in the journal; −1: not known. */
+  /** How many bytes of the active segment are durable, in its file or in the journal; −1 if unknown. */
   #coveredBytes = -1
   #target = 0
   #startedMs = 0
   #trigger: FlushTrigger = 'append'
   /** The trigger of the fsync that follows the one in flight. */
   #nextTrigger: FlushTrigger = 'append'
-  /** When the oldest write that is not durable was made, and the oldest that the sync under way does not cover. */
+  /** The times of the oldest unsynced write, and of the oldest write that the fsync in flight does not cover. */
   #sinceMs = -1
   #nextSinceMs = -1
   #isRequested = false
@@ -70,26 +70,26 @@ export class Flusher implements JournaledLog {
     this.#journal = options.journal
     this.segment = options.source.activeSegment()
     if (options.durableEndOffset === options.source.logEndOffset()) this.#allDurable()
-    // What was put back after a crash is not on the device yet.
+    // Bytes replayed from the journal are not fsynced in the segment file yet.
     if (this.#journal?.join(this) === true) this.segment.wroteAgain()
   }
 
-  /** Everything below was covered by a completed fdatasync that began after it was written. */
+  /** All records below this offset are covered by a completed fdatasync that began after they were written. */
   get durableEndOffset(): number {
     return this.#durable
   }
 
-  /** How long the sync under way has taken so far; 0 when none is. For whoever watches for stalled disks. */
+  /** How long the fsync in flight has been running, or 0 if there is none. Used to detect stalled disks. */
   syncRunningMs(nowMonotonicMs: number): number {
     return !this.#isRunning ? 0 : Math.max(0, nowMonotonicMs - this.#startedMs)
   }
 
-  /** −1: everything is durable. */
+  /** The time of the oldest unsynced write, or −1 if all writes are durable. */
   get unsyncedSinceMs(): number {
     return this.#sinceMs
   }
 
-  /** To be told of each write, after it. */
+  /** Must be called after each write to the log. */
   wrote(nowMonotonicMs: number): void {
     if (this.#sinceMs < 0) this.#sinceMs = nowMonotonicMs
     if (this.#isRunning && this.#nextSinceMs < 0) this.#nextSinceMs = nowMonotonicMs
@@ -101,7 +101,7 @@ export class Flusher implements JournaledLog {
       this.#isRequested = true
     } else if (this.#isStopped) return
     else if (this.#durable < this.#source.logEndOffset()) this.#start(trigger)
-    // A roll has synced everything meanwhile: there is nothing to sync, but something to tell.
+    // A segment roll has already fsynced everything, but the listeners have not been notified yet.
     else if (this.#notified < this.#durable) void Promise.resolve().then(() => this.tell())
   }
 
@@ -109,7 +109,9 @@ export class Flusher implements JournaledLog {
     this.#listeners.push(listener)
   }
 
-  /** Blocks until the active segment is durable. Listeners hear of it with the next group commit. Throws DiskError. */
+  /**
+   * Blocks until the active segment is durable. Listeners are notified with the next group commit. Throws DiskError.
+   */
   syncNow(): void {
     const target = this.#source.logEndOffset()
     const segment = this.#source.activeSegment()
@@ -124,32 +126,32 @@ export class Flusher implements JournaledLog {
     this.#allDurable()
   }
 
-  /** The log was cut, or begun anew, and ends at `endOffset` now. All of it is durable. */
+  /** Called after the log was durably truncated or reset to `endOffset`. */
   truncatedTo(endOffset: number): void {
     this.#durable = endOffset
     this.#notified = Math.min(this.#notified, endOffset)
-    // A sync under way must not announce what no longer exists.
+    // An fsync in flight must not report truncated offsets as durable.
     this.#target = Math.min(this.#target, endOffset)
     this.untilBytes = -1
     this.#allDurable()
   }
 
-  /** Before anything is cut: what the journal has of it must not come back after a crash. Throws DiskError. */
+  /** Invalidates the log's journal entries before a truncation, so that a replay cannot undo it. Throws DiskError. */
   leaveJournal(): void {
     if (this.#journal?.has(this.name) === true) this.syncNow()
     this.#journal?.forget([this.name])
   }
 
-  /** A new segment has begun, and the old one is durable. */
+  /** Called after a segment roll, which has made the old segment durable. */
   rolled(): void {
-    // A sync that still waits for the journal has nothing left to read there, and the old file may be deleted first.
+    // A flush queued in the journal must not read the old segment, whose file may be deleted before the flush runs.
     this.segment = this.#source.activeSegment()
     this.fromBytes = 0
     this.untilBytes = 0
     this.#allDurable()
   }
 
-  /** No sync begins and no listener is called any more. */
+  /** Stops starting fsyncs and notifying listeners. */
   stop(): void {
     this.#isStopped = true
     this.#journal?.leave(this)
@@ -190,7 +192,7 @@ export class Flusher implements JournaledLog {
     }
     this.#sinceMs = this.#nextSinceMs
     this.#nextSinceMs = -1
-    // The next one goes to the device while the listeners answer for this one.
+    // Start the next fsync first, so that it runs while the listeners send their responses.
     if (this.#isRequested) this.request(this.#nextTrigger)
   }
 

@@ -1,16 +1,16 @@
 // Tracks unflushed writes, and decides when `flush.messages` or `flush.ms` requires an fsync.
 import type { LogConfig } from '../config.ts'
 
-/** So much unsynced data starts a background sync even if nobody asks: the sync at a roll blocks the event loop. */
+/** This much unsynced data triggers a background fsync, to shorten the blocking fsync at the next segment roll. */
 const FLUSH_BEHIND_BYTES = 64 * 1024 * 1024
 
-/** What was written since a sync was last asked for, against `flush.messages` and `flush.ms`. */
+/** Counts the writes since the last fsync request, to enforce `flush.messages` and `flush.ms`. */
 export class Unsynced {
   #records = 0
   #bytes = 0
   #sinceMs = -1
 
-  /** True when the limits ask for a sync now. */
+  /** Counts a write. Returns true if a limit now requires an fsync. */
   add(records: number, bytes: number, nowMs: number, config: LogConfig): boolean {
     if (this.#sinceMs < 0) this.#sinceMs = nowMs
     this.#records += records

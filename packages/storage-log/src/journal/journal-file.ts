@@ -4,27 +4,27 @@ import type { FillingEnd, FrameBuilder } from './journal-frame.ts'
 import type { JournaledLog } from './journaled-log.ts'
 import type { FoundFile } from './replay-journal.ts'
 
-/** So much is taken at once, at first less: a sync within it changes no size, and waits for its own few blocks only. */
+/** The file is preallocated in steps that double up to this size, so that most fsyncs need not update the file size. */
 const ROOM_BYTES_MAX = 256 * 1024
 const ROOM_BYTES_MIN = 2 * 1024
-/** So many logs at a time: what producers wait for goes through the same threads. */
+/** Limits the concurrent background fsyncs of segments, because they share the thread pool with producers' fsyncs. */
 const SETTLED_AT_ONCE = 4
 const ZEROS = Buffer.alloc(ROOM_BYTES_MAX)
 
 export class JournalFile {
-  /** Logs with entries here that their own files may not have on the device. */
+  /** The logs that have entries in this file and whose segments may not be fsynced yet. */
   readonly unsettled = new Set<JournaledLog>()
-  /** The same, of logs that nobody has opened since the last start. */
+  /** The names of the logs that have entries in this file but have not been opened since startup. */
   readonly unopened: Set<string>
   readonly #disk: Disk
   readonly #directory: string
   readonly #name: string
   #handle: DiskFile | null = null
-  /** Its name is durable. */
+  /** Whether the file's directory entry is durable. */
   #isNamed: boolean
   #end: FillingEnd
   #roomBytes: number
-  /** Logs with entries in this filling, and in the one before it until that is replaced. */
+  /** The logs with entries in this generation, and those in the previous one, which counts until it is overwritten. */
   #names: Set<string>
   #formerNames: ReadonlySet<string> = new Set()
   #isReplaced: boolean
@@ -43,8 +43,8 @@ export class JournalFile {
   }
 
   /**
-   * Lets the logs that have entries here sync their own files, some at a time. Nothing new begins before all are done:
-   * who asks again later has those that came meanwhile.
+   * Fsyncs the segments of the logs with entries in this file, a few at a time. Does nothing while an earlier pass is
+   * running; a later call picks up the logs added meanwhile.
    */
   settle(): void {
     if (this.#settlingCount > 0) return
@@ -55,10 +55,10 @@ export class JournalFile {
   #settleNext(logs: Iterator<JournaledLog>): void {
     for (let next = logs.next(); next.done !== true; next = logs.next()) {
       const log = next.value
-      // It was closed meanwhile, and its file may be gone.
+      // The log was closed meanwhile, and its file may be deleted.
       if (!this.unsettled.has(log)) continue
       const done = (error: DiskError | null): void => {
-        // For ever: the next sync would say that all is well, and without the journal it would not be.
+        // Keep the journal entries forever: a retried fsync would succeed although the segment has lost the data.
         if (error !== null) return
         this.#settlingCount--
         this.unsettled.delete(log)
@@ -80,12 +80,12 @@ export class JournalFile {
     return this.#end.endBytes
   }
 
-  /** The first frame of this filling is on the device: nothing of an older one counts any more. */
+  /** Whether this generation's first frame is durable, which invalidates the file's older generations. */
   get isReplaced(): boolean {
     return this.#isReplaced
   }
 
-  /** Whether this filling has entries of the log. */
+  /** Whether the current generation has entries of the log. */
   hasInFilling(name: string): boolean {
     return this.#names.has(name)
   }
@@ -94,7 +94,7 @@ export class JournalFile {
     return this.#names.has(name) || (!this.#isReplaced && this.#formerNames.has(name))
   }
 
-  /** These logs have nothing here any more that counts. */
+  /** Stops tracking these logs, whose entries were invalidated. */
   forget(names: readonly string[]): void {
     for (const name of names) {
       this.#names.delete(name)
@@ -103,7 +103,7 @@ export class JournalFile {
     for (const log of this.unsettled) if (names.includes(log.name)) this.unsettled.delete(log)
   }
 
-  /** Begins a filling. */
+  /** Starts a new generation, which overwrites the file from its beginning. */
   begin(generation: number): void {
     this.#end = { generation, endBytes: 0, lastCrc: 0 }
     this.#formerNames = this.#names
@@ -111,7 +111,7 @@ export class JournalFile {
     this.#names = new Set()
   }
 
-  /** Throws DiskError; then the next frame takes the place of this one. */
+  /** Appends a frame. After a DiskError, the next frame is written at the same position. */
   write(frame: FrameBuilder, logs: readonly JournaledLog[]): void {
     const handle = this.#open()
     const { generation, endBytes } = this.#end

@@ -1,18 +1,18 @@
-// Encodes and decodes what a journal file holds: parts of segment files, each with the place where it belongs.
+// Encodes and decodes journal frames. Each entry of a frame is a byte range of a segment file, with its position.
 import { crc32c, type DiskFile } from '@streambus/base'
 
 const MAGIC = 0x53424a31
 const MAGIC_BYTES = Buffer.from('SBJ1')
-/** Magic, checksum of what follows, length of the whole, generation, checksum of the frame before. */
+/** The frame header: magic, CRC of the rest, frame length, generation, and CRC of the previous frame. */
 const HEAD_BYTES = 22
 const CHECKED_FROM = 8
-/** Name length, base offset, position, length. */
+/** The entry header: name length, base offset, position, and data length. */
 const ENTRY_HEAD_BYTES = 18
-/** In place of a length: what the journal has of this log so far is void. */
+/** This length marks an entry that invalidates all earlier entries of its log. */
 const VOID = 0xffff_ffff
 /**
- * In place of a base offset: the bytes are the identity of the log that the following entries belong to. No segment has
- * this base offset, so releases that do not know it skip the entry.
+ * This base offset marks an entry that holds the topic id of the log that the following entries belong to. No segment
+ * has this base offset, so releases that do not know it skip the entry.
  */
 export const IDENTITY = -1
 
@@ -22,13 +22,13 @@ export interface JournalEntry {
   readonly name: string
   readonly baseOffset: number
   readonly position: number
-  /** Null: the entries of this log before this one are void. */
+  /** The segment's bytes, or null if this entry invalidates the log's earlier entries. */
   readonly bytes: Buffer | null
 }
 
-/** Where a filling of a file ends, so that a frame can be added. */
+/** The end of a file's current generation, where the next frame is appended. */
 export interface FillingEnd {
-  /** Grows each time a file is begun anew: what is left of an older filling is no part of this one. */
+  /** Increases each time a file is reused, which distinguishes current frames from leftover older ones. */
   readonly generation: number
   readonly endBytes: number
   /** CRC of the last frame. The next frame repeats it, which chains each frame to its predecessor. */
@@ -39,7 +39,7 @@ export function entryBytes(name: string, dataBytes: number): number {
   return ENTRY_HEAD_BYTES + Buffer.byteLength(name) + dataBytes
 }
 
-/** Puts a frame together in a buffer that the next one uses again. */
+/** Builds frames in a reused buffer. */
 export class FrameBuilder {
   #buffer = Buffer.alloc(0)
   #end = 0
@@ -48,13 +48,13 @@ export class FrameBuilder {
     return this.#end
   }
 
-  /** For a frame of at most `bytes` of entries. */
+  /** Starts a frame with at most `bytes` of entries. */
   begin(bytes: number): void {
     if (this.#buffer.length < HEAD_BYTES + bytes) this.#buffer = Buffer.allocUnsafeSlow((HEAD_BYTES + bytes) * 2)
     this.#end = HEAD_BYTES
   }
 
-  /** Bytes that begin at `position` of a segment's file. Throws DiskError. */
+  /** Adds an entry with a byte range of a segment file. Throws DiskError. */
   add(name: string, baseOffset: number, part: { readonly file: DiskFile; from: number; until: number }): void {
     const length = part.until - part.from
     const at = this.#addHead(name, { baseOffset, position: part.from, length })
@@ -71,7 +71,7 @@ export class FrameBuilder {
     this.#end = this.#addHead(name, { baseOffset: 0, position: 0, length: VOID })
   }
 
-  /** Valid until the next `begin`. */
+  /** Completes the frame. The returned bytes are valid until the next `begin`. */
   finish({ generation, lastCrc }: FillingEnd): { readonly bytes: Buffer; readonly crc: number } {
     const bytes = this.#buffer.subarray(0, this.#end)
     bytes.writeUInt32BE(MAGIC, 0)
@@ -97,11 +97,11 @@ export class FrameBuilder {
 
 export interface Filling extends FillingEnd {
   readonly entries: readonly JournalEntry[]
-  /** Whole frames follow one that is not: it was no power cut. */
+  /** True if valid frames follow an invalid one, which a torn write cannot explain. */
   readonly isDamaged: boolean
 }
 
-/** What a journal file holds; generation 0: nothing. Passes over what is damaged. */
+/** Decodes a journal file's current generation, skipping corrupt frames. Generation 0 means that it has no frames. */
 export function readFilling(file: Buffer): Filling {
   const entries: JournalEntry[] = []
   let isDamaged = false
@@ -142,7 +142,7 @@ function frameAt(file: Buffer, at: number): FoundFrame | null {
   return { at, bytes, generation: bytes.readUIntBE(12, 6), crc, formerCrc: bytes.readUInt32BE(18) }
 }
 
-/** The first whole frame of a filling from `from` on. */
+/** Finds the first valid frame of `generation` at or after byte `from`. */
 function laterFrame(file: Buffer, from: number, generation: number): FoundFrame | null {
   if (generation === 0) return null
   for (let at = file.indexOf(MAGIC_BYTES, from); at >= 0; at = file.indexOf(MAGIC_BYTES, at + 1)) {

@@ -9,15 +9,15 @@ import { readIdentity } from './stale-entries.ts'
 
 /** Size at which the journal switches to its other file. */
 const FILE_BYTES = 8 * 1024 * 1024
-/** A log that has written more syncs its own file: writing twice costs more than a sync. */
+/** A log with more unsynced bytes fsyncs its own segment, because writing them twice would cost more than the fsync. */
 const ENTRY_BYTES_MAX = 32 * 1024
 const FRAME_BYTES_MAX = 1024 * 1024
 
 /**
- * A sync takes as long for a few bytes as for many, and file systems let syncs of different files wait for each other.
- * So small writes go here as well, all with one sync, and the logs' own files are synced later: when it is the other
- * file's turn. A start after a crash first puts back what the logs' files lack (`replayJournal`). What is here must
- * never overwrite newer bytes then, so whoever cuts a log or begins it anew calls `forget` first.
+ * An fsync takes about as long for a few bytes as for many, and file systems serialize the fsyncs of different files.
+ * So small writes are also copied to the journal and share one fsync. The segments are fsynced later, when the journal
+ * rotates to its other file. Crash recovery first replays the journal into the segments (`replayJournal`). A replay
+ * must never overwrite newer bytes, so call `invalidate` before truncating or resetting a log.
  */
 export class Journal {
   readonly #disk: Disk
@@ -35,7 +35,7 @@ export class Journal {
   #logsMax = Number.POSITIVE_INFINITY
   #isBegun = false
 
-  /** `onBegin` is called before the first file is there. */
+  /** `onBegin` is called before the first frame is written. */
   constructor(disk: Disk, directory: string, [older, newer]: FoundFiles, onBegin: () => void) {
     this.#disk = disk
     this.#directory = directory
@@ -45,7 +45,7 @@ export class Journal {
     if (newer.generation === 0) this.#current.begin(1)
   }
 
-  /** The file of a log whose writes are only here stays open: so many at most. */
+  /** Limits the number of logs whose writes are durable only in the journal, because each keeps a file open. */
   limitTo(logs: number): void {
     this.#logsMax = logs
   }
@@ -55,14 +55,17 @@ export class Journal {
     this.#defer = defer
   }
 
-  /** A log is open. True: the last start has put back what its file may lack. */
+  /** Registers an opened log. Returns true if startup replayed entries for it, so that its segment needs an fsync. */
   join(log: JournaledLog): boolean {
     const files = [this.#current, this.#other].filter(file => file.unopened.delete(log.name))
     for (const file of files) file.unsettled.add(log)
     return files.length > 0
   }
 
-  /** True: `synced` or `syncFile` of the log will be called. False: its own file has to be synced. */
+  /**
+   * Queues a log for the next frame; its `synced` or `syncFile` is called later. Returns false if the log must fsync
+   * its own segment instead.
+   */
   take(log: JournaledLog): boolean {
     if (!fitsEntry(log)) return false
     const isNew = !this.#current.unsettled.has(log)
@@ -78,20 +81,20 @@ export class Journal {
     return true
   }
 
-  /** The log is closed: nothing of it is to be synced any more. */
+  /** Unregisters a closed log, and cancels its queued flush. */
   leave(log: JournaledLog): void {
     this.#waiting = this.#waiting.filter(each => each !== log)
     this.#current.unsettled.delete(log)
     this.#other.unsettled.delete(log)
   }
 
-  /** Whether a start after a crash would put back anything of the log in this directory. */
+  /** Whether crash recovery would replay any entry of the log with this directory name. */
   has(name: string): boolean {
     return this.#current.has(name) || this.#other.has(name)
   }
 
   /**
-   * What the journal has of the logs in these directories is void when this returns: they may be cut, and begin anew.
+   * Durably invalidates the entries of the logs with these directory names, so that the logs can be truncated or reset.
    * Throws DiskError.
    */
   forget(names: readonly string[]): void {
@@ -107,13 +110,15 @@ export class Journal {
     for (const file of [this.#current, this.#other]) file.forget(known)
   }
 
-  /** To be called about once a minute, so that a start after a crash has little to put back. */
+  /** Switches to the other journal file. Call it about once a minute, so that crash recovery has little to replay. */
   turn(): void {
     this.#isTurnDue = this.#isBusy
     if (!this.#isBusy) this.#turn()
   }
 
-  /** Before the logs are closed, which would sync one by one. Resolves when their own files have everything. */
+  /**
+   * Fsyncs the segments of all journaled logs concurrently. Call it before closing them, which would fsync serially.
+   */
   async settle(): Promise<void> {
     const logs = new Set([...this.#current.unsettled, ...this.#other.unsettled])
     const settled = Array.from(logs, log => new Promise<void>(resolve => log.settle(() => resolve()) || resolve()))
@@ -121,7 +126,7 @@ export class Journal {
   }
 
   /**
-   * All logs are closed. False: the file of one that nobody has opened cannot be synced, and needs the journal.
+   * Call after all logs are closed. Returns false if the journal must be kept, because an unopened log's fsync failed.
    */
   close(): boolean {
     this.#isTurnDue = false
@@ -131,11 +136,11 @@ export class Journal {
     return isSettled
   }
 
-  /** While no frame is on its way to the device. Nothing happens while logs of the other file are not synced. */
+  /** Rotates, unless the other file still has unflushed logs. No frame may be in flight. */
   #turn(): void {
     this.#isTurnDue = false
     this.#other.settle()
-    // What the other file says void is in this one as well, until its first frame has been replaced.
+    // The other file may invalidate entries of this file's old generation, so it must stay until that is overwritten.
     if (!this.#current.isReplaced || this.#other.unsettled.size > 0 || !this.#settleUnopened(this.#other)) return
     const full = this.#current
     this.#current = this.#other
@@ -144,7 +149,7 @@ export class Journal {
     full.settle()
   }
 
-  /** False: one of them cannot be synced, now at least. */
+  /** Fsyncs the last segment of each unopened log. Returns false on a disk error. */
   #settleUnopened({ unopened }: JournalFile): boolean {
     try {
       for (const name of unopened) {
@@ -174,15 +179,15 @@ export class Journal {
     }
     this.#current.sync(error => {
       for (const log of logs) log.synced(error)
-      // After an error nothing is written any more: the process ends.
+      // An fsync error is fatal to the process, so no further frame is written.
       if (error !== null) return
-      // The next frame goes to the device while the logs answer for this one.
+      // Write the next frame first, so that its fsync runs while the logs' listeners send their responses.
       this.#write()
       for (const log of logs) log.tell()
     })
   }
 
-  /** What a log has written while it waited joins its entry. One that has outgrown an entry fsyncs its own file. */
+  /** Extends each queued entry by its log's newer writes. A log that exceeds the entry limit fsyncs its own segment. */
   #extendWaiting(): void {
     for (const log of this.#waiting) log.extend()
     if (this.#waiting.every(fitsEntry)) return
@@ -197,7 +202,7 @@ export class Journal {
     return over < 0 ? this.#waiting.length : over
   }
 
-  /** False: there is no room, because logs of the other file have not been synced yet. Throws DiskError. */
+  /** Writes a frame. Returns false if this file is full and the other cannot be reused yet. Throws DiskError. */
   #put(logs: readonly JournaledLog[]): boolean {
     this.#build(logs)
     if (this.#current.endBytes + this.#frame.sizeBytes > FILE_BYTES) {
@@ -211,7 +216,7 @@ export class Journal {
     return true
   }
 
-  /** A log's first entry in a filling follows its identity. Throws DiskError. */
+  /** Builds a frame. A log's first entry in a generation is preceded by its topic id. Throws DiskError. */
   #build(logs: readonly JournaledLog[]): void {
     const identities = new Map<string, Buffer>()
     let bytes = 0

@@ -2,25 +2,25 @@
 import type { DiskError } from '@streambus/base'
 import type { Segment } from '../segment/segment.ts'
 
-/** A log that has written something. */
+/** The journal's view of a log with unsynced writes. */
 export interface JournaledLog {
   /** Name of the log's directory. */
   readonly name: string
   readonly segment: Segment
-  /** What is to become durable of the segment's file. Not known: −1, and then the file itself has to be synced. */
+  /** The byte range of the segment to make durable. If it is unknown (−1), the segment file itself must be fsynced. */
   readonly fromBytes: number
   readonly untilBytes: number
-  /** The fsync has not begun yet, so it can also cover the writes for which another one was requested. */
+  /** Called just before the frame is written, to extend the range by later writes that also requested an fsync. */
   extend(): void
-  /** It is durable, or the disk has failed. What was written meanwhile may be taken at once. */
+  /** Called when the range is durable or the fsync has failed. The log may queue its next range immediately. */
   synced(error: DiskError | null): void
-  /** After `synced`: whoever waits for that may hear of it. */
+  /** Called after `synced`, to notify the log's listeners. */
   tell(): void
-  /** Its own file has to be synced instead. */
+  /** Called instead of `synced` if the log must fsync its own segment. */
   syncFile(): void
   /**
-   * Its own file is to have all that the journal has of it: `done` is called when it has, or when the disk has failed.
-   * False: it has already.
+   * Fsyncs the segment, so that its journal entries are no longer needed, and then calls `done`. Returns false without
+   * calling `done` if the segment is already fsynced.
    */
   settle(done: (error: DiskError | null) => void): boolean
 }

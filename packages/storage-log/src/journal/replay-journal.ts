@@ -5,7 +5,7 @@ import { parseLogFileName } from '../file-names.ts'
 import { type Filling, type FillingEnd, IDENTITY, type JournalEntry, readFilling } from './journal-frame.ts'
 import { isOtherTopic, withoutStale } from './stale-entries.ts'
 
-/** Their names in the log directory. */
+/** The names of the journal files in the log directory. */
 const JOURNAL_FILES = ['.journal-0', '.journal-1'] as const
 
 export function hasJournal(disk: Disk, directory: string): boolean {
@@ -14,25 +14,25 @@ export function hasJournal(disk: Disk, directory: string): boolean {
 
 /** A journal file as the last process left it. */
 export interface FoundFile extends FillingEnd {
-  /** Its name. */
+  /** The file name. */
   readonly file: string
-  /** Logs with entries that count. */
+  /** The names of the logs with valid entries in this file. */
   readonly names: Set<string>
   readonly isDamaged: boolean
 }
 
-/** The older one first. None of them may exist. */
+/** Both journal files, the older first. Either may be absent from the disk. */
 export type FoundFiles = readonly [FoundFile, FoundFile]
 
 /**
- * Logs have all that they had called durable when it returns, but not on the device: the journal is to be kept until
- * their own files are synced. Throws DiskError.
+ * Writes the journaled bytes back into the segments, without fsyncing them. The journal must therefore be kept until
+ * the segments are fsynced. Throws DiskError.
  */
 export function replayJournal(disk: Disk, directory: string): FoundFiles {
   const { files, parts } = readJournal(disk, directory)
   for (const [name, entries] of parts) restore(disk, `${directory}/${name}`, entries)
   const [, newer] = files
-  // After a failed sync the page cache may have frames that the device has not, and the next one would be behind them.
+  // After a failed fsync, frames may exist only in the page cache. Rewrite them before new frames are appended.
   if (newer.endBytes > 0) writeAgain(disk, `${directory}/${newer.file}`, newer.endBytes)
   return files
 }
@@ -43,16 +43,16 @@ function writeAgain(disk: Disk, path: string, untilBytes: number): void {
     const bytes = Buffer.alloc(untilBytes)
     file.read(bytes, 0)
     file.write([bytes], 0)
-    // A torn frame must not look like one that follows.
+    // Remove a torn frame, so that it cannot be mistaken for a later one.
     file.truncate(untilBytes)
-    // Before anything is written to the other file: this one says what is void there.
+    // Fsync before the other file is written, because this file may invalidate entries in it.
     file.syncNow()
   } finally {
     file.close()
   }
 }
 
-/** What a start would put back, by log; and in which files it is. Throws DiskError. */
+/** Reads both journal files, and returns the entries to replay for each log. Throws DiskError. */
 export function readJournal(
   disk: Disk,
   directory: string
@@ -63,7 +63,7 @@ export function readJournal(
   }) as [FoundFile & Filling, FoundFile & Filling]
   const files = first.generation <= second.generation ? ([first, second] as const) : ([second, first] as const)
   const parts = new Map<string, JournalEntry[]>()
-  /** Logs whose entries at this point of the journal are of another topic than their directory. */
+  /** Logs whose entries at this point of the journal belong to another topic than their directory. */
   const replaced = new Set<string>()
   for (const { entries, names } of files) {
     for (const entry of entries) {
@@ -91,11 +91,11 @@ export function readJournal(
 
 const EMPTY = Buffer.alloc(0)
 
-/** For a directory whose logs need nothing of it. Durable when it returns. Throws DiskError. */
+/** Deletes the journal files once no log needs them. Durable when it returns. Throws DiskError. */
 export function removeJournal(disk: Disk, directory: string): FoundFiles {
   const found = JOURNAL_FILES.map(file => `${directory}/${file}`).filter(path => disk.exists(path))
   const generationOf = (path: string): number => readFilling(readWhole(disk, path)).generation
-  // What is newer says what is void in what is older, so it goes last.
+  // Delete the newer file last, because it may invalidate entries in the older one.
   if (found.length > 1) found.sort((a, b) => generationOf(a) - generationOf(b))
   for (const path of found) {
     disk.unlink(path)
@@ -110,8 +110,8 @@ export function removeJournal(disk: Disk, directory: string): FoundFiles {
 }
 
 /**
- * Only the last segment can lack anything: an earlier one was synced before the next began. A directory that is not
- * there any more was deleted. When it is the last segment that is gone, the log is damaged, and stays as it is.
+ * Replays one log's entries into its last segment; earlier segments were fsynced when they rolled. A missing directory
+ * means that the partition was deleted. If the last segment is missing, the log is corrupt and is left unchanged.
  */
 function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]): void {
   const last = lastSegment(disk, directory)
@@ -121,7 +121,7 @@ function restore(disk: Disk, directory: string, entries: readonly JournalEntry[]
   const file = openForReplay(disk, last.path)
   try {
     for (const { bytes, position } of withoutStale(file, parts)) {
-      // A part is behind what was durable. Else the file is another one than it was, and not ours to judge.
+      // An entry always starts within or right after durable data. A shorter file was replaced, so skip the entry.
       if (bytes !== null && position <= file.sizeBytes()) file.write([bytes], position)
     }
   } finally {
@@ -141,7 +141,7 @@ function openForReplay(disk: Disk, path: string): DiskFile {
   }
 }
 
-/** For a log that nobody has opened. Throws DiskError. */
+/** Fsyncs the last segment of a log that is not open. Throws DiskError. */
 export function syncLastSegment(disk: Disk, directory: string): void {
   const last = lastSegment(disk, directory)
   if (last === null) return

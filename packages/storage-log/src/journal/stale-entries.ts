@@ -1,4 +1,4 @@
-// Recognizes journal entries whose void entry was lost, so that a replay never writes them into a newer log.
+// Recognizes journal entries whose invalidation was lost, so that a replay never writes them into a newer log.
 import { type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isShortage } from '../errors.ts'
 import { BatchScanner } from '../segment/batch-scanner.ts'
@@ -9,7 +9,7 @@ import type { JournalEntry } from './journal-frame.ts'
 /** Topic ids are random: two that differ in so few of their 22 characters are one id with corrupt bytes. */
 const CORRUPT_CHARACTERS_MAX = 4
 
-/** What tells a partition from an earlier one of the same name. Null: it has no topic id. Throws DiskError. */
+/** Reads the topic id, which distinguishes partitions of the same name. Null if there is none. Throws DiskError. */
 export function readIdentity(disk: Disk, directory: string): Buffer | null {
   const topicId = readTopicId(disk, directory)
   // The journal caches it, and a slice of Node's buffer pool would keep the whole pool alive.
@@ -22,7 +22,7 @@ export function isOtherTopic(disk: Disk, directory: string, identity: Buffer): b
     const stored = readIdentity(disk, directory) ?? identity
     return stored.filter((byte, at) => byte !== identity[at]).length > CORRUPT_CHARACTERS_MAX
   } catch (error) {
-    // That partition will be offline; the others must not be.
+    // An unreadable partition will go offline, but must not fail the replay of the others.
     if (!(error instanceof DiskError) || isShortage(error)) throw error
     return false
   }

@@ -4,10 +4,10 @@ import type { AbortedTransaction } from './transaction-index.ts'
 
 /** Aborted transactions by producer. */
 export class AbortedRanges {
-  /** In the order of their markers, which is also that in which they began: a producer has one at a time. */
+  /** Each list is sorted by marker offset, and so also by first offset: a producer has one transaction at a time. */
   readonly #byProducer = new Map<number, AbortedTransaction[]>()
 
-  /** Only those with a marker below `untilOffset` count. */
+  /** Ignores transactions whose marker is at or above `untilOffset`. */
   constructor(transactions: readonly AbortedTransaction[], untilOffset: number) {
     for (const transaction of transactions) {
       if (transaction.lastOffset >= untilOffset) continue

@@ -1,32 +1,32 @@
 // Caches the number of consumer-visible records in consecutive batches of a segment.
 import type { StoredBatch } from '../segment/stored-batch.ts'
 
-/** Who asks for any offset walks at most so many headers. */
+/** The number of batches between two marks, which bounds the headers that a lookup scans. */
 const MARK_BATCHES = 128
-/** Offsets whose answer is remembered. */
+/** The maximum number of offsets whose record count is cached. */
 const ASKED_MAX = 1_000
 
-/** Before the batch at `position`, `records` were counted. */
+/** A sparse index entry: `records` is the count before the batch at `position`. */
 interface Mark {
   readonly offset: number
   readonly position: number
   readonly records: number
 }
 
-/** Batches that follow one another, all of whose transactions have ended: what they have for consumers is final. */
+/** Consecutive batches below the last stable offset, whose count of consumer-visible records is therefore final. */
 export class CountedRun {
   readonly startPosition: number
-  /** All offsets from here to `endOffset` are counted. */
+  /** The run covers the offsets [fromOffset, endOffset). */
   readonly fromOffset: number
   endOffset: number
   /** Where the next batch begins. */
   position: number
   records = 0
-  /** Last offset of the next batch, if its transaction was open when it was looked at; else −1. */
+  /** Last offset of the next batch, if its transaction was open when it was examined; else −1. */
   undecidedOffset = -1
-  /** When somebody asked for it last, as a number that rises. */
+  /** A sequence number of the last use, for LRU eviction. */
   used = 0
-  /** Records before an offset that was asked for. */
+  /** Caches the number of records before each requested offset. */
   readonly asked = new Map<number, number>()
   #marks: Mark[] = []
   #batchesSinceMark = MARK_BATCHES
@@ -42,7 +42,7 @@ export class CountedRun {
     return offset >= this.fromOffset && offset <= this.endOffset
   }
 
-  /** The next batch, of which consumers get so many records. */
+  /** Adds the next batch, which has `records` consumer-visible records. */
   add({ baseOffset, lastOffset, sizeBytes }: StoredBatch, records: number): void {
     if (this.#batchesSinceMark >= MARK_BATCHES) {
       this.#marks.push({ offset: baseOffset, position: this.position, records: this.records })
@@ -54,7 +54,7 @@ export class CountedRun {
     this.endOffset = lastOffset + 1
   }
 
-  /** Takes over the run that begins where this one ends. */
+  /** Merges the run that begins where this one ends. */
   join(next: CountedRun): void {
     for (const { offset, position, records } of next.#marks) {
       this.#marks.push({ offset, position, records: this.records + records })
@@ -66,7 +66,7 @@ export class CountedRun {
     this.undecidedOffset = next.undecidedOffset
   }
 
-  /** The last mark at or before `offset`. Null: the first batch lies behind it. */
+  /** The last mark at or before `offset`, or null if the first batch starts after it. */
   markBefore(offset: number): Mark | null {
     let low = 0
     let high = this.#marks.length

@@ -6,12 +6,12 @@ const FIRST_CAPACITY = 16
  * Sparse map from offsets to file positions of one segment, held in memory and written out when the segment closes.
  *
  * File `<base offset>.index`, Kafka's format, big-endian: int32 (last offset of a batch − base offset), int32 position
- * where that batch begins. Both rise strictly. There is no checksum: the file is a cache, every entry that is used is
- * compared with the batch it points to, and on doubt the segment is scanned and the index built again.
+ * where that batch begins. Both increase strictly. There is no checksum: the file is a cache, every entry that is used
+ * is compared with the batch it points to, and on a mismatch the segment is scanned and the index built again.
  */
 export class OffsetIndex {
   #count = 0
-  /** Pairs (relative offset, position). A partition that is never read far back needs none of it. */
+  /** Pairs of relative offset and position. The array is allocated on demand. */
   #pairs = new Int32Array(0)
 
   get count(): number {
@@ -57,7 +57,7 @@ export class OffsetIndex {
     this.#count = 0
   }
 
-  /** The entries from `first` on, as the file has them. */
+  /** Encodes the entries from `first` on in the file format. */
   encode(first = 0): Buffer {
     const bytes = Buffer.allocUnsafe((this.#count - first) * ENTRY_BYTES)
     for (let i = first * 2; i < this.#count * 2; i++)
@@ -66,8 +66,8 @@ export class OffsetIndex {
   }
 
   /**
-   * Takes the entries up to the first that cannot belong to a segment of `segmentBytes`: what a crash left of the end
-   * of the file is worth keeping.
+   * Loads the entries up to the first that is invalid for a segment of `segmentBytes`, so that the valid prefix of a
+   * torn file is still used.
    */
   decode(bytes: Buffer, segmentBytes: number): void {
     const pairs = new Int32Array(Math.floor(bytes.length / ENTRY_BYTES) * 2)

@@ -7,10 +7,10 @@ import { AbortedRanges } from './aborted-ranges.ts'
 import { firstRecordSince, type RecordTime } from './record-times.ts'
 import type { AbortedTransaction } from './transaction-index.ts'
 
-/** So many batch headers are looked at in one call, a few milliseconds; the next call goes on where it ended. */
+/** Limits the batch headers scanned per call to a few milliseconds of work. The next call resumes the scan. */
 const BATCHES_MAX = 1_000
 
-/** The part of a segment list that look-ups need. */
+/** The part of a segment list that lookups need. */
 export type SegmentView = Pick<SegmentList, 'all' | 'count' | 'floorIndex' | 'use'>
 
 /** The part of `Log` that a search needs. */
@@ -22,34 +22,35 @@ export interface SearchedLog {
 
 export interface UnreadSearch {
   readonly fromOffset: number
-  /** Exclusive: the high watermark. Markers at or above it do not count yet. */
+  /** The exclusive upper bound, which is the high watermark. Markers at or above it are ignored. */
   readonly untilOffset: number
-  /** Every transaction below it has ended. */
   readonly lastStableOffset: number
   readonly batchesMax?: number
 }
 
-/** What a search has found; given to the next one, it spares it what is still known. */
+/** The result of a search. Pass it to the next search, which then skips the range already scanned. */
 export interface Unread {
-  /** The search began here … */
+  /** The offset at which the search began. */
   readonly fromOffset: number
-  /** … and nothing in between is ever handed to a consumer: the offset of `record`, or where the search ended. */
+  /**
+   * The offset of `record`, or where the search stopped. No record in [fromOffset, nextOffset) is visible to consumers.
+   */
   readonly nextOffset: number
   readonly untilOffset: number
-  /** Null: nothing to read, if the search came to `untilOffset`. */
+  /** The record found, or null. Null means that there is none only if the search reached `untilOffset`. */
   readonly record: RecordTime | null
   /** False while the transaction of `record` may still be aborted. */
   readonly isDecided: boolean
-  /** The search came upon a marker or a record of a transaction. */
+  /** Whether the search encountered a marker or a transactional record. */
   readonly sawTransactions: boolean
-  /** Where `record` is: compaction puts other segments in the place of those it reads. */
+  /** The segment that holds `record`, to detect that compaction has replaced it. */
   readonly segment: Segment | null
 }
 
 /**
- * The first record in [fromOffset, untilOffset) that a consumer can be handed: none that was deleted or compacted away,
- * no marker, none of an aborted transaction. Costs an index look-up and one batch, unless `earlier` still holds: then
- * nothing is read. Throws LogCorrupt, DiskError, SegmentOffline.
+ * Finds the first consumer-visible record in [fromOffset, untilOffset), skipping markers and aborted records. It costs
+ * an index lookup and one batch read, or no read if `earlier` is still valid. Throws LogCorrupt, DiskError,
+ * SegmentOffline.
  */
 export function findUnread(log: SearchedLog, search: UnreadSearch, earlier: Unread | null = null): Unread {
   const known = earlier !== null && isAbout(earlier, search) ? earlier : null
@@ -60,7 +61,7 @@ export function findUnread(log: SearchedLog, search: UnreadSearch, earlier: Unre
   })
 }
 
-/** Whether the range that was searched has the new beginning in it; a watermark that fell means other records. */
+/** Whether the earlier search covers the new start offset. If the high watermark fell, the records may differ. */
 function isAbout(earlier: Unread, { fromOffset, untilOffset }: UnreadSearch): boolean {
   return fromOffset >= earlier.fromOffset && fromOffset <= earlier.nextOffset && untilOffset >= earlier.untilOffset
 }
@@ -98,7 +99,7 @@ class UnreadWalk {
     return this.#nothingBelow(untilOffset)
   }
 
-  /** Null: there is nothing in this segment. */
+  /** Searches one segment. Returns null if the search must continue in the next. */
   #walk(segment: Segment, from: number): Unread | null {
     const { untilOffset, lastStableOffset, fromOffset } = this.#search
     const scanner = segment.scanBefore(from)

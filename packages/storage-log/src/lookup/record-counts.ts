@@ -5,33 +5,34 @@ import { AbortedRanges } from './aborted-ranges.ts'
 import { CountedRun } from './counted-run.ts'
 import type { SearchedLog, SegmentView } from './record-after.ts'
 
-/** So many batch headers are looked at in one call, a few milliseconds; the next call goes on where it ended. */
+/** Limits the batch headers scanned per call to a few milliseconds of work. The next call resumes the scan. */
 const BATCHES_MAX = 1_000
-/** From an open transaction on nothing is final, so so many batches are looked at again when the log has grown. */
+/**
+ * Limits the batches scanned above the last stable offset. Their counts are not final, and are redone as the log grows.
+ */
 const UNDECIDED_MAX = 1_000
-/** In one segment. The one that nobody has asked for the longest makes room. */
+/** The maximum number of cached runs per segment. The least recently used run is evicted. */
 const RUNS_MAX = 16
 
 export interface CountSearch {
   readonly fromOffset: number
-  /** Exclusive: the high watermark. */
+  /** The exclusive upper bound, which is the high watermark. */
   readonly untilOffset: number
-  /** Every transaction below it has ended. */
   readonly lastStableOffset: number
   readonly batchesMax?: number
 }
 
 export interface RecordCount {
-  /** Never too few: of what was not looked at each offset counts. */
+  /** An upper bound of the count: each offset that was not scanned counts as one record. */
   readonly records: number
-  /** False: the next call goes on. */
+  /** False if the scan reached its batch limit. The next call resumes it. */
   readonly isDone: boolean
 }
 
 /**
- * How many records of one log consumers are given from an offset on: no markers, none of aborted transactions. Records
- * of open transactions count, because nobody knows yet that they will be aborted. What has been counted is kept with
- * the segment, for all who ask; so each batch header is read once, and what is known costs no read.
+ * Counts a log's consumer-visible records from an offset on, which excludes markers and aborted records. Records of
+ * open transactions count, because they may still commit. Counts are cached per segment for all callers, so each batch
+ * header is read once.
  */
 export class RecordCounts {
   readonly #known = new Known()
@@ -46,7 +47,7 @@ export class RecordCounts {
 
 class Known {
   readonly #runs = new WeakMap<Segment, CountedRun[]>()
-  /** Counts from an open transaction on, by their first offset; they hold between these two. */
+  /** Counts above the last stable offset, by start offset. They are valid while the next two fields are unchanged. */
   readonly #undecided = new Map<number, number>()
   #untilOffset = -1
   #lastStableOffset = -1
@@ -63,7 +64,7 @@ class Known {
     run.used = ++this.#uses
   }
 
-  /** Aborted transactions with records between two offsets below the last stable one: kept for the next step. */
+  /** The aborted transactions in a range below the last stable offset. They are cached for the next call. */
   abortedBetween(log: SearchedLog, fromOffset: number, untilOffset: number): AbortedRanges {
     const known = this.#aborted
     if (known !== null && fromOffset >= known.fromOffset && untilOffset <= known.untilOffset) return known.ranges
@@ -72,7 +73,7 @@ class Known {
     return ranges
   }
 
-  /** No step follows. */
+  /** Frees the cached aborted transactions once the count is complete. */
   dropAborted(): void {
     this.#aborted = null
   }
@@ -88,7 +89,10 @@ class Known {
 
 interface Counted {
   readonly records: number
-  /** `decided`: no batch of the segment is left; `open`: the next one is not final; `later`: there was no time left. */
+  /**
+   * Why counting stopped: at the segment's end (`decided`), the last stable offset (`open`) or the batch limit
+   * (`later`).
+   */
   readonly end: 'decided' | 'open' | 'later'
   /** File position of the next batch. */
   readonly position: number
@@ -138,13 +142,13 @@ class CountWalk {
     this.#known.use(run)
     let end = this.#extend(index, runs, run)
     while (end === 'joined') end = this.#extend(index, runs, run)
-    // Somebody who saw a later end may have counted further.
+    // An earlier caller with a higher `untilOffset` may have extended the run beyond this search.
     const recordsBelowEnd = this.#recordsBefore(segment, run, this.#search.untilOffset)
     const records = recordsBelowEnd - this.#recordsBefore(segment, run, offset)
     return { records, end, position: run.position, endOffset: run.endOffset }
   }
 
-  /** Null: no batch follows in the segment. */
+  /** Starts a run at `offset`. Returns null if the segment has no batch at or after it. */
   #begin(segment: Segment, runs: CountedRun[], offset: number): CountedRun | null {
     const position = offset <= segment.baseOffset ? 0 : segment.positionOf(offset)
     if (position < 0 || position >= segment.sizeBytes) return null
@@ -207,7 +211,7 @@ class CountWalk {
     return records
   }
 
-  /** From an open transaction on: `position` is that of a batch in the segment at `first`. */
+  /** Counts the records above the last stable offset, starting at byte `position` of the segment with index `first`. */
   #undecided(first: number, position: number, fromOffset: number): number {
     const { untilOffset } = this.#search
     const known = this.#known.undecidedFor(this.#search)
@@ -233,13 +237,13 @@ class CountWalk {
     return records
   }
 
-  /** How many records of a batch below `untilOffset`, which is at most the last stable offset, consumers are given. */
+  /** Returns a function that counts a batch's visible records. `untilOffset` is at most the last stable offset. */
   #readableBelow(untilOffset: number): (batch: StoredBatch) => number {
     return readableBy(from => this.#known.abortedBetween(this.#log, from, untilOffset))
   }
 }
 
-/** `abortedFrom` is asked once, for the first batch of a transaction. */
+/** `abortedFrom` is called only once, at the first transactional batch. */
 function readableBy(abortedFrom: (offset: number) => AbortedRanges): (batch: StoredBatch) => number {
   let aborted: AbortedRanges | null = null
   return batch => {

@@ -30,7 +30,7 @@ export function firstRecordSince(
   if (batch.lastOffset < fromOffset) return null
   if (batch.isLogAppendTime) {
     if (batch.maxTimestamp < timestamp) return null
-    // Unless a compaction made holes, any offset of the batch is a record's.
+    // Unless compaction has removed records, every offset of the batch has one.
     if (batch.recordCount > batch.lastOffsetDelta) {
       return { offset: Math.max(batch.baseOffset, fromOffset), timestamp: batch.maxTimestamp }
     }

@@ -6,8 +6,8 @@ const FIRST_CAPACITY = 8
  * Sparse map from timestamps to offsets of one segment, held in memory and written out when the segment closes.
  *
  * File `<base offset>.timeindex`, Kafka's format, big-endian: int64 timestamp in ms, int32 (offset − base offset). An
- * entry (T, O) says: the batch that ends in O has the maximum timestamp T, and no record up to O has a later one.
- * Timestamps rise strictly, offsets rise. A cache without checksum, like the offset index.
+ * entry (T, O) means that the batch that ends in O has the maximum timestamp T, and no record up to O has a later one.
+ * Timestamps and offsets increase. A cache without checksum, like the offset index.
  */
 export class TimeIndex {
   #count = 0
@@ -52,7 +52,7 @@ export class TimeIndex {
     return low - 1
   }
 
-  /** The largest timestamp that an entry before `relativeOffset` knows; −1 when there is none. */
+  /** The largest indexed timestamp before `relativeOffset`, or −1 if there is none. */
   maximumBefore(relativeOffset: number): number {
     let entry = this.#count - 1
     while (entry >= 0 && this.relativeOffset(entry) >= relativeOffset) entry--
@@ -68,7 +68,7 @@ export class TimeIndex {
     this.#count = 0
   }
 
-  /** The entries from `first` on, as the file has them. */
+  /** Encodes the entries from `first` on in the file format. */
   encode(first = 0): Buffer {
     const bytes = Buffer.allocUnsafe((this.#count - first) * ENTRY_BYTES)
     for (let i = first; i < this.#count; i++) {
@@ -78,14 +78,14 @@ export class TimeIndex {
     return bytes
   }
 
-  /** Takes the entries up to the first that cannot follow the one before. */
+  /** Loads the entries up to the first that is invalid or out of order. */
   decode(bytes: Buffer): void {
     const count = Math.floor(bytes.length / ENTRY_BYTES)
     const timestamps = new Float64Array(count)
     const relativeOffsets = new Int32Array(count)
     let used = 0
     for (; used < count; used++) {
-      // Two halves: a BigInt for each entry would take ten times as long.
+      // Read the timestamp as two 32-bit halves, because a BigInt per entry would take ten times as long.
       const at = used * ENTRY_BYTES
       const timestamp = bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
       const offset = bytes.readInt32BE(used * ENTRY_BYTES + 8)

@@ -12,7 +12,7 @@ export interface TimestampOffset {
 /** The first record at or above `logStartOffset`, in offset order, with a timestamp ≥ `timestamp`. */
 export function findTimestamp(list: SegmentList, logStartOffset: number, timestamp: number): TimestampOffset | null {
   for (let i = list.floorIndex(logStartOffset); i < list.count; i++) {
-    // Looking at what a segment knows anyway must not push out the ones that are in use.
+    // Check the cached maximum first, so that skipped segments do not evict those in use.
     const candidate = list.all[i] as Segment
     if (candidate.sizeBytes === 0 || candidate.maxTimestampMs < timestamp) continue
     const found = findInSegment(list.use(i), logStartOffset, timestamp)
@@ -60,18 +60,18 @@ function findInSegment(segment: Segment, logStartOffset: number, timestamp: numb
   return null
 }
 
-/** A segment that DeleteRecords cut into has to be walked: its maximum may be a deleted record's. */
+/** Scans a segment that contains the log start offset, because its maximum timestamp may be a deleted record's. */
 function maxTimestampSince(segment: Segment, logStartOffset: number, untilOffset: number): number {
   const position = segment.positionOf(logStartOffset)
   return position < 0 ? -1 : walkedMax(segment, position, { logStartOffset, untilOffset })
 }
 
-/** A segment that goes on behind `untilOffset` is walked from where its index knows the maximum so far. */
+/** Scans a segment that extends past `untilOffset`, starting at the largest indexed timestamp below that offset. */
 function maxTimestampBelow(segment: Segment, untilOffset: number): number {
   const bounds = { logStartOffset: segment.baseOffset, untilOffset }
   const known = segment.indexedMaximum(untilOffset)
   const max = walkedMax(segment, segment.positionForTimestamp(known), bounds)
-  // An index that says too much has had the walk begin too late.
+  // If the indexed timestamp was too high, the scan began too late, so scan the whole segment.
   return max >= known ? max : walkedMax(segment, 0, bounds)
 }
 

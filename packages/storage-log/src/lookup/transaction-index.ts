@@ -15,14 +15,14 @@ export interface AbortedTransaction {
   readonly lastStableOffset: number
 }
 
-/** What is known of the batches of a segment below `endOffset`, so that nobody has to walk them again. */
+/** The footer of `.txnindex`, also called its seal. It summarizes the segment below `endOffset`, which saves a scan. */
 export interface IndexSeal {
   readonly endOffset: number
-  /** −1: none of them has a timestamp. */
+  /** The largest timestamp of the summarized batches, or −1 if none has one. */
   readonly maxTimestampMs: number
-  /** Last offset of the first batch that has it, or −1. */
+  /** The last offset of the first batch with that timestamp, or −1. */
   readonly maxTimestampOffset: number
-  /** Size of the data file with them: one that is shorter has lost some. */
+  /** The size of the data file up to `endOffset`. A shorter file has lost batches. */
   readonly logBytes: number
 }
 
@@ -34,10 +34,10 @@ export interface TransactionIndexFile {
 
 /**
  * File `<base offset>.txnindex`: Kafka's entries, big-endian (int16 version 0, int64 producer id, int64 first offset,
- * int64 last offset, int64 last stable offset), then our seal: int64 end offset, int64 maximum timestamp, int64 its
+ * int64 last offset, int64 last stable offset), then our footer: int64 end offset, int64 maximum timestamp, int64 its
  * offset, int32 size of the data file, uint32 CRC-32C of everything before it. A missing entry would show aborted
- * records to consumers, so the file needs the seal to be believed; it is shorter than an entry, and Kafka's readers
- * ignore it.
+ * records to consumers, so the file is trusted only with a valid footer. The footer is shorter than an entry, and
+ * Kafka's readers ignore it.
  */
 export function encodeTransactionIndex({ aborted, seal }: TransactionIndexFile): Buffer {
   const bytes = Buffer.allocUnsafe(aborted.length * ENTRY_BYTES + SEAL_BYTES)
@@ -57,7 +57,7 @@ export function encodeTransactionIndex({ aborted, seal }: TransactionIndexFile):
   return bytes
 }
 
-/** Null when the bytes are not a whole file with a valid seal. */
+/** Null when the bytes are not a whole file with a valid index footer. */
 export function decodeTransactionIndex(bytes: Buffer): TransactionIndexFile | null {
   const sealAt = bytes.length - SEAL_BYTES
   if (sealAt < 0 || sealAt % ENTRY_BYTES !== 0) return null

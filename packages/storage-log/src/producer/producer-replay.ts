@@ -28,8 +28,8 @@ export function loadProducerState(options: ReplayOptions, endOffset: number): Pr
 }
 
 /**
- * The transactions that were aborted by the markers of `segment`, for when its index cannot tell. They may have begun
- * in earlier segments, so the replay begins at the newest snapshot below it. Throws DiskError, LogCorrupt.
+ * The transactions that were aborted by the markers of `segment`, for when its index is missing or incomplete. They may
+ * have begun in earlier segments, so the replay begins at the newest snapshot below it. Throws DiskError, LogCorrupt.
  */
 export function findAborted(options: ReplayOptions, segment: Segment): AbortedTransaction[] {
   const { state, offset } = restoreSnapshot(options, segment.baseOffset)
@@ -50,7 +50,7 @@ function restoreSnapshot(options: ReplayOptions, until: number): SnapshotRestore
 
 interface SegmentReplay {
   readonly from: number
-  /** Exclusive. Default: the end of the segment. */
+  /** The exclusive end offset. Default: the end of the segment. */
   readonly until?: number
   readonly state: ProducerState
   readonly nowMs: number

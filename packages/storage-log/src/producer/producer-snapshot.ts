@@ -59,7 +59,8 @@ export function decodeSnapshot(
     entry.lastTimestampMs = timestampMs
     entry.coordinatorEpoch = bytes.readInt32BE(at + 34)
     entry.txnFirstOffset = Number(bytes.readBigInt64BE(at + 38))
-    // The file has record timestamps, which may be far older than the write: half the time is left in any case.
+    // The file has only record timestamps, which may be far older than the write. So a restored producer keeps at least
+    // half of its expiration time.
     entry.lastActiveMs = Math.min(options.nowMs, Math.max(timestampMs, options.nowMs - options.expirationMs / 2))
   }
   state.reopenTransactions()

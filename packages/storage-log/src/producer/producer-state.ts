@@ -3,14 +3,14 @@ import { ageMs, type TimeSkips } from '@streambus/base'
 import { AppendRefused } from '../errors.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 
-/** Kafka keeps five: as many requests as an idempotent producer may have in flight. */
+/** The number of recent batches cached per producer. As in Kafka, it equals the limit of in-flight requests. */
 const BATCHES_KEPT = 5
 const FIELDS = 4
 const SEQUENCES = 2 ** 31
-/** Further back a sequence could as well be one that is still to come. */
+/** Sequences wrap around, so one further back than this cannot be distinguished from a future one. */
 const UNBROKEN_MAX = SEQUENCES / 2
 
-/** What the log knows of one producer id (KIP-98). */
+/** The state of one producer id in a log (KIP-98). */
 export class ProducerEntry {
   readonly producerId: number
   epoch: number
@@ -44,7 +44,7 @@ export class ProducerEntry {
     return this.batchCount === 0 ? -1 : this.lastSequenceOf(this.batchCount - 1)
   }
 
-  /** `batch` counts from the oldest kept one. */
+  /** `batch` is an index into the cached batches; 0 is the oldest. */
   lastSequenceOf(batch: number): number {
     return this.#batches[this.#slot(batch)] as number
   }
@@ -73,12 +73,12 @@ export class ProducerEntry {
     return -1
   }
 
-  /** Whether a batch with this sequence range is in the log, before the kept ones. */
+  /** Whether this sequence range duplicates a batch in the log that is older than the cached batches. */
   hasForgotten(firstSequence: number, lastSequence: number): boolean {
     if (this.batchCount === 0) return false
     const [first, last] = [this.#sequencesSince(firstSequence), this.#sequencesSince(lastSequence)]
     const isOlder = last > this.#sequencesSince(this.firstSequenceOf(0))
-    // One that goes beyond the last sequence has records that are not here.
+    // A range that extends past the last sequence has new records, and is not a duplicate.
     return isOlder && first >= last && first < this.#unbroken
   }
 
@@ -133,8 +133,9 @@ export interface TransactionMarker {
 }
 
 /**
- * Sequences and epochs of the producers of one log. `check…` only looks, `apply…` changes: a batch is applied after its
- * bytes were written, so that a failed write leaves no trace. Rules: KIP-98 as Apache Kafka's broker applies them.
+ * Sequences and epochs of the producers of one log. `check…` methods validate, and `apply…` methods update the state. A
+ * batch is applied after its bytes were written, so that a failed write leaves no trace. Rules: KIP-98 as Apache
+ * Kafka's broker applies them.
  */
 export class ProducerState {
   readonly #producers = new Map<number, ProducerEntry>()
@@ -172,14 +173,14 @@ export class ProducerState {
   }
 
   /**
-   * −1 when `batch` is new. When it is in the log already, the last offset of the original; of one that is older than
-   * the producer's last five, a later one: see `isLocated`. A client that has gone on at a new leader may repeat such a
-   * batch, because the former leader has answered late. Throws AppendRefused for an old epoch or a sequence out of
-   * order.
+   * Validates a batch's epoch and sequence, and throws AppendError if either is wrong. Returns −1 for a new batch, and
+   * the original's last offset for a duplicate. For a duplicate older than the five cached batches it returns a later
+   * offset: see `isCached`. A client can resend such a batch after a failover, if the old leader's response arrives
+   * late.
    */
   check(batch: SequencedBatch): number {
     const entry = this.#producers.get(batch.producerId)
-    // No state means it expired or its data was deleted: any sequence is right, or idle producers would die.
+    // The producer's state may have expired or been deleted. Accept any sequence, or idle producers would fail.
     if (entry === undefined) return -1
     if (batch.producerEpoch < entry.epoch) throw oldEpoch(batch, entry)
     if (batch.producerEpoch > entry.epoch) {
@@ -198,7 +199,7 @@ export class ProducerState {
     return -1
   }
 
-  /** Whether the offsets of a batch that is in the log already are known. */
+  /** Whether a duplicate is among the producer's cached batches, so that its original offsets are known. */
   isLocated(batch: SequencedBatch): boolean {
     const entry = this.#producers.get(batch.producerId)
     return entry !== undefined && entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch)) >= 0
@@ -215,8 +216,8 @@ export class ProducerState {
   }
 
   /**
-   * Throws AppendRefused for a batch that would begin a transaction without its coordinator knowing: nobody would ever
-   * end it. `admission`: the producer's last marker when the coordinator was asked.
+   * Throws AppendError if a batch would start a transaction unknown to its coordinator, which would hang. `admission`
+   * is the offset of the producer's last marker at the time of the verification request.
    */
   checkAdmission(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, admission: number): void {
     const { producerId, producerEpoch } = batch
@@ -227,7 +228,7 @@ export class ProducerState {
     throw new AppendRefused('INVALID_TXN_STATE', `producer ${producerId} has no transaction open for this partition`)
   }
 
-  /** Throws AppendRefused for a marker of a coordinator, or a producer, that another one has taken over from. */
+  /** Throws AppendError for a marker from a fenced coordinator or producer. */
   checkMarker({ producerId, producerEpoch, coordinatorEpoch }: TransactionMarker): void {
     const entry = this.#producers.get(producerId)
     if (entry === undefined) return
@@ -256,12 +257,12 @@ export class ProducerState {
     return { producerId: marker.producerId, firstOffset, lastOffset: offset, lastStableOffset }
   }
 
-  /** Takes an entry from a snapshot; a later one of the same producer adds its batch to the earlier one. */
+  /** Returns the entry to fill from a snapshot. Several snapshot entries of one producer share it. */
   restore(producerId: number, epoch: number, nowMs: number): ProducerEntry {
     return this.#entryFor(producerId, epoch, nowMs)
   }
 
-  /** After the last `restore`. */
+  /** Rebuilds the list of open transactions. Call it after the last `restore`. */
   reopenTransactions(): void {
     const open = [...this.#producers.values()].filter(({ txnFirstOffset }) => txnFirstOffset >= 0)
     open.sort((a, b) => a.txnFirstOffset - b.txnFirstOffset)
@@ -270,7 +271,7 @@ export class ProducerState {
     this.#hasTransactions ||= hasEnded || open.length > 0
   }
 
-  /** Forgets producers without an open transaction whose last write is older than `expirationMs`. Returns how many. */
+  /** Removes producers without an open transaction whose last write is older than `expirationMs`. Returns how many. */
   expire(nowMs: number, expirationMs: number, skips?: TimeSkips): number {
     const before = this.#producers.size
     for (const entry of this.#producers.values()) {

@@ -4,11 +4,11 @@ import { logFileName } from '../file-names.ts'
 import { readSnapshot, writeSnapshot } from './producer-snapshot.ts'
 import { ProducerState } from './producer-state.ts'
 
-/** With one older one in reserve, a damaged snapshot costs a longer replay and no state. */
+/** A second snapshot is kept, so that a corrupt one only causes a longer replay and loses no state. */
 const SNAPSHOTS_KEPT = 2
 
 export interface SnapshotRestore {
-  /** Producers of all records below `offset`. */
+  /** The producer state after all records below `offset`. */
   readonly state: ProducerState
   readonly offset: number
 }
@@ -17,7 +17,6 @@ export interface SnapshotRestore {
 export class SnapshotFiles {
   readonly #disk: Disk
   readonly #directory: string
-  /** Newest first. */
   #offsets: readonly number[]
 
   constructor(disk: Disk, directory: string, offsets: readonly number[]) {
@@ -26,7 +25,7 @@ export class SnapshotFiles {
     this.#offsets = offsets
   }
 
-  /** Newest first. */
+  /** The offsets of the snapshots, newest first. */
   get offsets(): readonly number[] {
     return this.#offsets
   }
@@ -45,8 +44,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Deletes the snapshots above `endOffset`: one that came back after a power cut would describe records that were cut,
-   * once the log has grown past its offset again.
+   * Deletes the snapshots above `endOffset`: one that reappeared after a power loss would describe records that were
+   * truncated, once the log has grown past its offset again.
    */
   dropAbove(endOffset: number): void {
     const kept = this.#offsets.filter(offset => offset <= endOffset)
@@ -58,7 +57,8 @@ export class SnapshotFiles {
 
   /**
    * The newest valid snapshot in [from, until], where `from` is the first offset that is still stored; an empty state
-   * at 0 when there is none. An older one is no use: the end of a transaction that it has as open may be gone.
+   * at 0 when there is none. An older snapshot is unusable, because the markers of its open transactions may be
+   * deleted.
    */
   restore(range: { from: number; until: number }, expiry: { nowMs: number; expirationMs: number }): SnapshotRestore {
     for (const candidate of this.#offsets) {

@@ -5,50 +5,51 @@ import { BatchScanner } from '../segment/batch-scanner.ts'
 import { StoredBatch } from '../segment/stored-batch.ts'
 
 const SEARCH_CHUNK_BYTES = 1024 * 1024
-/** What a disk writes as a whole or not at all. */
+/** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
 /** Base offset and length come first in a batch, and neither is in its checksum. */
 const UNCHECKED_BYTES = 12
-/** No topic takes larger ones. */
+/** No topic accepts a larger batch. */
 const BATCH_BYTES_MAX = 128 * 1024 * 1024
 
 /**
- * `torn`: nothing whole lies behind the bad bytes. `lost-sectors`: whole batches do, but a sector before them was
- * never written. `corrupt`: bytes that had been written have changed. `foreign`: a file without any batch, and its
- * bytes are not the beginning of one.
+ * The cause of invalid bytes in the last segment:
+ * - `torn`: no valid batch follows them.
+ * - `lost-sectors`: valid batches follow, but an earlier sector was never written.
+ * - `corrupt`: stored bytes have changed.
+ * - `foreign`: the file has no batch, and does not begin like one.
  */
 export type BadTail = 'torn' | 'lost-sectors' | 'corrupt' | 'foreign'
 
 export interface BadTailOptions {
-  /** Where the first byte is that is not part of a valid next batch. */
+  /** The position of the first byte after the valid batches. */
   readonly position: number
   readonly fileBytes: number
   /** The offset that the next batch should have. */
   readonly endOffset: number
-  /** All records below were durable. */
+  /** All records below this offset were durable. */
   readonly recoveryPoint: number
 }
 
 /**
- * Tells what a power cut leaves from what rots. A power cut keeps any subset of the sectors that were not synced, and
- * what it loses of a growing file reads as zeros; so valid batches may follow a gap, but then the gap has a zero
- * sector. Below the recovery point, or without such a sector, bytes have changed that were on the disk. Throws
- * DiskError.
+ * Distinguishes a torn write from bit rot. A power loss keeps any subset of the sectors that were not fsynced, and what
+ * it loses of a growing file reads as zeros; so valid batches may follow a gap, but then the gap has a zero sector.
+ * Below the recovery point, or without such a sector, bytes have changed that were on the disk. Throws DiskError.
  */
 export function classifyBadTail(file: DiskFile, options: BadTailOptions): BadTail {
   const { position, fileBytes, endOffset } = options
   if (endOffset < options.recoveryPoint) return 'corrupt'
   const next = findValidBatch(file, { from: position + 1, until: fileBytes }, endOffset)
   if (next < 0) return position === 0 && !beginsLikeABatch(file, endOffset) ? 'foreign' : 'torn'
-  // A lost sector may reach into the next batch: with an offset of zeros and a small length it still looks whole. A
-  // batch inside the payload of the bad one is no end of it.
+  // A lost sector may extend into the next batch, which still looks valid if only its base offset and the high bytes of
+  // its length are zeroed. A batch found inside the invalid batch's payload does not end the gap.
   const gapEnd = Math.max(next + UNCHECKED_BYTES, position + declaredBytes(file, position, fileBytes))
   return hasZeroSector(file, position, gapEnd) ? 'lost-sectors' : 'corrupt'
 }
 
 /**
- * Whether these can be the first bytes of a batch that a power cut has torn: base offset, length and magic are right,
- * cut off, or zeros of a lost sector. One of them may have rotted.
+ * Whether these can be the first bytes of a batch that a power loss has torn: base offset, length and magic are
+ * correct, missing, or zeros of a lost sector. One of them may be corrupt.
  */
 function beginsLikeABatch(file: DiskFile, baseOffset: number): boolean {
   const bytes = Buffer.alloc(HEADER_BYTES)
@@ -86,7 +87,7 @@ function isValidAt(file: DiskFile, position: number, until: number): boolean {
   return scanner.next() === 'batch' && scanner.hasValidCrc()
 }
 
-/** What the bad batch says of its own size, as far as it can be true; else 0. */
+/** The size in the invalid batch's header, or 0 if the header is implausible. */
 function declaredBytes(file: DiskFile, position: number, fileBytes: number): number {
   const scanner = new BatchScanner(file, { from: position, until: fileBytes, chunkBytes: HEADER_BYTES })
   return scanner.next() === 'batch' ? scanner.batch.sizeBytes : 0

@@ -7,8 +7,8 @@ import { OpenFiles } from '../segment/open-files.ts'
 import { openSegment } from '../segment/segment-life.ts'
 
 /**
- * What the last segment has above `recoveryPoint`, as far as its index files know; of a large one also what was written
- * since the last snapshot of its producers. Costs a few small reads. Throws DiskError.
+ * Estimates from the indexes how many bytes of the last segment are above `recoveryPoint`. For a large segment it
+ * includes the bytes since the last producer snapshot. Costs a few small reads. Throws DiskError.
  */
 export function bytesToRecover(disk: Disk, directory: string, recoveryPoint: number): number {
   let baseOffset = -1

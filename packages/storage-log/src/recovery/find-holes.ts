@@ -1,4 +1,4 @@
-// Finds the holes that missing or shortened segment files leave in a log, and tells them from compaction gaps.
+// Finds the holes that missing or shortened segment files leave in a log, and distinguishes them from compaction gaps.
 import type { CompactionGaps, SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
 import type { Hole } from '../log-probe.ts'
@@ -8,7 +8,7 @@ export interface HoleSearch {
   readonly segments: readonly Segment[]
   readonly logStartOffset: number
   readonly gaps: CompactionGaps
-  /** From the cleaner checkpoint; 0: the log is not known to be compacted. */
+  /** The offset in the cleaner checkpoint, or 0 if the log is not known to be compacted. */
   readonly firstDirtyOffset: number
 }
 
@@ -20,7 +20,8 @@ export interface FoundHoles {
 
 /**
  * A hole is a log that begins above its start offset, or a segment that ends before the next one begins although
- * neither its seal nor `gaps` vouches for that. Usually costs one small read per inactive segment. Throws DiskError.
+ * neither its index footer nor `gaps` records a compaction gap there. Usually costs one small read per inactive
+ * segment. Throws DiskError.
  */
 export function findHoles(search: HoleSearch): FoundHoles {
   const { segments, logStartOffset, gaps, firstDirtyOffset } = search
@@ -39,7 +40,8 @@ export function findHoles(search: HoleSearch): FoundHoles {
     const known = sealed === null ? recorded : [...recorded, sealed]
     const vouchedEnd = Math.max(baseOffset, ...known.filter(each => each.sizeBytes === sizeBytes).map(endOf))
     const wasCompacted = baseOffset < firstDirtyOffset
-    // Earlier releases kept the extent in the seal alone. Without it, only the cleaner checkpoint is left to go by.
+    // Earlier releases kept the extent in the index footer alone. Without it, only the cleaner checkpoint is left to go
+    // by.
     const isPresumedGap = wasCompacted && !gaps.hadFile && sealed === null
     if (vouchedEnd >= endOffset || isPresumedGap) {
       if (wasCompacted && !reachesItsEnd(segment)) unrecorded.push(segment)

@@ -8,7 +8,7 @@ import { findValidBatch } from './bad-tail.ts'
 
 export interface LastBatch {
   readonly leaderEpoch: number
-  /** One past its last offset. */
+  /** One past the batch's last offset. */
   readonly endOffset: number
 }
 
@@ -40,9 +40,9 @@ export function findLastBatch(disk: Disk, directory: string): LastBatch | null {
 }
 
 /**
- * The CRC covers neither base offset nor leader epoch. So a batch directly behind a valid one is counted from that
- * one's end, unless the file has shown a gap before, as only compacted segments do; and the epoch is at least
- * the one that the two batches before agree on.
+ * The CRC covers neither base offset nor leader epoch. So a batch directly after a valid one is counted from that one's
+ * end, unless the file has shown a gap before, as only compacted segments do; and the epoch is at least the one that
+ * the two batches before agree on.
  */
 function lastBatchIn(file: DiskFile, baseOffset: number): LastBatch | null {
   const until = file.sizeBytes()

@@ -4,15 +4,15 @@ import { CORRUPT_SUFFIX, LEFTOVER_SUFFIXES, logFileName, parseLogFileName } from
 export interface RecoveryInput {
   /** Names in the partition directory. */
   readonly names: readonly string[]
-  /** Whether the last stop left a clean marker. */
+  /** Whether the last shutdown left a clean shutdown marker. */
   readonly cleanStart: boolean
-  /** Everything below was durable at the last checkpoint. */
+  /** All records below this offset were durable at the last checkpoint. */
   readonly recoveryPoint: number
   readonly logStartOffset: number
 }
 
 export interface RecoveryPlan {
-  /** A quarantined file that nobody has decided about: the log must not open. */
+  /** The name of a quarantined segment, or null. The log must not open until an operator has dealt with it. */
   readonly quarantined: string | null
   /** Files to delete, in this order. */
   readonly deletions: readonly string[]
@@ -20,16 +20,16 @@ export interface RecoveryPlan {
   readonly segments: readonly number[]
   /** Offsets of the producer snapshots, newest first. */
   readonly snapshots: readonly number[]
-  /** How to treat the active segment: believe it, or check every batch from `recoveryPoint` on. */
+  /** Whether the active segment is created, trusted, or scanned from `recoveryPoint` on. */
   readonly activeMode: 'create' | 'trust' | 'scan'
-  /** All records below were durable: damage there is no torn tail, and CRCs are compared from there on. */
+  /** Invalid bytes below this offset are corruption, not a torn tail. CRCs are verified from this offset on. */
   readonly recoveryPoint: number
 }
 
-/** Directory listing and checkpoints → what to do. Pure, so that every case is a table row in a test. */
+/** Plans recovery from the directory listing and the checkpoints. It does no I/O, so tests can tabulate every case. */
 export function planRecovery(input: RecoveryInput): RecoveryPlan {
   const bases = offsetsOf(input.names, 'log')
-  // A record below the log start is deleted; a crash between two unlinks may have left any of its segments.
+  // Segments below the log start offset are deleted. A crash during their deletion may have left any of them.
   const kept = bases.filter((_, i) => i === bases.length - 1 || (bases[i + 1] as number) > input.logStartOffset)
   const active = kept.at(-1)
   return {
@@ -42,7 +42,7 @@ export function planRecovery(input: RecoveryInput): RecoveryPlan {
     segments: kept,
     snapshots: offsetsOf(input.names, 'snapshot').reverse(),
     activeMode: active === undefined ? 'create' : input.cleanStart ? 'trust' : 'scan',
-    // A roll syncs the old segment before the new one exists, so only the last one can hold unsynced batches.
+    // A roll fsyncs the old segment before the new one exists, so only the last one can hold unsynced batches.
     recoveryPoint: Math.max(input.recoveryPoint, active ?? 0)
   }
 }
@@ -56,7 +56,7 @@ function offsetsOf(names: readonly string[], kind: 'log' | 'snapshot'): number[]
   return offsets.sort((a, b) => a - b)
 }
 
-/** Index files whose segment is not there. */
+/** Returns the index files whose segment is missing. */
 function orphans(names: readonly string[], segments: readonly number[]): string[] {
   return names.filter(name => {
     const parsed = parseLogFileName(name)

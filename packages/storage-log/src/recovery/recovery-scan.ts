@@ -7,10 +7,10 @@ const SCAN_CHUNK_BYTES = 256 * 1024
 const REWRITE_CHUNK_BYTES = 1024 * 1024
 
 export interface ScanOptions {
-  /** A batch boundary, or 0. */
+  /** The position at which the scan starts, which must be a batch boundary. */
   readonly from: number
   readonly fileBytes: number
-  /** The offset from which on the batches must follow; gaps that compaction left below `verifyFrom` are fine. */
+  /** The expected base offset of the first batch. Compaction gaps are allowed below `verifyFrom`. */
   readonly endOffset: number
   /** CRCs are compared from this offset on, and offsets must be gapless. */
   readonly verifyFrom: number
@@ -26,7 +26,7 @@ export interface ScanResult {
   readonly reason: string | null
 }
 
-/** Walks a segment and stops at the first byte that is not a valid next batch. */
+/** Scans a segment and stops at the first byte that is not a valid next batch. */
 export function scanSegment(file: DiskFile, options: ScanOptions, visit: (batch: StoredBatch) => void): ScanResult {
   const scanner = new BatchScanner(file, { from: options.from, until: options.fileBytes, chunkBytes: SCAN_CHUNK_BYTES })
   const { batch } = scanner
@@ -39,7 +39,7 @@ export function scanSegment(file: DiskFile, options: ScanOptions, visit: (batch:
     if (isUnsynced && unsyncedPosition < 0) unsyncedPosition = scanner.position
     const reason = step === 'end' ? null : refusal(step, scanner, { endOffset, leaderEpoch, isUnsynced })
     if (step === 'end' || reason !== null) {
-      // A refused batch may claim to lie below `verifyFrom`.
+      // A rejected batch may claim to lie below `verifyFrom`.
       if (unsyncedPosition < 0) unsyncedPosition = scanner.position
       return { validBytes: scanner.position, endOffset, unsyncedPosition, reason }
     }
@@ -69,8 +69,8 @@ function refusal(
 }
 
 /**
- * Writes [from, until) over itself, before a sync: after a crash of the process the page cache may hold bytes that the
- * device refused once, and a bare fsync would call them written.
+ * Rewrites the bytes [from, until) in place before an fsync. After a process crash, the page cache may hold pages whose
+ * write-back failed, and an fsync alone would report them as durable.
  */
 export function rewrite(
   file: DiskFile,

@@ -1,4 +1,4 @@
-// Recovers a partition's log at start: repairs or removes files until the log can be written to again.
+// Recovers a partition's log at startup: repairs or removes files until the log can be written to again.
 import { DiskError, type DiskFile, makeDurableDirectory, parentOf } from '@streambus/base'
 import { type EpochStart, readCompactedEpochs } from '../compacted-epochs.ts'
 import { namesIn, recoverSwaps } from '../compaction/swap.ts'
@@ -39,7 +39,7 @@ export interface RecoverOptions {
   readonly producerIdExpirationMs: number
   readonly nowMs: number
   readonly onChecked?: (bytes: number) => void
-  /** See LogOptions. */
+  /** This option and the next are described in `LogOptions`. */
   readonly syncsLater?: boolean
   readonly storesLostRanges?: boolean
   /** Called before a segment is quarantined: its records no longer count as durable. */
@@ -47,9 +47,9 @@ export interface RecoverOptions {
 }
 
 export interface RecoveredLog {
-  /** Ascending, at least one; the last is the active one. */
+  /** The segments in offset order, at least one. The last is the active segment. */
   readonly segments: Segment[]
-  /** All records below are durable. */
+  /** All records below this offset are durable. */
   readonly durableEndOffset: number
   readonly epochs: EpochCache
   readonly producers: ProducerState
@@ -57,9 +57,9 @@ export interface RecoveredLog {
   readonly logStartOffset: number
   readonly gaps: CompactionGaps
   readonly lost: LostRanges
-  /** The active segment was there, and was accepted without a scan. */
+  /** Whether the active segment existed and was accepted without a scan. */
   readonly isTailUntouched: boolean
-  /** See Log. Default: false. */
+  /** See `Log.mayHaveRestoredSegments`. Default: false. */
   readonly mayHaveRestoredSegments?: boolean
 }
 
@@ -67,20 +67,20 @@ export interface RecoveredLog {
 type LogFiles = Pick<RecoveredLog, 'epochs' | 'snapshots' | 'gaps' | 'lost'>
 
 /**
- * Brings one partition directory into a state that can be written to. Throws LogCorrupt (nothing is cut then) and
- * DiskError. Cost: after a clean stop a few small reads; else a walk over what the index of the last segment does not
- * know and what was not synced, with CRCs and a rewrite only above the recovery point.
+ * Recovers a partition directory so that its log is writable. After a clean shutdown this costs a few small reads.
+ * Otherwise it scans the unindexed and unsynced parts of the last segment, and verifies and rewrites the batches above
+ * the recovery point. Throws DiskError, or LogCorrupt without truncating anything.
  */
 export function recoverLog(options: RecoverOptions): RecoveredLog {
   const { context, nowMs } = options
   const { disk, directory } = context
   makeDurableDirectory(disk, directory)
   const found = namesIn(disk, directory)
-  // Listing thousands of directories twice takes a start seconds.
+  // List again only after a change: listing thousands of directories twice adds seconds to startup.
   const names = recoverSwaps(disk, directory, found) === 0 ? found : namesIn(disk, directory)
   const start = findLogStart(options)
   const deletable = deletableBelow(start, names)
-  // Nothing that is deleted anyway is missed.
+  // Ignore a recovery point among deleted records, whose absence is not data loss.
   const recoveryPoint = options.recoveryPoint > deletable ? options.recoveryPoint : 0
   const plan = planRecovery({ ...options, recoveryPoint, names, logStartOffset: deletable })
   if (plan.quarantined !== null) throw stillQuarantined(directory, plan.quarantined)
@@ -120,7 +120,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   for (const segment of segments.slice(0, -1)) segment.release()
   const logStartOffset = Math.max(floor, segments[0]?.baseOffset ?? 0)
   epochs.truncateFromStart(logStartOffset)
-  // Said once, not at every start.
+  // Replace a corrupt log start file, so that it is reported only once.
   if (start.problem !== null) writeLogStart(disk, directory, floor)
   const durableEndOffset = isSynced ? endOffset : Math.min(plan.recoveryPoint, endOffset)
   return { ...files, segments, durableEndOffset, producers, logStartOffset, isTailUntouched, mayHaveRestoredSegments }
@@ -128,12 +128,14 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
 
 interface FoundLogStart {
   readonly offset: number
-  /** From the partition's own file. */
+  /** Whether the offset comes from the partition's own file. */
   readonly isOwn: boolean
   readonly problem: string | null
 }
 
-/** The partition's own file is believed; without it, its copy or the log directory's checkpoint, if that is higher. */
+/**
+ * Reads the log start offset from the partition's own file. Falls back on the higher of its copy and the checkpoint.
+ */
 function findLogStart({ context, logStartOffset }: RecoverOptions): FoundLogStart {
   const { offset, problem } = readLogStart(context.disk, context.directory)
   if (offset !== null) return { offset, isOwn: true, problem }
@@ -142,8 +144,8 @@ function findLogStart({ context, logStartOffset }: RecoverOptions): FoundLogStar
 }
 
 /**
- * Segments below are deleted. A log start that is not the log's own must lie within the log: the log may have begun
- * again lower since.
+ * The offset below which segments may be deleted. A fallback log start offset counts only if it is within the log,
+ * because the log may since have been reset to a lower offset.
  */
 function deletableBelow(start: FoundLogStart, names: readonly string[]): number {
   if (start.isOwn) return start.offset
@@ -154,7 +156,7 @@ function deletableBelow(start: FoundLogStart, names: readonly string[]): number 
   return isBeyond ? start.offset : 0
 }
 
-/** Where the log starts, when it ends at `endOffset`; says what had to be guessed. */
+/** Chooses the log start offset of a log that ends at `endOffset`, and reports an invalid file or checkpoint. */
 function decideLogStart(options: RecoverOptions, start: FoundLogStart, endOffset: number): number {
   const offset = start.isOwn || start.offset <= endOffset ? start.offset : 0
   if (start.problem === null && offset === start.offset) return offset
@@ -206,7 +208,7 @@ function reportEpochs({ context, probe }: RecoverOptions, problem: string): void
   probe.fileIgnored({ path, problem, consequence: 'leader epochs are read from the batches again' })
 }
 
-/** False: what lies above the recovery point is still to be synced. */
+/** Scans and repairs the active segment. Returns false if the records above the recovery point still need an fsync. */
 function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOptions & LogFiles): boolean {
   const fileBytes = active.sizeBytes
   const { recoveryPoint } = plan
@@ -220,9 +222,9 @@ function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOpti
   })
   const isOver = result.reason === null && result.endOffset >= recoveryPoint
   const hasTail = !isOver && judgeTail(active, result, { ...options, recoveryPoint }, fileBytes)
-  // Most logs have nothing that was not known to be durable: thousands of syncs less.
+  // Most logs have nothing above the recovery point. Skipping them saves thousands of fsyncs.
   const isChanged = result.unsyncedPosition < fileBytes
-  // What was cut off must not come back behind what is written next.
+  // A truncation is fsynced at once, so that the removed bytes cannot reappear after newer writes.
   const isSynced = !isChanged || hasTail || options.syncsLater !== true
   if (isChanged) {
     if (result.validBytes < fileBytes) active.handle.truncate(result.validBytes)
@@ -231,15 +233,15 @@ function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOpti
     else active.wroteAgain()
   }
   active.endReplay()
-  // An empty one is new, or nobody has written to it.
+  // An empty segment had nothing to recover, and is not reported.
   const cutBytes = hasTail ? fileBytes - result.validBytes : 0
   if (fileBytes > 0) options.probe.recovered(fileBytes - result.unsyncedPosition, cutBytes)
   return isSynced
 }
 
 /**
- * After a clean stop: the indexes lead to the end of the file, which is at the checkpoint (0: unknown). No CRC covers
- * base offsets, so a higher end is suspect too. A surprise is handled like an unclean stop.
+ * Whether, after a clean shutdown, the segment's indexes load and it ends at the checkpoint (0 if unknown). No CRC
+ * covers base offsets, so a higher end is suspect too. A mismatch is handled like an unclean shutdown.
  */
 function looksWhole(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
   try {
@@ -254,8 +256,8 @@ function looksWhole(active: Segment, plan: RecoveryPlan, checkpoint: number): bo
 }
 
 /**
- * Returns when what lies behind the valid batches may be cut: false when that is only room taken in advance. Throws
- * LogCorrupt when it was durable once.
+ * Examines the bytes after the valid batches before they are truncated. Returns true for a torn tail, and false for
+ * preallocated zeros. If durable data is corrupt, quarantines the segment and throws LogCorrupt.
  */
 function judgeTail(
   active: Segment,
@@ -268,7 +270,7 @@ function judgeTail(
   const tail = { position, fileBytes, endOffset, recoveryPoint }
   const kind = classifyBadTail(active.handle, tail)
   if (kind === 'torn' || kind === 'lost-sectors') {
-    // A power cut is likely, and damage of the last minute looks the same: what goes is kept, unless nothing is there.
+    // Corruption since the last checkpoint can look like a torn write, so save the tail unless it is all zeros.
     if (isZeroUntil(active.handle, position, fileBytes)) return false
     const path = setAside(active, position, fileBytes)
     const bytes = fileBytes - position
@@ -281,9 +283,7 @@ function judgeTail(
   throw quarantine(active, options, { position, endOffset, reason: `${what}, and ${why}` })
 }
 
-/**
- * What is cut was never promised to anybody, but whoever misses it may look. Null: no room for a copy.
- */
+/** Copies a torn tail to a `.torn` file for inspection. Returns its path, or null if the disk is full. */
 function setAside(active: Segment, position: number, fileBytes: number): string | null {
   const { disk } = active
   const path = `${parentOf(active.path)}/${tornFileName(active.baseOffset, position)}`
@@ -297,7 +297,7 @@ function setAside(active: Segment, position: number, fileBytes: number): string 
       copy.write([chunk.subarray(0, count)], at - position)
     }
     copy.syncNow()
-    // Before the cut: a second power cut must not lose both.
+    // Make the copy durable before the truncation, so that a second power loss cannot lose both.
     disk.syncDirectory(parentOf(path))
     return path
   } catch (error) {
@@ -333,7 +333,7 @@ function stillQuarantined(directory: string, name: string): LogCorrupt {
   })
 }
 
-/** Everything on disk lies below the log start: it was deleted, and the next record gets the offset `floor`. */
+/** Resets a log that lies entirely below its log start offset. The next record gets the offset `floor`. */
 function startOver(options: RecoverOptions, files: LogFiles, found: readonly Segment[], floor: number): RecoveredLog {
   const { context, nowMs } = options
   const { epochs, snapshots } = files
@@ -346,7 +346,7 @@ function startOver(options: RecoverOptions, files: LogFiles, found: readonly Seg
   return { ...files, segments, durableEndOffset: floor, producers, logStartOffset: floor, isTailUntouched: false }
 }
 
-/** What was saved before compaction, then every batch; an object may be reused for the next one. */
+/** Yields the epochs saved before compaction, then the epoch of every batch. A yielded object may be reused. */
 function* epochStartsOf(
   { disk, directory }: SegmentContext,
   names: readonly string[],

@@ -1,4 +1,4 @@
-// Walks the batch headers of a segment file in order, and compares CRCs on request.
+// Scans the batch headers of a segment file in order, and compares CRCs on request.
 import { crc32c, type DiskFile } from '@streambus/base'
 import { CRC_START, HEADER_BYTES } from '@streambus/protocol/records'
 import { StoredBatch } from './stored-batch.ts'
@@ -8,9 +8,7 @@ export type ScanStep = 'batch' | 'end' | 'bad'
 
 const CRC_CHUNK_BYTES = 256 * 1024
 
-/**
- * Walks batch headers of a segment file in order, reading `chunkBytes` at a time. Looks at headers only, unless asked.
- */
+/** Iterates over the batch headers of a segment file, reading `chunkBytes` at a time. */
 export class BatchScanner {
   readonly batch = new StoredBatch()
   /** Where the current batch begins. */
@@ -23,7 +21,10 @@ export class BatchScanner {
   #chunkBytes = 0
   #next: number
 
-  /** `growTo`: each further read takes four times as much, up to this; for walks that are short as a rule. */
+  /**
+   * With `growTo`, each read is four times as large as the last, up to that size. It suits scans that are usually
+   * short.
+   */
   constructor(file: DiskFile, options: { from: number; until: number; chunkBytes: number; growTo?: number }) {
     this.#file = file
     this.#endPosition = options.until

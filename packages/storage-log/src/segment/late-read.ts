@@ -1,31 +1,31 @@
-// The part of a large read that stays in the segment file and is read piece by piece as it is sent.
+// The part of a large read that stays in the segment file and is read in chunks as it is sent.
 import type { ByteSource } from '@streambus/base'
 import type { ReadBufferPool, ReadResult } from '../log-options.ts'
 import type { LentFile } from './segment-file.ts'
 
-/** What is read at a time when nothing was read at once. */
+/** The chunk size of a deferred read that has no initial chunk. */
 export const PIECE_BYTES = 64 * 1024
 
 export interface ReadHost {
   readonly pool: ReadBufferPool
-  /** Runs a later read, which returns its bytes: measures it, and decides what an error means. */
+  /** Runs and times one deferred read, and handles its errors. `read` returns the number of bytes read. */
   readLater(read: () => number): void
 }
 
 export interface LateReadOptions {
-  /** Lent for this read, which gives it back. */
+  /** The segment file, borrowed until this read is released. */
   readonly file: LentFile
   readonly position: number
   readonly bytes: number
   readonly nextOffset: number
   readonly host: ReadHost
-  /** What was read from `position` on, whole or only the first header. */
+  /** The bytes already read at `position`: the first chunk, or only the first batch header. */
   readonly begun: Buffer
-  /** The pool's buffer that holds `begun`; null when it is no piece. */
+  /** The pooled buffer that holds `head`, or null if `head` is only a header. */
   readonly whole: Buffer | null
 }
 
-/** Whole batches whose length is known and of which one piece at a time is in memory, in one buffer. */
+/** A read result of known length that streams its batches from the file, one chunk at a time, through one buffer. */
 export class LateRead implements ReadResult, ByteSource {
   readonly buffer: Buffer
   readonly bytes: number

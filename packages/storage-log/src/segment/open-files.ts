@@ -1,21 +1,21 @@
 // Limits how many log files are open at once by closing the least recently used ones.
-/** A file that can be closed and opened again without anybody noticing. Links belong to OpenFiles. */
+/** A file that can be closed and reopened transparently. `OpenFiles` owns the LRU links `newer` and `older`. */
 export interface OpenFile {
   newer: OpenFile | null
   older: OpenFile | null
   /**
-   * Closes the handle if that loses nothing, and says so. A handle with unsynced writes stays: closing it could lose
-   * the report of a failed write-back. Such a file asks for a sync, so that it can be closed next time.
+   * Closes the handle if that is safe, and returns whether it did. A handle with unsynced writes stays open, because
+   * closing it could lose a write-back error. Such a file requests an fsync, so that it can be evicted next time.
    */
   tryEvict(): boolean
 }
 
-/** How many of the oldest files are asked at most when one too many is open. */
+/** The maximum number of least recently used files that one eviction tries to close. */
 const CANDIDATES_MAX = 16
 
 /**
  * The open files of all logs of a broker, least recently used first, so that many partitions do not exhaust the
- * descriptors. The limit is soft by the files that cannot be closed at the moment.
+ * descriptors. Files that cannot be closed yet may exceed the limit.
  */
 export class OpenFiles {
   readonly max: number
@@ -49,7 +49,7 @@ export class OpenFiles {
     this.#count--
   }
 
-  /** There are no descriptors left, whoever has them. True: there is one now. */
+  /** Evicts a file because the process has run out of descriptors. Returns true if one was closed. */
   makeRoom(): boolean {
     const before = this.#count
     this.#evict(null, before - 1)

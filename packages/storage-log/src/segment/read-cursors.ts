@@ -1,9 +1,9 @@
-// Remembers where recent reads of a segment ended, so that the next read needs no index look-up.
+// Remembers where recent reads of a segment ended, so that the next read needs no index lookup.
 const SLOTS = 8
 
 /**
- * Where recent reads of a segment ended, so that a consumer that reads on needs no index look-up. Eight readers per
- * segment; the oldest memory goes. Takes no space until the first read.
+ * Caches where the last eight reads of a segment ended, so that a sequential consumer needs no index lookup. It
+ * allocates nothing until the first read.
  */
 export class ReadCursors {
   #pairs: Float64Array | null = null

@@ -5,7 +5,7 @@ import type { ReadBufferPool, ReadOptions, ReadResult } from '../log-options.ts'
 import { LateRead, PIECE_BYTES, type ReadHost } from './late-read.ts'
 import type { Segment } from './segment.ts'
 
-/** How far a read walks by headers where no index tells where it ends. */
+/** How far a read scans batch headers to find its end when no index is usable. */
 const WALKED_BYTES = 1024 * 1024
 
 export const FRESH_BUFFERS: ReadBufferPool = { take: bytes => Buffer.allocUnsafe(bytes), give() {} }
@@ -38,9 +38,9 @@ export function emptyRead(nextOffset: number): ReadResult {
 }
 
 /**
- * Whole batches of one segment from `position` (where a batch begins that is wanted). One positional read, two when the
- * first batch is larger than `bytesMax`, or a first piece of what is larger than `bytesAtOnce`. Throws LogCorrupt when
- * the bytes there are no batches.
+ * Reads complete batches of one segment from the batch boundary `position`. That takes one read, or two if the first
+ * batch exceeds `bytesMax`. A result above `bytesAtOnce` is deferred, except for its first chunk. Throws LogCorrupt if
+ * the bytes are not batches.
  */
 export function readBatches(segment: Segment, position: number, host: ReadHost, options: ReadOptions): ReadResult {
   const { bytesMax, bytesAtOnce = Number.POSITIVE_INFINITY, pool = host.pool } = options
@@ -70,7 +70,7 @@ export function readBatches(segment: Segment, position: number, host: ReadHost, 
   return new PooledRead(pool, whole, endBytes, nextOffset)
 }
 
-/** The same batches as a promise: where they end is found by the indexes, and only the first piece is read. */
+/** Prepares a deferred read: finds the end of the batches through the index, and reads only the first chunk. */
 function readLate(segment: Segment, position: number, host: ReadHost, options: ReadOptions): ReadResult {
   const { fromOffset, untilOffset, bytesMax, minOneBatch, bytesAtOnce = 0 } = options
   const scanner = segment.scanNear(position)
@@ -100,7 +100,10 @@ function readLate(segment: Segment, position: number, host: ReadHost, options: R
   })
 }
 
-/** The first batch is not wanted yet. If its base offset is corrupt, it never would be. */
+/**
+ * Returns an empty result, because the first batch exceeds the read's limits. Throws LogCorrupt if its offset is
+ * outside the segment, because the consumer would otherwise wait forever.
+ */
 function nothingBefore(segment: Segment, position: number, lastOffset: number, options: ReadOptions): ReadResult {
   const { path, endOffset } = segment
   if (lastOffset < endOffset) return emptyRead(options.fromOffset)

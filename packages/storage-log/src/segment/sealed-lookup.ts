@@ -1,4 +1,4 @@
-// Searches the index files of a finished segment on disk, without loading them into memory.
+// Searches the index files of an inactive segment on disk, without loading them into memory.
 import { DiskError, type DiskFile } from '@streambus/base'
 import { HEADER_BYTES } from '@streambus/protocol/records'
 import type { LogFileKind } from '../file-names.ts'
@@ -7,17 +7,16 @@ import type { IndexedSegment } from './segment-indexes.ts'
 
 const INDEX_ENTRY_BYTES = 8
 const TIME_ENTRY_BYTES = 12
-/** So many entries are read at once in the end. */
+/** The binary search reads its remaining range in one call once that has at most this many entries. */
 const PAGE_ENTRIES = 256
 const LOOKUP_CHUNK_BYTES = 4 * 1024
 
-/** The index files cannot be believed: they have to be built again. */
+/** The result of a lookup whose index file is missing or wrong, and must be rebuilt. */
 export const UNKNOWN = -1
 
 /**
- * Look-ups in a segment that is not written to any more, straight in its index files: a dozen small reads instead of
- * megabytes of entries in memory, whatever the number of segments. What is found is compared with the batch it points
- * to. Throws DiskError.
+ * Searches the index files of a sealed (inactive) segment on disk. That takes a dozen small reads instead of megabytes
+ * of memory per segment. Each entry found is verified against the batch it points to. Throws DiskError.
  */
 export class SealedLookup {
   readonly #segment: IndexedSegment
@@ -47,8 +46,8 @@ export class SealedLookup {
   }
 
   /**
-   * Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. The entry before the
-   * one that says so counts as well: an entry whose offset has changed may still name a batch with its timestamp.
+   * Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. The preceding index
+   * entry is used too, because an entry with a corrupt offset may still point to a batch with the same timestamp.
    */
   positionForTimestamp(timestamp: number): number {
     const entries = this.#within('timeindex', file => lastEntries(file, timestamp))
@@ -104,12 +103,12 @@ function readTimestamp(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
 }
 
-/** The last entry for which `isBelow` holds, where it holds for a first part of them; null when it does for none. */
+/** The last entry that satisfies `isBelow`, or null. The entries that satisfy it must be a prefix of the file. */
 function lastEntry(file: DiskFile, entryBytes: number, isBelow: (bytes: Buffer, at: number) => boolean): Buffer | null {
   return pageBefore(file, { entryBytes, count: 1, isBelow }).at(-1) ?? null
 }
 
-/** The last two entries of a time index below `timestamp`, as far as there are any. */
+/** Returns up to two of the last time index entries below `timestamp`. */
 function lastEntries(file: DiskFile, timestamp: number): readonly Buffer[] {
   const isBelow = (bytes: Buffer, at: number): boolean => readTimestamp(bytes, at) < timestamp
   return pageBefore(file, { entryBytes: TIME_ENTRY_BYTES, count: 2, isBelow })
@@ -121,7 +120,7 @@ interface EntrySearch {
   readonly isBelow: (bytes: Buffer, at: number) => boolean
 }
 
-/** The last `count` entries for which `isBelow` holds, where it holds for a first part of them. */
+/** The last `count` entries that satisfy `isBelow`. The entries that satisfy it must be a prefix of the file. */
 function pageBefore(file: DiskFile, { entryBytes, count, isBelow }: EntrySearch): readonly Buffer[] {
   let low = 0
   let high = Math.floor(file.sizeBytes() / entryBytes)

@@ -7,37 +7,37 @@ export interface SegmentFileOptions {
   readonly disk: Disk
   readonly path: string
   readonly openFiles: OpenFiles
-  /** The handle was closed to make room: memory that can be had again may go as well. */
+  /** Called after the handle was evicted, so that the owner can free its caches too. */
   readonly onEvicted: () => void
-  /** The handle cannot be closed before a sync. */
+  /** Called when the handle cannot be evicted until the file is fsynced. */
   readonly onSyncWanted: () => void
 }
 
-/** A data file for somebody who reads from it later: it stays the same file, whatever becomes of its name. */
+/** A data file borrowed by a deferred read. It stays readable even if the segment is deleted or replaced. */
 export interface LentFile {
-  /** Closed for everybody else, as a file is that is deleted or replaced. */
+  /** Whether only borrowers keep the file open, as after the segment was deleted or replaced. */
   readonly isKept: boolean
-  /** Fills `target`. Throws LogCorrupt, DiskError, or RecordsGone when these bytes were cut off. */
+  /** Fills `target`. Throws LogCorrupt, DiskError, or RecordsGone when these bytes were truncated. */
   readLent(target: Buffer, position: number): void
-  /** Once. */
+  /** Ends the borrow. Call it exactly once. */
   giveBack(): void
 }
 
-/** The handle of one data file: opened when it is needed, closed when others need it more. */
+/** The handle of one data file. It is opened on demand, and closed when `OpenFiles` evicts it. */
 export class SegmentFile implements OpenFile, LentFile {
   newer: OpenFile | null = null
   older: OpenFile | null = null
   readonly path: string
   readonly #options: SegmentFileOptions
   #handle: DiskFile | null = null
-  /** Writes since creation, and how many of them a completed sync covers. */
+  /** Writes since creation, and how many of them a completed fsync covers. */
   #writes = 0
   #syncedWrites = 0
   #syncsUnderWay = 0
   #isCloseWanted = false
   #borrowers = 0
   #isKept = false
-  /** Nothing behind it is what the borrowers were promised. */
+  /** The lowest truncation point while the file was borrowed. Borrowers must not read past it. */
   #lentBytes = Number.POSITIVE_INFINITY
 
   constructor(options: SegmentFileOptions) {
@@ -49,7 +49,7 @@ export class SegmentFile implements OpenFile, LentFile {
     return this.#handle !== null
   }
 
-  /** For reading at once; not to be kept. Throws DiskError. */
+  /** The open handle. Do not store it, because it may be evicted. Throws DiskError. */
   get handle(): DiskFile {
     const { openFiles } = this.#options
     if (this.#handle !== null) openFiles.used(this)
@@ -70,7 +70,7 @@ export class SegmentFile implements OpenFile, LentFile {
     }
   }
 
-  /** A completed sync covers all that was written. */
+  /** Whether a completed fsync covers all writes. */
   get isSynced(): boolean {
     return this.#syncedWrites === this.#writes
   }
@@ -119,7 +119,7 @@ export class SegmentFile implements OpenFile, LentFile {
     handle.truncate(sizeBytes)
   }
 
-  /** By somebody who has used the handle. */
+  /** Records a write that bypassed `write`, so that the file counts as unsynced. */
   wroteAgain(): void {
     this.#writes++
   }
@@ -152,21 +152,23 @@ export class SegmentFile implements OpenFile, LentFile {
     return true
   }
 
-  /** The name may go to another file after this, so what was lent stays open until it is given back. */
+  /**
+   * Closes the file. A borrowed file stays open until it is released, because its path may be reused for another file.
+   */
   close(): void {
     this.#isKept = this.#borrowers > 0
     if (!this.#isKept) return this.#close()
     try {
       void this.handle
     } catch (error) {
-      // Without a descriptor its readers end early, and nothing else does.
+      // If the file cannot be opened, only its deferred reads fail.
       if (!(error instanceof DiskError)) throw error
       this.#isKept = false
       this.#lentBytes = 0
     }
   }
 
-  /** A descriptor must not be closed under a running sync: the number could be another file's by then. */
+  /** A descriptor must not be closed under a running fsync: the number could be another file's by then. */
   #close(): void {
     this.#isCloseWanted = this.#syncsUnderWay > 0
     if (this.#handle === null || this.#isCloseWanted) return

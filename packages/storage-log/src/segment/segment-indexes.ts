@@ -16,13 +16,13 @@ import {
 import { BatchScanner } from './batch-scanner.ts'
 import { StoredBatch } from './stored-batch.ts'
 
-/** Look-ups walk at most one index interval; whole-segment walks read more at a time. */
+/** Lookups walk at most one index interval; whole-segment scans read more at a time. */
 const LOOKUP_CHUNK_BYTES = 4 * 1024
 export const WALK_CHUNK_BYTES = 256 * 1024
 
 const INDEX_KINDS = ['index', 'timeindex', 'txnindex'] as const
 
-/** The data file that the indexes are about. */
+/** The data file that the indexes describe. */
 export interface IndexedSegment {
   readonly disk: Disk
   readonly path: string
@@ -34,14 +34,14 @@ export interface IndexedSegment {
 
 export interface IndexContext {
   readonly indexIntervalBytes: number
-  /** `path`: of the data file. */
+  /** Called with the data file's path when its indexes are rebuilt. */
   readonly onIndexRebuilt: (path: string, fault: IndexFault) => void
 }
 
 /**
- * What is known of one segment without walking it: positions, times and aborted transactions. All of it is a cache of
- * the data file: loaded when it is needed, compared with the batches it points to before it is used, built again when
- * it is missing or wrong. Throws LogCorrupt when the data itself cannot be walked, DiskError when the disk fails.
+ * A segment's offset, time and transaction indexes. They are caches of the data file: loaded on demand, verified
+ * against the batches before use, and rebuilt if missing or wrong. Methods throw LogCorrupt if the data file cannot be
+ * scanned, and DiskError.
  */
 export class SegmentIndexes {
   readonly #segment: IndexedSegment
@@ -56,7 +56,7 @@ export class SegmentIndexes {
   #maxTimestampMs = -1
   #maxTimestampOffset = -1
   #bytesSinceEntry = 0
-  /** Entries that the files have already. */
+  /** The numbers of entries already written to the index files. */
   #savedOffsets = 0
   #savedTimes = 0
   #savedEnd = -1
@@ -75,7 +75,7 @@ export class SegmentIndexes {
     return this.#isLoaded
   }
 
-  /** Size of the larger index file, with room for one more entry. */
+  /** The size of the larger index file after one more entry. */
   get sizeBytes(): number {
     return Math.max(this.#offsets.sizeBytes + 8, this.#times.sizeBytes + 12)
   }
@@ -85,12 +85,12 @@ export class SegmentIndexes {
     return this.#fileBytes
   }
 
-  /** False when they have changed since they were looked at. */
+  /** False if the index files have changed since the last `measureFiles`. */
   get areFilesMeasured(): boolean {
     return !this.#isFileBytesOld
   }
 
-  /** Costs a look at three files. Throws DiskError. */
+  /** Updates `fileBytes` with three stat calls. Throws DiskError. */
   measureFiles(): void {
     const { disk } = this.#segment
     this.#isFileBytesOld = false
@@ -101,7 +101,7 @@ export class SegmentIndexes {
     this.#isFileBytesOld = true
   }
 
-  /** −1 when no record has a timestamp. Stays known when the indexes are forgotten. */
+  /** The largest record timestamp, or −1 if there is none. It stays available after `unload`. */
   get maxTimestampMs(): number {
     return this.#maxTimestampMs
   }
@@ -110,7 +110,7 @@ export class SegmentIndexes {
     return this.#abortedUntil
   }
 
-  /** The end that the seal in the file speaks of, when it was read; −1: there was none. */
+  /** The end offset in the `.txnindex` footer when that was last read, or −1 if there was none. */
   get sealedUntil(): number {
     return this.#sealedUntil
   }
@@ -123,13 +123,13 @@ export class SegmentIndexes {
     this.#aborted.push(transaction)
   }
 
-  /** What a replay of the batches found. */
+  /** Sets the aborted transactions that a replay found below `untilOffset`. */
   setAborted(aborted: AbortedTransaction[], untilOffset: number): void {
     this.#aborted = aborted
     this.#abortedUntil = untilOffset
   }
 
-  /** For a segment without batches, or before all of them are published again. */
+  /** Clears the indexes, for an empty segment or before a rebuild. */
   reset(): void {
     this.#offsets.clear()
     this.#times.clear()
@@ -144,7 +144,7 @@ export class SegmentIndexes {
     this.#isLoaded = true
   }
 
-  /** Frees the memory; what was not saved is built again. */
+  /** Frees the indexes' memory. Unsaved entries are rebuilt at the next load. */
   forget(): void {
     this.#offsets = new OffsetIndex()
     this.#times = new TimeIndex()
@@ -165,14 +165,14 @@ export class SegmentIndexes {
     this.#bytesSinceEntry += sizeBytes
   }
 
-  /** The markers up to `endOffset` have been told of: appended batches extend what is known. */
+  /** Extends the range in which all aborted transactions are known to `endOffset`, if it ended at `fromOffset`. */
   extendAborted(fromOffset: number, endOffset: number): void {
     if (this.#abortedUntil === fromOffset) this.#abortedUntil = endOffset
   }
 
   /**
-   * Makes everything known that the files or a walk can tell. `knownEnd`: one past the last offset, −1 when only the
-   * batches can tell. Returns it.
+   * Loads the indexes, or rebuilds them, and returns the segment's end offset. `knownEnd` is that offset if the caller
+   * knows it, otherwise −1.
    */
   load(knownEnd: number): number {
     const endOffset = this.#adoptFiles(knownEnd)
@@ -182,7 +182,9 @@ export class SegmentIndexes {
     return Math.max(knownEnd, this.rebuild())
   }
 
-  /** Only the maximum timestamp, from the seal: one small read. False when the seal does not know all batches. */
+  /**
+   * Loads only the maximum timestamp, from the `.txnindex` footer. Returns false unless that covers the whole segment.
+   */
   adoptMaximum(knownEnd: number): boolean {
     const seal = this.#readSeal()?.seal
     if (seal?.endOffset !== knownEnd) return false
@@ -197,27 +199,27 @@ export class SegmentIndexes {
     return seal === undefined ? null : { baseOffset, sizeBytes: seal.logBytes, endOffset: seal.endOffset }
   }
 
-  /** The aborted transactions from their file alone, which is small; null when it does not know all batches. */
+  /** Reads the aborted transactions from `.txnindex` alone. Returns null unless it covers the whole segment. */
   sealedAborted(endOffset: number): readonly AbortedTransaction[] | null {
     const file = this.#readSeal()
     return file?.seal.endOffset === endOffset ? file.aborted : null
   }
 
-  /** Walks the whole segment. Returns one past the last offset. */
+  /** Rebuilds the indexes by scanning the whole segment, and returns its end offset. */
   rebuild(): number {
     this.reset()
     return this.#walk(0)
   }
 
   /**
-   * For recovery: adopts what the files say of the batches below `offset`, and returns where the first batch begins
-   * that has to be added again. Everything, when the files are of no use. `add` must follow for all batches from there
-   * on, and `rebuild` when they end below `abortedUntil`.
+   * Loads the index entries below `offset` for recovery. Returns the first batch that must be indexed again, which is
+   * the segment's first if the files are unusable. The caller must `add` all batches from there on, and call `rebuild`
+   * if they end below `abortedUntil`.
    */
   resume(offset: number): { position: number; baseOffset: number } {
     this.reset()
     const file = this.#readSeal()
-    // A log so short has no entries: thousands of them start sooner when nobody looks.
+    // A segment this small has no index entries. Skipping its files speeds up startup with thousands of logs.
     const isShort = this.#segment.sizeBytes <= this.#intervalBytes
     if (file === null || isShort || !this.#readEntries()) return this.#resumeAtStart()
     const { aborted, seal } = file
@@ -230,7 +232,7 @@ export class SegmentIndexes {
     this.#times.truncateToOffset(header.baseOffset - this.#segment.baseOffset)
     this.#savedOffsets = this.#offsets.count
     this.#savedTimes = this.#times.count
-    // The entry of the batch at `position` is added again with it.
+    // Make the next `add` recreate the index entry of the batch at `position`.
     this.#bytesSinceEntry = Number.POSITIVE_INFINITY
     this.#adoptSeal(aborted, seal)
     return { position, baseOffset: header.baseOffset }
@@ -248,7 +250,7 @@ export class SegmentIndexes {
     this.#abortedUntil = seal.endOffset
   }
 
-  /** Position of the last known batch at or before `offset`, after a look at it; 0 when none is known. */
+  /** The verified position of the last indexed batch at or before `offset`, or 0 if there is none. */
   floorPosition(offset: number): number {
     const entry = this.#trueFloor(offset)
     return entry < 0 ? 0 : this.#offsets.position(entry)
@@ -257,7 +259,7 @@ export class SegmentIndexes {
   /** Position of a batch from which to look for the first record with a timestamp ≥ `timestamp`. */
   positionForTimestamp(timestamp: number): number {
     const entry = this.#times.lower(timestamp)
-    // An entry whose offset has changed may still name a batch with its timestamp: the one before counts as well.
+    // Use the preceding entry too: an entry with a corrupt offset may still point to a batch with the same timestamp.
     if (entry < 1) return 0
     const position = this.#positionOfTimeEntry(entry)
     const before = this.#positionOfTimeEntry(entry - 1)
@@ -267,12 +269,12 @@ export class SegmentIndexes {
     return 0
   }
 
-  /** The largest timestamp that is known of the batches below `offset`: those near it may have later ones. */
+  /** The largest indexed timestamp below `offset`. Batches after the last such entry may have larger ones. */
   maximumBefore(offset: number): number {
     return this.#times.maximumBefore(offset - this.#segment.baseOffset)
   }
 
-  /** Relative last offset and position of the last entry within both bounds, or null. */
+  /** The position and last offset of the last indexed batch within both bounds, or null. */
   floorWithin(positionMax: number, offsetMax: number): { position: number; lastOffset: number } | null {
     const { baseOffset } = this.#segment
     const byPosition = this.#offsets.floorByPosition(positionMax)
@@ -282,8 +284,8 @@ export class SegmentIndexes {
   }
 
   /**
-   * Writes out what the files do not have yet. Not synced: a cache that is lost or torn is built again. `isFinal`: no
-   * batch follows, so the maximum timestamp gets its entry. Throws DiskError.
+   * Writes the unsaved index entries without an fsync, because a lost or torn index is rebuilt. With `isFinal`, no
+   * batch follows, so the maximum timestamp gets an entry. Throws DiskError.
    */
   save(endOffset: number, isFinal: boolean): void {
     if (!this.#isLoaded || this.#savedEnd === endOffset) return
@@ -305,12 +307,12 @@ export class SegmentIndexes {
     this.#savedEnd = endOffset
   }
 
-  /** One past the last offset; −1 when the files cannot be believed. */
+  /** Loads the index files. Returns the segment's end offset, or −1 if they are missing or invalid. */
   #adoptFiles(knownEnd: number): number {
     const file = this.#readSeal()
     if (file === null || !this.#readEntries()) return -1
     const { aborted, seal } = file
-    // The index may be newer than the seal, and what it knows beyond has to be looked at.
+    // The offset index may be newer than the footer. Batches past the footer's end offset must be scanned again.
     const entry = this.#offsets.floorByOffset(seal.endOffset - 1 - this.#segment.baseOffset)
     if (entry >= 0 && !this.#isEntryTrue(entry)) return -1
     const position = entry < 0 ? 0 : this.#offsets.position(entry)
@@ -336,8 +338,8 @@ export class SegmentIndexes {
   }
 
   /**
-   * Adds the batches from `position` on. What is known of aborted transactions reaches as far as the first marker that
-   * it did not know. Returns one past the last offset.
+   * Indexes the batches from `position` on, and returns the end offset. `abortedUntil` advances only if the scan finds
+   * no new transaction marker.
    */
   #walk(position: number): number {
     const scanner = this.#scannerAt(position, WALK_CHUNK_BYTES)
@@ -359,7 +361,7 @@ export class SegmentIndexes {
     this.#maxTimestampOffset = lastOffset
   }
 
-  /** Position of the batch that the time entry is about; −1 when no batch is as it says. */
+  /** The position of the batch that a time index entry points to, or −1 if no batch matches the entry. */
   #positionOfTimeEntry(timeEntry: number): number {
     const relativeOffset = this.#times.relativeOffset(timeEntry)
     const lastOffset = this.#segment.baseOffset + relativeOffset
@@ -375,7 +377,7 @@ export class SegmentIndexes {
     return -1
   }
 
-  /** The last entry at or before `offset` that is true; −1 when there is none. Builds the index again if one lies. */
+  /** The last index entry at or before `offset`, or −1. Rebuilds the index if that entry does not match its batch. */
   #trueFloor(offset: number): number {
     const { baseOffset } = this.#segment
     const entry = this.#offsets.floorByOffset(offset - baseOffset)
@@ -418,7 +420,7 @@ export class SegmentIndexes {
     return file
   }
 
-  /** False when one of the files is missing. */
+  /** Loads the offset and time indexes. Returns false if either file is missing. */
   #readEntries(): boolean {
     const offsets = this.#readFile('index')
     const times = this.#readFile('timeindex')

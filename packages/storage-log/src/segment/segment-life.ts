@@ -12,7 +12,7 @@ export function createSegment(context: SegmentContext, baseOffset: number, nowMs
   return segment
 }
 
-/** A segment that is on the disk. `nextBaseOffset`: where the next one begins, −1 for the last. Throws DiskError. */
+/** Opens an existing segment. `nextBaseOffset`: where the next one begins, −1 for the last. Throws DiskError. */
 export function openSegment(
   context: SegmentContext,
   at: { baseOffset: number; nextBaseOffset: number; nowMs: number }
@@ -25,15 +25,15 @@ export function openSegment(
   return new Segment(context, { baseOffset, sizeBytes, endOffset, createdMs: at.nowMs })
 }
 
-/** What recoveries have set aside of segments, by name. Only a start makes such files. Throws DiskError. */
+/** Lists the `.torn` files, in which recovery has saved truncated tails. Throws DiskError. */
 export function listTorn({ disk, directory }: SegmentContext): readonly string[] {
   const names = disk.list(directory).map(({ name }) => name)
   return names.filter(name => name.endsWith('.torn'))
 }
 
 /**
- * Takes the segment's files away, with what a recovery has set aside of it: `torn`, from `listTorn`. Records first:
- * index files without them are dropped by the next start. The caller syncs the directory.
+ * Deletes a segment's files, including its `.torn` files. The data file is deleted first, because recovery removes
+ * orphaned indexes. The caller fsyncs the directory.
  */
 export function deleteSegment(context: SegmentContext, segment: Segment, torn = listTorn(context)): void {
   const { disk, directory } = context

@@ -3,14 +3,14 @@ import { assert, type Clock } from '@streambus/base'
 import { SegmentOffline } from '../errors.ts'
 import type { Segment } from './segment.ts'
 
-/** How long a segment that could not be read is left alone. */
+/** How long a segment stays offline after a read error. */
 const OFFLINE_MS = 60_000
 
 /** The index files of a log. */
 export interface IndexFiles {
-  /** On disk, as far as `measureIndexFiles` knows. */
+  /** The total size of the index files at the last `measureIndexFiles`. */
   readonly indexFileBytes: number
-  /** Looks at those that have changed, of one segment in each step. Throws DiskError. */
+  /** Measures the index files that have changed, one segment per step. Throws DiskError. */
   measureIndexFiles(): Generator<void, void>
 }
 
@@ -70,14 +70,14 @@ export class SegmentList implements IndexFiles {
     return low
   }
 
-  /** The segment at `index`, to be read. Throws SegmentOffline when it could not be lately. */
+  /** Returns the segment at `index` for reading. Throws SegmentOffline after a recent read error. */
   use(index: number): Segment {
     const segment = this.#segments[index] as Segment
     if (this.#offline.size > 0) this.#checkOnline(segment)
     return segment
   }
 
-  /** `path` could not be read: nothing of its segment is served for a while. Null when no segment is meant. */
+  /** Takes the segment at `path` offline for a while and returns it. Returns null if no segment has that path. */
   takeOffline(path: string, cause: Error): Segment | null {
     const segment = this.#segments.find(each => each.path === path)
     if (segment === undefined) return null
@@ -85,14 +85,14 @@ export class SegmentList implements IndexFiles {
     return segment
   }
 
-  /** The new one is active from now on. */
+  /** Appends a segment, which becomes the active one. */
   push(segment: Segment): void {
     assert(segment.baseOffset >= this.active.endOffset, 'segments follow one another')
     this.#inactiveBytes += this.active.sizeBytes
     this.#segments.push(segment)
   }
 
-  /** Takes the oldest segment out, which is not the active one. */
+  /** Removes the oldest segment, which must not be the active one. */
   removeFirst(): void {
     assert(this.#segments.length > 1, 'the active segment stays')
     const removed = this.#segments.shift() as Segment
@@ -100,7 +100,7 @@ export class SegmentList implements IndexFiles {
     this.#inactiveBytes -= removed.sizeBytes
   }
 
-  /** Takes out every segment that begins at or after `offset`, which is above the first one's base offset. */
+  /** Removes every segment that begins at or after `offset`, which is above the first one's base offset. */
   removeFrom(offset: number): Segment[] {
     let keep = this.#segments.length
     while (keep > 0 && (this.#segments[keep - 1] as Segment).baseOffset >= offset) keep--
@@ -109,7 +109,7 @@ export class SegmentList implements IndexFiles {
     return removed
   }
 
-  /** Puts one segment in the place of neighbours, none of which is active. */
+  /** Replaces adjacent inactive segments with one segment. */
   replace(replaced: readonly Segment[], segment: Segment): void {
     const at = this.#segments.indexOf(replaced[0] as Segment)
     assert(at >= 0 && at + replaced.length < this.#segments.length, 'inactive neighbours are replaced')

@@ -17,21 +17,21 @@ const LOOKUP_CHUNK_BYTES = 4 * 1024
 const RESERVE_STEP_BYTES = 128 * 1024
 const ZEROS = Buffer.alloc(RESERVE_STEP_BYTES)
 
-/** What all segments of a log share. */
+/** The dependencies and settings that all segments of a log share. */
 export interface SegmentContext {
   readonly disk: Disk
   readonly directory: string
   readonly indexIntervalBytes: number
   readonly openFiles: OpenFiles
   readonly onIndexRebuilt: (path: string, fault: IndexFault) => void
-  /** The file has unsynced writes and its handle is needed elsewhere. */
+  /** Called when a segment's handle cannot be evicted until the file is fsynced. */
   readonly onSyncWanted: () => void
 }
 
 export interface SegmentOptions {
   readonly baseOffset: number
   readonly sizeBytes: number
-  /** One past the last offset, or −1 when only the batches can tell. */
+  /** One past the last offset, or −1 if it must be read from the batches. */
   readonly endOffset: number
   /** When the file was created or opened; stands in for the age of records without timestamps. */
   readonly createdMs: number
@@ -55,23 +55,23 @@ export class Segment {
   readonly cursors = new ReadCursors()
   sizeBytes: number
   endOffset: number
-  /** When a batch without timestamps was last written, as far as that is known; else as `createdMs`. */
+  /** When a batch without timestamps was last written. Equals `createdMs` if that is unknown. */
   writtenMs: number
-  /** See AppendTimes. */
+  /** The wall-clock times of the first and last append; see `AppendTimes`. */
   firstAppendMs = -1
   lastAppendMs = -1
-  /** Written to; a sealed one may forget its indexes. */
+  /** Whether this is the active segment. Only an inactive segment may unload its indexes. */
   isActive = false
   readonly #context: SegmentContext
   readonly #file: SegmentFile
   readonly #indexes: SegmentIndexes
   readonly #sealed = new SealedLookup(this)
-  /** Up to here the file has zeros, for batches to come. */
+  /** The position up to which the file is preallocated with zeros. */
   #reservedBytes = 0
   #firstTimestampMs = -1
-  /** Forgetting the indexes keeps the maximum timestamp. */
+  /** Stays true when the indexes are unloaded, because they keep the maximum timestamp. */
   #isMaxTimestampKnown: boolean
-  /** Nothing is written any more, and no marker in it has aborted anything. */
+  /** True if the segment is inactive and known to have no aborted transactions. */
   #hasNoAborted = false
 
   constructor(context: SegmentContext, options: SegmentOptions) {
@@ -107,14 +107,14 @@ export class Segment {
     return this.#indexes.fileBytes
   }
 
-  /** False when it looked at the disk, because they had changed. Throws DiskError. */
+  /** Measures the index files if they have changed. Returns true if that needed no I/O. Throws DiskError. */
   measureIndexFiles(): boolean {
     if (this.#indexes.areFilesMeasured) return true
     this.#indexes.measureFiles()
     return false
   }
 
-  /** −1 when no record has a timestamp. */
+  /** The largest record timestamp, or −1 if no record has one. */
   get maxTimestampMs(): number {
     if (!this.#isMaxTimestampKnown) {
       this.#isMaxTimestampKnown = !this.isActive && this.#indexes.adoptMaximum(this.endOffset)
@@ -133,7 +133,7 @@ export class Segment {
     return this.#firstTimestampMs
   }
 
-  /** For reading at once; not to be kept. Throws DiskError. */
+  /** The open handle. Do not store it, because it may be evicted. Throws DiskError. */
   get handle(): DiskFile {
     return this.#file.handle
   }
@@ -146,14 +146,14 @@ export class Segment {
     this.#file.create()
   }
 
-  /** Throws DiskError; then the size on disk is unknown and `sizeBytes` is what it has to be cut back to. */
+  /** Writes at the segment's end. After a DiskError, the file must be truncated to `sizeBytes`. */
   write(parts: readonly Uint8Array[]): void {
     this.#file.write(parts, this.sizeBytes)
   }
 
   /**
-   * Fills the file with zeros, in steps, so that the next `bytes` find room and change no size. Throws DiskError; then
-   * as a failed `write`.
+   * Preallocates the file with zeros, so that writing the next `bytes` needs no new space and does not change its size.
+   * Handle a DiskError as for `write`.
    */
   reserve(bytes: number): void {
     const wanted = this.sizeBytes + bytes
@@ -162,18 +162,18 @@ export class Segment {
     const until = Math.ceil(wanted / RESERVE_STEP_BYTES) * RESERVE_STEP_BYTES
     const steps = Array.from({ length: Math.ceil((until - from) / RESERVE_STEP_BYTES) }, () => ZEROS)
     steps[0] = ZEROS.subarray(0, until - from - (steps.length - 1) * RESERVE_STEP_BYTES)
-    // Should it fail half way, `dropReserve` takes back what is there.
+    // Set this first, so that `dropReserve` also removes a partly written preallocation.
     this.#reservedBytes = until
     this.#file.write(steps, from)
   }
 
-  /** Nothing more is written for now: others see a file that ends with its last batch. Not synced. */
+  /** Truncates the preallocated zeros, so that the file ends with its last batch. Does not fsync. */
   dropReserve(): void {
     if (this.#reservedBytes > this.sizeBytes) this.#file.truncate(this.sizeBytes)
     this.#reservedBytes = 0
   }
 
-  /** After a failed write. Durable when it returns: what follows must not be mixed with what is cut off now. */
+  /** Durably truncates the bytes of a failed write, so that they cannot mix with later writes after a crash. */
   cutBack(): void {
     this.#file.truncate(this.sizeBytes)
     this.#reservedBytes = 0
@@ -182,9 +182,9 @@ export class Segment {
 
   /**
    * Makes a written batch part of the segment. `maxTimestampMs` may be −1; `isKnown` is false for a marker whose
-   * transaction nobody has looked at (see `setAborted`).
+   * transaction has not been replayed yet (see `setAborted`).
    */
-  // oxlint-disable-next-line max-params -- once per produced batch: an options object more is an allocation more
+  // oxlint-disable-next-line max-params -- runs once per produced batch, so it avoids allocating an options object
   publish(lastOffset: number, maxTimestampMs: number, batchBytes: number, isKnown: boolean): void {
     this.#indexes.add(this.sizeBytes, batchBytes, lastOffset, maxTimestampMs)
     if (isKnown) this.#indexes.extendAborted(this.endOffset, lastOffset + 1)
@@ -193,7 +193,7 @@ export class Segment {
     this.endOffset = lastOffset + 1
   }
 
-  /** Its handle was written to, and the next sync has to cover that. */
+  /** Records a write that bypassed `write`, so that the segment counts as unsynced. */
   wroteAgain(): void {
     this.#file.wroteAgain()
   }
@@ -225,7 +225,7 @@ export class Segment {
 
   /**
    * How many bytes of `bytes`, read from `position` (a batch boundary), may be skipped when looking for the last whole
-   * batch below `untilOffset`: everything up to a batch the index knows and whose header in `bytes` says the same.
+   * batch below `untilOffset`: everything up to an indexed batch whose header in `bytes` matches its index entry.
    */
   skippable(bytes: Buffer, position: number, untilOffset: number): number {
     if (!this.#indexes.isLoaded) return 0
@@ -235,19 +235,19 @@ export class Segment {
     return readLastOffset(bytes, skipped) === known.lastOffset ? skipped : 0
   }
 
-  /** Headers from `position` on, for walks over much of the segment. */
+  /** Returns a scanner from `position` that reads large chunks, for long scans. */
   scan(position = 0): BatchScanner {
     return this.#scannerAt(position, WALK_CHUNK_BYTES)
   }
 
-  /** For reading from it later. The borrower gives it back. */
+  /** Borrows the data file for a deferred read. The caller must release it. */
   lend(): LentFile {
     return this.#file.lend()
   }
 
   /**
    * The end of the last whole batch below `untilOffset` that ends at or before `limit`, and one past its last offset;
-   * `position` itself when there is none. `position` is where a batch begins. Null when the indexes do not tell.
+   * `position` itself when there is none. `position` is where a batch begins. Null when the indexes are unusable.
    */
   wholeEnd(position: number, limit: number, untilOffset: number): BatchEnd | null {
     if (limit >= this.sizeBytes && this.endOffset >= 0 && this.endOffset <= untilOffset) {
@@ -257,7 +257,7 @@ export class Segment {
     return known === UNKNOWN ? null : this.walkedEnd(Math.max(position, known), limit, untilOffset)
   }
 
-  /** As `wholeEnd`, by the headers from `position` on. */
+  /** Like `findEnd`, but scans the batch headers from `position` instead of using the index. */
   walkedEnd(position: number, limit: number, untilOffset: number): BatchEnd {
     const scanner = this.scanNear(position)
     let end: BatchEnd = { position, offset: -1 }
@@ -278,13 +278,13 @@ export class Segment {
     return this.scanNear(remembered >= 0 ? Math.min(remembered, this.sizeBytes) : this.#floorPosition(offset))
   }
 
-  /** As `scan`, for what is likely to be near. */
+  /** Like `scan`, but starts with small reads, for a batch that is probably close to `position`. */
   scanNear(position: number): BatchScanner {
     const { handle, sizeBytes: until } = this
     return new BatchScanner(handle, { from: position, until, chunkBytes: LOOKUP_CHUNK_BYTES, growTo: WALK_CHUNK_BYTES })
   }
 
-  /** Next batch of a scan of this segment; false at the end. Throws LogCorrupt where the bytes are no batch. */
+  /** Next batch of a scan of this segment; false at the end. Throws LogCorrupt where the bytes are not a batch. */
   advance(scanner: BatchScanner): boolean {
     const step = scanner.next()
     if (step !== 'bad') return step === 'batch'
@@ -302,7 +302,7 @@ export class Segment {
     return this.#indexes.positionForTimestamp(timestamp)
   }
 
-  /** The largest timestamp that the index knows of below `offset`; −1 when there is none. Not checked. */
+  /** The largest indexed timestamp below `offset`, or −1. It is not verified against the batches. */
   indexedMaximum(offset: number): number {
     this.load()
     return this.#indexes.maximumBefore(offset)
@@ -318,12 +318,14 @@ export class Segment {
     this.#isMaxTimestampKnown = true
   }
 
-  /** The size and end offset that the segment had when its seal was written; null without a valid seal. */
+  /**
+   * The size and end offset that the segment had when its index footer was written; null without a valid index footer.
+   */
   sealedExtent(): SegmentExtent | null {
     return this.#indexes.sealedExtent()
   }
 
-  /** The aborted transactions whose markers are in this segment; null when only a replay of the log can tell. */
+  /** The aborted transactions whose markers are in this segment; null when the log must be replayed to find them. */
   get aborted(): readonly AbortedTransaction[] | null {
     if (this.#hasNoAborted) return []
     const sealed = this.#isSealed ? this.#indexes.sealedAborted(this.endOffset) : null
@@ -339,14 +341,14 @@ export class Segment {
     this.#indexes.addAborted(transaction)
   }
 
-  /** What a replay found. */
+  /** Sets the aborted transactions that a replay of the log found. */
   setAborted(aborted: AbortedTransaction[]): void {
     this.#indexes.setAborted(aborted, this.endOffset)
   }
 
   /**
-   * Before a recovery scan: takes over what the index files know of the batches below `offset`. Returns where the
-   * batches begin that have to be published again.
+   * Prepares a recovery scan by loading the index entries below `offset`. Returns the position from which the batches
+   * must be published again.
    */
   beginReplay(offset: number): number {
     const start = this.#indexes.resume(offset)
@@ -357,14 +359,14 @@ export class Segment {
     return start.position
   }
 
-  /** After a recovery scan, and after the file was cut to what it accepted. */
+  /** Completes a recovery scan. Call it after the file was truncated to its valid batches. */
   endReplay(): void {
-    // A seal that speaks of batches that are gone must not come back when the log has grown past them again.
+    // Delete an index footer that covers truncated batches, or it would look valid once the log has grown again.
     if (this.#indexes.sealedUntil > this.endOffset) this.#dropSeal()
     if (this.#indexes.abortedUntil > this.endOffset) this.#indexes.rebuild()
   }
 
-  /** Cuts the file at a batch boundary. Not synced. */
+  /** Truncates the file at a batch boundary, without an fsync. */
   truncateTo(position: number): void {
     this.truncationCount++
     this.#hasNoAborted = false
@@ -377,18 +379,18 @@ export class Segment {
     assert(position > 0 || this.endOffset === this.baseOffset, 'a segment is cut between two batches')
   }
 
-  /** Writes the indexes out. Not synced: a cache that is lost or torn is built again. Throws DiskError. */
+  /** Writes the indexes without an fsync, because a lost or torn index is rebuilt. Throws DiskError. */
   saveIndexes(isFinal: boolean): void {
     this.#indexes.save(this.endOffset, isFinal)
   }
 
-  /** Nothing is written any more, and the index files have been saved. */
+  /** Makes the segment inactive and unloads its indexes, which must already be saved. */
   seal(): void {
     this.isActive = false
     this.#forget()
   }
 
-  /** Frees handle and index memory; both come back when they are needed. */
+  /** Closes the file and unloads the indexes. Both are reopened on demand. */
   release(): void {
     this.#file.close()
     this.#forget()
@@ -415,7 +417,7 @@ export class Segment {
     return scanner.next() === 'batch' && scanner.batch.lastOffset === known.lastOffset ? known.position : UNKNOWN
   }
 
-  /** Nothing is written any more, and nothing is in memory: its index files have all there is to know. */
+  /** Whether the segment is inactive with unloaded indexes, so that lookups use the index files. */
   get #isSealed(): boolean {
     return !this.isActive && !this.#indexes.isLoaded
   }

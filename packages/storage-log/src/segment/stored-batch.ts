@@ -1,7 +1,7 @@
 // Decodes the header of a stored batch into an object that is reused for the next batch.
 import * as header from '@streambus/protocol/records'
 
-/** One batch header as it is on disk, read again and again into the same object while walking a segment. */
+/** One batch header as it is on disk, read repeatedly into the same object while scanning a segment. */
 export class StoredBatch {
   baseOffset = 0
   sizeBytes = 0
@@ -14,7 +14,7 @@ export class StoredBatch {
   producerId = 0
   producerEpoch = 0
   baseSequence = 0
-  /** Fewer than `lastOffsetDelta` + 1, even none, after a compaction. */
+  /** After compaction, the count may be below `lastOffsetDelta` + 1, or even 0. */
   recordCount = 0
 
   get lastOffset(): number {
@@ -34,7 +34,7 @@ export class StoredBatch {
     return (this.attributes & header.LOG_APPEND_TIME_BIT) !== 0
   }
 
-  /** Whether the header can be a batch's. Says nothing about the records. */
+  /** Whether the header fields are in range. The records are not checked. */
   get isPlausible(): boolean {
     return (
       this.magic === header.MAGIC &&
@@ -44,7 +44,7 @@ export class StoredBatch {
     )
   }
 
-  /** Needs HEADER_BYTES bytes from `at`. */
+  /** Decodes the header at `at`, where `bytes` must have at least HEADER_BYTES bytes. */
   read(bytes: Buffer, at: number): void {
     this.baseOffset = header.readBaseOffset(bytes, at)
     this.sizeBytes = header.readSizeInBytes(bytes, at)

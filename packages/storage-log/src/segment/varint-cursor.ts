@@ -1,5 +1,5 @@
 // Reads consecutive varints from records that were validated when they arrived.
-/** Zig-zag varints one after the other; past the end they read as 0. For records that were validated when they came. */
+/** Reads consecutive zigzag varints from records that were validated on append. Past the end, it returns 0. */
 export class VarintCursor {
   at = 0
   readonly #bytes: Buffer
@@ -13,7 +13,7 @@ export class VarintCursor {
     return this.at >= this.#bytes.length
   }
 
-  /** Exact within ±2^53: floating-point steps instead of 32-bit ones. */
+  /** Uses floating-point instead of 32-bit arithmetic, to be exact within ±2^53. */
   varint(): number {
     let unsigned = 0
     let scale = 1

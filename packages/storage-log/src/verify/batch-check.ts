@@ -17,11 +17,11 @@ import type { StoredBatch } from '../segment/stored-batch.ts'
 import type { Say } from './finding.ts'
 import { RecordCheck } from './record-check.ts'
 
-/** Codec, timestamp type, transactional, control, delete horizon (KIP-534). */
+/** The defined attribute bits: codec, timestamp type, transactional, control, delete horizon (KIP-534). */
 const KNOWN_ATTRIBUTES = 0x7f
 const ATTRIBUTES_AT = 21
 
-/** Why the header cannot be a batch's that ends within `leftBytes`, and at which of its bytes; null when it can. */
+/** Checks that a header is valid and its batch fits into `leftBytes`. Returns the problem and its byte, or null. */
 export function frameProblem(batch: StoredBatch, leftBytes: number): { at: number; message: string } | null {
   if (batch.magic !== MAGIC) {
     const old = batch.magic === 0 || batch.magic === 1 ? ', from before Kafka 0.11' : ''
@@ -42,7 +42,7 @@ export interface BatchCheckOptions {
   readonly decompressedBytesMax: number
 }
 
-/** Checks what is inside of batches whose CRC is right: such bytes were written like this, by whatever wrote them. */
+/** Checks the contents of batches with a valid CRC. A problem found here comes from the writer, not the disk. */
 export class BatchCheck {
   readonly #decompressedBytesMax: number
   readonly #records = new RecordCheck()
@@ -84,7 +84,7 @@ export class BatchCheck {
   #decompressed(bytes: Buffer, batch: StoredBatch, position: number, say: Say): Buffer | null {
     const codec = codecName(batch.attributes & CODEC_BITS)
     const packed = bytes.subarray(HEADER_BYTES)
-    // Compaction may keep the header of a batch without records (KIP-98), whatever the codec bits still say.
+    // Compaction may keep the header of a batch without records (KIP-98), with its codec bits still set.
     if (codec === undefined || packed.length === 0) return packed
     try {
       return decompress(codec, packed, this.#decompressedBytesMax)

@@ -10,13 +10,13 @@ import { type CheckpointText, readCheckpointText, readIfThere } from './small-fi
 
 const CLEAN_MARKER = '.kafka_cleanshutdown'
 
-/** What a log directory says of its partitions, by the name of their directories. */
+/** A log directory's shutdown state and checkpoints. The maps are keyed by partition directory name. */
 export interface DirectoryContext {
-  /** The last stop was clean: everything was synced and the checkpoints are exact. */
+  /** The last shutdown was clean: everything was fsynced and the checkpoints are exact. */
   readonly isClean: boolean
   readonly recoveryPoints: ReadonlyMap<string, number>
   readonly logStarts: ReadonlyMap<string, number>
-  /** First dirty offsets; null when nobody knows. A log directory without the file was never compacted. */
+  /** First dirty offsets; null if unknown. A log directory without the file was never compacted. */
   readonly cleaned: ReadonlyMap<string, number> | null
   /** Apache Kafka wrote the directory, so its small files have no checksums. Default: StreamBus did. */
   readonly isKafka?: boolean
@@ -29,7 +29,7 @@ export const NO_CONTEXT: DirectoryContext = {
   cleaned: null
 }
 
-/** Reads the checkpoints and the clean marker of a log directory, and reports on them. Throws DiskError. */
+/** Reads the checkpoints and the clean shutdown marker of a log directory, and reports on them. Throws DiskError. */
 export function readDirectoryContext(disk: Disk, logDirectory: string, report: VerifyReport): DirectoryContext {
   const isKafka = isKafkaDirectory(disk, logDirectory)
   const recoveryPoints = readOffsets(disk, `${logDirectory}/${RECOVERY_POINT_CHECKPOINT}`, report, isKafka)
@@ -41,7 +41,7 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
     if (isDamaged)
       sayAbout(report, `${logDirectory}/${file}`)('damage', 'bad-crc', -1, 'a part of the journal is corrupt')
   }
-  // What a power cut took of these is in the journal, and the next start puts it back.
+  // These logs may end below their recovery point until the next startup replays the journal.
   for (const name of parts.keys()) recoveryPoints?.delete(name)
   return {
     isClean: readMarker(disk, `${logDirectory}/${CLEAN_MARKER}`, report, isKafka),
@@ -61,7 +61,7 @@ function readOffsets(disk: Disk, path: string, report: VerifyReport, isKafka: bo
   checkRows(text, say)
   report.file({ path, kind: 'offset-checkpoint', bytes: bytes.length, counts: { partitions: text.rows.length } })
   const entries = text.rows.map((row, i): [string, number] => [`${text.names[i]}-${row[0]}`, row[1] as number])
-  // A broker takes a damaged checkpoint for none.
+  // The broker treats a corrupt checkpoint as missing.
   return text.problem === null ? new Map(entries) : null
 }
 
@@ -88,7 +88,10 @@ function readMarker(disk: Disk, path: string, report: VerifyReport, isKafka: boo
   return problem === null
 }
 
-/** Null for the marker of a clean stop, StreamBus' or Kafka's: JSON with a version and the broker's epoch. */
+/**
+ * Returns why a clean shutdown marker is invalid, or null. StreamBus and Kafka write JSON with a version and broker
+ * epoch.
+ */
 export function markerProblem(bytes: Buffer): string | null {
   try {
     const value: unknown = JSON.parse(bytes.toString('utf8'))

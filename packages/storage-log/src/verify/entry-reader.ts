@@ -6,13 +6,13 @@ import type { Say } from './finding.ts'
 export interface EntryFile {
   readonly path: string
   readonly entryBytes: number
-  /** Bytes behind the entries that are something else. */
+  /** The size of the footer that follows the entries. */
   readonly footerBytes?: number
 }
 
 /**
- * The entries of a file of any size, one after the other; `bytes` and `at` say where the current one is. Zeros up to
- * the end of the file are no entries: Kafka keeps the indexes of an active segment at full size.
+ * Iterates over the entries of an index file of any size; `bytes` is the current entry. Trailing zeros are not entries,
+ * because Kafka preallocates the indexes of an active segment.
  */
 export class EntryReader {
   readonly path: string
@@ -40,7 +40,7 @@ export class EntryReader {
     this.#window = new FileWindow(this.#file, this.fileBytes)
   }
 
-  /** False behind the last one. Throws DiskError. */
+  /** Advances to the next entry. Returns false after the last. Throws DiskError. */
   next(): boolean {
     if (this.isAtEnd) return false
     this.position = this.#next

@@ -6,7 +6,7 @@ import type { StoredBatch } from '../segment/stored-batch.ts'
 import { type Say, sayAbout, type VerifyReport } from './finding.ts'
 import { type CheckpointText, readCheckpointText, readIfThere } from './small-file.ts'
 
-/** The leader-epoch checkpoint (KIP-101) of a partition against its batches, as they pass by in order. */
+/** Compares a partition's leader epoch checkpoint (KIP-101) with its batches, in offset order. */
 export class EpochsCheck {
   readonly #report: VerifyReport
   readonly #path: string
@@ -15,11 +15,11 @@ export class EpochsCheck {
   readonly #fileBytes: number
   readonly #epochs: readonly number[]
   readonly #starts: readonly number[]
-  /** The entry that covers the batches of now; −1 before the first. */
+  /** The index of the entry that covers the current batch; −1 before the first entry. */
   #current = -1
-  /** One finding per epoch is enough. */
+  /** The last epoch reported, so that each epoch has only one finding. */
   #blamedEpoch = -2
-  /** What is wrong only after a clean stop: until then the latest epochs may be known from their batches alone. */
+  /** A finding that applies only after a clean shutdown. Before that, the file may lack the latest epochs. */
   #unsaved: string | null = null
 
   /** Throws DiskError. */

@@ -1,4 +1,4 @@
-// Tells from its name what a file in a log directory is, for StreamBus and Apache Kafka files.
+// Classifies the files in a StreamBus or Apache Kafka log directory by name.
 import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
 import { PURGED_OFFSET_FILE } from '../compaction/purged-offset.ts'
 import { HIGH_WATERMARK_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
@@ -24,16 +24,16 @@ export type StoredFileKind =
   | 'log-start'
   | 'offset-checkpoint'
   | 'clean-marker'
-  /** Text and locks that say nothing about records. */
+  /** Lock files and other files whose contents are not verified. */
   | 'other'
 
 export type FileSuffix = 'corrupt' | 'deleted' | 'swap' | 'cleaned' | 'tmp' | 'part' | 'torn'
 
 export interface StoredFileName {
   readonly kind: StoredFileKind
-  /** From the name: what entries of indexes are relative to, and where a snapshot was taken. 0 where there is none. */
+  /** The offset in the file name: a segment's base offset, or the offset of a snapshot. 0 if the name has none. */
   readonly baseOffset: number
-  /** Outermost first, such as `cleaned` for `<base>.log.cleaned`. Empty for a file that is in use. */
+  /** The suffixes, outermost first, such as `cleaned` for `<base>.log.cleaned`. Empty for a file that is in use. */
   readonly suffixes: readonly FileSuffix[]
   /** Position in the segment where the bytes of a `.torn` file were; else 0. */
   readonly tornPosition: number
@@ -76,7 +76,7 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   ['retention-clock-checkpoint', 'other']
 ])
 
-/** What a file of a log directory is by its name, StreamBus' or Apache Kafka's; null when it is none of them. */
+/** Classifies a StreamBus or Apache Kafka file by its name. Returns null for an unknown name. */
 export function classifyFileName(name: string): StoredFileName | null {
   const suffixes: FileSuffix[] = []
   let tornPosition = 0

@@ -4,8 +4,8 @@ import type { DiskFile } from '@streambus/base'
 const WINDOW_BYTES = 1024 * 1024
 
 /**
- * Reads a file from front to back, a mebibyte at a time, and shows parts of it without copying them. Grows for a part
- * that is larger, up to the limit.
+ * Reads a file sequentially, 1 MiB at a time, and returns views without copying. The buffer grows for a larger view, up
+ * to `bytesMax`.
  */
 export class FileWindow {
   readonly fileBytes: number
@@ -40,7 +40,7 @@ export class FileWindow {
     return this.#window.subarray(at, Math.min(at + wanted, this.#bytes))
   }
 
-  /** Whether all bytes from `position` on are zero: what preallocation and power cuts leave. Throws DiskError. */
+  /** Whether all bytes from `position` on are zero: what preallocation and power losses leave. Throws DiskError. */
   isZeroFrom(position: number): boolean {
     for (let at = position; at < this.fileBytes; at += WINDOW_BYTES) {
       const bytes = this.view(at, WINDOW_BYTES)

@@ -7,19 +7,19 @@ import type { Say } from './finding.ts'
 export const OFFSET_ENTRY_BYTES = 8
 export const TIME_ENTRY_BYTES = 12
 
-/** What is compared with the batches of a segment while they pass by, in order. */
+/** Compares an index with the batches of its segment, in offset order. */
 export interface IndexCheck {
-  /** The next valid batch. Throws DiskError. */
+  /** Checks the index against the next valid batch. Throws DiskError. */
   batch(batch: StoredBatch, position: number): void
-  /** What lies below `position` was damaged: what points there is not to be blamed. */
+  /** Skips the index entries that point into corrupt data before `position`, without reporting them. */
   skipTo(position: number, offset: number): void
-  /** No batch follows. */
+  /** Called after the segment's last batch. */
   end(): void
 }
 
 /**
- * Offset index: (offset, position) says that a batch begins at the position, and that the offset is its last. Kafka
- * writes one entry for several batches that came together: then it is the last offset of the last of them.
+ * Offset index: (offset, position) means that a batch begins at the position, and that the offset is its last. Kafka
+ * writes one entry for several batches that were appended together: then it is the last offset of the last of them.
  */
 export class OffsetIndexCheck implements IndexCheck {
   readonly #reader: EntryReader
@@ -27,7 +27,7 @@ export class OffsetIndexCheck implements IndexCheck {
   readonly #say: Say
   #offset = -1
   #position = -1
-  /** The last offset that an entry promised from a batch that has passed; −1: none is open. */
+  /** The offset of an index entry that no batch has ended with yet, or −1 if none is pending. */
   #promised = -1
   #promisedAt = 0
 
@@ -87,7 +87,7 @@ export class OffsetIndexCheck implements IndexCheck {
 }
 
 /**
- * Time index: (timestamp, offset) says that the batch with the offset has this maximum timestamp, and that none before
+ * Time index: (timestamp, offset) means that the batch with the offset has this maximum timestamp, and that none before
  * has a later one.
  */
 export class TimeIndexCheck implements IndexCheck {

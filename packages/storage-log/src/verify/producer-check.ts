@@ -9,8 +9,8 @@ import type { Say } from './finding.ts'
 const PROBLEMS_MAX = 20
 
 /**
- * Producers and transactions as the batches tell, from the start of the log or from a snapshot on. Exact as long as
- * nothing is missing: after damage, or what compaction removed, only the next snapshot makes it exact again.
+ * Replays producer and transaction state from the log start or from a snapshot. The state is exact while no batch is
+ * missing. After corruption or a compaction gap, only the next snapshot makes it exact again.
  */
 export class ProducerReplay {
   readonly #producersMax: number
@@ -18,7 +18,7 @@ export class ProducerReplay {
   /** Offset at which the replay began. */
   knownFrom: number
   isExact: boolean
-  /** Compaction was here: aborted transactions may have gone with their records. */
+  /** Whether batches are missing, as after compaction, which may have removed aborted transactions. */
   hasHoles = false
 
   constructor(options: { baseOffset: number; producersMax: number }) {
@@ -41,20 +41,20 @@ export class ProducerReplay {
     return this.#state.applyMarker({ producerId, producerEpoch, timestampMs, ...marker }, batch.lastOffset, 0)
   }
 
-  /** Batches are missing from what was seen. */
+  /** Marks the state as inexact, because batches are missing. */
   loseTrack(): void {
     this.isExact = false
     this.hasHoles = true
   }
 
-  /** Goes on from what a snapshot says. */
+  /** Continues the replay from a snapshot's state. */
   adopt(state: ProducerState, offset: number): void {
     this.#state = state
     this.knownFrom = offset
     this.isExact = true
   }
 
-  /** Compares with the snapshot that was taken where the replay stands. */
+  /** Compares the replayed state with the snapshot taken at the same offset. */
   compare(snapshot: ProducerState, say: Say): void {
     let problems = 0
     for (const entry of snapshot.values()) {
@@ -65,7 +65,7 @@ export class ProducerReplay {
       }
     }
     const missing = this.#state.size - snapshot.size + problems
-    // Idle producers are forgotten after a day (producer.id.expiration.ms), by a clock that left no trace.
+    // Idle producers expire (producer.id.expiration.ms) by wall-clock time, which the log does not record.
     if (problems === 0 && missing > 0) say('info', 'bad-snapshot', -1, `${missing} idle producers are no longer in it`)
   }
 

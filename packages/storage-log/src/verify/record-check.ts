@@ -15,19 +15,19 @@ export interface RecordBounds {
 }
 
 /**
- * Whether `records` (decompressed) are what a batch says of them. One object for all batches, so that a segment costs
- * no object per record. Compaction leaves records out: their offset deltas only have to rise.
+ * Checks that decompressed records match their batch header. One instance serves all batches, and allocates nothing per
+ * record. Offset deltas need only increase, because compaction removes records.
  */
 export class RecordCheck {
-  /** Null when all is well. */
+  /** The problem found by the last `run`, or null. */
   problem: string | null = null
-  /** Record that the problem is about. */
+  /** The index of the record being checked. */
   index = 0
   #cursor = new VarintCursor(Buffer.alloc(0))
   #bytes: Buffer = Buffer.alloc(0)
   #count = 0
 
-  /** What is found is in `problem`. */
+  /** Checks the records of one batch, and sets `problem`. */
   run(records: Buffer, bounds: RecordBounds): void {
     this.problem = null
     this.index = 0
@@ -79,7 +79,7 @@ export class RecordCheck {
     }
   }
 
-  /** Passes over bytes whose length stands before them, −1 for null. */
+  /** Skips a length-prefixed field. A length of −1 means null. */
   #skip(end: number, what: string, minimum = -1): void {
     if (this.problem !== null) return
     const length = this.#varint(end)

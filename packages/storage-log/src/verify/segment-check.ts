@@ -19,14 +19,16 @@ const CRC_CHUNK_BYTES = 1024 * 1024
 const PROGRESS_BYTES = 4 * 1024 * 1024
 const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 
-/** What is carried from one segment of a log to the next. */
+/** The verification state that is carried from one segment to the next. */
 export interface LogWalk {
   /** One past the last offset; −1 before the first segment. */
   endOffset: number
   leaderEpoch: number
-  /** What the seal of the last segment says of its end, and the size of its file; null without a valid one. */
+  /**
+   * The previous segment's end offset and size in its index footer, and its actual size. Null without a valid footer.
+   */
   sealed: { readonly endOffset: number; readonly logBytes: number; readonly fileBytes: number } | null
-  /** Bytes before this were damaged, so that a gap in the offsets is no news. */
+  /** Whether the preceding bytes were corrupt, so that an offset gap needs no finding of its own. */
   isAfterDamage: boolean
   batches: number
   records: number
@@ -34,7 +36,7 @@ export interface LogWalk {
 }
 
 export interface SegmentJob extends IndexesJob {
-  /** Below it gaps may come from compaction; infinite when nobody knows. */
+  /** The offset below which gaps may come from compaction; Infinity if unknown. */
   readonly cleanedBelow: number
   /** A Kafka follower copies its leader's compaction gaps without recording them, also into its active segment. */
   readonly isKafka: boolean
@@ -73,16 +75,16 @@ class SegmentCheck {
   readonly #say: Say
   readonly #batch = new StoredBatch()
   readonly #fileBytes: number
-  /** The end of the log after a stop that was not clean: judged as the recovery will judge it. */
+  /** Whether this is the last segment after an unclean shutdown, to which the rules of log recovery apply. */
   readonly #isTail: boolean
-  /** From this offset on nothing was promised to be durable. */
+  /** The first offset that is not known to be durable. */
   readonly #unsyncedFrom: number
   #batches = 0
   #records = 0
   #maxTimestamp = -1
-  /** Where the next whole batch was found; infinite: there is none. */
+  /** The cached position of the next valid batch, or Infinity if there is none. */
   #wholeAt = -1
-  /** What the segment's own last batch says; epochs start anew with each segment in the recovery's scan. */
+  /** Whether the scan has reached a torn or zero-filled tail. */
   #isEnded = false
 
   constructor(job: SegmentJob, { walk, file, path, indexes }: SegmentParts) {
@@ -116,7 +118,7 @@ class SegmentCheck {
     this.#end()
   }
 
-  /** Against the segment before: no offset twice, none left out. */
+  /** Checks that the segment begins where the previous one ends, without overlap or gap. */
   #begin(): void {
     const { baseOffset } = this.#job
     const { endOffset } = this.#walk
@@ -134,7 +136,7 @@ class SegmentCheck {
     this.#walk.isAfterDamage = false
   }
 
-  /** Looks at the batch at `position`; returns where to go on. */
+  /** Checks the batch at `position`, and returns the next position to check. */
   #step(position: number): number {
     const header = this.#window.view(position, HEADER_BYTES) as Buffer
     const left = this.#fileBytes - position
@@ -155,7 +157,7 @@ class SegmentCheck {
     return end
   }
 
-  /** Why the recovery would not take this batch; it is not asked about what it believes. */
+  /** Why log recovery would reject this batch, or null. Batches below the recovery point are not considered. */
   #refusal(): string | null {
     const { baseOffset, lastOffset, leaderEpoch } = this.#batch
     const { endOffset } = this.#walk
@@ -210,7 +212,9 @@ class SegmentCheck {
     this.#job.replay.loseTrack()
   }
 
-  /** The seal of the segment before tells what compaction left from a file that is shorter than it was, or gone. */
+  /**
+   * Rates a gap between segments. The previous index footer distinguishes compaction from a shortened or missing file.
+   */
   #boundarySeverity(from: number): 'damage' | 'warning' | 'info' {
     const { sealed } = this.#walk
     const { baseOffset, cleanedBelow } = this.#job
@@ -262,7 +266,7 @@ class SegmentCheck {
     if (aborted !== null) this.#indexes.aborted(aborted, replay.isExact && !replay.hasHoles)
   }
 
-  /** The bytes at `position` are no batch. Returns where the next one begins. */
+  /** Reports that the bytes at `position` are not a batch. Returns the position of the next valid batch. */
   #bad(position: number, at: number, message: string): number {
     if (this.#isZeroTail(position)) return this.#fileBytes
     if (this.#endsTail(position, message)) return this.#fileBytes
@@ -279,7 +283,7 @@ class SegmentCheck {
     const isUnsynced = this.#batch.lastOffset >= this.#unsyncedFrom
     if (isUnsynced && this.#endsTail(position, message)) return this.#fileBytes
     let end = position + this.#batch.sizeBytes
-    // The length may be what is wrong: it is believed when it leads to a batch.
+    // The length field may be the corrupt part, so trust it only if another batch follows at `end`.
     if (end < this.#fileBytes && !this.#isBatchAt(end)) {
       const next = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
       end = next < 0 ? this.#fileBytes : next
@@ -289,8 +293,8 @@ class SegmentCheck {
     return end
   }
 
-  /** Damage up to byte `end` that consumers cannot pass by themselves. */
-  // oxlint-disable-next-line max-params -- a finding has so many parts
+  /** Reports corruption up to byte `end` that blocks consumers, with the next readable offset. */
+  // oxlint-disable-next-line max-params -- each parameter is a field of the finding
   #sayUnreadable(code: FindingCode, position: number, message: string, end: number): void {
     const nextOffset = this.#readableFrom(end)
     this.#job.report.finding({ severity: 'damage', code, path: this.#path, position, message, nextOffset })
@@ -334,7 +338,7 @@ class SegmentCheck {
     const isWhole =
       nextBaseOffset < 0 ? !isClean || this.#job.recoveryPoint === endOffset : nextBaseOffset === endOffset
     if (isWhole && (!this.#isTail || endOffset >= this.#job.recoveryPoint)) {
-      // A log that is synced often takes room in advance, and gives it back at a clean stop.
+      // A frequently fsynced log preallocates space, and truncates it at a clean shutdown.
       const severity = this.#isTail ? 'info' : 'warning'
       this.#say(severity, 'zero-tail', position, `${zeros}; no records are missing`)
     } else {
@@ -345,7 +349,7 @@ class SegmentCheck {
     return true
   }
 
-  /** Whether the log simply ends here, as a power cut ends it; says so. */
+  /** Returns whether the bytes from `position` on are a torn tail, and reports it if so. */
   #endsTail(position: number, message: string): boolean {
     if (!this.#isTail || this.#walk.isAfterDamage) return false
     const { endOffset } = this.#walk
@@ -400,7 +404,7 @@ class SegmentCheck {
   }
 }
 
-/** A file that is gone was taken by retention or compaction while we looked. */
+/** Whether a file is missing, as when retention or compaction deletes it during verification. */
 export function isGone(error: unknown): boolean {
   return error instanceof DiskError && error.code === 'ENOENT'
 }

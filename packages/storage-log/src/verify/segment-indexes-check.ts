@@ -13,11 +13,11 @@ export interface IndexesJob {
   readonly disk: Disk
   readonly directory: string
   readonly baseOffset: number
-  /** −1 for the last segment. */
+  /** The next segment's base offset, or −1 for the last segment. */
   readonly nextBaseOffset: number
-  /** All records below were durable; −1 when no checkpoint says so. */
+  /** The checkpointed recovery point, or −1 if there is none. */
   readonly recoveryPoint: number
-  /** The log directory was closed clean: nothing of it may be on its way. */
+  /** Whether the log directory was shut down cleanly, so that no write can be incomplete. */
   readonly isClean: boolean
   readonly report: VerifyReport
   readonly options: VerifyOptions
@@ -25,8 +25,8 @@ export interface IndexesJob {
 }
 
 /**
- * The indexes of one segment while its batches pass by. They are caches: one that is missing is no damage, and what is
- * wrong with those of a segment that was written to shortly before a stop that was not clean is only a warning.
+ * Compares a segment's indexes with its batches. Indexes are caches, so a missing one is not corruption. A wrong one is
+ * only a warning if the segment was written shortly before an unclean shutdown.
  */
 export class SegmentIndexesCheck {
   readonly #job: IndexesJob

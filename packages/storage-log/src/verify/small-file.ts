@@ -3,10 +3,10 @@ import { type Disk, DiskError, readWhole } from '@streambus/base'
 import { splitChecksumLine } from '../directory/checksum-line.ts'
 import type { Say } from './finding.ts'
 
-/** Snapshots and checkpoints are far smaller. */
+/** The read limit. Valid snapshots and checkpoints are far smaller. */
 const BYTES_MAX = 256 * 1024 * 1024
 
-/** The whole file, or null and a finding when it is too large to be one of ours. Throws DiskError. */
+/** Reads a whole file. If it exceeds the limit, reports a finding and returns null. Throws DiskError. */
 export function readLimited(disk: Disk, path: string, say: Say): Buffer | null {
   const file = disk.open(path, { readOnly: true })
   let fileBytes: number
@@ -22,23 +22,23 @@ export function readLimited(disk: Disk, path: string, say: Say): Buffer | null {
 
 export interface CheckpointText {
   readonly rows: readonly (readonly number[])[]
-  /** Text before the numbers of each row, where there is one. */
+  /** The name that precedes each row's numbers, or '' if the rows have no names. */
   readonly names: readonly string[]
-  /** Byte and reason; null when the text is a whole checkpoint. */
+  /** The position and description of the first problem, or null if the checkpoint is valid. */
   readonly problem: { readonly at: number; readonly message: string } | null
 }
 
 export interface CheckpointShape {
-  /** A row has so many whole numbers, after a name when `isNamed`. */
+  /** The number of integers in a row. They follow a name if `isNamed` is true. */
   readonly numbers: number
   readonly isNamed: boolean
-  /** A file without its checksum line is no checkpoint of ours; Kafka's have none. */
+  /** Whether the checksum line is required. StreamBus always writes it, and Kafka never does. */
   readonly needsChecksum: boolean
 }
 
 /**
- * Kafka's checkpoint format: version 0, number of rows, rows; and our checksum line. Reads as many rows as there are,
- * whatever is wrong.
+ * Parses Kafka's checkpoint format (version 0, row count, rows) and the checksum line. Returns all readable rows, even
+ * if the file has a problem.
  */
 export function readCheckpointText(bytes: Buffer, row: CheckpointShape): CheckpointText {
   const checksum = splitChecksumLine(bytes)
@@ -70,7 +70,7 @@ export function readCheckpointText(bytes: Buffer, row: CheckpointShape): Checkpo
   return { rows, names, problem }
 }
 
-/** The same; null also when the file is not there. */
+/** Like `readLimited`, but also returns null if the file is missing. */
 export function readIfThere(disk: Disk, path: string, say: Say): Buffer | null {
   try {
     return readLimited(disk, path, say)

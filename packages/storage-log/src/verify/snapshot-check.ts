@@ -12,7 +12,7 @@ const HEADER_BYTES = 10
 const CRC_START = 6
 const ENTRY_BYTES = 46
 
-/** What is wrong with a producer snapshot, and at which byte; null when it is whole. */
+/** Returns the problem of a producer snapshot and its byte position, or null if the snapshot is valid. */
 export function snapshotProblem(bytes: Buffer): { at: number; message: string } | null {
   if (bytes.length < HEADER_BYTES)
     return { at: bytes.length, message: `${bytes.length} bytes are too few for a header` }
@@ -31,12 +31,12 @@ export function snapshotProblem(bytes: Buffer): { at: number; message: string } 
   return crc === stored ? null : { at: 2, message: `CRC is ${stored}, but the computed CRC is ${crc}` }
 }
 
-/** The producer snapshots of one partition: each is whole, and says what a replay of the batches below it says. */
+/** Checks that each producer snapshot of a partition is valid and matches a replay of the batches before it. */
 export class SnapshotsCheck {
   readonly #disk: Disk
   readonly #directory: string
   readonly #report: VerifyReport
-  /** Ascending. */
+  /** The offsets of the snapshots, ascending. */
   readonly #offsets: readonly number[]
   #next = 0
 
@@ -47,7 +47,7 @@ export class SnapshotsCheck {
     this.#offsets = options.offsets
   }
 
-  /** All batches that end at or below `offset` were replayed; the next one begins there or above. */
+  /** Checks the snapshots up to `offset`. All batches below it must have been replayed. */
   reach(offset: number, replay: ProducerReplay | null): void {
     for (; this.#next < this.#offsets.length; this.#next++) {
       const at = this.#offsets[this.#next] as number
@@ -56,7 +56,7 @@ export class SnapshotsCheck {
     }
   }
 
-  /** The log ends at `endOffset`: what describes more than there is was taken of records that are gone. */
+  /** Reports the snapshots beyond the log end offset, which describe records that no longer exist. */
   end(endOffset: number, isClean: boolean): void {
     for (; this.#next < this.#offsets.length; this.#next++) {
       const at = this.#offsets[this.#next] as number

@@ -13,14 +13,16 @@ export interface TransactionSeal {
   readonly endOffset: number
   readonly maxTimestampMs: number
   readonly maxTimestampOffset: number
-  /** Size of the data file when it was written. */
+  /** The size of the data file when the footer was written. */
   readonly logBytes: number
   readonly crc: number
   /** CRC computed from the preceding bytes. */
   readonly computedCrc: number
 }
 
-/** What StreamBus writes behind the entries; null for a file without it, as Kafka's are. Throws DiskError. */
+/**
+ * Reads the footer (seal) that StreamBus appends to `.txnindex`. Null if absent, as in Kafka's files. Throws DiskError.
+ */
 export function readTransactionSeal(disk: Disk, path: string): TransactionSeal | null {
   const file = disk.open(path, { readOnly: true })
   try {
@@ -51,13 +53,13 @@ export interface TransactionCheckOptions {
   readonly disk: Disk
   readonly path: string
   readonly say: Say
-  /** Where the replay of transactions began: what was opened below is not known. */
+  /** The offset at which the replay began. Transactions opened before it are unknown. */
   readonly knownFrom: number
-  /** The segment is complete and was settled before the last stop. */
+  /** Whether the segment was complete and flushed before the last shutdown. */
   readonly isSettled: boolean
 }
 
-/** Compares the transaction index of a segment with the abort markers in it, as a replay of the log meets them. */
+/** Compares the transaction index of a segment with the abort markers in it, as a replay of the log finds them. */
 export class TransactionIndexCheck {
   readonly #options: TransactionCheckOptions
   readonly #reader: EntryReader
@@ -86,7 +88,9 @@ export class TransactionIndexCheck {
     return this.#reader.count
   }
 
-  /** A replay of the batches found this one. `isExact`: nothing is missing from what it saw. */
+  /**
+   * Checks the index for an aborted transaction that the replay found. `isExact` means that the replay missed no batch.
+   */
   aborted(found: AbortedTransaction, isExact: boolean): void {
     while (!this.#reader.isAtEnd && this.#markerOffset < found.lastOffset) this.#superfluous(isExact)
     if (this.#reader.isAtEnd || this.#markerOffset > found.lastOffset) {
@@ -98,7 +102,7 @@ export class TransactionIndexCheck {
     this.#advance()
   }
 
-  /** No batch follows; the segment ends at `endOffset`. */
+  /** Called after the segment's last batch, to check the remaining entries and the footer. */
   end(segment: { endOffset: number; maxTimestampMs: number; nextBaseOffset: number; isExact: boolean }): void {
     while (!this.#reader.isAtEnd) this.#superfluous(segment.isExact)
     if (this.#seal !== null) this.#checkSeal(this.#seal, segment)

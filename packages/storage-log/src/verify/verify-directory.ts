@@ -44,8 +44,8 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
 }
 
 /**
- * The metadata log takes room in advance, which is zeros at its end, and begins behind a snapshot of its own; it has no
- * producers.
+ * Filters out the findings that are normal for the metadata log. It has preallocated zeros at its end, starts after a
+ * Raft snapshot, and has no producers.
  */
 function ofMetadata(report: VerifyReport): VerifyReport {
   return {
@@ -64,7 +64,7 @@ function reportFile(name: string, say: ReturnType<typeof sayAbout>): void {
     say('info', 'leftover', -1, 'temporary file from an interrupted write; the next start replaces it')
 }
 
-/** A partition that a checkpoint knows and that is not there was deleted, or has been lost. */
+/** Reports checkpointed partitions without a directory, which were deleted or lost. */
 function reportMissing(
   context: DirectoryContext,
   partitions: readonly string[],

@@ -18,7 +18,7 @@ export interface VerifyPartitionOptions extends VerifyOptions {
   /** The partition's own directory, `<log dir>/<topic>-<partition>`. */
   readonly directory: string
   readonly report: VerifyReport
-  /** What the log directory says. Default: nothing, so the end of the log is judged as after an unclean stop. */
+  /** The log directory's checkpoints. Default: none, so the log's end is checked as after an unclean shutdown. */
   readonly context?: DirectoryContext
 }
 
@@ -130,7 +130,7 @@ class PartitionCheck {
     this.#say(name, 'info', 'leftover', what)
   }
 
-  /** Null when the file is missing or damaged: then the checkpoint of the log directory counts. */
+  /** Returns null if the log start file is missing or corrupt. The log directory's checkpoint then applies. */
   #readLogStart(): number | null {
     const { disk, directory, report } = this.#options
     const path = `${directory}/${LOG_START_FILE}`
@@ -158,7 +158,7 @@ class PartitionCheck {
     // A replay cannot begin at a snapshot below the first segment, because the batches between them are deleted.
     snapshots.reach((this.#segments[0] ?? 0) - 1, null)
     for (const [i, baseOffset] of this.#segments.entries()) {
-      // What was taken where this segment begins knows of the transactions that are open there.
+      // A snapshot at the segment's base offset has the transactions that are open there.
       if (i === 0 || this.#walk.endOffset === baseOffset) snapshots.reach(baseOffset, replay)
       await this.#walkSegment(i, { epochs, snapshots, replay })
     }
@@ -220,7 +220,7 @@ class PartitionCheck {
     }
   }
 
-  // oxlint-disable-next-line max-params -- a finding has so many parts
+  // oxlint-disable-next-line max-params -- each parameter is a field of the finding
   #say(
     name: string,
     severity: 'damage' | 'warning' | 'info',

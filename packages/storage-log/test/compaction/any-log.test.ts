@@ -3,7 +3,7 @@ import { describe, test } from 'vitest'
 import { CompactionRun, commandArbitrary } from './compaction-run.ts'
 
 describe('any log', () => {
-  test('after any rounds says the same, holds no more than it must, and forgets nothing too early', () => {
+  test('keeps its latest values after any rounds, drops superseded records, and purges nothing early', () => {
     fc.assert(
       fc.property(fc.array(commandArbitrary, { minLength: 20, maxLength: 60 }), commands => {
         const run = new CompactionRun()

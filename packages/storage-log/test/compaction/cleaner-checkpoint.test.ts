@@ -8,7 +8,7 @@ import { newDisk } from '../helpers.ts'
 const saved = (disk: MemoryDisk): OffsetEntry[] => readOffsetCheckpoint(disk, `/data/${CLEANER_CHECKPOINT}`).entries
 const ORDERS = { topic: 'orders', partition: 0 }
 
-test("has Kafka's name and format and a checksum, and survives a power cut", () => {
+test("has Kafka's name and format and a checksum, and survives a power loss", () => {
   const disk = newDisk()
   expect(saved(disk)).toEqual([])
   writeCleanerCheckpoint(disk, '/data', [{ ...ORDERS, offset: 42 }])
@@ -17,7 +17,7 @@ test("has Kafka's name and format and a checksum, and survives a power cut", () 
   expect(saved(disk)).toEqual([{ ...ORDERS, offset: 42 }])
 })
 
-test('a log directory changes, lowers and forgets the offset of one partition, durably', () => {
+test('a log directory changes, lowers and removes the offset of one partition, durably', () => {
   const disk = newDisk()
   const directory = LogDirectory.open(disk, '/data')
   const offsets = () => saved(disk).map(({ partition, offset }) => [partition, offset])

@@ -37,7 +37,7 @@ describe('a crash at any step of a round or its swaps', () => {
     return log
   }
 
-  test.each(['crash', 'kill'] as const)('(%s) leaves a log that says the same', end => {
+  test.each(['crash', 'kill'] as const)('(%s) leaves a log with the same latest values', end => {
     let isThrough = false
     for (let nth = 0; !isThrough; nth++) {
       const disk = newDisk()

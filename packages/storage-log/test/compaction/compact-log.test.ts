@@ -21,7 +21,7 @@ describe('a round', () => {
     const result = round(log, { nowMs: 10, firstDirtyOffset: 0 })
     expect(result).toMatchObject({ outcome: 'done', endOffset: 4 })
     expect(result.stats).toMatchObject({ recordsRead: 4, recordsKept: 2, keylessDropped: 1, keys: 2, isMapFull: false })
-    // b at 1 stays: the newer one is in the active segment, which is none of the round's business.
+    // b at 1 stays: the newer one is in the active segment, which compaction does not read.
     expect(offsets(log)).toEqual([1, 3, 4])
   })
 
@@ -41,7 +41,7 @@ describe('a round', () => {
     expect(unchanged.groups).toEqual([])
   })
 
-  test('merges neighbours as far as they fit, and removes what is behind them', () => {
+  test('merges adjacent segments as far as they fit, and deletes the replaced files', () => {
     const log = new LogFiles(newDisk())
     for (let i = 0; i < 6; i++) {
       log.append({ records: [put(`k${i}`, 'v'.repeat(1500))] })
@@ -52,7 +52,7 @@ describe('a round', () => {
     expect(offsets(log)).toEqual([0, 1, 2, 3, 4, 5])
   })
 
-  test('writes indexes that lead to the batches, sealed so that nobody has to walk the segment', () => {
+  test('writes valid indexes with a footer, so that the segment needs no scan', () => {
     const log = new LogFiles(newDisk())
     for (let i = 0; i < 40; i++) log.append({ records: [put(`k${i % 30}`, 'v', 100 + i)] })
     log.roll()
@@ -88,7 +88,7 @@ describe('a round', () => {
     expect(chunks).toBeGreaterThan(40)
   })
 
-  test('tells the throttle of every byte it reads and writes', () => {
+  test('reports every byte read and written to the throttle', () => {
     const log = new LogFiles(newDisk())
     for (let i = 0; i < 10; i++) log.append({ records: [put(`k${i % 3}`, 'v'.repeat(200))] })
     log.roll()
@@ -100,7 +100,7 @@ describe('a round', () => {
     expect(bytes).toBeGreaterThanOrEqual(stats.mapBytesRead + stats.bytesRead + stats.bytesWritten)
   })
 
-  test('ends at the last whole batch that fitted into the key map; the next one goes on there', () => {
+  test('ends at the last whole batch that fitted into the key map; the next one continues there', () => {
     const log = new LogFiles(newDisk())
     for (let i = 0; i < 10; i++) log.append({ records: [put(`k${i % 5}`, `${i}`), put(`k${i % 5}x`, `${i}`)] })
     log.roll()
@@ -114,14 +114,14 @@ describe('a round', () => {
     expect(offsets(log)).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19])
   })
 
-  test('says so when one batch alone does not fit', () => {
+  test('throws when a single batch does not fit into the key map', () => {
     const log = new LogFiles(newDisk())
     log.append({ records: [put('a', '1'), put('b', '1')] })
     log.roll()
     expect(() => round(log, { nowMs: 1, firstDirtyOffset: 0, keyMapBytes: 48 })).toThrow('Raise log.cleaner')
   })
 
-  test('never rewrites a damaged batch', () => {
+  test('never rewrites a corrupt batch', () => {
     for (const at of [30, 70]) {
       const log = new LogFiles(newDisk())
       log.append({ records: [put('a', '1'), put('a', '2')] })
@@ -159,7 +159,7 @@ describe('a round', () => {
     expect(log.batches().at(-1)).toMatchObject({ baseOffset: 1, lastOffset: 2, records: [] })
   })
 
-  test('goes on behind a gap at the end of a segment that was cleaned before', () => {
+  test('continues after a gap at the end of a segment that was cleaned before', () => {
     const log = new LogFiles(newDisk())
     for (const key of ['a', 'b']) {
       log.append({ records: [put(key, 'x'.repeat(3000))] })
@@ -172,7 +172,7 @@ describe('a round', () => {
     expect(compactLog(input, { disk: log.disk, clock: CLOCK }).endOffset).toBe(2)
   })
 
-  test('a batch larger than the buffers goes through', () => {
+  test('handles a batch larger than the buffers', () => {
     const log = new LogFiles(newDisk())
     log.append({ records: [put('a', 'x'.repeat(3000)), put('b', 'y'.repeat(3000))] })
     log.append({ records: [put('a', 'z')] })
@@ -183,7 +183,7 @@ describe('a round', () => {
 })
 
 describe('tombstones', () => {
-  test('stay until delete.retention.ms after the round that cleaned up to them, then go', () => {
+  test('stay until delete.retention.ms after the round that cleaned up to them, then are removed', () => {
     const log = new LogFiles(newDisk())
     log.append({ records: [put('a', '1', 5), put('a', null, 7), put('b', '1', 6)], codec: 'snappy' })
     log.roll()
@@ -203,7 +203,7 @@ describe('tombstones', () => {
     expect(log.batches()[0]?.records[0]?.timestamp).toBe(6)
   })
 
-  test('beyond the end of the key map keep their time', () => {
+  test('beyond the end of the key map get no delete horizon', () => {
     const log = new LogFiles(newDisk())
     log.append({ records: [put('a', '1'), put('b', '1')] })
     log.append({ records: [put(null, 'x'), put('b', null), put('c', '1')] })
@@ -215,7 +215,7 @@ describe('tombstones', () => {
 })
 
 describe('transactions', () => {
-  test('aborted records go and replace nothing; markers follow once their data is gone and their time is over', () => {
+  test('aborted records are removed and supersede nothing; markers without data are removed once expired', () => {
     const log = new LogFiles(newDisk())
     const txn = { producerId: 7, isTransactional: true }
     log.append({ records: [put('a', 'kept')] })
@@ -228,7 +228,7 @@ describe('transactions', () => {
     log.roll()
     round(log, { nowMs: 100, firstDirtyOffset: 0 })
     expect(offsets(log)).toEqual([0, 3, 5, 6, 7])
-    // Only now there is nothing left of the first two transactions: the time of their markers begins.
+    // The first two transactions have no data left only now, so their markers get a delete horizon.
     const second = round(log, { nowMs: 200, firstDirtyOffset: 8 - 1 })
     expect(second.stats.markersDropped).toBe(0)
     expect(log.batches().map(batch => [batch.baseOffset, batch.horizonMs])).toEqual([
@@ -242,7 +242,7 @@ describe('transactions', () => {
     expect(offsets(log)).toEqual([0, 6, 7])
   })
 
-  test('nothing from an undecided transaction on, even when the caller says more', () => {
+  test('compaction stops at an undecided transaction, even below upToOffset', () => {
     const log = new LogFiles(newDisk())
     log.append({ records: [put('a', '1')] })
     log.append({ records: [put('a', '2')] })
@@ -251,7 +251,7 @@ describe('transactions', () => {
     log.roll()
     log.marker(7, false, 3)
     log.roll()
-    // The marker is in the log, but above what is certain.
+    // The marker is in the log, but not below `decidedOffset`.
     const input = { nowMs: 1, firstDirtyOffset: 0, upToOffset: 3 }
     const wary = compactLog(log.input({ ...input, decidedOffset: 3 }), { disk: log.disk, clock: CLOCK })
     expect(wary.endOffset).toBe(2)
@@ -265,7 +265,7 @@ describe('transactions', () => {
 })
 
 describe('producers', () => {
-  test("an active producer's last batch stays as a header, an expired one's goes", () => {
+  test("an active producer's last batch stays as a header, an expired one's is removed", () => {
     const log = new LogFiles(newDisk())
     log.append({ producerId: 7, baseSequence: 0, records: [put('a', '1'), put('b', '1')] })
     log.append({ producerId: 8, baseSequence: 40, records: [put('a', '2'), put('b', '2')], codec: 'gzip' })
@@ -286,7 +286,7 @@ describe('producers', () => {
     expect(log.batches().map(batch => batch.producerId)).toEqual([8, -1, -1])
   })
 
-  test('what the log knows of them is taken as Kafka takes it', () => {
+  test('their last records are derived from the producer state as in Kafka', () => {
     const entry = { producerId: 1, epoch: 2, batchCount: 2, lastOffsetOf: (batch: number) => batch * 10 }
     expect(lastRecordsOf([entry, { ...entry, batchCount: 0 }])).toEqual([
       { producerId: 1, producerEpoch: 2, lastDataOffset: 10 },

@@ -11,7 +11,7 @@ const recordArbitrary = fc.record({
   timestamp: fc.integer({ min: -1, max: 5000 })
 })
 
-/** What may happen to a log, rounds of compaction among it. */
+/** Random operations on a log, including compaction rounds. */
 export const commandArbitrary = fc.oneof(
   {
     weight: 8,
@@ -39,7 +39,7 @@ export const commandArbitrary = fc.oneof(
     arbitrary: fc.record({
       do: fc.constant('clean' as const),
       passMs: fc.integer({ min: 0, max: 1500 }),
-      // Few keys at a time, or all.
+      // The key map holds either a few keys or all of them.
       keys: fc.constantFrom(5, 6, 100),
       restarts: fc.boolean()
     })
@@ -47,7 +47,7 @@ export const commandArbitrary = fc.oneof(
 )
 type Command = typeof commandArbitrary extends fc.Arbitrary<infer T> ? T : never
 
-/** Runs commands against a log and says after every round what must be true of it. */
+/** Runs commands against a log, and checks its invariants after every round. */
 export class CompactionRun {
   readonly log = new LogFiles(newDisk())
   nowMs = 10_000
@@ -141,7 +141,7 @@ export class CompactionRun {
         const original = history.find(each => each.offset === offset)
         if (original === undefined) throw new Error('a record that nobody appended')
         const isLatest = latest.get(original.key)?.offset === offset
-        // The batch that did not fit into the key map as a whole may have told of a newer one.
+        // A batch that only partly fitted into the key map may have superseded the record.
         const isReplacedBehind = committed.some(each => each.offset >= endOffset && each.key === original.key)
         if (isLatest && isReplacedBehind && !kept.has(offset)) continue
         if (!isLatest || original.value !== null) {
@@ -171,7 +171,7 @@ export class CompactionRun {
     }
   }
 
-  /** Data has its marker behind it, and no marker goes before its time. */
+  /** Transactional data is followed by its marker, and no marker is removed before its delete horizon. */
   #checkMarkers(before: readonly Batch[], after: readonly Batch[]): void {
     const open = new Set<number>()
     const kept = new Set(after.flatMap(batch => batch.records.map(record => record.offset)))

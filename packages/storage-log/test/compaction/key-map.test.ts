@@ -22,7 +22,7 @@ describe('the key hash', () => {
     expect(hex(hash, 15)).toBe('5493e99933b0a8117e08ec0f97cfc3d9')
   })
 
-  test('looks at its range only', () => {
+  test('hashes only the given range', () => {
     expect(hex(new KeyHash(SEED), 15, 3)).toBe('5493e99933b0a8117e08ec0f97cfc3d9')
   })
 
@@ -32,7 +32,7 @@ describe('the key hash', () => {
 })
 
 describe('the key map', () => {
-  test('says what a map of strings says, until it refuses at its capacity', () => {
+  test('behaves like a Map of strings until it is full', () => {
     const operation = fc.record({ key: fc.string({ maxLength: 2 }), isPut: fc.boolean() })
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 40 }), fc.array(operation, { maxLength: 200 }), (slots, operations) => {
@@ -62,7 +62,7 @@ describe('the key map', () => {
     expect(map.get(key, 0, 1)).toBe(2 ** 52)
   })
 
-  test('refuses memory for less than one key, and says how much it needs', () => {
+  test('rejects a size too small for one key, and reports the minimum', () => {
     expect(() => new KeyMap(47, SEED)).toThrow('at least 48 bytes')
   })
 })

@@ -76,7 +76,7 @@ export interface Batch {
   readonly isControl: boolean
   readonly isTransactional: boolean
   readonly maxTimestamp: number
-  /** −1: none. */
+  /** The delete horizon, or −1 if there is none. */
   readonly horizonMs: number
   readonly records: readonly BatchRecord[]
 }
@@ -233,7 +233,7 @@ export class LogFiles {
   }
 }
 
-/** As the log's own segments would say it. */
+/** The segment metadata that an open log would report. */
 export function factsOf(disk: Disk, logEndOffset: number): SegmentFacts[] {
   const bases = segmentBases(disk)
   return bases.map((baseOffset, i) => {

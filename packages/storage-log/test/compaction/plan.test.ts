@@ -87,8 +87,8 @@ describe('what is cleanable', () => {
   })
 })
 
-describe('facts of a segment', () => {
-  test('ask for timestamps of dirty segments only', () => {
+describe('segment metadata', () => {
+  test('reads timestamps of dirty segments only', () => {
     const asked: string[] = []
     const sealed = {
       baseOffset: 10,
@@ -127,13 +127,13 @@ describe('whether it is due', () => {
     expect(plan(input, { maxCompactionLagMs: 8999 })).toMatchObject({ overdueMs: 1, isDue: true })
   })
 
-  test('never without dirt', () => {
+  test('never without dirty bytes', () => {
     expect(plan({ firstDirtyOffset: 30 }, { maxCompactionLagMs: 0, minCleanableDirtyRatio: 0 }).isDue).toBe(false)
   })
 })
 
-describe('where dirt begins', () => {
-  test('at the checkpoint, or at the log start when the checkpoint is of another history', () => {
+describe('the first dirty offset', () => {
+  test('is the checkpoint, or the log start if the checkpoint is outside the log', () => {
     const log = { logStartOffset: 10, logEndOffset: 40 }
     expect([-1, 9, 10, 40, 41].map(offset => firstDirtyOffset(offset, log))).toEqual([10, 10, 10, 40, 10])
   })
@@ -158,7 +158,7 @@ describe('groups', () => {
     expect(bases(SEGMENTS, { indexBytesMax: 24 })).toEqual([[0, 10, 20], [30]])
   })
 
-  test('over no more time than a segment may be long, where records go by age', () => {
+  test('span at most segment.ms under time-based retention', () => {
     const hours = (from: number, to: number) => ({ firstTimestampMs: from, maxTimestampMs: to })
     const segments = [
       segment(0, hours(1000, 2000)),

@@ -5,7 +5,7 @@ import { planCompaction } from '../../src/compaction/plan.ts'
 import { swapIn } from '../../src/compaction/swap.ts'
 import { type Batch, CONFIG, DIRECTORY, type LogFiles, type RecordSpec } from './log-files.ts'
 
-/** Rounds that take no time. */
+/** A clock that never advances. */
 export const CLOCK = { monotonicMs: () => 0 }
 
 export function put(key: string | null, value: string | null, timestamp = 1): RecordSpec {
@@ -26,7 +26,7 @@ export function round(
     nowMs: options.nowMs,
     config: CONFIG
   })
-  // Both have to get to a worker thread and back.
+  // Input and result must survive the transfer to and from a worker thread.
   const input = structuredClone(log.input({ upToOffset: plan.upToOffset, ...options }))
   const result = structuredClone(compactLog(input, { disk: log.disk, clock: CLOCK }))
   for (const group of result.groups) expect(swapIn(log.disk, DIRECTORY, group)).toBe(true)

@@ -64,7 +64,7 @@ interface Operation {
   readonly run: (disk: Disk) => void
 }
 
-/** Runs `action` and returns the changes of the directory that it made, to be made again elsewhere, in part. */
+/** Runs `action` and returns its directory operations, so that subsets of them can be replayed. */
 function record(disk: MemoryDisk, action: (disk: Disk) => void): Operation[] {
   const operations: Operation[] = []
   const recorder: Disk = new Proxy(disk, {
@@ -84,7 +84,10 @@ function record(disk: MemoryDisk, action: (disk: Disk) => void): Operation[] {
   return operations
 }
 
-/** Every picture that a power cut can leave: all up to a sync, and any subset of what came between it and the next. */
+/**
+ * Every disk image that a power loss can leave: all operations up to an fsync, plus any subset of those before the
+ * next.
+ */
 function crashImages(operations: readonly Operation[], make: () => MemoryDisk): (() => MemoryDisk)[] {
   const images: (() => MemoryDisk)[] = []
   const groups: Operation[][] = [[]]
@@ -126,7 +129,7 @@ describe.each(REPLACEMENTS.map(replaced => ({ replaced })))('a swap of $replaced
     expect(recoverSwaps(disk, DIRECTORY)).toBe(0)
   })
 
-  test('a power cut with any subset of unsynced renames and removals leads to old or new, wholly', () => {
+  test('a power loss with any subset of unsynced renames and removals leads to old or new, wholly', () => {
     const operations = record(prepared(replaced), disk => void swapIn(disk, DIRECTORY, replacement(replaced)))
     const images = crashImages(operations, () => prepared(replaced))
     expect(images.length).toBeGreaterThan(16)
@@ -141,7 +144,7 @@ describe.each(REPLACEMENTS.map(replaced => ({ replaced })))('a swap of $replaced
     expect(isNewSeen).toBe(true)
   })
 
-  test('so does a power cut during the recovery of any of these', () => {
+  test('so does a power loss during the recovery of any of these', () => {
     const operations = record(prepared(replaced), disk => void swapIn(disk, DIRECTORY, replacement(replaced)))
     for (const image of crashImages(operations, () => prepared(replaced))) {
       const again = record(image(), disk => void recoverSwaps(disk, DIRECTORY)).filter(each => each.kind !== 'sync')
@@ -154,7 +157,7 @@ describe.each(REPLACEMENTS.map(replaced => ({ replaced })))('a swap of $replaced
     }
   })
 
-  test('an operation that fails leaves a directory that the next start brings to old or new', () => {
+  test('an operation that fails leaves a directory that the next startup brings to old or new', () => {
     const failures = ['rename', 'unlink', 'syncDirectory'] as const
     for (const operation of failures) {
       for (let nth = 0; nth < 12; nth++) {
@@ -164,7 +167,7 @@ describe.each(REPLACEMENTS.map(replaced => ({ replaced })))('a swap of $replaced
           try {
             swapIn(flaky, DIRECTORY, replacement(replaced))
           } catch {
-            // The test is about what is left.
+            // Only the resulting files matter.
           }
           disk[end]()
           recoverSwaps(disk, DIRECTORY)
@@ -189,7 +192,7 @@ function failingAt(disk: MemoryDisk, operation: string, nth: number): Disk {
   })
 }
 
-describe('a start', () => {
+describe('startup', () => {
   test('drops cleaned files that were not committed, whole or not', () => {
     const disk = prepared([0, 10])
     put(disk, `${name(20, 'log')}.cleaned`, 'half a')
@@ -197,7 +200,7 @@ describe('a start', () => {
     expect(contents(disk)).toEqual(before())
   })
 
-  test('a swap does not begin when retention has removed a segment of it', () => {
+  test('a swap does not begin when retention has deleted one of its segments', () => {
     const disk = prepared([0, 10])
     disk.unlink(`${DIRECTORY}/${name(0, 'log')}`)
     expect(swapIn(disk, DIRECTORY, replacement([0, 10]))).toBe(false)
@@ -205,7 +208,7 @@ describe('a start', () => {
     expect(disk.exists(`${DIRECTORY}/${name(10, 'log')}`)).toBe(true)
   })
 
-  test('nor when it is not the segment that was read', () => {
+  test('a swap does not begin when a segment has changed since it was read', () => {
     const disk = prepared([0])
     put(disk, name(0, 'log'), 'cut back and written again')
     expect(swapIn(disk, DIRECTORY, replacement([0]))).toBe(false)
@@ -225,7 +228,7 @@ describe('a start', () => {
     expect(contents(disk)).toMatchObject({ [name(20, 'log')]: 'swapped', [name(20, 'index')]: 'swapped index' })
   })
 
-  test('with a damaged manifest goes back to the old files while it can, and else opens nothing', () => {
+  test('with a corrupt manifest goes back to the old files while it can, and else opens nothing', () => {
     const disk = prepared([0, 10])
     disk.rename(`${DIRECTORY}/${name(0, 'swap')}.cleaned`, `${DIRECTORY}/${name(0, 'swap')}`)
     put(disk, name(0, 'swap'), '0\n2\nreplaces 0\nreplaces 20')
@@ -239,7 +242,7 @@ describe('a start', () => {
 })
 
 describe('the manifest', () => {
-  test('comes back as it was', () => {
+  test('survives a round trip', () => {
     expect(parseManifest(printManifest([0, 10, 2 ** 52]))).toEqual([0, 10, 2 ** 52])
   })
 
@@ -253,7 +256,7 @@ describe('the manifest', () => {
     )
   })
 
-  test('that names a file which is not there stops the start', () => {
+  test('that names a missing file fails recovery', () => {
     const manifests = new Map([[name(0, 'swap'), printManifest([0])]])
     expect(planSwapRecovery({ names: [name(0, 'swap')], manifests }).damaged?.name).toBe(name(0, 'log'))
   })

@@ -66,7 +66,7 @@ function clean(disk: MemoryDisk, log: Log, nowMs: number): void {
   for (const group of result.groups) expect(swapIn(disk, DIRECTORY, group)).toBe(true)
 }
 
-test('a compacted log opens with its indexes, and says the same as a walk over its batches', () => {
+test('a compacted log opens with its indexes, which agree with a scan of its batches', () => {
   const disk = newDisk()
   const old = filled(disk)
   const end = old.logEndOffset
@@ -85,11 +85,11 @@ test('a compacted log opens with its indexes, and says the same as a walk over i
     const next = decode(readAll(log, offset)).find(batch => batch.lastOffset >= offset)
     expect(next?.lastOffset).toBeGreaterThanOrEqual(offset)
   }
-  // Indexes of sealed segments were believed.
+  // Indexes of sealed segments were trusted.
   expect(rebuilt.filter(path => path !== log.activeSegment.path)).toEqual([])
 })
 
-test('its indexes are only caches: without them the answers are the same', () => {
+test('its indexes are only caches: without them the results are the same', () => {
   const disk = newDisk()
   const old = filled(disk)
   const end = old.logEndOffset
@@ -110,7 +110,7 @@ test('its indexes are only caches: without them the answers are the same', () =>
   expect(answers()).toEqual(withIndexes)
 })
 
-test('sequences survive, even when only the batches are left to tell of them', () => {
+test('sequences survive, even when they must be rebuilt from the batches', () => {
   const disk = newDisk()
   const old = filled(disk)
   const end = old.logEndOffset
@@ -124,7 +124,7 @@ test('sequences survive, even when only the batches are left to tell of them', (
   expect(append(log, { id: 7, sequence: 120 }, [record]).kind).toBe('appended')
 })
 
-test('a compacted segment that is the last one after a truncation is not taken for a damaged one', () => {
+test('a compacted segment that is the last one after a truncation is not taken for a corrupt one', () => {
   const disk = newDisk()
   const clock = new TestClock()
   const config = { ...SMALL, segmentMs: 10 }

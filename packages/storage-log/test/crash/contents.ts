@@ -1,9 +1,9 @@
-// Checks that a log still holds every acknowledged batch after a power cut.
+// Checks that a log still holds every acknowledged batch after a power loss.
 import type { Log } from '../../src/index.ts'
 import { readAll } from '../helpers.ts'
 import type { Expectation, LedgerState, WrittenBatch } from './ledger.ts'
 
-/** What must be true and is not. */
+/** A violated invariant. */
 export class Broken extends Error {
   override readonly name = 'Broken'
 }
@@ -13,8 +13,8 @@ export function must(isTrue: boolean, message: () => string): asserts isTrue {
 }
 
 /**
- * Everything acknowledged is there, byte by byte and in order; what else is there was written, and forms one piece with
- * it; what was deleted stays deleted. Returns the batches that were found.
+ * Checks that all acknowledged batches are present, unchanged and in order, that any others were written and are
+ * contiguous with them, and that deleted records stay deleted. Returns the batches found.
  */
 export function checkContents(log: Log, expectation: Expectation): readonly WrittenBatch[] {
   const { before, after, dropsAll } = expectation
@@ -39,7 +39,7 @@ export function checkContents(log: Log, expectation: Expectation): readonly Writ
   return found
 }
 
-/** The batches of `state` that `bytes` consist of; null when they are none or not in one piece. */
+/** The batches of `state` that make up `bytes`, or null if they are unknown or not contiguous. */
 function match(
   log: Log,
   bytes: Buffer,

@@ -7,7 +7,7 @@ import { record, WORKLOADS, type Workload } from './workloads.ts'
 const SEED = 2
 const SHARE = 0.03
 
-/** Workloads whose promises the log is known to break. Mended ones turn the test red, and then leave this list. */
+/** Workloads known to violate a guarantee. A fixed one fails the test until it is removed from this list. */
 const KNOWN_BROKEN: readonly string[] = []
 
 function workload(name: string): Workload {
@@ -42,7 +42,7 @@ test('the same seed gives the same operations, the same images and the same fail
   expect(runs[0]).toEqual(runs[1])
 })
 
-/** Promises that nobody keeps, and workloads in which somebody must notice. */
+/** Disk behaviours that break durability, each with a workload that must detect it. */
 const SABOTAGES: readonly (readonly [bug: string, workload: string, sabotage: (disk: MemoryDisk) => void])[] = [
   ['acknowledged before the sync', 'append', disk => void disk.lieAboutSyncs('.log')],
   ['new segments whose directory is not synced', 'roll', disk => void disk.lieAboutSyncs('/data/orders-0')],
@@ -60,7 +60,7 @@ function keepMarker(disk: MemoryDisk): void {
   }
 }
 
-/** Writing what is there already changes nothing, so pages that a failed sync called clean stay what they are. */
+/** Skips writes of unchanged bytes, so that pages marked clean by a failed fsync never reach the disk. */
 function skipRewrites(disk: MemoryDisk): void {
   const open = disk.open.bind(disk)
   disk.open = (path, options) => {
@@ -84,11 +84,11 @@ test.each(SABOTAGES)('planted bug: %s, found in the workload %s', (_bug, name, s
   expect(replayCuts(recording, parseCuts(printCuts(cuts)))?.message).toBe(message)
 })
 
-test('producers go on after a truncation has taken their last batches', () => {
+test('producers continue after a truncation has taken their last batches', () => {
   for (const seed of [35, 52, 160, 175]) expect(() => record(workload('truncate'), seed)).not.toThrow()
 })
 
-test('a cut is printed and read again; anything else is refused', () => {
+test('a crash point survives printing and parsing; other text is rejected', () => {
   const text = '12/only:3+4/random:99'
   expect(printCuts(parseCuts(text))).toBe(text)
   for (const wrong of ['', '12', 'x/all', '3/some', '-1/all']) expect(() => parseCuts(wrong)).toThrow(/(cut|choice) is/)

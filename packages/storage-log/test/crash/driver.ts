@@ -1,4 +1,4 @@
-// Runs the steps of a crash-test workload on a recorded disk, and notes what the log has promised.
+// Runs the steps of a crash-test workload on a recorded disk, and notes what the log has acknowledged.
 import { assert } from '@streambus/base'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import type { DiskTrace } from '../../../testkit/src/sim-disk/trace.ts'
@@ -40,7 +40,7 @@ export class Driver {
   #deferred: (() => void) | null = null
   leaderEpoch = 0
 
-  /** `sabotage` may spoil the disk before anything is written to it. */
+  /** `sabotage` may modify the disk before anything is written to it. */
   constructor(config: Partial<LogConfig>, hasJournal = false, sabotage: (disk: MemoryDisk) => void = () => {}) {
     this.#hasJournal = hasJournal
     this.config = { ...LOG_CONFIG_DEFAULTS, segmentBytes: 3000, indexIntervalBytes: 400, ...config }
@@ -82,7 +82,7 @@ export class Driver {
     this.#append(makeMarker(producerId, producerEpoch, 0, marker), [5], marker)
   }
 
-  /** The last batch of the producer again; nothing may be written. */
+  /** Resends the producer's last batch, which must not be written again. */
   retry(producerId: number): void {
     const last = this.#state.batches.findLast(batch => batch.summary.producerId === producerId && batch.marker === null)
     assert(last !== undefined, `producer ${producerId} has written nothing`)
@@ -98,7 +98,7 @@ export class Driver {
     this.endSync()
   }
 
-  /** Every second one leaves the journal's frame unwritten until `endSync`. */
+  /** Every second call leaves the journal's frame unwritten until `endSync`. */
   beginSync(): void {
     this.#step('begin a sync', () => {
       this.log.requestSync()
@@ -113,7 +113,7 @@ export class Driver {
     })
   }
 
-  /** The sync fails and its pages count as clean from then on, which ends the process. */
+  /** The fsync fails and its pages count as clean from then on, which ends the process. */
   failSync(): void {
     if (this.log.durableEndOffset === this.log.logEndOffset) return
     this.#step('a sync fails', () => {
@@ -126,7 +126,7 @@ export class Driver {
     this.restartKilled()
   }
 
-  /** A batch of which only the first `shortBytes` find room, and which is refused. */
+  /** Appends a batch that is rejected because the disk is full after `shortBytes`. */
   appendToFullDisk(spec: BatchSpec, shortBytes: number): void {
     const { bytes, summary } = makeBatch(spec)
     this.#step('append to a full disk', () => {
@@ -181,7 +181,7 @@ export class Driver {
 
   newEpoch(): void {
     this.leaderEpoch++
-    // As partitions do: it is promised with its first batch.
+    // As in the broker, the epoch becomes durable with its first batch.
     if (this.leaderEpoch % 2 === 0) return this.log.announceEpoch(this.leaderEpoch)
     const assigned = { epoch: this.leaderEpoch, startOffset: this.#state.endOffset }
     this.#step(`epoch ${this.leaderEpoch}`, () => {
@@ -220,7 +220,7 @@ export class Driver {
     this.#open('start after a clean stop')
   }
 
-  /** kill −9 and a new start: the page cache survives, and what was not synced with it. */
+  /** Restarts after SIGKILL. The page cache survives, including unsynced writes. */
   restartKilled(): void {
     this.#disk.kill()
     this.#open('start after a kill')

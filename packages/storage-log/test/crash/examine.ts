@@ -1,4 +1,4 @@
-// Starts a log from the disk that a power cut left, and checks every promise the log had made.
+// Starts a log from the disk that a power loss left, and checks every guarantee the log had made.
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { SeededPrng } from '../../../testkit/src/seeded-prng.ts'
 import type { LogConfig } from '../../src/index.ts'
@@ -12,13 +12,13 @@ import { checkProducers, nextBatch } from './producer-checks.ts'
 export interface ExamineOptions {
   readonly config: LogConfig
   readonly hasJournal: boolean
-  /** Decides which places are looked up and what happens after the first start. */
+  /** Seeds the lookups, and the steps after the first recovery. */
   readonly seed: number
 }
 
 /**
- * Starts from the disk and throws Broken, or what the log throws, when a promise does not hold: at the start, after a
- * power cut right behind it, and after more records, a sync and another cut, kill or clean stop.
+ * Recovers the log and checks its guarantees three times: after recovery, after an immediate power loss, and after more
+ * records, an fsync and another power loss, kill or clean shutdown. Throws InvariantViolation or the log's error.
  */
 export function examine(disk: MemoryDisk, expectation: Expectation, options: ExamineOptions): void {
   const { config, hasJournal } = options
@@ -29,7 +29,7 @@ export function examine(disk: MemoryDisk, expectation: Expectation, options: Exa
   must(opened.log.isEndVerified === opened.directory.cleanStart, () => 'the clean marker and the log end disagree')
   const now = acceptedState(opened, batches, expectation)
   if (prng.chance(0.3)) {
-    // What a start has shown to readers is durable.
+    // Records that recovery has made readable must be durable.
     disk.crash()
     opened = openDisk(disk, open)
     checkContents(opened.log, settled('cut behind the start', now))
@@ -57,7 +57,7 @@ export function examine(disk: MemoryDisk, expectation: Expectation, options: Exa
   checkProducers(log, found)
 }
 
-/** The ledger of a log that has started: what it found is promised from now on. */
+/** The ledger of a recovered log, whose records all count as acknowledged. */
 function acceptedState({ log }: OpenedDisk, batches: readonly WrittenBatch[], expectation: Expectation): LedgerState {
   const { logStartOffset: startOffset, logEndOffset: endOffset } = log
   const epochs = [...expectation.before.epochs, ...expectation.after.epochs].filter(

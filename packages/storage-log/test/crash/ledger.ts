@@ -1,7 +1,7 @@
 // Records what a log holds at each step of a crash test, and which of it was acknowledged as durable.
 import type { BatchSummary } from '@streambus/protocol/records'
 
-/** One batch as it was written, and what whoever looks for it may ask. */
+/** One batch as it was written, with the expected results of lookups. */
 export interface WrittenBatch {
   readonly baseOffset: number
   readonly lastOffset: number
@@ -9,33 +9,33 @@ export interface WrittenBatch {
   /** As stored: with base offset and leader epoch. */
   readonly bytes: Buffer
   readonly summary: BatchSummary
-  /** Of what the batch holds; rewritten batches have gaps. */
+  /** The batch's records. A compacted batch has offset gaps. */
   readonly records: readonly { readonly offset: number; readonly timestamp: number }[]
-  /** For control batches. */
+  /** The marker type of a control batch, otherwise null. */
   readonly marker: 'commit' | 'abort' | null
 }
 
-/** What the log holds at one moment, and what of it was promised. Never changed, only replaced. */
+/** An immutable snapshot of the log's contents, and of how much of them was acknowledged. */
 export interface LedgerState {
-  /** In offset order; those below the start are kept. */
+  /** The batches in offset order, including those below the log start. */
   readonly batches: readonly WrittenBatch[]
   readonly startOffset: number
   readonly endOffset: number
-  /** Everything below was acknowledged as durable. */
+  /** All records below this offset were acknowledged as durable. */
   readonly acknowledgedOffset: number
-  /** Those that were assigned. One that came with a batch is promised with it. */
+  /** The explicitly assigned epochs. An epoch that began with a batch is as durable as that batch. */
   readonly epochs: readonly { readonly epoch: number; readonly startOffset: number }[]
   readonly nowMs: number
-  /** Compaction has been here: the log may begin before its first batch. */
+  /** Whether the log was compacted, so that it may start before its first batch. */
   readonly hasGaps: boolean
 }
 
-/** While a step runs, a power cut may leave what was before or what will be after it. */
+/** While a step runs, a power loss may leave what was before or what will be after it. */
 export interface Expectation {
   readonly step: string
   readonly before: LedgerState
   after: LedgerState
-  /** The step drops every record: any part of what was before may be found in its midst. */
+  /** Whether the step drops every record. A crash during it may leave any part of the old ones. */
   readonly dropsAll: boolean
 }
 
@@ -48,9 +48,9 @@ export interface ExpectedProducer {
   epoch: number
   nextSequence: number
   isTransactional: boolean
-  /** −1: no open transaction. */
+  /** The first offset of the open transaction, or −1. */
   openSince: number
-  /** The last five of its epoch: a repeated one is a duplicate. */
+  /** The last five batches of the producer's epoch, whose retries are duplicates. */
   kept: WrittenBatch[]
 }
 
@@ -107,7 +107,7 @@ export function writtenEpoch(state: LedgerState, endOffset: number): number {
   return latest
 }
 
-/** The highest epoch that anybody has heard of. */
+/** The highest epoch before or after the step. */
 export function highestEpoch({ before, after }: Expectation): number {
   const everywhere = Number.POSITIVE_INFINITY
   const states = [before, after]
@@ -123,7 +123,7 @@ export function startingAt(state: LedgerState, startOffset: number): LedgerState
   return { ...state, startOffset, epochs }
 }
 
-/** The records of a batch that nobody has rewritten. */
+/** The records of an uncompacted batch. */
 export function recordsOf(baseOffset: number, timestamps: readonly number[]): WrittenBatch['records'] {
   return timestamps.map((timestamp, i) => ({ offset: baseOffset + i, timestamp }))
 }

@@ -1,4 +1,4 @@
-// Compares a log's look-ups by offset, time and epoch with a search through all batches.
+// Compares a log's lookups by offset, time and epoch with a search through all batches.
 import type { SeededPrng } from '../../../testkit/src/seeded-prng.ts'
 import type { Log } from '../../src/index.ts'
 import { must } from './contents.ts'
@@ -6,7 +6,7 @@ import { announcedEpoch, type Expectation, replay, type WrittenBatch, writtenEpo
 
 const PROBES = 3
 
-/** Every look-up gives what a search through all batches gives. A few places per call, drawn by `prng`. */
+/** Compares a few random lookups with a linear search through all batches. */
 export function checkLookups(log: Log, batches: readonly WrittenBatch[], prng: SeededPrng): void {
   if (batches.length > 0) {
     for (let i = 0; i < PROBES; i++) checkOffset(log, prng.pick(batches), prng)
@@ -58,7 +58,7 @@ function same(what: string, found: RecordTime | null, expected: RecordTime | nul
   must(isSame, () => `${what}: ${JSON.stringify(found)}, not ${JSON.stringify(expected)}`)
 }
 
-/** Only where the log begins at 0: else a transaction may have begun in what was deleted. */
+/** Checks aborted transactions only if the log starts at 0, because one may have begun in deleted records. */
 function checkAborted(log: Log, batches: readonly WrittenBatch[]): void {
   if (log.logStartOffset > 0) return
   const { aborted, producers } = replay(batches)

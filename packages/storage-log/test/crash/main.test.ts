@@ -10,14 +10,14 @@ function run(file: string, ...words: string[]): SpawnSyncReturns<string> {
   return spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
 }
 
-test('the long form counts images, looks at a single one again and ends with 0 when nothing is wrong', () => {
+test('the crash tool counts images, replays a single one, and exits with 0 on success', () => {
   const swept = run(CRASH, '--workload', 'producers', '--seed', '1', '--images', '100', '--per-trace', '100')
   expect(swept.stdout).toMatch(/^\d+ images, \d+ per second, 0 failures$/m)
   const single = run(CRASH, '--workload', 'producers', '--seed', '1', '--cut', '30/random:7')
   expect([swept.status, single.status, single.stdout.trim()]).toEqual([0, 0, 'nothing is wrong with it'])
 })
 
-test('the model-based test makes as many runs as one likes', () => {
+test('the model-based test accepts a number of runs', () => {
   const { status, stdout } = run(MODEL, '--runs', '20', '--seed', '1')
   expect([status, stdout]).toEqual([0, expect.stringMatching(/^20 runs of up to 80 steps, .* s: nothing is wrong$/m)])
 })

@@ -5,10 +5,7 @@ import type { Recording } from './driver.ts'
 import { countImages, type Failure, parseCuts, printCuts, replayCuts, sweep } from './sweep.ts'
 import { record, WORKLOADS, type Workload } from './workloads.ts'
 
-/**
- * Cuts the power of a simulated disk after every operation of recorded workloads of a log, with many pictures of what
- * survives, and lets the log start from each. Ends with 1 when a promise was broken.
- */
+/** Limits the failures printed. The tool exits with 1 if there was any. */
 
 const FAILURES_SHOWN = 20
 /** More than enough, unless workloads fail before they have a trace. */
@@ -70,7 +67,7 @@ function sweepOne(name: string, runSeed: number, kinds: Map<string, number>): nu
   try {
     recording = record(WORKLOADS[name] as Workload, runSeed)
   } catch (error) {
-    // Without any power cut: the log does not do what it is asked, or does not start after a kill.
+    // The workload failed without a power loss, or the log did not recover after a kill.
     const failure = { cuts: [], step: 'the workload itself', message: String(error), isBeyondJournal: false }
     show(name, runSeed, failure, kinds)
     return 0

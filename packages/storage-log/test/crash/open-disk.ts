@@ -1,4 +1,4 @@
-// Opens a simulated disk with one partition as a broker does at start.
+// Opens a simulated disk with one partition as a broker does at startup.
 import type { DiskError } from '@streambus/base'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type Hole, Log, type LogConfig, LogDirectory, type OpenFiles, SILENT_LOG_PROBE } from '../../src/index.ts'
@@ -13,9 +13,9 @@ export interface OpenedDisk {
   readonly log: Log
   readonly clock: TestClock
   readonly fatal: readonly DiskError[]
-  /** As about once a minute. */
+  /** Writes the checkpoints, as the broker does about once a minute. */
   checkpoint(): void
-  /** As at a clean stop. */
+  /** Performs a clean shutdown. */
   closeClean(): void
 }
 
@@ -24,11 +24,11 @@ export interface OpenDiskOptions {
   readonly nowMs: number
   /** Whether the log uses the journal of its directory. Default false. */
   readonly hasJournal?: boolean
-  /** Default: the log's own. */
+  /** The open-file cache. Default: one for this log alone. */
   readonly openFiles?: OpenFiles
 }
 
-/** Nothing that a power cut, a cut or compaction leaves is one. */
+/** A power loss, truncation or compaction must never be reported as a hole. */
 function holeFound({ path, fromOffset, untilOffset }: Hole): never {
   throw new Error(`a hole in ${path}: ${fromOffset} … ${untilOffset}`)
 }

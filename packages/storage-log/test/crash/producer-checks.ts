@@ -1,10 +1,10 @@
-// Checks after a power cut that the log still recognises duplicate and out-of-order batches.
+// Checks after a power loss that the log still recognises duplicate and out-of-order batches.
 import { AppendRefused, type AppendResult, type Log } from '../../src/index.ts'
 import { type BatchSpec, makeBatch } from '../batches.ts'
 import { must } from './contents.ts'
 import { replay, type WrittenBatch } from './ledger.ts'
 
-/** A repeated batch is a duplicate at its old offsets, a gap in the sequence is refused. Writes nothing. */
+/** A repeated batch is a duplicate at its old offsets, a gap in the sequence is rejected. Writes nothing. */
 export function checkProducers(log: Log, batches: readonly WrittenBatch[]): void {
   for (const [producerId, producer] of replay(batches).producers) {
     for (const batch of producer.kept) {
@@ -19,7 +19,7 @@ export function checkProducers(log: Log, batches: readonly WrittenBatch[]): void
   }
 }
 
-/** The next batch of a producer of the log, so that it has to be taken; null when there is none. */
+/** A valid next batch for one of the log's producers, or null if there is none. */
 export function nextBatch(batches: readonly WrittenBatch[], choice: number): BatchSpec | null {
   const producers = [...replay(batches).producers]
   const chosen = producers[choice % Math.max(1, producers.length)]

@@ -1,4 +1,4 @@
-// Simulates a power cut after each disk operation of a workload, and examines the possible results.
+// Simulates a power loss after each disk operation of a workload, and examines the possible results.
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { SeededPrng } from '../../../testkit/src/seeded-prng.ts'
 import { crashImage, TraceReplay } from '../../../testkit/src/sim-disk/replay.ts'
@@ -16,10 +16,10 @@ import { examine } from './examine.ts'
 import type { Expectation } from './ledger.ts'
 import { openDisk } from './open-disk.ts'
 
-/** Of a recovery that is cut too, so many images per operation on average. */
+/** The average number of images per operation for a second power loss during recovery. */
 const SECOND_CUTS_PER_OPERATION = 4
 
-/** One power cut: after how many operations, and what it leaves. As text: `123/without:4`. */
+/** One power loss: after how many operations, and what it leaves. As text: `123/without:4`. */
 export interface Cut {
   readonly at: number
   readonly choice: CrashChoice
@@ -38,7 +38,7 @@ export function parseCuts(text: string): Cut[] {
 }
 
 export interface Failure {
-  /** One cut, or one and another during the recovery from it. */
+  /** One power loss, and optionally a second during its recovery. */
   readonly cuts: readonly Cut[]
   readonly step: string
   readonly message: string
@@ -54,12 +54,12 @@ export interface SweepOptions {
   readonly randoms?: number
   /** Share of the images whose recovery is cut too, after each of its operations. Default 0.02. */
   readonly secondCuts?: number
-  /** Ends the sweep after so many failures. Default: none. */
+  /** Ends the sweep after this many failures. Default: none. */
   readonly failuresMax?: number
   readonly onFailure: (failure: Failure) => void
 }
 
-/** How many images a sweep with share 1 would look at, second cuts aside. */
+/** How many images a sweep with share 1 would examine, excluding second power losses. */
 export function countImages({ trace }: Recording, randoms = 20): number {
   const replay = new TraceReplay(trace)
   let images = 0
@@ -70,7 +70,9 @@ export function countImages({ trace }: Recording, randoms = 20): number {
   return images
 }
 
-/** Every picture of every operation of a recording, or a share of them. Returns how many images were examined. */
+/**
+ * Examines every image of every operation of a recording, or a share of them. Returns how many images were examined.
+ */
 export function sweep(recording: Recording, options: SweepOptions): number {
   const { trace } = recording
   const { share = 1, randoms = 20, secondCuts = 0.02 } = options
@@ -101,7 +103,7 @@ export function sweep(recording: Recording, options: SweepOptions): number {
   return images
 }
 
-/** One image exactly as a sweep saw it. Null when nothing is wrong with it. */
+/** Reproduces one image of a sweep. Returns null if it passes. */
 export function replayCuts(recording: Recording, cuts: readonly Cut[]): Failure | null {
   const [first, second] = cuts as [Cut, Cut | undefined]
   const expectation = expectationAt(recording.trace, first.at)
@@ -114,7 +116,7 @@ export function replayCuts(recording: Recording, cuts: readonly Cut[]): Failure 
   return failed === null ? null : { ...failed, isBeyondJournal: false }
 }
 
-/** Between two steps only what has been reached counts, within one also what it is about to reach. */
+/** Between two steps only the current state is valid. During a step, its resulting state is valid too. */
 function expectationAt(trace: DiskTrace<Expectation>, at: number): Expectation | null {
   const marked = trace.markAt(at)
   if (marked === null || marked.at < at) return marked?.mark ?? null
@@ -167,7 +169,7 @@ function attempt(
   }
 }
 
-/** The same for the same cuts, so that one image can be looked at again exactly. */
+/** Derives the seed from the crash points, so that an image can be reproduced. */
 function seedOf(cuts: readonly Cut[]): number {
   let hash = 17
   for (const char of printCuts(cuts)) hash = (Math.imul(hash, 31) + char.charCodeAt(0)) >>> 0

@@ -13,7 +13,7 @@ export interface Workload {
   readonly run: (driver: Driver, prng: SeededPrng) => void
 }
 
-/** Throws Broken when the log does not do what the workload asks of it, even without a power cut. */
+/** Throws Broken when the log does not do what the workload asks of it, even without a power loss. */
 export function record(workload: Workload, seed: number, sabotage?: (disk: MemoryDisk) => void): Recording {
   const driver = new Driver(workload.config ?? {}, workload.hasJournal, sabotage)
   workload.run(driver, new SeededPrng(seed))
@@ -36,7 +36,7 @@ function appendSome(driver: Driver, prng: SeededPrng, count: number): void {
 }
 
 interface ProducerState {
-  /** Its parity is that of the slot. */
+  /** The producer id, which has the parity of its slot. */
   producerId: number
   epoch: number
   next: number
@@ -61,7 +61,7 @@ class Producers {
     const isTransactional = slot % 2 === 0
     const state = this.#states.get(slot) ?? { producerId: slot, ...FRESH }
     this.#states.set(slot, state)
-    // Its last batch was cut off or deleted: it begins again, as nobody knows what the log still knows of it.
+    // The producer's last batch was truncated or deleted, so its state is uncertain. Use a new producer id.
     if (!state.isNew && !this.#isInStep(state)) Object.assign(state, { producerId: state.producerId + 4, ...FRESH })
     const { producerId } = state
     if (state.isOpen && prng.chance(0.4)) {
@@ -99,7 +99,7 @@ const append: Workload = {
   }
 }
 
-/** Batches that are written into zeros, as a log does that is synced often. */
+/** Appends into preallocated space, as the metadata log does. */
 const room: Workload = {
   config: { segmentBytes: 150_000 },
   run(driver, prng) {
@@ -267,7 +267,7 @@ const epochs: Workload = {
   }
 }
 
-/** Disks that are full, and disks whose syncs fail: the process dies of these, and what it left is not all durable. */
+/** Full disks and failed fsyncs. A failed fsync crashes the process and leaves data that is not durable. */
 const diskErrors: Workload = {
   config: { segmentBytes: 1500 },
   run(driver, prng) {
@@ -306,7 +306,7 @@ const compaction: Workload = {
   }
 }
 
-/** Everything in any order. */
+/** All operations in random order. */
 const mixed: Workload = {
   config: { segmentBytes: 1400, segmentMs: 60_000, retentionBytes: 6000, indexIntervalBytes: 200 },
   run(driver, prng) {
@@ -374,7 +374,7 @@ const OWN_FILE: Readonly<Record<string, Workload>> = {
   overlapping
 }
 
-/** Each with syncs of the log's own file, and with the journal of its directory. */
+/** Each workload runs both with and without the journal. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ...OWN_FILE,
   ...Object.fromEntries(

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { BALLAST_BYTES, Ballast } from '../../src/index.ts'
 
-test('takes a megabyte on, drops it, and does without where there is no room', () => {
+test('allocates and deletes 1 MiB, and tolerates a full disk', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/data')
   const ballast = new Ballast(disk, '/data')
@@ -21,7 +21,7 @@ test('takes a megabyte on, drops it, and does without where there is no room', (
   expect(() => ballast.takeOn()).toThrow(/EIO/)
 })
 
-test('is given once, durably, when what matters finds the disk full; then whoever keeps producers away is told first', () => {
+test('is released once and durably for an essential write, after which the listener is called first', () => {
   const disk = new MemoryDisk({ capacityBytes: 2 * BALLAST_BYTES })
   disk.makeDirectory('/data')
   disk.syncDirectory('/')
@@ -44,7 +44,7 @@ test('is given once, durably, when what matters finds the disk full; then whoeve
   expect(new Ballast(disk, '/data').isThere).toBe(false)
 })
 
-test('is not given for what no room would help', () => {
+test('is not released for errors other than a full disk', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/data')
   const ballast = new Ballast(disk, '/data')
@@ -60,7 +60,7 @@ test('is not given for what no room would help', () => {
   expect([ballast.isThere, new Ballast(disk, '/data').isThere]).toEqual([true, true])
 })
 
-test('one that somebody removed is written again', () => {
+test('is recreated after an external deletion', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/data')
   const ballast = new Ballast(disk, '/data')

@@ -4,7 +4,7 @@ import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type IgnoredFile, type Log, LogDirectory, SILENT_LOG_PROBE, withChecksumLine } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll } from '../helpers.ts'
 
-/** Ten records from which three are deleted, as a clean stop leaves them. */
+/** Ten records from which three are deleted, as a clean shutdown leaves them. */
 function stopped({ isClean = true } = {}): MemoryDisk {
   const disk = newDisk()
   const directory = LogDirectory.open(disk, '/data')
@@ -48,7 +48,7 @@ const FILES = [
 ]
 
 describe.each([true, false])('one flipped bit after a stop (clean: %j)', isClean => {
-  it.each(isClean ? FILES : FILES.filter(path => !path.includes('clean')))('in %s is named and loses nothing', path => {
+  it.each(isClean ? FILES : FILES.filter(path => !path.includes('clean')))('in %s is reported and loses nothing', path => {
     const bits = readWhole(stopped({ isClean }), path).length * 8
     for (let bit = 0; bit < bits; bit++) {
       const disk = stopped({ isClean })
@@ -62,7 +62,7 @@ describe.each([true, false])('one flipped bit after a stop (clean: %j)', isClean
   })
 })
 
-test('what was damaged is written again where it can be: the next start is silent', () => {
+test('a corrupt file is rewritten where possible, so that it is reported only once', () => {
   for (const name of ['log-start-offset', 'leader-epoch-checkpoint']) {
     const disk = stopped()
     disk.flipBit(`${DIRECTORY}/${name}`, 4, 0)
@@ -75,7 +75,7 @@ test('what was damaged is written again where it can be: the next start is silen
   }
 })
 
-test('a file from before there were checksums is not believed, and it is said why', () => {
+test('a file without a checksum is ignored, with a reason', () => {
   const disk = stopped()
   put(disk, `${DIRECTORY}/log-start-offset`, '0\n1\n9\n')
   const { log, ignored } = start(disk)
@@ -83,7 +83,7 @@ test('a file from before there were checksums is not believed, and it is said wh
   expect(ignored).toMatchObject([{ problem: expect.stringContaining('does not end with a line "# crc32c') }])
 })
 
-test('both log starts damaged: nothing is deleted, and it is said twice', () => {
+test('if both log start files are corrupt, both are reported and nothing is deleted', () => {
   const disk = stopped()
   for (const path of [`${DIRECTORY}/log-start-offset`, '/data/log-start-offset-checkpoint']) disk.flipBit(path, 4, 1)
   const { log, ignored } = start(disk)

@@ -5,7 +5,7 @@ import { LogDirectory, parsePartitionDirectoryName, withChecksumLine } from '../
 
 const MARKER = '{"version":0,"brokerEpoch":1,"crc32c":"b239e871"}'
 
-/** No room for a lock file until the ballast is gone. */
+/** The disk is too full for a lock file until the ballast is released. */
 class FullForLocks extends MemoryDisk {
   readonly #disk: MemoryDisk
 
@@ -22,7 +22,7 @@ class FullForLocks extends MemoryDisk {
   }
 }
 
-test('the clean marker counts once', () => {
+test('the clean shutdown marker counts once', () => {
   const disk = new MemoryDisk()
   const first = LogDirectory.open(disk, '/data')
   expect([first.cleanStart, first.previousBrokerEpoch]).toEqual([false, -1])
@@ -44,7 +44,7 @@ test('a directory that could not be read is free for the next attempt', () => {
   LogDirectory.open(disk, '/data').release()
 })
 
-test('a damaged marker is no marker', () => {
+test('a corrupt marker is ignored', () => {
   for (const text of ['', '{', '[]', '{"version":0}', '{"brokerEpoch":"x"}']) {
     const disk = new MemoryDisk()
     LogDirectory.open(disk, '/data').release()
@@ -54,7 +54,7 @@ test('a damaged marker is no marker', () => {
   }
 })
 
-test('a second broker is kept out', () => {
+test('a second broker cannot lock the directory', () => {
   const disk = new MemoryDisk()
   const directory = LogDirectory.open(disk, '/data')
   expect(() => LogDirectory.open(disk, '/data')).toThrow(/held/)
@@ -62,7 +62,7 @@ test('a second broker is kept out', () => {
   LogDirectory.open(disk, '/data')
 })
 
-test('checkpoints are Kafka’s text files and survive a power cut', () => {
+test('checkpoints are Kafka’s text files and survive a power loss', () => {
   const disk = new MemoryDisk()
   const directory = LogDirectory.open(disk, '/data')
   directory.saveCheckpoints([
@@ -80,7 +80,7 @@ test('checkpoints are Kafka’s text files and survive a power cut', () => {
   expect(again.checkpointOf('other', 0)).toEqual({})
 })
 
-test('a damaged checkpoint only costs work', () => {
+test('a corrupt checkpoint only costs work', () => {
   const disk = new MemoryDisk()
   LogDirectory.open(disk, '/data').release()
   const file = disk.open('/data/recovery-point-offset-checkpoint', { create: true })
@@ -101,7 +101,7 @@ test('partition directories by name', () => {
   expect(parsePartitionDirectoryName('a-b-12')).toEqual({ topic: 'a-b', partition: 12 })
 })
 
-test('checkpoints, the marker and the lock find room on a full disk; what found none is written at the next try', () => {
+test('checkpoints, the marker and the lock use the ballast on a full disk, and a failed write can be retried', () => {
   const disk = new MemoryDisk()
   const directory = LogDirectory.open(disk, '/data')
   const text = (name: string): string => readWhole(disk, `/data/${name}`).toString()

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { append, newDisk, openLog, SMALL, TestClock } from '../helpers.ts'
 
-test('a sync that began before a write does not cover it', () => {
+test('an fsync that began before a write does not cover it', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log } = openLog(disk)
   append(log)
@@ -13,7 +13,7 @@ test('a sync that began before a write does not cover it', () => {
   expect(openLog(disk).log.logEndOffset).toBe(1)
 })
 
-test('nothing is durable before its sync has ended', () => {
+test('nothing is durable before its fsync has ended', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log } = openLog(disk)
   append(log)
@@ -23,7 +23,7 @@ test('nothing is durable before its sync has ended', () => {
   expect([log.durableEndOffset, log.recoveryPoint]).toEqual([1, 1])
 })
 
-test('any number of requests during a sync make one more, which starts at once', () => {
+test('any number of requests during an fsync make one more, which starts at once', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log } = openLog(disk)
   const heard: number[] = []
@@ -41,7 +41,7 @@ test('any number of requests during a sync make one more, which starts at once',
   expect([heard, disk.pendingSyncs]).toEqual([[1, 6], 0])
 })
 
-test('no sync when nothing was written, and none after it without a request', () => {
+test('no fsync when nothing was written, and none after it without a request', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log } = openLog(disk)
   log.requestSync()
@@ -53,7 +53,7 @@ test('no sync when nothing was written, and none after it without a request', ()
   expect(disk.pendingSyncs).toBe(0)
 })
 
-test('a failed sync is final: no listener, no further append, no second try', () => {
+test('a failed fsync is fatal: no listener, no further append, no second try', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log, fatal } = openLog(disk)
   const heard: number[] = []
@@ -71,7 +71,7 @@ test('a failed sync is final: no listener, no further append, no second try', ()
   expect(disk.pendingSyncs).toBe(0)
 })
 
-test('a roll during a sync: the old file stays open until the sync has reported, and waiters hear of it', () => {
+test('a roll during an fsync: the old file stays open until the fsync has reported, and waiters are notified', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log, fatal } = openLog(disk)
   const heard: number[] = []
@@ -87,7 +87,7 @@ test('a roll during a sync: the old file stays open until the sync has reported,
   expect(heard).toEqual([])
 })
 
-test('a segment that is deleted during its sync keeps its handle until the sync has reported', () => {
+test('a segment that is deleted during its fsync keeps its handle until the fsync has reported', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log, fatal } = openLog(disk, { config: { ...SMALL, retentionMs: 0 } })
   append(log)
@@ -99,7 +99,7 @@ test('a segment that is deleted during its sync keeps its handle until the sync 
   expect([fatal, disk.openFiles, log.isFailed]).toEqual([[], open - 1, false])
 })
 
-test('a truncation during a sync takes back what the sync would have announced', () => {
+test('an fsync in flight does not report truncated offsets as durable', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log } = openLog(disk)
   for (let i = 0; i < 5; i++) append(log)
@@ -111,7 +111,7 @@ test('a truncation during a sync takes back what the sync would have announced',
   expect(log.durableEndOffset).toBe(2)
 })
 
-test('flush.messages and flush.ms ask for a sync by themselves', async () => {
+test('flush.messages and flush.ms trigger an fsync', async () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log } = openLog(disk, { config: { ...openLog(newDisk()).log.config, flushMessages: 3, flushMs: 1000 } })
   append(log)
@@ -127,7 +127,7 @@ test('flush.messages and flush.ms ask for a sync by themselves', async () => {
   expect(disk.pendingSyncs).toBe(1)
 })
 
-test('a sync under way says how long it has taken, and the next one starts at nothing', () => {
+test('the running time of an fsync is reported, and restarts at 0 with the next', () => {
   const disk = newDisk({ syncs: 'manual' })
   const clock = new TestClock()
   const { log } = openLog(disk, { clock })
@@ -147,7 +147,7 @@ test('a sync under way says how long it has taken, and the next one starts at no
   expect(log.syncRunningMs(clock.monotonicMs())).toBe(0)
 })
 
-test('a log that is written to keeps flush.ms by itself', () => {
+test('appends enforce flush.ms without a timer', () => {
   const disk = newDisk({ syncs: 'manual' })
   const clock = new TestClock()
   const { log } = openLog(disk, { clock, config: { ...SMALL, flushMs: 200 } })

@@ -8,7 +8,7 @@ type Step = 'append' | 'large' | 'request' | 'complete' | 'truncate'
 
 const steps = fc.array(fc.constantFrom<Step>('append', 'large', 'request', 'complete', 'truncate'), { maxLength: 40 })
 
-test('the age of what a power cut may take is that of the oldest write that is not durable, whatever happened', () => {
+test('unsyncedSinceMs is always the time of the oldest write that is not durable', () => {
   fc.assert(
     fc.property(steps, all => {
       const disk = newDisk({ syncs: 'manual' })
@@ -20,7 +20,7 @@ test('the age of what a power cut may take is that of the oldest write that is n
         clock.nowMs += 10
         if (step === 'append' || step === 'large') {
           writtenMs.push(clock.nowMs)
-          // A large one rolls the segment, which syncs it.
+          // A large batch rolls the segment, which fsyncs it.
           append(log, step === 'large' ? { valueBytes: 1_500 } : {})
         } else if (step === 'request') log.requestSync()
         else if (step === 'complete') disk.completeSyncs(1)
@@ -35,7 +35,7 @@ test('the age of what a power cut may take is that of the oldest write that is n
   )
 })
 
-test('a group commit says what asked for it first, and appends and reads how long they took', () => {
+test('a group commit reports its trigger, and appends and reads report their duration', () => {
   const disk = newDisk({ syncs: 'manual' })
   const triggers: FlushTrigger[] = []
   const times: string[] = []

@@ -79,7 +79,7 @@ test('a corrupt topic id does not keep a log from its journaled records', () => 
   expect(readAll(open(disk, LogDirectory.open(disk, '/data')))).toEqual(expected)
 })
 
-test('retention may delete a segment whose sync still waits for the journal', () => {
+test('retention may delete a segment whose fsync still waits for the journal', () => {
   const disk = newDisk({ syncs: 'manual' })
   const home = LogDirectory.open(disk, '/data')
   const other = open(disk, home, '/data/other-0')

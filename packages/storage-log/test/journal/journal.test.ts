@@ -9,12 +9,12 @@ import { append, newDisk, openLog, readAll, SMALL } from '../helpers.ts'
 
 const NAMES = ['a', 'b', 'c', 'd'] as const
 
-/** Some logs of one directory, as a broker has them, each with what it must hold. */
+/** Several logs in one directory, each with its expected contents. */
 class Logs {
   readonly disk: MemoryDisk
   directory: LogDirectory
   readonly #logs = new Map<string, Log>()
-  /** Timestamps of the records that are in each log, and how many of them were said to be durable. */
+  /** Timestamps of the records that are in each log, and how many of them were reported as durable. */
   readonly #written = new Map<string, number[]>(NAMES.map(name => [name, []]))
   readonly #promised = new Map<string, number>()
   #nextMs = 1
@@ -70,7 +70,7 @@ class Logs {
     this.directory.saveCheckpoints(logs)
   }
 
-  /** What the logs say is durable has to be there afterwards, and nothing that was cut. */
+  /** After the restart, durable records must be present and truncated records absent. */
   restart(end: () => void): void {
     for (const name of NAMES) this.#promised.set(name, this.#log(name).durableEndOffset)
     end()
@@ -158,7 +158,7 @@ const anyStep: fc.Arbitrary<(logs: Logs) => void> = fc.oneof(
   }
 )
 
-test('whatever happens to logs with one journal, each keeps what was durable, and nothing comes back that was cut', () => {
+test('logs that share a journal keep their durable records, and truncated records never reappear', () => {
   const steps = fc.array(anyStep, { minLength: 1, maxLength: 80, size: 'max' })
   fc.assert(
     fc.property(steps, all => {
@@ -170,7 +170,7 @@ test('whatever happens to logs with one journal, each keeps what was durable, an
   )
 })
 
-/** Two logs of one directory on a disk whose syncs end when the test says so. */
+/** Two logs of one directory on a disk whose fsyncs the test completes. */
 function twoLogs(options: ConstructorParameters<typeof MemoryDisk>[0] = { syncs: 'manual' }) {
   const disk = newDisk(options)
   const directory = LogDirectory.open(disk, '/data')
@@ -182,7 +182,7 @@ function twoLogs(options: ConstructorParameters<typeof MemoryDisk>[0] = { syncs:
     append(log)
     log.requestSync()
   }
-  // The name of the journal's file is synced once.
+  // The name of the journal's file is fsynced once.
   write(openLog(disk, { directory: '/data/other-0', journal: directory.journal }).log)
   disk.completeSyncs()
   const reopened = (name: string): Log => {
@@ -192,7 +192,7 @@ function twoLogs(options: ConstructorParameters<typeof MemoryDisk>[0] = { syncs:
   return { disk, directory, first, second, write, reopened }
 }
 
-test('what logs write during a sync becomes durable with the next one, all together', () => {
+test('what logs write during an fsync becomes durable with the next one, all together', () => {
   const { disk, first, second, write } = twoLogs()
   write(first)
   write(first)
@@ -325,7 +325,7 @@ test('planted: a file of the journal is used again before the logs in it are syn
   endStall()
 })
 
-test('a log that has written much syncs its own file, and so do all when the journal finds no room', () => {
+test('a large write fsyncs its own segment, as do all writes when the journal finds the disk full', () => {
   const { disk, first, second, write } = twoLogs()
   for (let i = 0; i < 40; i++) append(first, { valueBytes: 1000 })
   first.requestSync()
@@ -336,7 +336,7 @@ test('a log that has written much syncs its own file, and so do all when the jou
   expect([first.durableEndOffset, second.durableEndOffset]).toEqual([first.logEndOffset, 1])
 })
 
-test('a journal that cannot be synced ends the process', () => {
+test('a failed journal fsync is fatal', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { journal, path } = LogDirectory.open(disk, '/data')
   const { log, fatal } = openLog(disk, { directory: `${path}/a-0`, journal })
@@ -370,7 +370,7 @@ test('planted: what a start has put back counts as synced', () => {
   expect(openLog(disk, { directory: '/data/a-0', journal: last.journal }).log.logEndOffset).toBe(1)
 })
 
-test('a frame counts only behind the one that it was written behind', () => {
+test('a frame is valid only after its original predecessor', () => {
   const builder = new FrameBuilder()
   const build = (name: string, end: FillingEnd) => {
     builder.begin(entryBytes(name, 0))
@@ -386,7 +386,7 @@ test('a frame counts only behind the one that it was written behind', () => {
   expect([namesIn(lost, survivor), namesIn(instead, survivor)]).toEqual([['a', 'c'], ['b']])
 })
 
-test('after a crash the files take turns again', () => {
+test('the files rotate again after a crash', () => {
   const { disk, directory, first, second, write } = twoLogs()
   for (const log of [first, second]) {
     write(log)
@@ -409,7 +409,7 @@ test('after a crash the files take turns again', () => {
   expect(sizes().map((size, i) => (size ?? 0) > (before[i] ?? 0))).toEqual([true, true])
 })
 
-test('a damaged frame costs what it has, and somebody hears of it', () => {
+test('a corrupt frame loses only its own entries, and is reported', () => {
   const { disk, directory, first, second, write, reopened } = twoLogs()
   for (const log of [first, second]) {
     write(log)
@@ -424,12 +424,12 @@ test('a damaged frame costs what it has, and somebody hears of it', () => {
   expect([reopened('a').logEndOffset, openedIn(disk, 'b').logEndOffset]).toEqual([0, 1])
 })
 
-/** Without a start of its own. */
+/** Opens a log without opening its directory again. */
 function openedIn(disk: MemoryDisk, name: string): Log {
   return openLog(disk, { directory: `/data/${name}-0` }).log
 }
 
-test('a stop that cannot sync what nobody has opened keeps the journal', () => {
+test('shutdown keeps the journal if an unopened log cannot be fsynced', () => {
   const { disk, first, write } = twoLogs()
   write(first)
   disk.completeSyncs()
@@ -461,7 +461,7 @@ test('a file that cannot be opened fails the replay, so that its journaled recor
   expect(reopened('a').logEndOffset).toBe(1)
 })
 
-test('a log whose files were taken away begins anew, and the journal puts nothing over its records', () => {
+test('a log whose files were removed is recreated, and the journal does not overwrite its records', () => {
   const { disk, first, write, reopened } = twoLogs()
   for (let i = 0; i < 3; i++) {
     write(first)
@@ -482,7 +482,7 @@ test('a log whose files were taken away begins anew, and the journal puts nothin
   expect(readAll(reopened('a')).equals(records)).toBe(true)
 })
 
-test('without its newest segment a log gets nothing back into an older one', () => {
+test('entries are not replayed into an older segment if the newest is missing', () => {
   const { disk, first, write } = twoLogs()
   write(first)
   disk.completeSyncs()
@@ -495,14 +495,14 @@ test('without its newest segment a log gets nothing back into an older one', () 
   const newest = disk.list('/data/a-0').findLast(({ name }) => name.endsWith('.log'))?.name
   disk.crash()
   const older = `/data/a-0/00000000000000000000.log`
-  // As compaction may leave it.
+  // Shorten the segment, as compaction may.
   disk.open(older).truncate(firstBytes)
   disk.unlink(`/data/a-0/${newest}`)
   LogDirectory.open(disk, '/data')
   expect(readWhole(disk, older).length).toBe(firstBytes)
 })
 
-test('a log that is closed and deleted while others sync their files is left alone', () => {
+test('a log that is closed and deleted while others fsync their files is left alone', () => {
   const { disk, directory, write } = twoLogs()
   const { journal } = directory
   const names = Array.from({ length: 8 }, (_, i) => `/data/many-${i}`)
@@ -521,7 +521,7 @@ test('a log that is closed and deleted while others sync their files is left alo
   expect(logs.slice(0, -1).map(log => log.activeSegment.isSynced)).toEqual(Array.from({ length: 7 }, () => true))
 })
 
-test('so many logs at most leave their files unsynced', () => {
+test('the number of logs with unsynced segments is limited', () => {
   const { disk, directory, first, write } = twoLogs()
   directory.journal.limitTo(1)
   write(first)
@@ -529,7 +529,7 @@ test('so many logs at most leave their files unsynced', () => {
   expect([first.durableEndOffset, first.activeSegment.isSynced, directory.journal.has('a-0')]).toEqual([1, true, false])
 })
 
-test('logs that wait for the journal count as well', () => {
+test('logs queued for the journal count towards the limit', () => {
   const { disk, directory, first, second, write } = twoLogs()
   const { journal } = directory
   const third = openLog(disk, { directory: '/data/c-0', journal }).log
@@ -541,7 +541,7 @@ test('logs that wait for the journal count as well', () => {
   expect([third.durableEndOffset, third.activeSegment.isSynced]).toEqual([1, true])
 })
 
-test('before a stop the logs sync their files side by side', async () => {
+test('before shutdown, the logs fsync their segments concurrently', async () => {
   const { disk, directory, first, second, write } = twoLogs()
   for (const log of [first, second]) {
     write(log)

@@ -1,4 +1,4 @@
-// Applies random steps to a log and keeps a plain list of its records, for tests of look-ups.
+// Applies random steps to a log and keeps a plain list of its records, for tests of lookups.
 import type { CodecName } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { makeMarker } from '../batches.ts'
@@ -13,7 +13,7 @@ export interface RecordStep {
   readonly time: number | null
 }
 
-/** What happens to a log that groups read. Numbers are taken modulo what is there. */
+/** A step applied to the log. Numbers are taken modulo the available range. */
 export type LogStep =
   | {
       readonly do: 'append'
@@ -33,7 +33,7 @@ export interface LogRecord {
   readonly timestamp: number
 }
 
-/** A real log, and the dumb list of its batches in `world`. */
+/** A real log, and the plain list of its batches in `world`. */
 export class LogRun {
   readonly world: World
 
@@ -81,7 +81,7 @@ export class LogRun {
     }
   }
 
-  /** The first record from `offset` on that a consumer may be handed: what a search of everything finds. */
+  /** The first consumer-visible record from `offset` on, by linear search. */
   oldestUnread(offset: number): LogRecord | null {
     const { world } = this
     const outcomes = outcomesOf(world.batches, world.highWatermark)
@@ -95,7 +95,7 @@ export class LogRun {
     return null
   }
 
-  /** Records from `offset` on that a consumer may be handed; a part of a batch with gaps has one for each offset. */
+  /** Counts the consumer-visible records from `offset` on. In a partial batch with gaps, each offset counts. */
   unreadCount(offset: number): number {
     const { world } = this
     const outcomes = outcomesOf(world.batches, world.highWatermark)
@@ -142,7 +142,7 @@ export class LogRun {
     world.highWatermark = Math.max(world.highWatermark, world.durable - behind)
   }
 
-  /** A roll syncs what it leaves behind. */
+  /** A roll fsyncs the old segment. */
   #rolled(): void {
     this.world.durable = this.world.log.durableEndOffset
   }

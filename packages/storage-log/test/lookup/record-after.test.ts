@@ -12,7 +12,7 @@ function searchOf({ world }: LogRun, fromOffset: number): UnreadSearch {
   return { fromOffset, untilOffset, lastStableOffset }
 }
 
-test('the oldest unread record is the one that a search of everything finds, with and without what was known', () => {
+test('the oldest unread record matches a linear search, with and without an earlier result', () => {
   const reads = fc.record({ reader: fc.nat(READERS - 1), to: fc.nat(10_000) })
   const steps = fc.array(fc.tuple(LOG_STEPS, fc.option(reads)), { minLength: 1, maxLength: 60, size: 'max' })
   fc.assert(
@@ -28,7 +28,7 @@ test('the oldest unread record is the one that a search of everything finds, wit
           const wanted = run.oldestUnread(offset)
           const search = searchOf(run, offset)
           expect(findUnread(run.world.log, search).record).toEqual(wanted)
-          // In parts, as many as it takes.
+          // Resume the search until it completes.
           for (let calls = 0; calls < 200; calls++) {
             known[i] = findUnread(run.world.log, { ...search, batchesMax }, known[i] ?? null)
             if (known[i]?.record !== null || known[i]?.nextOffset === search.untilOffset) break
@@ -61,7 +61,7 @@ test('a marker at the end is not unread, nor is what it has aborted, once it is 
   expect(at(3, 1)).toMatchObject({ record: { offset: 1, timestamp: 2 }, isDecided: false })
 })
 
-test('what is known costs no read', async () => {
+test('a cached result needs no read', async () => {
   const { disk, log } = await withTransactions()
   const known = findUnread(log, { fromOffset: 0, untilOffset: 4, lastStableOffset: 4 })
   const idle = findUnread(log, { fromOffset: 1, untilOffset: 4, lastStableOffset: 4 })
@@ -72,7 +72,7 @@ test('what is known costs no read', async () => {
   expect(disk.counts.read).toBe(before)
 })
 
-test('a search of many markers is taken up where it ended', async () => {
+test('a search through many markers resumes where it stopped', async () => {
   const { log } = await withTransactions()
   append(log, { timestamps: [9] })
   const search = { fromOffset: 1, untilOffset: 5, lastStableOffset: 5, batchesMax: 2 }

@@ -7,7 +7,7 @@ import { LOG_CONFIGS, LOG_STEPS, LogRun } from './log-run.ts'
 
 const READERS = 3
 
-test('what is left to read is what a search of everything finds, at once and in parts', () => {
+test('the record count matches a linear search, in one call and in several', () => {
   const reads = fc.record({ reader: fc.nat(READERS - 1), to: fc.nat(10_000) })
   const steps = fc.array(fc.tuple(LOG_STEPS, fc.option(reads)), { minLength: 1, maxLength: 60, size: 'max' })
   fc.assert(
@@ -29,7 +29,7 @@ test('what is left to read is what a search of everything finds, at once and in 
             count = counts.count(log, search)
           }
           expect(count).toEqual({ records: wanted, isDone: true })
-          // A look that began when the log was shorter, and ended after this one.
+          // Simulates a count that began when the log was shorter, and ended after this one.
           const ends = run.world.batches.map(({ baseOffset }) => baseOffset).filter(at => at <= lastStableOffset)
           const middle = Math.max(search.fromOffset, ends[ends.length >> 1] ?? 0)
           const behind = counts.count(log, { ...search, fromOffset: middle }).records
@@ -42,7 +42,7 @@ test('what is left to read is what a search of everything finds, at once and in 
   )
 })
 
-/** A record for readers, two that are aborted, and two markers: again and again. */
+/** Repeatedly appends one committed record, two aborted records and two markers. */
 function transact(log: Log, times: number, first = 0): void {
   for (let i = first; i < first + times; i++) {
     append(log, { producerId: 7, isTransactional: true, baseSequence: i })
@@ -63,7 +63,7 @@ const searchOf = ({ logEndOffset, firstUndecidedOffset }: Log, fromOffset: numbe
   lastStableOffset: firstUndecidedOffset < 0 ? logEndOffset : firstUndecidedOffset
 })
 
-test('what has been counted is not read again, whoever asks, and what is new is read once', () => {
+test('each batch is read only once for all callers', () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: LOG_CONFIG_DEFAULTS })
   const counts = new RecordCounts()
@@ -83,7 +83,7 @@ test('what has been counted is not read again, whoever asks, and what is new is 
   expect(count(0)).toEqual({ records: 210, reads: 0 })
 })
 
-test('behind a transaction that stays open, markers and aborted records are found in the next thousand batches', () => {
+test('after a transaction that stays open, markers and aborted records are found in the next thousand batches', () => {
   const { log } = openLog(newDisk(), { config: LOG_CONFIG_DEFAULTS })
   const counts = new RecordCounts()
   append(log, { producerId: 9, isTransactional: true, baseSequence: 0 })

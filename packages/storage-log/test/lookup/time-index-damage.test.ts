@@ -5,7 +5,7 @@ import { append, DIRECTORY, newDisk, openLog, SMALL, TestClock } from '../helper
 
 const START_MS = 1_700_000_000_000
 const PATH = `${DIRECTORY}/00000000000000000000.timeindex`
-/** Times go up, stand still and fall back: an entry that is moved may meet a batch with its own timestamp. */
+/** Timestamps rise, repeat and fall, so that a corrupt entry may point to another batch with its timestamp. */
 const TIMES = [0, 1, 2, 1000, 5000, 3, 1000, 4, 1000, 5000, 5001, 1000, 6000, 5, 6000, 9000]
 
 function write(disk: MemoryDisk): Log {
@@ -24,7 +24,7 @@ const wanted = TIMES.flatMap(time => [time - 1, time, time + 1]).map(time => {
   return index < 0 ? undefined : index
 })
 
-test.each(['active', 'ended'])('no bit of a time index changes an answer of an %s segment', which => {
+test.each(['active', 'ended'])('no bit of a time index changes a result of an %s segment', which => {
   const whole = newDisk()
   const log = write(whole)
   expect(offsets(log)).toEqual(wanted)

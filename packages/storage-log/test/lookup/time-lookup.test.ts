@@ -26,7 +26,7 @@ const batches = fc.array(
   { minLength: 1, maxLength: 60 }
 )
 
-test('look-ups by time agree with a search through all records, before and after a restart and DeleteRecords', () => {
+test('lookups by time agree with a search through all records, before and after a restart and DeleteRecords', () => {
   fc.assert(
     fc.property(batches, fc.nat(300), (specs, deleted) => {
       const disk = newDisk()
@@ -69,14 +69,14 @@ test('look-ups by time agree with a search through all records, before and after
   )
 })
 
-test('an empty log and one without timestamps have no answer', () => {
+test('an empty log and one without timestamps have no result', () => {
   const { log } = openLog(newDisk())
   expect([log.offsetForTimestamp(0), log.offsetOfMaxTimestamp()]).toEqual([null, null])
   append(log, { timestamps: [-1, -1] })
   expect([log.offsetForTimestamp(0), log.offsetOfMaxTimestamp()]).toEqual([null, null])
 })
 
-test('the answer names the leader epoch of its batch', () => {
+test('the result names the leader epoch of its batch', () => {
   const { log } = openLog(newDisk())
   append(log, { timestamps: [10] }, { leaderEpoch: 1, origin: 'client' })
   append(log, { timestamps: [20] }, { leaderEpoch: 4, origin: 'client' })

@@ -14,7 +14,7 @@ interface Aborted {
   readonly lastOffset: number
 }
 
-/** What a consumer with read_committed has to be told, by going through everything. */
+/** The expected aborted transactions for a read_committed consumer, by linear search. */
 class Oracle {
   readonly open = new Map<number, number>()
   readonly sequences = new Map<number, number>()
@@ -145,7 +145,7 @@ test('segments in which nothing was aborted cost one small read each, and none l
   expect(readsOf()).toBe(0)
 })
 
-test('a truncated log forgets the aborted transactions of what was cut, also after it has grown again', () => {
+test('truncation removes aborted transactions, also after the log has grown again', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   const oracle = new Oracle()
@@ -165,7 +165,7 @@ test('a truncated log forgets the aborted transactions of what was cut, also aft
   ).toEqual([1])
 })
 
-test('the file survives a round trip, and no damaged one is believed', () => {
+test('the file survives a round trip, and no corrupt one is trusted', () => {
   const aborted = [
     { producerId: 7, firstOffset: 3, lastOffset: 9, lastStableOffset: 5 },
     { producerId: 2 ** 40, firstOffset: 5, lastOffset: 12, lastStableOffset: 13 }

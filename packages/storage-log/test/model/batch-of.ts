@@ -18,7 +18,7 @@ export interface RecordSpec {
 export interface BatchSpec {
   readonly records: readonly RecordSpec[]
   readonly codec: CodecName
-  /** −1: the timestamps are the producer's. */
+  /** The LogAppendTime timestamp, or −1 for CreateTime. */
   readonly logAppendTimeMs: number
   readonly producerId: number
   readonly producerEpoch: number

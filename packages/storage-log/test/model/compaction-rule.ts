@@ -3,7 +3,7 @@ import type { BatchRecord } from '@streambus/protocol/records'
 import { must } from '../crash/contents.ts'
 import { type OracleBatch, type Outcome, outcomesOf } from './oracle.ts'
 
-/** What a round was told and what it says it did. */
+/** The input and result of a compaction round. */
 export interface RoundFacts {
   /** The log when the round began, with what was below the log start in its first segment. */
   readonly batches: readonly OracleBatch[]
@@ -12,15 +12,15 @@ export interface RoundFacts {
   readonly decidedOffset: number
   readonly nowMs: number
   readonly deleteRetentionMs: number
-  /** The keys of everything below were known to the round. */
+  /** The key map covered all offsets below this one. */
   readonly endOffset: number
 }
 
-/** Says for every batch what a round has to leave of it: last value per key, order and offsets kept. */
+/** Decides what a round must keep of each batch: the last value per key, in order and at its offset. */
 export class CompactionRule {
   readonly #facts: RoundFacts
   readonly #latest = new Map<string, number>()
-  /** With those beyond `endOffset`, which a map that is full may know in part. */
+  /** Includes the keys beyond `endOffset`, of which a full key map may have some. */
   readonly #latestOfAll = new Map<string, number>()
   readonly #outcomes: Map<number, Outcome>
 
@@ -37,7 +37,7 @@ export class CompactionRule {
     }
   }
 
-  /** Throws Broken. `after` is null when the batch is gone. Records below `startOffset` are nobody's business. */
+  /** Throws Broken. `after` is null when the batch is gone. Records below `startOffset` are not checked. */
   check(before: OracleBatch, after: OracleBatch | null, startOffset: number): void {
     if (before.isControl) return this.#checkMarker(before, after)
     const records = after?.records.filter(({ offset }) => offset >= startOffset) ?? []

@@ -1,10 +1,10 @@
-// Damages or deletes files that a log can rebuild, such as indexes and snapshots.
+// Corrupts or deletes files that a log can rebuild, such as indexes and snapshots.
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { EPOCH_CHECKPOINT, parseLogFileName } from '../../src/file-names.ts'
 import { DIRECTORY } from '../helpers.ts'
 import type { Damage } from './step.ts'
 
-/** Spoils files that the log can do without, for good. True when the epochs are among them. */
+/** Durably corrupts files that the log can rebuild. Returns true if the epoch checkpoint is among them. */
 export function damage(disk: MemoryDisk, damages: readonly Damage[]): boolean {
   let isEpochLost = false
   for (const each of damages) {

@@ -1,4 +1,4 @@
-// Compares the log's reads and look-ups with the expected results of the model-based test.
+// Compares the log's reads and lookups with the expected results of the model-based test.
 import type { AbortedTransaction } from '../../src/index.ts'
 import { must } from '../crash/contents.ts'
 import { readAll } from '../helpers.ts'
@@ -46,7 +46,7 @@ interface RecordTime {
   readonly leaderEpoch: number
 }
 
-/** A look-up by the time of any record, or right after it, and the newest record. */
+/** A lookup by the time of any record, or right after it, and the newest record. */
 export function checkTimes(world: World, at: number, later: number): void {
   const records: RecordTime[] = []
   for (const { records: mine, leaderEpoch } of world.visible) {

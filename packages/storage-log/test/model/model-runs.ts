@@ -7,13 +7,13 @@ import { runs as anyRun, type Run } from './step.ts'
 export interface ModelOptions {
   readonly runs: number
   readonly seed: number
-  /** How long a run can be. */
+  /** The maximum number of steps in a run. */
   readonly steps: number
-  /** Of one run that failed. */
+  /** The fast-check path that reproduces a failed run. */
   readonly path?: string
 }
 
-/** Null when every run kept every promise; else the shortest failing run that was found, and how to see it again. */
+/** Returns the shortest failing run found and how to reproduce it, or null if all runs pass. */
 export function findFailure({ runs, seed, steps, path }: ModelOptions): { report: string; run: Run } | null {
   const parameters = { numRuns: runs, seed, ...(path === undefined ? {} : { path }) }
   const details = fc.check(

@@ -3,11 +3,11 @@ import { findFailure } from './model-runs.ts'
 import { REGRESSIONS } from './regressions.ts'
 import { run } from './runner.ts'
 
-/** The long form is `npm run test:long model`: as many runs of any seed as one likes. */
+/** `npm run test:long model` runs this test with any seed and number of runs. */
 const SEED = 1
 
-test('whatever happens to a log in any order, it holds what a dumb list says and keeps its promises', () => {
+test('a log matches its model and keeps its guarantees under any sequence of steps', () => {
   expect(findFailure({ runs: 400, seed: SEED, steps: 80 })?.report ?? null).toBeNull()
 })
 
-for (const [name, once] of Object.entries(REGRESSIONS)) test(`never again: ${name}`, () => run(once))
+for (const [name, once] of Object.entries(REGRESSIONS)) test(`regression: ${name}`, () => run(once))

@@ -2,7 +2,7 @@
 import { type BatchRecord, readLeaderEpoch } from '@streambus/protocol/records'
 import { type Batch, decode } from '../compaction/log-files.ts'
 
-/** One batch as the log stores it, with everything that can be asked about it. */
+/** One batch as the log stores it, with its decoded fields. */
 export interface OracleBatch extends Batch {
   readonly leaderEpoch: number
   /** For control batches with an end-of-transaction marker. */
@@ -14,14 +14,14 @@ export type Outcome = 'committed' | 'aborted' | 'open'
 /** What one producer may do next, according to the batches of a log. */
 export interface OracleProducer {
   epoch: number
-  /** −1: it has written nothing in its epoch. */
+  /** The next sequence, or −1 if the producer has written nothing in its epoch. */
   nextSequence: number
   isTransactional: boolean
   /** First offset of its open transaction; −1: none. */
   openSince: number
   /** Offset of the newest batch or marker. */
   lastOffset: number
-  /** The last five of its epoch. */
+  /** The last five batches of the producer's epoch. */
   kept: OracleBatch[]
 }
 

@@ -19,7 +19,7 @@ function endTransaction(marker: 'commit' | 'abort'): Step {
 
 /** Runs that once failed, by name. */
 export const REGRESSIONS: Readonly<Record<string, Run>> = {
-  // A snapshot from before a restart at a later offset brings its open transaction back for ever.
+  // A snapshot from before a restart at a later offset brings its open transaction back forever.
   'restart-at': {
     config: {},
     openFiles: 1,
@@ -41,7 +41,7 @@ export const REGRESSIONS: Readonly<Record<string, Run>> = {
       KILL
     ]
   },
-  // A gap that compaction left counts as damage once its segment is the active one.
+  // A gap that compaction left counts as corruption once its segment is the active one.
   'truncate-into-compacted': {
     config: { segmentMs: 2000 },
     openFiles: 1,
@@ -59,7 +59,7 @@ export const REGRESSIONS: Readonly<Record<string, Run>> = {
       KILL
     ]
   },
-  // The list of a segment is lost when too many open files make it forget what it has just looked up.
+  // A segment's aborted transactions were lost when its file was evicted right after they were loaded.
   'aborted-forgotten': {
     config: { segmentMs: 2000 },
     openFiles: 1,
@@ -72,7 +72,7 @@ export const REGRESSIONS: Readonly<Record<string, Run>> = {
       { do: 'roll' },
       { do: 'pass', ms: 3000 },
       append(0),
-      // The third one takes the first one's place.
+      // The third snapshot replaces the first.
       { do: 'snapshot' },
       { do: 'sync' },
       END,
@@ -80,7 +80,7 @@ export const REGRESSIONS: Readonly<Record<string, Run>> = {
       { do: 'consume', from: 0 }
     ]
   },
-  // Epochs that were read from the batches again have to be in the file before a start trusts what is durable.
+  // Epochs that were read from the batches again have to be in the file before startup trusts what is durable.
   'epochs-damaged-then-killed': {
     config: { indexIntervalBytes: 50 },
     openFiles: 1,

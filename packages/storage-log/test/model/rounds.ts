@@ -11,7 +11,7 @@ import type { PendingRound, World } from './world.ts'
 /** How many keys there are in a run. */
 export const KEYS = 6
 
-/** Plans a round and cleans; nothing of it is in the log afterwards. */
+/** Plans and runs a compaction round without swapping in its segments. */
 export function planRound(world: World, options: { keys: number; stopAfter: number }): void {
   const { log, disk, nowMs, highWatermark, config } = world
   if (world.round !== null) return
@@ -40,7 +40,7 @@ export function planRound(world: World, options: { keys: number; stopAfter: numb
     throw error
   }
   const { deleteRetentionMs } = config
-  // A stopped round does not say how far its map reached; a large one reached everywhere.
+  // A stopped round does not report its key map's range. A large map always covers the whole range.
   if (result.outcome === 'stopped' && options.keys <= KEYS) return dropAll(world, groups)
   const endOffset = result.outcome === 'stopped' ? upToOffset : result.endOffset
   const facts = { ...input, batches: world.batches, nowMs, deleteRetentionMs, endOffset }
@@ -64,7 +64,7 @@ function checkAges(world: World, fromOffset: number, untilOffset: number): void 
   }
 }
 
-/** Puts up to `count` groups of the pending round in. */
+/** Swaps in up to `count` groups of the pending round. */
 export function swapGroups(world: World, count: number): void {
   const { round } = world
   if (round === null) return

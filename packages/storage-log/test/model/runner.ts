@@ -98,7 +98,7 @@ function takeBare(world: World, { do: name }: { do: BareStep }): void {
     case 'sync':
       log.requestSync()
       world.syncCompleted()
-      // One that was under way did not cover everything.
+      // An fsync that was already in flight did not cover all writes.
       world.syncCompleted()
       return must(world.durable === world.end, () => `after a sync ${world.durable} of ${world.end} are durable`)
     case 'new epoch':
@@ -135,7 +135,7 @@ function recordsOf(world: World, steps: readonly RecordStep[]): BatchSpec['recor
 function append(world: World, { bytes, summary }: Made, origin: 'client' | 'coordinator' = 'client'): AppendResult {
   world.leaderEpoch = Math.max(0, world.epoch, world.leaderEpoch)
   const result = world.log.append(bytes, 0, bytes.length, summary, { leaderEpoch: world.leaderEpoch, origin })
-  // A roll syncs what it leaves behind.
+  // A roll fsyncs the old segment.
   world.durable = Math.max(world.durable, Math.min(world.end, world.log.durableEndOffset))
   return result
 }
@@ -232,7 +232,7 @@ function truncate(world: World, offset: number): void {
   world.log.truncateTo(offset)
   if (offset >= world.end) return
   if (world.round !== null) world.round.isStale = true
-  // A batch cannot be cut in two: the one that holds the offset goes as a whole.
+  // Truncation removes the whole batch that contains the offset.
   const cut = world.visible.find(batch => batch.lastOffset >= offset)
   emptied(world, Math.min(offset, cut?.baseOffset ?? offset))
 }
@@ -252,7 +252,7 @@ function emptied(world: World, offset: number): void {
   if (world.epochStart >= offset || world.visible.length === 0) adoptEpoch(world)
 }
 
-/** An epoch that began where nothing is left may be forgotten, one that wrote what is there may not. */
+/** An epoch without remaining records may be lost, but not an epoch that has records. */
 function adoptEpoch(world: World): void {
   const { latestEpoch } = world.log
   const least = world.visible.at(-1)?.leaderEpoch ?? -1
@@ -306,12 +306,12 @@ function retain(world: World): void {
   checkRetained(world, deletable)
 }
 
-/** The oldest segment is still wanted. */
+/** Checks that the oldest remaining segment has not expired. */
 function checkRetained(world: World, deletable: number): void {
   const bases = segmentBases(world)
   const [first = 0, second = world.end] = bases
   if (second > deletable || world.log.sizeBytes === 0) return
-  // A small active one stays when its records were deleted before their time.
+  // A small active segment is kept after DeleteRecords has deleted its records.
   if (bases.length === 1 && world.start === world.end) return
   must(second > world.start, () => `the segment ${first} lies below the log start ${world.start}`)
   const { retentionBytes, retentionMs } = world.config
@@ -336,7 +336,7 @@ function segmentBases(world: World): number[] {
 function stop(world: World, step: Extract<Step, { do: 'stop' }>): void {
   const { disk, opened } = world
   if (step.how === 'clean') opened.closeClean()
-  // Both forget the handles, and the files that the log had open.
+  // A power loss and a kill both invalidate the log's open handles.
   if (step.how === 'cut') disk.crash({ choice: { kind: 'random', index: step.seed } })
   else disk.kill()
   const isEpochLost = damage(disk, step.damage)

@@ -16,13 +16,13 @@ export type DamageKind = 'index' | 'timeindex' | 'txnindex' | 'snapshot' | 'epoc
 
 export interface Damage {
   readonly kind: DamageKind
-  /** Which of the files, and where in it. */
+  /** Selects the file; `at` selects the position in it. */
   readonly which: number
   readonly at: number
   readonly how: 'delete' | 'cut' | 'zero' | 'flip'
 }
 
-/** One thing that happens to a log. Numbers are taken modulo what is there, so that any list of steps is a run. */
+/** One operation on a log. Numbers are taken modulo the available range, so any list of steps is a valid run. */
 export type Step =
   | {
       readonly do: 'append'
@@ -68,7 +68,7 @@ export type Step =
     }
   | { readonly do: BareStep }
 
-/** Those that take no numbers. */
+/** The steps without parameters. */
 export type BareStep =
   | 'begin sync'
   | 'end sync'

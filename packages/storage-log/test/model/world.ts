@@ -21,24 +21,24 @@ export interface PendingRound {
   readonly result: CompactionResult
   readonly segments: readonly SegmentFacts[]
   readonly rule: CompactionRule
-  /** Truncated since: nothing may be swapped in. */
+  /** Whether the log was truncated since the round began, so that its swaps must fail. */
   isStale: boolean
   areAllIn: boolean
 }
 
-/** A log on a simulated disk, and beside it a dumb list of what it should hold and has promised. */
+/** A log on a simulated disk, with a plain model of its expected and acknowledged contents. */
 export class World {
   readonly config: LogConfig
   readonly disk = new MemoryDisk({ syncs: 'manual' })
   readonly #openFilesMax: number
   opened: OpenedDisk
-  /** In offset order; those below the start are kept as long as nobody has rewritten the log. */
+  /** The batches in offset order. Those below the log start are kept until the log is rewritten. */
   batches: OracleBatch[] = []
   start = 0
   end = 0
-  /** Everything below was acknowledged as durable. */
+  /** All records below this offset were acknowledged as durable. */
   durable = 0
-  /** Replicated everywhere: at most the durable end. */
+  /** The high watermark, which never exceeds the durable end offset. */
   highWatermark = 0
   /** The latest epoch that was assigned, and where. */
   epoch = -1
@@ -52,7 +52,7 @@ export class World {
   readonly activity = new Map<number, { earliestMs: number; latestMs: number }>()
   /** Producers some of whose batches compaction has removed. */
   readonly thinned = new Set<number>()
-  /** Records were cut after compaction had removed some: a snapshot may know more than is left. */
+  /** Records were truncated after compaction had removed some: a snapshot may know more than is left. */
   isCutThinned = false
 
   constructor({ config, openFiles }: Pick<Run, 'config' | 'openFiles'>) {
@@ -65,7 +65,7 @@ export class World {
     return this.opened.log
   }
 
-  /** Those that are in the log, in whole or in part. */
+  /** The batches that end at or above the log start. */
   get visible(): OracleBatch[] {
     return this.batches.filter(batch => batch.lastOffset >= this.start)
   }
@@ -99,13 +99,13 @@ export class World {
     this.opened.clock.nowMs = this.nowMs
   }
 
-  /** Takes over a batch that the log has taken. `bytes` as stored. */
+  /** Adds an appended batch to the model. `bytes` is the batch as stored. */
   appended(bytes: Buffer): void {
     const [batch] = decodeStored(Buffer.from(bytes)) as [OracleBatch]
     must(batch.baseOffset === this.end, () => `a batch went to ${batch.baseOffset}, not to ${this.end}`)
     if (batch.leaderEpoch > this.epoch) {
       this.epochAssigned(batch.leaderEpoch)
-      // Only the batch tells of it: it is forgotten with the batch.
+      // Only the batch records this epoch, so the epoch is lost with the batch.
       this.epochStart = batch.baseOffset + 1
     }
     this.batches.push(batch)
@@ -144,13 +144,13 @@ export class World {
     this.stateReloaded()
   }
 
-  /** Producer state was read from a snapshot and batches: nobody knows any more when exactly each was active. */
+  /** Called after producer state was reloaded, which makes the producers' last activity times inexact. */
   stateReloaded(): void {
     const earliestMs = this.nowMs - this.config.producerIdExpirationMs / 2
     for (const producerId of this.activity.keys()) this.activity.set(producerId, { earliestMs, latestMs: this.nowMs })
   }
 
-  /** Nobody writes as this producer any more: the log may or may not know it. */
+  /** Stops using a producer id whose state the log may or may not have. */
   retire(producerId: number): void {
     const slot = this.producerIds.indexOf(producerId)
     if (slot >= 0) this.producerIds[slot] = producerId + this.producerIds.length
@@ -167,12 +167,12 @@ export class World {
     const { producers } = this
     for (const producerId of this.activity.keys()) {
       const { kept = [], lastOffset = -1 } = producers.get(producerId) ?? {}
-      // Without its last batch in the epoch nobody knows its sequence.
+      // Without the epoch's last batch, the producer's sequence is unknown.
       if ((kept.at(-1)?.lastOffset ?? lastOffset) < this.start) this.retire(producerId)
     }
   }
 
-  /** Opens again after a clean stop, kill or power cut. */
+  /** Opens again after a clean shutdown, kill or power loss. */
   reopen(): void {
     this.round = null
     this.opened = this.#open()
@@ -183,7 +183,7 @@ export class World {
     return openDisk(this.disk, { config, nowMs, openFiles: new OpenFiles(this.#openFilesMax) })
   }
 
-  /** What has to be true at any time. */
+  /** Checks the invariants that hold after every step. */
   check(): void {
     const { log, start, end } = this
     must(log.logStartOffset === start && log.logEndOffset === end, () => {
@@ -200,7 +200,7 @@ export class World {
     this.#checkIndexFiles()
   }
 
-  /** That no change of an index file goes by unnoticed. */
+  /** Checks that the measured size of the index files reflects every change. */
   #checkIndexFiles(): void {
     const { log, disk } = this
     for (const _step of log.indexFiles.measureIndexFiles());
@@ -216,8 +216,8 @@ export class World {
 
   #checkUndecided(): void {
     let undecided = -1
-    // What the log knows of a transaction whose beginning was compacted before a cut opened it again, or was deleted,
-    // depends on snapshots.
+    // What the log knows of a transaction whose beginning was compacted before a truncation opened it again, or was
+    // deleted, depends on snapshots.
     if (this.isCutThinned) return
     for (const { openSince } of this.producers.values()) {
       if (openSince < 0) continue

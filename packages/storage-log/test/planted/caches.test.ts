@@ -5,7 +5,7 @@ import type { Log } from '../../src/index.ts'
 import { makeBatch, makeMarker } from '../batches.ts'
 import { append, CLIENT, DIRECTORY, newDisk, openLog, SMALL, settle } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 const FIRST = `${DIRECTORY}/00000000000000000000`
 const ONE_SEGMENT = { ...SMALL, segmentBytes: 100_000 }
@@ -29,7 +29,7 @@ function expectEveryRecord(log: Log): void {
   }
 }
 
-/** A transaction of one record, and the marker that takes it back. */
+/** Appends a transaction of one record, and its abort marker. */
 function appendAborted(log: Log): void {
   append(log, { producerId: 4, isTransactional: true })
   const { bytes, summary } = makeMarker(4, 0, 1, 'abort')
@@ -59,7 +59,7 @@ test('planted: a loaded index is trusted without a look at the batch', () => {
 test('planted: a start after a crash trusts the index without a look at the batch', async () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: ONE_SEGMENT })
-  // A record whose value is a batch: somebody stores what he has captured.
+  // A record whose value is itself a batch, as in a topic of captured traffic.
   const inner = makeBatch({ timestamps: [1], valueBytes: 50 }).bytes
   const outer = makeBatch({ timestamps: [1000], valueBytes: 300 })
   const innerAt = 100
@@ -92,7 +92,7 @@ test('planted: a seal that is older than the index is believed for all of it', (
   appendAborted(log)
   while (log.segmentCount < 2) append(log, { valueBytes: 100 })
   disk.kill()
-  // The power went when the entries were on the disk and the new seal was not.
+  // Simulate a power loss after the index entries reached the disk, but before the new footer did.
   const file = disk.open(`${FIRST}.txnindex`)
   file.write([seal], 0)
   file.truncate(seal.length)

@@ -5,7 +5,7 @@ import { swapIn } from '../../src/compaction/swap.ts'
 import { CONFIG, DIRECTORY, LogFiles, type RecordSpec } from '../compaction/log-files.ts'
 import { newDisk } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 /** Segments 0, 10, 20 and the active 30. */
 const SEGMENTS: readonly SegmentFacts[] = [0, 10, 20, 30].map(baseOffset => ({
@@ -40,7 +40,7 @@ function put(key: string, value: string | null): RecordSpec {
   return { key, value, timestamp: 1 }
 }
 
-/** Cleans everything but the active segment; what is left, by offset. */
+/** Compacts all but the active segment, and returns the remaining offsets. */
 function cleaned(log: LogFiles, options: Partial<CompactionInput> & { nowMs: number }): number[] {
   const input = log.input({ firstDirtyOffset: 0, upToOffset: log.activeBase, ...options })
   for (const group of compactLog(input, { disk: log.disk, clock: { monotonicMs: () => 0 } }).groups)
@@ -48,7 +48,7 @@ function cleaned(log: LogFiles, options: Partial<CompactionInput> & { nowMs: num
   return log.batches().flatMap(batch => batch.records.map(record => record.offset))
 }
 
-/** a, then a newer a in a transaction that is aborted. */
+/** A log with key a, followed by a newer value of a in an aborted transaction. */
 function withAborted(): LogFiles {
   const log = new LogFiles(newDisk())
   log.append({ records: [put('a', 'kept')] })

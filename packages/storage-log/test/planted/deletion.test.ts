@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { append, DIRECTORY, newDisk, openLog, SMALL, settle } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 const NOW_MS = 10_000
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { LogDirectory } from '../../src/index.ts'
 import { append, newDisk, openLog, readAll, settle } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 function startedAfterCleanStop() {
   const disk = newDisk()

@@ -2,7 +2,7 @@ import { BufferPool } from '@streambus/base'
 import { expect, test } from 'vitest'
 import { append, newDisk, openLog } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 test('planted: a read buffer is given back before it is released', () => {
   const { log } = openLog(newDisk(), { buffers: new BufferPool(1 << 20) })
@@ -12,7 +12,7 @@ test('planted: a read buffer is given back before it is released', () => {
   const first = read(0)
   const bytes = Buffer.from(first.buffer ?? [])
   const second = read(1)
-  // The socket has not taken the first one yet.
+  // The first buffer has not been sent yet.
   expect(first.buffer?.equals(bytes)).toBe(true)
   first.release()
   second.release()

@@ -3,7 +3,7 @@ import type { Log } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
 import { append, newDisk, openLog } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 function begin(log: Log, producerId: number): void {
   append(log, { producerId, isTransactional: true })
@@ -52,6 +52,6 @@ test('planted: the index of aborted transactions ignores open ones', () => {
   begin(log, 5)
   abort(log, 5)
   abort(log, 4)
-  // The marker of the older one comes later; who reads only the records has to be told of both.
+  // The older transaction's marker comes later, but a fetch of only the records must list both.
   expect(log.abortedTransactions(0, 2).map(each => each.producerId)).toEqual([5, 4])
 })

@@ -5,7 +5,7 @@ import { LogCorrupt } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
 import { append, DIRECTORY, newDisk, openLog, settle } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
 
@@ -51,7 +51,7 @@ test('planted: an accepted tail is not written again after an unclean start', as
   await settle()
   expect(fatal.length).toBe(1)
   disk.kill()
-  // The page cache still has the batch and calls it clean.
+  // The page cache still has the batch, in pages marked clean.
   expect(openLog(disk).log.durableEndOffset).toBe(1)
   disk.crash()
   expect(openLog(disk).log.logEndOffset).toBe(1)
@@ -129,7 +129,7 @@ test('planted: a seal that recovery had no use for stays, and speaks of other ba
   const data = disk.open(FIRST_LOG)
   data.truncate(firstBytes)
   data.close()
-  // The log grows to where it had been before, with other batches; what is saved of them is lost.
+  // The log grows back to its old end with different batches, whose saved indexes are lost.
   const { log: shorter } = openLog(disk)
   const { bytes, summary } = makeMarker(4, 0, 1, 'abort')
   shorter.append(bytes, 0, bytes.length, summary, { leaderEpoch: 0, origin: 'coordinator' })
@@ -170,7 +170,7 @@ test('planted: a tail that was set aside is not synced before it is cut', () => 
   file.write([Buffer.alloc(512)], 512)
   file.close()
   openLog(disk)
-  // The names alone.
+  // Make only the file names durable.
   disk.syncDirectory(DIRECTORY)
   disk.crash()
   const validBytes = sizeBytes / 5

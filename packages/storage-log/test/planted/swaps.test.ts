@@ -7,7 +7,7 @@ import { recoverSwaps, swapIn } from '../../src/compaction/swap.ts'
 import { DIRECTORY, LogFiles } from '../compaction/log-files.ts'
 import { append, newDisk, openLog, settle } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 const CLOCK = { monotonicMs: () => 0 }
 
@@ -33,7 +33,7 @@ function contents(disk: MemoryDisk): Record<number, string> {
   )
 }
 
-/** What there is before and after a swap that nothing disturbs. */
+/** The files before and after an uninterrupted swap. */
 function pictures(): { old: Record<number, string>; new: Record<number, string> } {
   const { disk, group } = waiting()
   const old = contents(disk)
@@ -46,7 +46,7 @@ function expectOldOrNew(disk: MemoryDisk): void {
   expect(Object.values(pictures())).toContainEqual(contents(disk))
 }
 
-/** The process ends in the middle of the removals; both, what is gone and what is left, is for good. */
+/** Kills the process midway through deleting the old segments, and makes that state durable. */
 function killedBeforeOldIsGone(): MemoryDisk {
   const { disk, group } = waiting()
   disk.failNext('unlink', { code: 'EIO', path: '00000000000000000002.log' })

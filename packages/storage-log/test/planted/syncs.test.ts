@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { OpenFiles } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, settle } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
 
@@ -42,7 +42,7 @@ test('planted: a file is closed because a sync under way is counted for later wr
   log.requestSync()
   append(log)
   disk.completeSyncs()
-  // Its handle is wanted. The kernel tells of a page that could not be written only whoever has the file open.
+  // Force an eviction. The kernel reports a write-back error only to descriptors that are still open.
   openLog(disk, { openFiles, directory: '/data/second-0' })
   expect([log.activeSegment.isOpen, disk.pendingSyncs]).toEqual([true, 1])
 })
@@ -51,7 +51,7 @@ test('planted: a sync is tried again after an error', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log, heard, fatal } = listening(disk)
   append(log)
-  // The second one would succeed: the pages count as clean, and are not on the disk.
+  // The second fsync would succeed: the pages count as clean, and are not on the disk.
   disk.failNext('sync', { code: 'EIO', path: '.log', marksClean: true })
   log.requestSync()
   disk.completeSyncs()

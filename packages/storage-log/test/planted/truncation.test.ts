@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { makeMarker } from '../batches.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, settle } from '../helpers.ts'
 
-// One test for each planted bug of tests/planted: short, and called what it is there for.
+// Each test detects the planted bug of the same name in tests/planted.
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
 

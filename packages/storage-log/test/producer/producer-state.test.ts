@@ -57,7 +57,7 @@ test('sequences go from 2^31 − 1 to 0, inside a batch and between two', () => 
   expect(outcome(state, { baseSequence: 4 })).toBe(-1)
 })
 
-test('where the last five batches are is known, of older ones that they are there', () => {
+test('duplicates of the last five batches have exact offsets, and older ones are still recognised', () => {
   const state = new ProducerState()
   for (let i = 0; i < 9; i++) state.apply(batch({ baseSequence: i }), 100 + i, 0)
   for (let i = 4; i < 9; i++) expect(outcome(state, { baseSequence: i })).toBe(100 + i)
@@ -69,7 +69,7 @@ test('where the last five batches are is known, of older ones that they are ther
   expect(outcome(state, { baseSequence: 3, lastOffsetDelta: 1 })).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
 })
 
-test('a batch that goes beyond what is there is no repetition', () => {
+test('a batch that extends past the last sequence is not a duplicate', () => {
   const state = new ProducerState()
   for (let i = 0; i < 9; i++) {
     state.apply(batch({ baseSequence: i }), 100 + i, 0)
@@ -80,12 +80,12 @@ test('a batch that goes beyond what is there is no repetition', () => {
   }
 })
 
-test('what came before a gap, or before anything was known, may never have been written', () => {
+test('sequences before a gap or before the first known batch are not duplicates', () => {
   const state = new ProducerState()
   for (let i = 0; i < 7; i++) state.apply(batch({ baseSequence: 20 + i }), 100 + i, 0)
   expect(outcome(state, { baseSequence: 20 })).toBe(102)
   expect(outcome(state, { baseSequence: 19 })).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
-  // As a log is replayed that was compacted.
+  // Simulate the replay of a compacted log.
   for (let i = 0; i < 7; i++) state.apply(batch({ baseSequence: 40 + i }), 200 + i, 0)
   expect(outcome(state, { baseSequence: 40 })).toBe(202)
   expect(outcome(state, { baseSequence: 26 })).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
@@ -93,7 +93,7 @@ test('what came before a gap, or before anything was known, may never have been 
   expect(outcome(state, { producerEpoch: 1, baseSequence: 40 })).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
 })
 
-test('a snapshot restores everything, and any damage to it is noticed', () => {
+test('a snapshot restores everything, and any corruption of it is noticed', () => {
   const producer = fc.record({
     producerId: fc.nat(2 ** 40),
     epoch: fc.integer({ min: 0, max: 32_000 }),
@@ -118,7 +118,7 @@ test('a snapshot restores everything, and any damage to it is noticed', () => {
   )
 })
 
-test('retries are recognised after a clean restart, a kill, and with every snapshot damaged', () => {
+test('retries are recognised after a clean restart, a kill, and with every snapshot corrupt', () => {
   for (const how of ['clean', 'kill', 'damaged'] as const) {
     const disk = newDisk()
     const { log } = openLog(disk)
@@ -144,7 +144,7 @@ test('retries are recognised after a clean restart, a kill, and with every snaps
   }
 })
 
-test('a snapshot that is ahead of what a power cut left is dropped', () => {
+test('a snapshot that is ahead of what a power loss left is dropped', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   append(log, { producerId: 4 })
@@ -155,7 +155,7 @@ test('a snapshot that is ahead of what a power cut left is dropped', () => {
   expect(disk.list(DIRECTORY).some(entry => entry.name.endsWith('.snapshot'))).toBe(false)
 })
 
-test('a snapshot of records that were cut does not come back after a power cut', async () => {
+test('a snapshot of truncated records does not reappear after a power loss', async () => {
   const disk = newDisk()
   let { log } = openLog(disk)
   append(log)
@@ -180,7 +180,7 @@ test('at most two snapshots stay', () => {
   expect(disk.list(DIRECTORY).filter(entry => entry.name.endsWith('.snapshot')).length).toBe(2)
 })
 
-test('idle producers are forgotten, busy ones and open transactions are not', () => {
+test('idle producers expire, unlike active ones and those with open transactions', () => {
   const state = new ProducerState()
   state.apply(batch({ producerId: 1 }), 0, 0)
   state.apply(batch({ producerId: 2 }), 1, 500)
@@ -208,7 +208,7 @@ test('a transaction is open from its first batch to its marker, across restarts'
   expect([...log.activeProducers()].map(entry => entry.coordinatorEpoch)).toEqual([12, -1])
 })
 
-test('a log that begins again elsewhere knows nothing of the producers before, also after a crash', () => {
+test('a reset log has no earlier producer state, also after a crash', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   append(log, { producerId: 1, isTransactional: true })
@@ -221,7 +221,7 @@ test('a log that begins again elsewhere knows nothing of the producers before, a
   expect([again.firstUndecidedOffset, again.producerCount, again.logEndOffset]).toEqual([-1, 0, 8])
 })
 
-test('a clean stop writes a snapshot only where a start would have to read much without it', () => {
+test('a clean shutdown writes a snapshot only where startup would have to read much without it', () => {
   const stopped = (appends: number, snapshotAt = -1) => {
     const disk = newDisk()
     const { log } = openLog(disk, { config: { ...SMALL, segmentBytes: 1 << 20 } })
@@ -235,7 +235,7 @@ test('a clean stop writes a snapshot only where a start would have to read much 
     disk.crash()
     return { syncs, log: openLog(disk, { cleanStart: true, recoveryPoint: appends }).log }
   }
-  // One sync is that of the records.
+  // One fsync is that of the records.
   const few = stopped(10)
   const many = stopped(70)
   const none = stopped(0)
@@ -244,7 +244,7 @@ test('a clean stop writes a snapshot only where a start would have to read much 
   expect([none, few, many, manyBefore].map(({ log }) => log.producerCount)).toEqual([0, 1, 1, 1])
 })
 
-test('a producer whose records are deleted is known after a clean stop', async () => {
+test('a producer whose records are deleted is known after a clean shutdown', async () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: { ...SMALL, retentionMs: 0 } })
   append(log, { producerId: 4 })

@@ -5,7 +5,7 @@ import { append, DIRECTORY, newDisk, openLog } from '../helpers.ts'
 const BATCHES = 12
 const BATCH_BYTES = 500_000
 
-test('a start after a crash reads what came after the checkpoint, and all of a log without index files', () => {
+test('crash recovery reads what came after the checkpoint, and all of a log without index files', () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: LOG_CONFIG_DEFAULTS })
   for (let i = 0; i < BATCHES; i++) append(log, { valueBytes: BATCH_BYTES })
@@ -16,7 +16,7 @@ test('a start after a crash reads what came after the checkpoint, and all of a l
   expect(bytes(BATCHES)).toBeCloseTo(1 / BATCHES)
   expect(bytes(BATCHES / 2)).toBeCloseTo(7 / BATCHES)
   expect(bytes(0)).toBe(1)
-  // Then its producers are known only from its batches, and those are many.
+  // Without a snapshot, all batches must be replayed for the producer state.
   for (const { name } of disk.list(DIRECTORY)) if (name.endsWith('.snapshot')) disk.unlink(`${DIRECTORY}/${name}`)
   expect(bytes(BATCHES)).toBe(1)
 })

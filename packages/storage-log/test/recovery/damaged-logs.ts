@@ -1,4 +1,4 @@
-// Stored logs of several segments and epochs, and ways to damage their files.
+// Stored logs of several segments and epochs, and ways to corrupt their files.
 import { readWhole, replaceWhole } from '@streambus/base'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'

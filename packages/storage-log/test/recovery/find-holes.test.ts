@@ -57,7 +57,7 @@ for (const cleanStart of [true, false]) {
     }
     const [, second = 0, third = 0] = stored().bases
 
-    test(`a whole log has no hole ${when}`, () => {
+    test(`an intact log has no hole ${when}`, () => {
       expect(change(() => {})).toEqual([])
     })
 
@@ -89,7 +89,7 @@ test('planted: a segment that ends too early is passed over', () => {
   expect(holes(disk, true).length).toBe(1)
 })
 
-test('no hole after records were deleted, cut, and begun again elsewhere', () => {
+test('deletion, truncation and reset leave no hole', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   for (let i = 0; i < BATCHES; i++) append(log, { valueBytes: 300 })
@@ -101,7 +101,7 @@ test('no hole after records were deleted, cut, and begun again elsewhere', () =>
   expect(holes(disk, false)).toEqual([])
 })
 
-test('verify calls a middle segment that is gone, or shorter, damage; also of a partition alone', async () => {
+test('verify-log reports a missing or shortened middle segment as corrupt, also for a single partition', async () => {
   for (const run of [(disk: MemoryDisk, base: number) => remove(disk, base), empty]) {
     const { disk } = storedLog('clean')
     const bases = disk.list(DIRECTORY).flatMap(({ name }) => (name.endsWith('.log') ? [Number.parseInt(name, 10)] : []))

@@ -51,7 +51,7 @@ describe('lostRanges', () => {
     expect([lostRanges, reopened(disk, { ...CLEAN, logStartOffset }).lostRanges]).toEqual([lost, lost])
   })
 
-  test('the loss of all segments survives checkLog, a power cut and a lower checkpoint', () => {
+  test('the loss of all segments survives checkLog, a power loss and a lower checkpoint', () => {
     const disk = storedLog()
     removeFiles(disk, /\.log$/)
     const options = checked(disk)
@@ -89,7 +89,7 @@ describe('lostRanges', () => {
     }
   })
 
-  test('a corrupt list of compaction gaps is rebuilt from the seals', () => {
+  test('a corrupt list of compaction gaps is rebuilt from the index footers', () => {
     const disk = storedLog(compact)
     flipBit(disk, GAPS, 40)
     const options = { ...CLEAN, firstDirtyOffset: basesOf(disk).at(-1) ?? 0 }
@@ -140,7 +140,7 @@ describe('lostRanges', () => {
   })
 })
 
-/** Of the whole batches in the segment files; each has one record. */
+/** The offsets of the complete batches in the segment files. Each batch has one record. */
 function storedOffsets(disk: MemoryDisk): number[] {
   return basesOf(disk).flatMap(base => {
     const bytes = readWhole(disk, segmentPath(base))
@@ -155,7 +155,7 @@ function storedOffsets(disk: MemoryDisk): number[] {
 }
 
 describe('isEndVerified', () => {
-  test('holds after a clean stop, also for an empty log', () => {
+  test('holds after a clean shutdown, also for an empty log', () => {
     expect(reopened(storedLog()).isEndVerified).toBe(true)
     const disk = newDisk()
     reopened(disk, {})

@@ -15,7 +15,7 @@ function overwrite(disk: MemoryDisk, path: string, change: (bytes: Buffer) => Bu
   file.close()
 }
 
-test('a tail torn at any byte of the last batch is cut there, and nothing before it', () => {
+test('a tail torn at any byte of the last batch loses only that batch', () => {
   const whole = newDisk()
   const { log } = openLog(whole)
   for (let i = 0; i < 4; i++) append(log, { timestamps: [1, 2, 3], tag: i })
@@ -34,7 +34,7 @@ test('a tail torn at any byte of the last batch is cut there, and nothing before
   }
 })
 
-test('a last batch that is damaged or zeroed is a torn tail too', () => {
+test('a last batch that is corrupt or zeroed is a torn tail too', () => {
   for (const damage of [0, 1]) {
     const disk = newDisk()
     const { log } = openLog(disk)
@@ -50,7 +50,7 @@ test('a last batch that is damaged or zeroed is a torn tail too', () => {
   }
 })
 
-test('a flipped bit with valid batches behind it is corruption: nothing is cut, the file is set aside, the log stays shut', () => {
+test('a flipped bit before valid batches is corruption: the file is quarantined intact, and the log does not open', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   for (let i = 0; i < 5; i++) append(log)
@@ -67,7 +67,7 @@ test('a flipped bit with valid batches behind it is corruption: nothing is cut, 
   expect(() => openLog(disk)).toThrow(LogCorrupt)
 })
 
-test('whole batches behind a lost sector are cut, kept aside and reported: a power cut keeps any subset of what was not synced', () => {
+test('valid batches after a lost sector are truncated, saved and reported', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   for (let i = 0; i < 5; i++) append(log, { valueBytes: 300, tag: i })
@@ -90,7 +90,7 @@ test('whole batches behind a lost sector are cut, kept aside and reported: a pow
   expect(append(again).baseOffset).toBe(1)
 })
 
-test('a lost first sector is one wherever in the next batch it ends, whose offset and length its checksum leaves out', () => {
+test('a lost first sector is recognised even if it ends in the offset or length of the next batch', () => {
   for (let valueBytes = 400; valueBytes < 450; valueBytes++) {
     const disk = newDisk()
     const { log } = openLog(disk)
@@ -126,7 +126,7 @@ test('a file that ends between two batches below the recovery point is corruptio
   expect(openLog(disk, { recoveryPoint: promised }).log.logEndOffset).toBe(3)
 })
 
-test('a start after a crash reads what was not synced, and not what the indexes know', async () => {
+test('crash recovery reads the unsynced batches, and skips the indexed ones', async () => {
   const config = { ...SMALL, segmentBytes: 10_000_000, indexIntervalBytes: 4096 }
   const reads = async (older: number, unsynced: number): Promise<number> => {
     const disk = newDisk()
@@ -135,7 +135,7 @@ test('a start after a crash reads what was not synced, and not what the indexes 
     log.requestSync()
     await settle()
     log.saveCaches()
-    // Taken every ten minutes and after 64 MiB.
+    // The broker takes a producer snapshot periodically, and after much new data.
     log.snapshotProducers()
     const { recoveryPoint } = log
     for (let i = 0; i < unsynced; i++) append(log, { valueBytes: 1000, timestamps: [i] })
@@ -193,7 +193,7 @@ test('the accepted tail is durable when the log opens', async () => {
   expect(openLog(disk).log.logEndOffset).toBe(2)
 })
 
-test('or soon after, if whoever opens the log says so: then it tells how far it is', async () => {
+test('with syncsLater the tail is fsynced after open, and durableEndOffset excludes it until then', async () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   for (let i = 0; i < 3; i++) append(log)
@@ -209,7 +209,7 @@ test('or soon after, if whoever opens the log says so: then it tells how far it 
   expect(openLog(disk).log.logEndOffset).toBe(3)
 })
 
-test('a power cut keeps what was durable and any prefix of the rest, and invents nothing', async () => {
+test('a power loss keeps what was durable and any prefix of the rest, and invents nothing', async () => {
   const step = fc.record({ records: fc.integer({ min: 1, max: 4 }), sync: fc.boolean(), valueBytes: fc.nat(300) })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 40 }), fc.nat(5000), async (steps, keep) => {
@@ -233,7 +233,7 @@ test('a power cut keeps what was durable and any prefix of the rest, and invents
   )
 })
 
-test('deleted or damaged index files change no answer', () => {
+test('deleted or corrupt index files change no result', () => {
   const damage = fc.array(
     fc.record({ file: fc.nat(50), kind: fc.constantFrom('delete', 'flip', 'cut', 'zero'), at: fc.nat(4000) }),
     { minLength: 1, maxLength: 6 }
@@ -299,7 +299,7 @@ test('a missing epoch file is read from the batches again', () => {
   expect([0, 1, 3, 5].map(epoch => again.endOffsetForEpoch(epoch).endOffset)).toEqual([2, 2, 3, 4])
 })
 
-test('a start after a crash reads batches of leader epochs that are in no file yet', async () => {
+test('crash recovery reads batches of leader epochs that are in no file yet', async () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   append(log, {}, { leaderEpoch: 0, origin: 'client' })
@@ -312,7 +312,7 @@ test('a start after a crash reads batches of leader epochs that are in no file y
   expect(log.recoveryPoint).toBe(2)
 })
 
-test('leftovers of interrupted work are taken away', () => {
+test('leftovers of interrupted operations are deleted', () => {
   const disk = newDisk()
   append(openLog(disk).log)
   disk.kill()
@@ -323,7 +323,7 @@ test('leftovers of interrupted work are taken away', () => {
   expect(disk.list(DIRECTORY).map(entry => entry.name)).toEqual(['00000000000000000000.log'])
 })
 
-test('a last batch with one flipped bit that no sync had covered is cut, reported, and kept aside', () => {
+test('an unsynced last batch with a flipped bit is truncated, reported and saved', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   for (let i = 0; i < 3; i++) append(log, { valueBytes: 300 })
@@ -340,7 +340,7 @@ test('a last batch with one flipped bit that no sync had covered is cut, reporte
   expect(readWhole(disk, path).equals(lastThird)).toBe(true)
 })
 
-test('a tail of zeros is cut without a copy', () => {
+test('a tail of zeros is truncated without a copy', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   append(log)
@@ -362,7 +362,7 @@ test('a corrupt base offset does not move the end of a log whose records are all
   expect(openLog(disk, { cleanStart: true, recoveryPoint: 1 }).log.logEndOffset).toBe(1)
 })
 
-test('the first append after a clean start is refused while the segment cannot be read', () => {
+test('the first append after a clean start is rejected while the segment cannot be read', () => {
   const disk = newDisk()
   const first = openLog(disk).log
   append(first)

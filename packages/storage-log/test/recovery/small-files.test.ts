@@ -65,7 +65,7 @@ describe.for([true, false])('after a stop (clean: %s)', isClean => {
     listed.list(directory).flatMap(({ name, isDirectory }) => (isDirectory ? [] : [`${directory}/${name}`]))
   )
 
-  test('no damage to one index, snapshot or checkpoint changes an answer, also after another restart', () => {
+  test('no corruption of one index, snapshot or checkpoint changes a result, also after another restart', () => {
     for (const path of paths.filter(each => !each.endsWith('.log'))) {
       for (const [kind, damage] of damagesOf(listed.sizeOf(path) ?? 0).entries()) {
         const { disk, expected } = stopped(isClean)

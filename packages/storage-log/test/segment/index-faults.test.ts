@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { type IndexFault, type Log, SILENT_LOG_PROBE } from '../../src/index.ts'
 import { append, newDisk, openLog, readAll } from '../helpers.ts'
 
-/** A log with some ended segments on a disk, closed, and the index file of its first one. */
+/** A closed log with several segments, and the index file of its first segment. */
 function closedLog() {
   const disk = newDisk()
   const { log } = openLog(disk)
@@ -18,14 +18,14 @@ function closedLog() {
   return { disk, bytes, faults, open, index: '/data/orders-0/00000000000000000000.index' }
 }
 
-test('an index that is not there is missing', () => {
+test('a deleted index is reported as missing', () => {
   const { disk, bytes, faults, open, index } = closedLog()
   disk.unlink(index)
   expect(readAll(open(), 3)).toEqual(bytes)
   expect(faults).toEqual(['missing'])
 })
 
-test('one that is there and names places where no batch begins is wrong', () => {
+test('an index that does not point to batch boundaries is reported as wrong', () => {
   const { disk, bytes, faults, open, index } = closedLog()
   const content = readWhole(disk, index)
   for (let at = 7; at < content.length; at += 8) content.writeUInt8(content.readUInt8(at) ^ 1, at)

@@ -7,7 +7,7 @@ import { append, DIRECTORY, newDisk, openLog, repeat, SMALL } from '../helpers.t
 
 const KIB = 1024
 
-/** Batches of about so many KiB each, in segments of 400. */
+/** Batches of about the given sizes in KiB, in segments of 400 KiB. */
 function filled(kibibytes: readonly number[], files = 64) {
   const disk = newDisk()
   const buffers = new BufferPool(1 << 22)
@@ -24,7 +24,7 @@ function taken({ late, buffer }: ReadResult): Buffer {
   return Buffer.concat(pieces)
 }
 
-test('what is read piece by piece is what would be read at once, from segments that are written to and others', () => {
+test('a deferred read returns the same bytes as an immediate one, from active and inactive segments', () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 90 }), { minLength: 1, maxLength: 40 })
   const bounds = fc.record({
     from: fc.nat(200),
@@ -51,7 +51,7 @@ test('what is read piece by piece is what would be read at once, from segments t
   )
 })
 
-test('holds one piece in memory, and none where nothing may be read at once', () => {
+test('holds one chunk in memory, and none if bytesAtOnce is 0', () => {
   const { log, buffers } = filled(repeat(30, 13))
   const all = { fromOffset: 0, untilOffset: log.logEndOffset, bytesMax: 390 * KIB, minOneBatch: true }
   for (const [bytesAtOnce, heldBytes] of [
@@ -84,12 +84,12 @@ const TAKES = {
   }
 }
 
-test.each(Object.entries(TAKES))('an answer under way is whole when %s', (_name, take) => {
+test.each(Object.entries(TAKES))('a read in progress completes when %s', (_name, take) => {
   const world = filled([...repeat(30, 13), 30], 2)
   const { log, disk } = world
   const options = { fromOffset: 0, untilOffset: log.logEndOffset, bytesMax: 390 * KIB, minOneBatch: true }
   const whole = Buffer.from(log.read(options).buffer ?? [])
-  // Its descriptor was needed elsewhere meanwhile.
+  // The segment's descriptor is evicted during the read.
   const read = log.read({ ...options, bytesAtOnce: 64 * KIB })
   const first = Buffer.from(read.late?.next() ?? [])
   expect(read.late?.isLastUser).toBe(false)
@@ -104,7 +104,7 @@ test.each(Object.entries(TAKES))('an answer under way is whole when %s', (_name,
   expect(disk.openFiles).toBe(before - 1)
 })
 
-test('an answer whose records were cut off ends with an error, never with other records', () => {
+test('a read whose records were truncated fails, and never returns other records', () => {
   const { log } = filled(repeat(30, 10))
   const read = log.read({ fromOffset: 0, untilOffset: 20, bytesMax: 390 * KIB, minOneBatch: true, bytesAtOnce: 0 })
   log.truncateTo(6)

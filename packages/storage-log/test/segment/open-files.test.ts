@@ -50,7 +50,7 @@ test('the least recently used files are closed, and only as many as are too many
   )
 })
 
-test('a file that cannot be closed is passed over, and the limit gives way', () => {
+test('a file that cannot be closed is skipped, even if that exceeds the limit', () => {
   const files = new OpenFiles(2)
   const busy = new Held(files, () => false)
   const free = new Held(files, () => true)
@@ -84,7 +84,7 @@ test('many logs share few descriptors and lose nothing by it', async () => {
   }
 })
 
-test('a handle with unsynced writes stays open until a sync has covered them', async () => {
+test('a handle with unsynced writes stays open until an fsync has covered them', async () => {
   const disk = newDisk({ syncs: 'manual' })
   const openFiles = new OpenFiles(1)
   const first = openLog(disk, { openFiles, directory: '/data/first-0' }).log
@@ -100,7 +100,7 @@ test('a handle with unsynced writes stays open until a sync has covered them', a
   expect(disk.openFiles).toBe(2)
 })
 
-test('without a descriptor another file is closed; when none can be, the batch is refused and nothing else', () => {
+test('without a descriptor another file is closed; when none can be, the batch is rejected and nothing else', () => {
   const disk = newDisk()
   const openFiles = new OpenFiles(1)
   const [first, second] = ['first-0', 'second-0'].map(
@@ -109,7 +109,7 @@ test('without a descriptor another file is closed; when none can be, the batch i
   expect(disk.openFiles).toBe(1)
   disk.failNext('open', { code: 'EMFILE', path: 'first-0' })
   expect(append(first).baseOffset).toBe(0)
-  // It has unsynced writes now, and stays open.
+  // The file has unsynced writes now, and stays open.
   const heal = disk.failAlways('open', { code: 'EMFILE', path: '.log' })
   expect(() => append(second)).toThrow(AppendRefused)
   expect([second.isFailed, second.logEndOffset]).toEqual([false, 0])

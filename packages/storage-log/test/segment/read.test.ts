@@ -67,7 +67,7 @@ test('any bounds give the batches that the rule gives, up to the end of a segmen
         expect(whole.subarray(0, got.length).equals(got)).toBe(true)
         expect(got.length > 0).toBe(whole.length > 0 && fromOffset < Math.min(until, log.logEndOffset))
         if (got.length < whole.length && got.length > 0) {
-          // Only the end of a segment may cut an answer short.
+          // Only the end of a segment may cut a result short.
           expect(stored.find(batch => batch.baseOffset === read.nextOffset)).toBeDefined()
         }
         read.release()
@@ -105,7 +105,7 @@ test('a batch inside a larger buffer is appended from there', () => {
   expect(frame.subarray(0, 13).equals(Buffer.alloc(13, 0xaa))).toBe(true)
 })
 
-test('offsets outside the log are refused by name; the end of the log is just empty', () => {
+test('offsets outside the log throw OffsetOutOfRange, and a read at the log end is empty', () => {
   const { log } = openLog(newDisk())
   append(log)
   const read = (fromOffset: number) => log.read({ fromOffset, untilOffset: 9, bytesMax: 99, minOneBatch: true })
@@ -115,7 +115,7 @@ test('offsets outside the log are refused by name; the end of the log is just em
   expect(() => read(0)).toThrow(OffsetOutOfRange)
 })
 
-test('a consumer that reads on needs one read of the file per call', () => {
+test('a sequential consumer needs one file read per call', () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: { ...SMALL, segmentBytes: 1_000_000 } })
   for (let i = 0; i < 100; i++) append(log)

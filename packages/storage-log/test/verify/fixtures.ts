@@ -1,4 +1,4 @@
-// Creates log directories for the tests of `verify-log`, and helps to damage their files.
+// Creates log directories for the tests of `verify-log`, and helps to corrupt their files.
 import { type Disk, readWhole } from '@streambus/base'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { Log, type LogConfig, LogDirectory } from '../../src/index.ts'
@@ -36,7 +36,7 @@ function put(log: Log, made: Made, options = CLIENT): void {
   log.append(made.bytes, 0, made.bytes.length, made.summary, options)
 }
 
-/** Several segments with plain, compressed, idempotent and transactional batches, two leader epochs, */
+/** Writes several segments with plain, compressed, idempotent and transactional batches in two leader epochs. */
 export function fill(log: Log, rounds = 24): void {
   for (let i = 0; i < rounds; i++) {
     const options = { ...CLIENT, leaderEpoch: i < rounds / 2 ? 3 : 5 }

@@ -25,7 +25,7 @@ function pathsOf(disk: Disk, ending: string): string[] {
   )
 }
 
-/** Whether a look-up by this index file still begins at or before the batch that is looked for. */
+/** Whether a lookup by this index file still begins at or before the batch that is looked for. */
 function isIndexHarmless(disk: Disk, path: string): boolean {
   const base = Number.parseInt(path.slice(DIRECTORY.length + 1), 10)
   const log = contents(disk, logFileName(base, 'log'))
@@ -88,7 +88,7 @@ describe('one flipped bit', () => {
     )
   })
 
-  it('below the recovery point is damage also after a stop that was not clean', async () => {
+  it('below the recovery point is corruption also after an unclean shutdown', async () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
         const { disk } = storedLog('clean')
@@ -130,7 +130,7 @@ function swap(kind: string): Change {
   }
 }
 
-/** The checksum is right again: only the contents can give it away. */
+/** Changes a snapshot field and fixes the checksum, so that only a replay can detect it. */
 function lieInSnapshot(field: number): Change {
   return edit('snapshot', -1, bytes => {
     // The last entry: of several for one producer only the last one is the producer's state.
@@ -147,7 +147,7 @@ function batchAt(bytes: Buffer, count: number): number {
   return at
 }
 
-/** Changes what the CRC covers, and makes it right: whoever wrote the batch wrote it wrong. */
+/** Changes a batch and fixes its CRC, as a faulty writer would. */
 function rewriteBatch(at: number, write: (batch: Buffer) => void): Change {
   return edit('log', 0, bytes => {
     const from = batchAt(bytes, at)
@@ -251,7 +251,7 @@ const cases: readonly (readonly [string, Change, string])[] = [
   ]
 ]
 
-describe('damage is called by its name', () => {
+describe('findings for corrupt files', () => {
   it.each(cases)('%s', async (_, run, code) => {
     const { disk } = storedLog('clean')
     run(disk)
@@ -259,7 +259,7 @@ describe('damage is called by its name', () => {
     expect(damage(verified).map(each => each.code)).toContain(code)
   })
 
-  it('says the byte, and goes on behind it', async () => {
+  it('report the byte position, and verification continues after it', async () => {
     const { disk } = storedLog('clean')
     const name = nth(disk, 'log', 0)
     const at = batchAt(contents(disk, name), 2)
@@ -277,7 +277,7 @@ describe('damage is called by its name', () => {
     expect(verified.partitions[0]?.batches).toBe(before - 1)
   })
 
-  it('does not take a failing read for a sound file', async () => {
+  it('include a failed read', async () => {
     const { disk } = storedLog('clean')
     disk.failNext('read', { code: 'EIO', path: nth(disk, 'log', 1) })
     expect(damage(await verify(disk)).map(each => each.code)).toContain('unreadable')
@@ -295,7 +295,7 @@ describe('the end of a log', () => {
   }
   const cut = (bytes: Buffer) => bytes.subarray(0, bytes.length - 30)
 
-  it('torn after a stop that was not clean is a warning, as the recovery will cut it', async () => {
+  it('torn after an unclean shutdown is a warning, because recovery truncates it', async () => {
     const { disk } = torn(cut)
     const { findings } = await verify(disk)
     expect(findings.filter(each => each.severity !== 'info').map(each => [each.severity, each.code])).toEqual([
@@ -303,7 +303,7 @@ describe('the end of a log', () => {
     ])
   })
 
-  it('a file that never was a log is damage, and no start cuts it; a first batch that is torn is a warning', async () => {
+  it('a file that is not a log is corrupt and never truncated; a torn first batch is a warning', async () => {
     const bytes = Buffer.from(Array.from({ length: 5000 }, (_, i) => (i * 37 + 11) % 251))
     const { disk } = storedLog('crash', { write: () => {} })
     overwrite(disk, `${DIRECTORY}/${nth(disk, 'log', 0)}`, bytes)
@@ -317,7 +317,7 @@ describe('the end of a log', () => {
     }
   })
 
-  it('torn below the recovery point is damage', async () => {
+  it('torn below the recovery point is corruption', async () => {
     const { disk, logEndOffset } = storedLog('crash')
     const text = `0\n1\norders 0 ${logEndOffset}\n`
     overwrite(disk, '/data/recovery-point-offset-checkpoint', sealed(text))
@@ -325,7 +325,7 @@ describe('the end of a log', () => {
     expect(damage(await verify(disk)).map(each => each.code)).toContain('bad-batch')
   })
 
-  it('rotten with whole batches behind is damage; with a lost sector it is a warning', async () => {
+  it('invalid before valid batches is corruption, but only a warning with a lost sector', async () => {
     const rotten = torn(bytes => ((bytes[70] = (bytes[70] as number) ^ 1), bytes))
     expect(damage(await verify(rotten.disk)).map(each => each.code)).toContain('bad-crc')
     const write = (log: Parameters<typeof fill>[0]) => fill(log)
@@ -339,7 +339,7 @@ describe('the end of a log', () => {
     expect(findings.map(each => each.code)).toContain('lost-sectors')
   })
 
-  it('may be on its way while somebody writes', async () => {
+  it('may be incomplete while a broker is writing', async () => {
     const { disk } = torn(cut)
     const { findings } = await verify(disk, { isLive: true })
     expect(findings.filter(each => each.severity !== 'info')).toEqual([])
@@ -355,7 +355,7 @@ describe('files that are left over', () => {
     'leader-epoch-checkpoint.tmp',
     'notes.txt',
     '00000000000000000999.index'
-  ])('%s is named, and is no damage', async name => {
+  ])('%s is reported, but not as corruption', async name => {
     const { disk } = storedLog('clean')
     overwrite(disk, `${DIRECTORY}/${name}`, Buffer.from('x'))
     const { findings } = await verify(disk)
@@ -364,7 +364,7 @@ describe('files that are left over', () => {
 })
 
 describe('gaps', () => {
-  it('are information where the log was compacted, and damage where not, or on demand', async () => {
+  it('are information where the log was compacted, and corruption where not, or on demand', async () => {
     const thinned = (cleaned: string | null, isUnsealed = false) => {
       const { disk } = storedLog('clean')
       if (cleaned !== null) overwrite(disk, '/data/cleaner-offset-checkpoint', sealed(cleaned))
@@ -377,7 +377,7 @@ describe('gaps', () => {
         (await verify(disk, { noGaps })).findings.filter(each => each.code === 'offset-gap').map(each => each.severity)
       )
     expect(await severities(thinned('0\n1\norders 0 100\n', true))).toEqual(new Set(['info']))
-    // The seal of the segment before says where the next one began.
+    // The previous segment's index footer records where the next one began.
     expect(await severities(thinned('0\n1\norders 0 100\n'))).toEqual(new Set(['damage']))
     expect(await severities(thinned('0\n0\n'))).toEqual(new Set(['damage']))
     expect(await severities(thinned(null))).toEqual(new Set(['damage']))

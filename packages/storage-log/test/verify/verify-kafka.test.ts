@@ -57,7 +57,7 @@ describe("Apache Kafka's log directory", () => {
 
   it('reports a missing segment, but only warns of later gaps, which a follower may have copied', async () => {
     const disk = kafkaDirectory()
-    // Kafka has no seal in them that records a segment's end.
+    // Kafka has no index footer in them that records a segment's end.
     for (const name of names(disk, '.txnindex')) disk.unlink(`${DIRECTORY}/${name}`)
     const segments = names(disk, '.log').toSorted()
     for (const index of [1, 3]) disk.unlink(`${DIRECTORY}/${segments[index]}`)

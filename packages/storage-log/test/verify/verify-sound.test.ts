@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { append, CLIENT, SMALL } from '../helpers.ts'
 import { fill, storedLog, verify } from './fixtures.ts'
 
-describe('a sound log', () => {
-  it('has no findings after a clean stop, and every file is counted', async () => {
+describe('a valid log', () => {
+  it('has no findings after a clean shutdown, and every file is counted', async () => {
     const { disk, logEndOffset } = storedLog('clean')
     const verified = await verify(disk, { noGaps: true })
     expect(verified.findings).toEqual([])
@@ -29,13 +29,13 @@ describe('a sound log', () => {
     expect(verified.files.some(file => (file.counts['producers'] ?? 0) > 2)).toBe(true)
   })
 
-  it('has none after a stop that was not clean, either', async () => {
+  it('has none after an unclean shutdown, either', async () => {
     const { disk } = storedLog('crash')
     const { findings } = await verify(disk, { noGaps: true })
     expect(findings.filter(each => each.code !== 'missing-index')).toEqual([])
   })
 
-  it('may have a leader epoch that only its batches tell, until the next start', async () => {
+  it('may have a leader epoch that is only in its batches until the next startup', async () => {
     const { disk } = storedLog('crash', {
       write: log => {
         append(log, {}, { ...CLIENT, leaderEpoch: 0 })
