@@ -5,14 +5,13 @@ export {
   type SnapshotInfo,
   type VoteState
 } from './core/entry.ts'
+export type { ReadAnswer } from './core/leader.ts'
 export type { MembershipChange } from './core/membership.ts'
 export type { Body, Message } from './core/messages.ts'
 export { RAFT_LIMITS, type RaftLimits } from './core/options.ts'
+export type { Ready } from './core/raft.ts'
 export { Raft, type RaftOptions, type Refusal } from './core/raft.ts'
-export type { ReadAnswer } from './core/reads.ts'
-export type { Ready } from './core/ready.ts'
 export * from './embedded.ts'
-export { RaftError } from './errors.ts'
 export type { DriverOptions } from './node/driver.ts'
 export type {
   FoundPiece,
@@ -21,7 +20,7 @@ export type {
   SnapshotRequest,
   TransferMessage
 } from './node/interfaces.ts'
-export { RaftNode, type RaftStatus } from './raft-node.ts'
+export { RaftError, RaftNode, type RaftStatus } from './raft-node.ts'
 export { type RaftNodeOptions, startRaftNode } from './start.ts'
 export type { DiskStorageOptions } from './storage/disk-storage.ts'
 export type { SnapshotDatabase } from './storage/snapshot-store.ts'

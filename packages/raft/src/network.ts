@@ -1,6 +1,6 @@
 // Entry point for a host that drives its own node: exports the TCP transport.
 export type { Welcome } from './transport/handshake.ts'
-export { greet, whoIsAt } from './transport/meet.ts'
+export { greet, whoIsAt } from './transport/handshake.ts'
 export {
   type OnRefused,
   plainSockets,

@@ -1,12 +1,10 @@
-// The public API of a Raft node.
+// The public API of a standalone Raft node, and its errors.
 import type { Clock } from '@streambus/base'
 import type { Member, NodeId } from './core/entry.ts'
 import type { MembershipChange } from './core/membership.ts'
-import type { Role } from './core/raft.ts'
-import { RaftError } from './errors.ts'
-import { changeMembers } from './node/change-members.ts'
-import type { Driver } from './node/driver.ts'
-import type { Outcome } from './node/outcome.ts'
+import type { Refusal, Role } from './core/raft.ts'
+import { changeMembers, type Driver } from './node/driver.ts'
+import type { Outcome } from './node/pending-requests.ts'
 import type { TcpTransport } from './transport/tcp-transport.ts'
 
 const RETRY_MS = 50
@@ -146,4 +144,34 @@ export class RaftNode<Result> {
       this.#tick()
     })
   }
+}
+
+/**
+ * A failed proposal, read or membership change. With code `not-leader`, retry at `leader`. With `unknown`, this node
+ * lost leadership or shut down, and the command may or may not be applied. `Rejection` explains the other codes.
+ */
+export class RaftError extends Error {
+  override readonly name = 'RaftError'
+  readonly code: Refusal | 'unknown'
+  /** The leader's address, or null if no leader is known. */
+  readonly leader: string | null
+
+  constructor(code: Refusal | 'unknown', leader: string | null) {
+    super(`${SAYS[code]}${leader === null ? '' : `; the leader is ${leader}`}`)
+    this.code = code
+    this.leader = leader
+  }
+}
+
+const SAYS: Readonly<Record<RaftError['code'], string>> = {
+  'not-leader': 'this node is not the leader',
+  'handing-over': 'a leadership transfer is in progress; try again',
+  busy: 'too many uncommitted proposals; try again',
+  'too-large': 'the command is larger than commandBytesMax',
+  'no-room': 'the disk of the leader is full; free space and try again',
+  'not-ready': 'the leader has not committed an entry in its term yet; try again',
+  'change-pending': 'another membership change is in progress; try again',
+  'not-caught-up': 'the new member is too far behind to become a voter; try again',
+  senseless: 'the membership change has no effect, or would leave no voter',
+  unknown: 'this node lost leadership before the command was committed: it may or may not be applied'
 }

@@ -1,16 +1,17 @@
-// Starts a Raft node with the real clock, disk and sockets.
+// Starts a standalone Raft node with the real clock, disk and sockets, and bootstraps a new cluster.
 
 import { type Clock, type Disk, makeDurableDirectory, type Prng } from '@streambus/base'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import { inNextTurn } from '@streambus/base/timers'
+import type { Member } from './core/entry.ts'
 import type { RaftLimits } from './core/options.ts'
 import type { StoredState } from './core/raft.ts'
-import { firstMembers } from './founding.ts'
 import { Driver } from './node/driver.ts'
 import type { StateMachine } from './node/interfaces.ts'
 import { RaftNode } from './raft-node.ts'
 import { DiskStorage, type OpenedStorage } from './storage/disk-storage.ts'
 import type { SnapshotDatabase } from './storage/snapshot-store.ts'
+import type { Welcome } from './transport/handshake.ts'
 import { plainSockets, type Sockets } from './transport/sockets.ts'
 import { TcpTransport, type TransportLimits } from './transport/tcp-transport.ts'
 
@@ -132,6 +133,39 @@ async function foundIfWanted<Result>(
   const self = { id: opened.identity.id, address }
   const voters = await firstMembers({ founders, self, clock, meet: each => transport.meet(each) })
   return voters === null ? opened.stored : opened.storage.found({ voters, learners: [] }, machine.snapshot())
+}
+
+const RETRY_MS = 100
+
+interface FoundingOptions {
+  /** The addresses of the initial voters. Every node must have the same list. */
+  readonly founders: readonly string[]
+  readonly self: Member
+  readonly clock: Clock
+  meet(address: string): Promise<Welcome>
+}
+
+/**
+ * Returns the initial voters if this node should bootstrap the cluster, which only the first in the list does. Waits
+ * for a handshake with all others. If one already belongs to a cluster, this node has lost its disk and must be added
+ * again, so the result is null.
+ */
+async function firstMembers(options: FoundingOptions): Promise<readonly Member[] | null> {
+  const { founders, self, clock } = options
+  if (founders.length === 0) return null
+  if (founders.length === 1) return [self]
+  if (founders[0] !== self.address) return null
+  const others = await Promise.all(
+    founders.slice(1).map(async address => {
+      for (;;) {
+        const welcome = await options.meet(address).catch(() => null)
+        if (welcome !== null) return { id: welcome.id, address, isNew: welcome.isNew }
+        await new Promise<void>(resolve => clock.after(RETRY_MS, resolve))
+      }
+    })
+  )
+  if (others.some(({ isNew }) => !isNew)) return null
+  return [self, ...others.map(({ id, address }) => ({ id, address }))]
 }
 
 function isNew({ stored }: OpenedStorage): boolean {

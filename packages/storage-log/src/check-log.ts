@@ -1,10 +1,14 @@
-// Checks and fsyncs a log after a crash, so that opening it afterwards is quick. It may run in another thread; no other
+// Runs crash recovery ahead of opening a log, and estimates its cost. It may run in another thread, and no other
 // code may use the log meanwhile.
-import { DiskError } from '@streambus/base'
+import { type Disk, DiskError } from '@streambus/base'
+import { LOG_CONFIG_DEFAULTS } from './config.ts'
 import { isShortage } from './errors.ts'
+import { parseLogFileName } from './file-names.ts'
 import { Log } from './log.ts'
 import { REPLAY_BYTES_MAX } from './log-layout.ts'
 import type { LogOptions } from './log-options.ts'
+import { OpenFiles } from './segment/open-files.ts'
+import { openSegment } from './segment/segment-lifecycle.ts'
 
 /** Pass these fields to `Log.open` together with `cleanStart`, and the log opens with a few small reads. */
 export interface CheckedLog {
@@ -27,4 +31,30 @@ export function checkLog(options: LogOptions): CheckedLog {
     log.closeUnclean()
   }
   return { recoveryPoint: log.logEndOffset, checkedMs: options.clock.monotonicMs() - startedMs }
+}
+
+/**
+ * Estimates from the indexes how many bytes of the last segment are above `recoveryPoint`. For a large segment it
+ * includes the bytes since the last producer snapshot. Costs a few small reads. Throws DiskError.
+ */
+export function bytesToRecover(disk: Disk, directory: string, recoveryPoint: number): number {
+  let baseOffset = -1
+  let snapshotOffset = -1
+  for (const { name } of disk.list(directory)) {
+    const file = parseLogFileName(name)
+    if (file?.kind === 'log') baseOffset = Math.max(baseOffset, file.baseOffset)
+    if (file?.kind === 'snapshot') snapshotOffset = Math.max(snapshotOffset, file.baseOffset)
+  }
+  if (baseOffset < 0) return 0
+  const { indexIntervalBytes } = LOG_CONFIG_DEFAULTS
+  const silent = { onIndexRebuilt() {}, onSyncWanted() {} }
+  const context = { disk, directory, indexIntervalBytes, openFiles: new OpenFiles(1), ...silent }
+  const segment = openSegment(context, { baseOffset, nextBaseOffset: -1, nowMs: 0 })
+  try {
+    const { sizeBytes } = segment
+    const isWalked = sizeBytes > REPLAY_BYTES_MAX && snapshotOffset < recoveryPoint
+    return sizeBytes - segment.beginReplay(isWalked ? snapshotOffset : recoveryPoint)
+  } finally {
+    segment.release()
+  }
 }

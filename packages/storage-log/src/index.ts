@@ -1,5 +1,5 @@
-export { beginLog } from './begin-log.ts'
-export { type CheckedLog, checkLog } from './check-log.ts'
+export { bytesToRecover, type CheckedLog, checkLog } from './check-log.ts'
+export type { CompactionStats } from './compaction/batch-filter.ts'
 export { hasHorizonPassed } from './compaction/batch-filter.ts'
 export {
   type CompactionHost,
@@ -9,7 +9,6 @@ export {
 } from './compaction/compact-log.ts'
 export type { CompactionRound } from './compaction/plan-round.ts'
 export type { CleanedGroup } from './compaction/rewrite.ts'
-export type { CompactionStats } from './compaction/stats.ts'
 export { LOG_CONFIG_DEFAULTS, type LogConfig } from './config.ts'
 export { BALLAST_BYTES, Ballast } from './directory/ballast.ts'
 export {
@@ -17,9 +16,9 @@ export {
   type OffsetEntry,
   RECOVERY_POINT_CHECKPOINT,
   readOffsetCheckpoint,
+  withChecksumLine,
   writeOffsetCheckpoint
 } from './directory/checkpoints.ts'
-export { withChecksumLine } from './directory/checksum-line.ts'
 export { CleanShutdownMarker } from './directory/clean-shutdown.ts'
 export { type CheckpointedLog, LogDirectory } from './directory/log-directory.ts'
 export type { EpochEnd } from './epoch-cache.ts'
@@ -74,7 +73,6 @@ export type { TimestampOffset } from './lookup/time-lookup.ts'
 export type { AbortedTransaction } from './lookup/transaction-index.ts'
 export type { LostRange } from './lost-ranges.ts'
 export type { ProducerEntry } from './producer/producer-state.ts'
-export { bytesToRecover } from './recovery/bytes-to-recover.ts'
 export { findLastBatch, type LastBatch } from './recovery/find-last-batch.ts'
 export {
   type KeepSettings,
@@ -85,6 +83,7 @@ export {
   shorterLimit
 } from './retention.ts'
 export { OpenFiles } from './segment/open-files.ts'
+export { beginLog } from './segment/segment-lifecycle.ts'
 export type { IndexFiles } from './segment/segment-list.ts'
 export { readTopicId, topicIdFile, writeTopicId } from './topic-id.ts'
 export * from './verify/index.ts'

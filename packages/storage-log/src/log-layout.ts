@@ -1,20 +1,19 @@
 // Changes the files of a log (new segments, deletion, truncation, snapshots) so that a crash does no harm.
 import { assert, type Clock, type DiskWork } from '@streambus/base'
-import { saveCompactedEpochs, truncateCompactedEpochs } from './compacted-epochs.ts'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import { dropCleaned, swapIn } from './compaction/swap.ts'
 import type { CompactionGaps } from './compaction-gaps.ts'
-import type { EpochCache } from './epoch-cache.ts'
+import { type EpochCache, saveCompactedEpochs, truncateCompactedEpochs } from './epoch-cache.ts'
 import { LogCorrupt } from './errors.ts'
 import { LogStart } from './log-start.ts'
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
 import type { LostRanges } from './lost-ranges.ts'
 import { findAborted, loadProducerState, type ReplayOptions } from './producer/producer-replay.ts'
+import type { SnapshotFiles } from './producer/producer-snapshot.ts'
 import type { ProducerState } from './producer/producer-state.ts'
-import type { SnapshotFiles } from './producer/snapshot-files.ts'
 import type { RecoveredLog } from './recovery/recovery.ts'
 import { Segment, type SegmentContext } from './segment/segment.ts'
-import { createSegment, deleteSegment, listTorn } from './segment/segment-life.ts'
+import { createSegment, deleteSegment, listTorn } from './segment/segment-lifecycle.ts'
 import { SegmentList } from './segment/segment-list.ts'
 
 /**

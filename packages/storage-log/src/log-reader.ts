@@ -4,9 +4,8 @@ import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@
 import { LogCorrupt } from './errors.ts'
 import type { ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
-import { type DamageListener, ReadCheck } from './read-check.ts'
-import type { ReadHost } from './segment/late-read.ts'
-import { emptyRead, FRESH_BUFFERS, readBatches } from './segment/read.ts'
+import { type DamageListener, ReadCheck } from './read-verifier.ts'
+import { emptyRead, FRESH_BUFFERS, type ReadHost, readBatches } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
 import type { SegmentList } from './segment/segment-list.ts'
 

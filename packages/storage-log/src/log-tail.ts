@@ -7,11 +7,9 @@ import {
   isControl as isControlBatch,
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
-import { checkBatchSize } from './batch-size.ts'
 import type { LogConfig } from './config.ts'
 import { AppendRefused, isDiskFull, isShortage } from './errors.ts'
-import { Flusher } from './flush/flusher.ts'
-import { Unsynced } from './flush/unsynced.ts'
+import { Flusher, Unsynced } from './flush/flusher.ts'
 import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
 import type { AppendOptions, AppendOrigin, AppendResult, LogOptions } from './log-options.ts'
@@ -336,6 +334,20 @@ export class LogTail {
 
   #notWritable(): AppendRefused {
     return new AppendRefused('KAFKA_STORAGE_ERROR', `${this.#directory}: the log is ${this.#state}`)
+  }
+}
+
+/** Throws AppendError if the batch is too large for the log. */
+function checkBatchSize(sizeBytes: number, origin: AppendOrigin, config: LogConfig): void {
+  const { maxMessageBytes, segmentBytes } = config
+  if (sizeBytes > maxMessageBytes && (origin === 'client' || origin === 'coordinator')) {
+    const message = `a batch of ${sizeBytes} bytes is larger than max.message.bytes (${maxMessageBytes})`
+    throw new AppendRefused('MESSAGE_TOO_LARGE', message)
+  }
+  // Raft limits its entries itself, and cannot take back one that it has proposed.
+  if (sizeBytes > segmentBytes && origin !== 'raft') {
+    const message = `a batch of ${sizeBytes} bytes is larger than segment.bytes (${segmentBytes})`
+    throw new AppendRefused('RECORD_LIST_TOO_LARGE', message)
   }
 }
 

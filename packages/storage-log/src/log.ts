@@ -18,7 +18,7 @@ import { findMaxTimestamp, findTimestamp, type TimestampOffset } from './lookup/
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
 import type { LostRange } from './lost-ranges.ts'
 import type { ProducerEntry } from './producer/producer-state.ts'
-import type { DamageListener } from './read-check.ts'
+import type { DamageListener } from './read-verifier.ts'
 import { recoverLog } from './recovery/recovery.ts'
 import { countExpired, isWorthUploading, type RetentionLimits } from './retention.ts'
 import { OpenFiles } from './segment/open-files.ts'

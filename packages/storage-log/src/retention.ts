@@ -1,7 +1,6 @@
 // Decides how many of a log's oldest segments to delete, and how large or old a segment may grow.
-import type { TimeSkips } from '@streambus/base'
+import { skippedMs, type TimeSkips } from '@streambus/base'
 import type { LogConfig } from './config.ts'
-import { type AppendTimes, skippedSinceAppend } from './segment/skipped-age.ts'
 
 /** A segment spans this fraction of the retention limit. Only whole segments are deleted, so this bounds the excess. */
 const SEGMENT_SHARE = 1 / 4
@@ -147,4 +146,19 @@ function totalBytes(segments: readonly RetainedSegment[]): number {
   let total = 0
   for (const segment of segments) total += segment.sizeBytes
   return total
+}
+
+export interface AppendTimes {
+  /** The wall time of the first append, if this log made it as the leader since it was opened; else −1. */
+  readonly firstAppendMs?: number
+  /** Like `firstAppendMs`, for the last append. */
+  readonly lastAppendMs?: number
+}
+
+/**
+ * The time that a test has skipped since a record was appended. A client can set any timestamp, so `timestampMs` is
+ * used only if the append time is unknown.
+ */
+export function skippedSinceAppend(skips: TimeSkips, appendMs: number | undefined, timestampMs: number): number {
+  return skippedMs(skips, appendMs === undefined || appendMs < 0 ? timestampMs : appendMs)
 }

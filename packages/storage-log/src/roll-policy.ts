@@ -1,9 +1,8 @@
 // Decides when a log starts a new segment: by size, by age, or when its indexes are full.
 import type { TimeSkips } from '@streambus/base'
 import { type LogConfig, segmentMsOf } from './config.ts'
-import { isWorthUploading } from './retention.ts'
+import { isWorthUploading, skippedSinceAppend } from './retention.ts'
 import type { Segment } from './segment/segment.ts'
-import { skippedSinceAppend } from './segment/skipped-age.ts'
 
 /** Indexes hold offsets relative to the segment in 32 bits. */
 export const MAX_RELATIVE_OFFSET = 2 ** 31 - 1

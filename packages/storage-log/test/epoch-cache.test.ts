@@ -1,7 +1,7 @@
 import { readWhole } from '@streambus/base'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { withChecksumLine } from '../src/directory/checksum-line.ts'
+import { withChecksumLine } from '../src/directory/checkpoints.ts'
 import { EpochCache } from '../src/epoch-cache.ts'
 import { newDisk } from './helpers.ts'
 

@@ -44,7 +44,7 @@ export const CUTTING_BUGS: readonly Bug[] = [
   {
     id: '38c',
     name: 'a deleted snapshot comes back after a power cut',
-    file: 'packages/storage-log/src/producer/snapshot-files.ts',
+    file: 'packages/storage-log/src/producer/producer-snapshot.ts',
     edits: [['this.#disk.syncDirectory(this.#directory)', '']],
     test: TRUNCATION
   },

@@ -157,7 +157,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
   {
     id: '16c',
     name: 'the name of a new segment is not synced',
-    file: 'packages/storage-log/src/segment/segment-life.ts',
+    file: 'packages/storage-log/src/segment/segment-lifecycle.ts',
     edits: [['context.disk.syncDirectory(context.directory)', '']],
     test: NAMES
   },

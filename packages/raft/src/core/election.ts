@@ -1,9 +1,8 @@
 // Leader election: campaigning and granting votes.
 import type { Prng } from '@streambus/base'
 import { isAtLeast, type NodeId, type Position } from './entry.ts'
-import { isVoter } from './membership.ts'
+import { isVoter, majorityOf } from './membership.ts'
 import type { Message, PreVote, PreVoteResult, Vote, VoteResult } from './messages.ts'
-import { majorityOf } from './quorum.ts'
 import type { State } from './state.ts'
 
 /**

@@ -1,11 +1,9 @@
-// The leader role: replicates the log to followers, and commits entries stored on a majority.
+// The leader role: replicates the log, commits entries stored on a majority, and confirms reads (ReadIndex).
 import { assert } from '@streambus/base'
 import { type Entry, entryBytes, type NodeId } from './entry.ts'
-import { isVoter } from './membership.ts'
+import { isVoter, reachedByMajority } from './membership.ts'
 import type { AppendResult, HeartbeatResult, Message } from './messages.ts'
 import { Progress } from './progress.ts'
-import { reachedByMajority } from './quorum.ts'
-import { PendingReads, type ReadAnswer } from './reads.ts'
 import type { State } from './state.ts'
 
 /**
@@ -235,5 +233,50 @@ export class Leader {
       const start = { nextIndex: lastIndex + 1, tick: this.#tick }
       this.#followers.set(id, new Progress(id, this.#state.limits, start))
     }
+  }
+}
+
+export interface ReadAnswer {
+  readonly id: number
+  /** The read may be served once this index is applied. Null if this node lost leadership; the caller must retry. */
+  readonly index: number | null
+}
+
+/** Batches reads: one heartbeat round confirms all reads queued before it began. Later reads share the next round. */
+class PendingReads {
+  #waiting: number[] = []
+  #asked: { readonly ids: readonly number[]; readonly round: number; readonly index: number } | null = null
+
+  get count(): number {
+    return this.#waiting.length + (this.#asked?.ids.length ?? 0)
+  }
+
+  get isRoundWanted(): boolean {
+    return this.#asked === null && this.#waiting.length > 0
+  }
+
+  add(id: number): void {
+    this.#waiting.push(id)
+  }
+
+  /** Starts a round. `index` is the commit index before the round's first heartbeat is sent. */
+  begin(round: number, index: number): void {
+    this.#asked = { ids: this.#waiting, round, index }
+    this.#waiting = []
+  }
+
+  /** Removes and returns the reads that are confirmed now that a majority has acknowledged `round`. */
+  confirmed(round: number): ReadAnswer[] {
+    if (this.#asked === null || this.#asked.round > round) return []
+    const { ids, index } = this.#asked
+    this.#asked = null
+    return ids.map(id => ({ id, index }))
+  }
+
+  refuseAll(): ReadAnswer[] {
+    const ids = [...(this.#asked?.ids ?? []), ...this.#waiting]
+    this.#asked = null
+    this.#waiting = []
+    return ids.map(id => ({ id, index: null }))
   }
 }

@@ -1,4 +1,4 @@
-// Membership changes, one member at a time, and which membership is in force at the end of a log.
+// Cluster membership: single-server changes, the membership in effect in a log, and majorities.
 import type { Entry, Member, Membership, NodeId } from './entry.ts'
 
 export const NOBODY: Membership = { voters: [], learners: [] }
@@ -96,4 +96,14 @@ export class MembershipHistory {
     const keepFrom = this.#steps.findLastIndex(step => step.index <= index)
     if (keepFrom > 0) this.#steps = this.#steps.slice(keepFrom)
   }
+}
+
+export function majorityOf(voterCount: number): number {
+  return Math.floor(voterCount / 2) + 1
+}
+
+/** The largest value that a majority has reached; −1 without voters. */
+export function reachedByMajority(values: readonly number[]): number {
+  const falling = values.toSorted((a, b) => b - a)
+  return falling[majorityOf(values.length) - 1] ?? -1
 }

@@ -1,5 +1,6 @@
 // The Raft algorithm of one node: messages, ticks and proposals in, a Ready out. No clock, no I/O.
 import { assert, type Prng } from '@streambus/base'
+import type { Write } from './durability.ts'
 import { Election } from './election.ts'
 import {
   type Entry,
@@ -11,14 +12,12 @@ import {
   type VoteState
 } from './entry.ts'
 import { Follower } from './follower.ts'
-import { Leader } from './leader.ts'
+import { Leader, type ReadAnswer } from './leader.ts'
 import { RaftLog } from './log.ts'
 import { changed, type MembershipChange } from './membership.ts'
 import { isFromLeader, type Message, type PreVoteResult, type SnapshotOffer } from './messages.ts'
 import { checkLimits, RAFT_LIMITS, type RaftLimits } from './options.ts'
 import type { Progress } from './progress.ts'
-import type { ReadAnswer } from './reads.ts'
-import type { Ready } from './ready.ts'
 import { State } from './state.ts'
 
 /** The persistent state that a node loads at startup. */
@@ -59,6 +58,22 @@ export type Refusal =
   | 'senseless'
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
+
+/**
+ * The actions that the driver must execute. The only ordering rule is that writes reach the disk in order, and that
+ * `persisted` is called after an fsync that began after the write. Messages may be sent before the write, because the
+ * core withholds those that depend on it. The next Ready may be taken while this one's fsync is in flight.
+ */
+export interface Ready {
+  readonly write: Write | null
+  /** The messages to send. Raft tolerates their loss, duplication and reordering. */
+  readonly messages: readonly Message[]
+  /** The entries to apply, in order. They are committed, and durable on this node. */
+  readonly committed: readonly Entry[]
+  readonly reads: readonly ReadAnswer[]
+  /** A snapshot to fetch, store and pass to `snapshotInstalled`. It is repeated until it is no longer needed. */
+  readonly wantedSnapshot: { readonly from: NodeId; readonly snapshot: SnapshotInfo } | null
+}
 
 export class Raft {
   readonly #state: State

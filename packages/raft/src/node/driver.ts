@@ -1,9 +1,9 @@
-// Executes the core's Ready actions in the order that safety requires; synchronous, without a clock.
-import type { Prng } from '@streambus/base'
+// Executes the core's Ready actions synchronously and in a safe order, and retries membership changes.
+import type { Clock, Prng } from '@streambus/base'
 import type { Entry, Membership, NodeId, SnapshotInfo } from '../core/entry.ts'
+import type { MembershipChange } from '../core/membership.ts'
 import type { RaftLimits } from '../core/options.ts'
-import { Raft, type Role, type StoredState } from '../core/raft.ts'
-import type { Ready } from '../core/ready.ts'
+import { Raft, type Ready, type Refusal, type Role, type StoredState } from '../core/raft.ts'
 import {
   isTransfer,
   type NodeMessage,
@@ -12,9 +12,8 @@ import {
   type SnapshotRequest,
   type StateMachine
 } from './interfaces.ts'
-import type { Outcome } from './outcome.ts'
+import { type Outcome, Waiting } from './pending-requests.ts'
 import { SnapshotFetch } from './snapshot-fetch.ts'
-import { Waiting } from './waiting.ts'
 
 /** A node's role, its term, and the leader that it knows. */
 export interface Standing {
@@ -240,5 +239,40 @@ export class Driver<Result> {
       this.#options.send({ from: this.#options.id, to, body })
       this.#options.onPieceSent?.(to, body)
     })
+  }
+}
+
+const RETRY_MS_MAX = 50
+/** Rejections that end soon while this node is leader. `not-caught-up` is not one: catching up can take any time. */
+const PASSING: ReadonlySet<Refusal> = new Set(['change-pending', 'not-ready', 'busy'])
+
+/**
+ * Resolves with null once the change is committed, or with the reason for its rejection. `unknown` means that this node
+ * lost leadership or stopped, and the change may still be committed.
+ */
+export async function changeMembers(
+  driver: Pick<Driver<unknown>, 'raft' | 'work'>,
+  change: MembershipChange,
+  clock: Clock,
+  isStopped: () => boolean = () => false
+): Promise<Refusal | 'unknown' | null> {
+  const { raft } = driver
+  let delayMs = 1
+  // A change usually commits within one round trip, so the first pauses are short.
+  const pause = (): Promise<void> => {
+    delayMs = Math.min(delayMs * 2, RETRY_MS_MAX)
+    return new Promise(resolve => void clock.after(delayMs, resolve))
+  }
+  for (;;) {
+    const outcome = raft.changeMembership(change)
+    driver.work()
+    if (typeof outcome !== 'string') {
+      const isUnderWay = (): boolean => raft.commitIndex < outcome.index && raft.term === outcome.term
+      while (isUnderWay() && raft.role === 'leader' && !isStopped()) await pause()
+      return raft.commitIndex >= outcome.index ? null : 'unknown'
+    }
+    if (!PASSING.has(outcome)) return outcome
+    await pause()
+    if (isStopped()) return 'not-leader'
   }
 }

@@ -9,7 +9,7 @@ import type { FoundPiece, RaftStorage } from '../node/interfaces.ts'
 import type { EntryLog } from './entry-log.ts'
 import { FileDatabase } from './file-database.ts'
 import { LogCopy } from './log-copy.ts'
-import { FOUNDING_TERM, type OpenedLog, Opening } from './opening.ts'
+import { FOUNDING_TERM, type OpenedLog, Opening } from './log-recovery.ts'
 import { type SnapshotDatabase, SnapshotStore } from './snapshot-store.ts'
 import { type Identity, type StoredVote, VoteFile, VoteUnreadable } from './vote-file.ts'
 

@@ -1,6 +1,6 @@
-// The entries on disk, in a storage-log.
-import { assert, type Clock, type Disk, type DiskError, microtask } from '@streambus/base'
-import { summaryOfBuilt } from '@streambus/protocol/records'
+// Stores the Raft log in a storage-log `Log`, and distinguishes lost entries from a torn last write.
+import { assert, type Clock, type Disk, type DiskError, microtask, readWhole } from '@streambus/base'
+import { computeCrc, HEADER_BYTES, readCrc, readSizeInBytes, summaryOfBuilt } from '@streambus/protocol/records'
 import {
   type IndexFiles,
   type KeptTail,
@@ -12,7 +12,6 @@ import {
   SILENT_LOG_PROBE
 } from '@streambus/storage-log'
 import type { Entry, Position } from '../core/entry.ts'
-import { isCorruptTail } from './corrupt-tail.ts'
 import { DurableMark } from './durable-mark.ts'
 import { EntryBatches } from './entry-batches.ts'
 import type { LogCopy } from './log-copy.ts'
@@ -298,4 +297,37 @@ function withoutFalseAlarms(probe: LogProbe, onTail: (tail: KeptTail) => void): 
 /** The mark is outside the log's directory, so that it stays when the log is quarantined. */
 function markPath(directory: string): string {
   return `${directory}.durable`
+}
+
+/** The unit that a disk writes atomically. */
+const SECTOR_BYTES = 512
+/** How many zeros at the end of an entry are tried when its length field is in doubt. */
+const TRAILING_ZEROS_MAX = 16
+
+/**
+ * Whether the first batch of a tail that recovery is about to truncate had reached the disk completely. A sector that
+ * a power loss dropped reads as zeros, so an invalid batch without such a sector was corrupted later. Throws DiskError.
+ */
+function isCorruptTail(disk: Disk, { path, hasBatches }: KeptTail): boolean {
+  if (hasBatches) return false
+  const bytes = readWhole(disk, path)
+  // The file's name has the tail's position in its segment.
+  const firstSectorEnd = SECTOR_BYTES - (Number(/(\d+)\.torn$/.exec(path)?.[1]) % SECTOR_BYTES)
+  const isZero = (from: number, until: number): boolean => bytes.subarray(from, until).every(byte => byte === 0)
+  if (bytes.length < HEADER_BYTES || isZero(0, firstSectorEnd)) return false
+  if (hasValidChecksum(bytes)) return true
+  const sizeBytes = Math.max(readSizeInBytes(bytes, 0), HEADER_BYTES)
+  for (let from = firstSectorEnd; from < sizeBytes; from += SECTOR_BYTES) {
+    if (isZero(from, from + SECTOR_BYTES)) return false
+  }
+  return sizeBytes <= bytes.length
+}
+
+/** Ignores the length field, which the checksum does not cover and which may be the corrupt part. */
+function hasValidChecksum(bytes: Buffer): boolean {
+  const dataEnd = Math.max(bytes.findLastIndex(byte => byte !== 0) + 1, HEADER_BYTES)
+  for (let end = dataEnd; end <= Math.min(dataEnd + TRAILING_ZEROS_MAX, bytes.length); end++) {
+    if (computeCrc(bytes, 0, end) === readCrc(bytes, 0)) return true
+  }
+  return false
 }

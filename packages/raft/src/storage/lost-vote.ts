@@ -5,7 +5,7 @@ import { isVoter } from '../core/membership.ts'
 import { EntryLog } from './entry-log.ts'
 import { FileDatabase } from './file-database.ts'
 import { LogCopy } from './log-copy.ts'
-import { Opening, type OpeningOptions } from './opening.ts'
+import { Opening, type OpeningOptions } from './log-recovery.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 import { type Identity, VoteFile, VoteUnreadable } from './vote-file.ts'
 

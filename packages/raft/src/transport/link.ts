@@ -1,14 +1,11 @@
 // The outbound connection to one peer; the peer sends over its own connection.
 
-import type { Clock, Timer } from '@streambus/base'
-import { microtask } from '@streambus/base'
+import { type Clock, microtask, type Timer } from '@streambus/base'
 import type { NodeId } from '../core/entry.ts'
 import { FrameReader, frame } from './frames.ts'
-import { HELLO_BYTES_MAX, type Hello, readWelcome, type Welcome } from './handshake.ts'
+import { HELLO_BYTES_MAX, type Hello, readWelcome, SILENCE_MS_MAX, type Welcome } from './handshake.ts'
 import type { Socket } from './sockets.ts'
 
-/** A connection is closed after this long without data from the peer. TCP's own timeout may take many minutes. */
-export const SILENCE_MS_MAX = 3_000
 const LOOK_MS = 20
 const REDIAL_MS = { first: 20, most: 1_000 }
 

@@ -3,9 +3,18 @@ import type { Clock, Timer } from '@streambus/base'
 import type { Member, NodeId } from '../core/entry.ts'
 import type { NodeMessage, ProgramMessage } from '../node/interfaces.ts'
 import { FrameReader, frame } from './frames.ts'
-import { HELLO_BYTES_MAX, type Hello, readHello, refusalOf, type Welcome, WIRE_VERSION } from './handshake.ts'
-import { Link, SILENCE_MS_MAX } from './link.ts'
-import { greet, meet } from './meet.ts'
+import {
+  greet,
+  HELLO_BYTES_MAX,
+  type Hello,
+  meet,
+  readHello,
+  refusalOf,
+  SILENCE_MS_MAX,
+  type Welcome,
+  WIRE_VERSION
+} from './handshake.ts'
+import { Link } from './link.ts'
 import { MessageCodec } from './message-codec.ts'
 import { isRemote, type Listening, type Socket, type Sockets } from './sockets.ts'
 

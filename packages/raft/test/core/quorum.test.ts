@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { majorityOf, reachedByMajority } from '../../src/core/quorum.ts'
+import { majorityOf, reachedByMajority } from '../../src/core/membership.ts'
 
 test('what a majority has reached is the largest value that more than half are at or above', () => {
   fc.assert(

@@ -1,7 +1,7 @@
 // Clients of the simulated cluster: they write and read continuously, and record the responses.
 
 import type { Random } from '../../../../tests/sim/kit/random.ts'
-import type { Outcome } from '../../src/node/outcome.ts'
+import type { Outcome } from '../../src/node/pending-requests.ts'
 import type { Cluster } from './cluster.ts'
 import { History } from './history.ts'
 

@@ -2,7 +2,7 @@
 import type { Entry, NodeId, Position, SnapshotInfo } from '../../src/core/entry.ts'
 import { Driver } from '../../src/node/driver.ts'
 import type { NodeMessage } from '../../src/node/interfaces.ts'
-import type { Outcome } from '../../src/node/outcome.ts'
+import type { Outcome } from '../../src/node/pending-requests.ts'
 import { SimDisk } from '../sim/disk.ts'
 import { SimMachine } from '../sim/machine.ts'
 import { SIM_LIMITS } from '../sim/process.ts'

@@ -1,9 +1,28 @@
-// Reads whole batches from segment files for compaction, and checks the checksum of each.
+// Reads and verifies batches for compaction, with the hooks that throttle or cancel its I/O.
 import type { DiskFile } from '@streambus/base'
 import { computeCrc, HEADER_BYTES } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
 import { StoredBatch } from '../segment/stored-batch.ts'
-import { account, type CompactionHooks } from './hooks.ts'
+
+/** Callbacks that throttle or cancel a compaction round. The cleaner thread calls them between chunks. */
+export interface CompactionHooks {
+  /** Reports bytes read or written. May block to enforce log.cleaner.io.max.bytes.per.second. */
+  throttle(bytes: number): void
+  /** Returning true cancels the round, which then deletes its unfinished files. */
+  shouldStop(): boolean
+}
+
+export const NO_HOOKS: CompactionHooks = { throttle() {}, shouldStop: () => false }
+
+/** Thrown between two chunks when `shouldStop` returns true; `compactLog` catches it. */
+export class CompactionStopped extends Error {
+  override readonly name = 'CompactionStopped'
+}
+
+export function account(hooks: CompactionHooks, bytes: number): void {
+  if (hooks.shouldStop()) throw new CompactionStopped('the compaction round was cancelled')
+  hooks.throttle(bytes)
+}
 
 export interface BatchReaderOptions {
   /** The size of one read. A larger batch gets a temporary buffer of its own. */

@@ -4,7 +4,7 @@ import { type LogFileKind, logFileName } from '../file-names.ts'
 import { OffsetIndex } from '../lookup/offset-index.ts'
 import { TimeIndex } from '../lookup/time-index.ts'
 import { encodeTransactionIndex } from '../lookup/transaction-index.ts'
-import { account, type CompactionHooks } from './hooks.ts'
+import { account, type CompactionHooks } from './batch-reader.ts'
 import { CLEANED_SUFFIX } from './swap-plan.ts'
 
 /** Index entries hold positions in 31 bits. */

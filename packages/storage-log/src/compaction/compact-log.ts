@@ -1,15 +1,15 @@
 // Runs one round of compaction on one log, from plain input to plain results, so that it fits a worker thread.
 import { assert, type Clock, type Disk, type TimeSkips } from '@streambus/base'
-import { BatchFilter, type LastRecord } from './batch-filter.ts'
-import { BatchReader } from './batch-reader.ts'
-import { buildKeyMap } from './build-map.ts'
-import { type CompactionHooks, CompactionStopped, NO_HOOKS } from './hooks.ts'
+import { HEADER_BYTES, readRecordCount } from '@streambus/protocol/records'
+import { logFileName } from '../file-names.ts'
+import { readMarker } from '../producer/producer-replay.ts'
+import { BatchFilter, type CompactionStats, type LastRecord, newStats } from './batch-filter.ts'
+import { BatchReader, type CompactionHooks, CompactionStopped, NO_HOOKS } from './batch-reader.ts'
 import type { HashSeed } from './key-hash.ts'
 import { KeyMap } from './key-map.ts'
 import { type CompactionConfig, groupSegments, type SegmentFacts } from './plan.ts'
+import { RecordWalk } from './record-iterator.ts'
 import { type CleanedGroup, rewriteGroup } from './rewrite.ts'
-import { SpaceBudget } from './space-budget.ts'
-import { type CompactionStats, newStats } from './stats.ts'
 import { dropCleaned } from './swap.ts'
 import { type AbortedRange, findAborted, TransactionWalk } from './transactions.ts'
 
@@ -198,5 +198,98 @@ class Round {
         take(cleaned)
       }
     }
+  }
+}
+
+interface BuildMapOptions {
+  readonly disk: Disk
+  readonly directory: string
+  readonly segments: readonly SegmentFacts[]
+  readonly firstDirtyOffset: number
+  readonly upToOffset: number
+  readonly map: KeyMap
+  readonly reader: BatchReader
+  readonly transactions: TransactionWalk
+}
+
+/**
+ * Puts the keys of the dirty records into the map; aborted ones replace nothing and stay out. Returns the offset below
+ * which the map has every key: `upToOffset`, or the end of the last whole batch that fitted. Keys of a batch that
+ * fitted in part may stay in the map: they only show that an older record was replaced, which is true. Throws
+ * LogCorrupt, DiskError, CompactionStopped.
+ */
+function buildKeyMap(options: BuildMapOptions): number {
+  const { reader, firstDirtyOffset } = options
+  let endOffset = firstDirtyOffset
+  for (const segment of options.segments) {
+    if (segment.endOffset <= firstDirtyOffset || segment.baseOffset >= options.upToOffset) continue
+    if (segment.sizeBytes > 0) {
+      const file = options.disk.open(`${options.directory}/${logFileName(segment.baseOffset, 'log')}`, {
+        readOnly: true
+      })
+      try {
+        reader.begin(file, segment.sizeBytes)
+        while (reader.next()) {
+          if (!addBatch(options)) return endOffset
+          endOffset = Math.max(endOffset, reader.batch.lastOffset + 1)
+        }
+      } finally {
+        file.close()
+      }
+    }
+    // Offsets may be missing at the end of a segment that was cleaned before.
+    endOffset = Math.max(endOffset, segment.endOffset)
+  }
+  return endOffset
+}
+
+/** Returns false if the map is full. */
+function addBatch({ reader, transactions, map, firstDirtyOffset }: BuildMapOptions): boolean {
+  const { batch, bytes, at } = reader
+  if (batch.isControl) {
+    transactions.isMarkerOfNothing(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
+    return true
+  }
+  if (transactions.isAborted(batch) || batch.lastOffset < firstDirtyOffset) return true
+  const walk = new RecordWalk()
+  walk.begin(reader, readRecordCount(bytes, at))
+  while (walk.next()) {
+    if (walk.keyBytes < 0) continue
+    const offset = batch.baseOffset + walk.offsetDelta
+    if (!map.put(walk.records, walk.keyAt, walk.keyAt + walk.keyBytes, offset)) return false
+  }
+  return true
+}
+
+/** The files of a cleaned segment and its manifest take whole blocks. */
+const FILES_BYTES = 5 * 4096
+
+/**
+ * Limits what a round writes on a nearly full disk; segments that do not fit are skipped. All cleaned segments of the
+ * round count, because it does not wait until the old files are deleted.
+ */
+class SpaceBudget {
+  /** The end offset of the last skipped segment; −1: none was skipped. */
+  skippedEndOffset = -1
+  #leftBytes: number
+  readonly #aborted: readonly AbortedRange[]
+
+  constructor(spareBytes: number, aborted: readonly AbortedRange[]) {
+    this.#leftBytes = spareBytes
+    this.#aborted = aborted
+  }
+
+  /**
+   * The largest size that the cleaned segment may have with its indexes; negative: it must stay as it is. A cleaned
+   * segment lists no aborted transactions, so one must stay if a skipped segment may have records that it aborts.
+   */
+  bytesFor({ baseOffset, endOffset }: SegmentFacts): number {
+    const abortsSkipped = ({ firstOffset, lastOffset }: AbortedRange): boolean =>
+      firstOffset < this.skippedEndOffset && lastOffset >= baseOffset && lastOffset < endOffset
+    return this.skippedEndOffset >= 0 && this.#aborted.some(abortsSkipped) ? -1 : this.#leftBytes - FILES_BYTES
+  }
+
+  spend({ sizeBytes, indexBytes }: CleanedGroup): void {
+    this.#leftBytes -= sizeBytes + 2 * indexBytes + FILES_BYTES
   }
 }

@@ -2,10 +2,10 @@
 import type { TimeSkips } from '@streambus/base'
 import type { LogConfig } from '../config.ts'
 import type { ProducerEntry } from '../producer/producer-state.ts'
+import { type AppendTimes, skippedSinceAppend } from '../retention.ts'
 import type { Segment } from '../segment/segment.ts'
-import { type AppendTimes, skippedSinceAppend } from '../segment/skipped-age.ts'
+import type { LastRecord } from './batch-filter.ts'
 import type { CompactionInput } from './compact-log.ts'
-import { lastRecordsOf } from './last-records.ts'
 import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentFacts, segmentFacts } from './plan.ts'
 
 /** The inputs of compaction planning that come from outside the log. */
@@ -88,4 +88,20 @@ function backdated(facts: SegmentFacts, { firstAppendMs, lastAppendMs }: AppendT
     maxTimestampMs: back(facts.maxTimestampMs, lastAppendMs),
     lastModifiedMs: back(facts.lastModifiedMs, lastAppendMs)
   }
+}
+
+/** Extracts each producer's last write from the producer state. */
+export function lastRecordsOf(
+  producers: Iterable<{
+    readonly producerId: number
+    readonly epoch: number
+    readonly batchCount: number
+    lastOffsetOf(batch: number): number
+  }>
+): LastRecord[] {
+  return Array.from(producers, entry => ({
+    producerId: entry.producerId,
+    producerEpoch: entry.epoch,
+    lastDataOffset: entry.batchCount === 0 ? -1 : entry.lastOffsetOf(entry.batchCount - 1)
+  }))
 }

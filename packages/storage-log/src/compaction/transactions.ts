@@ -6,7 +6,7 @@ import { logFileName } from '../file-names.ts'
 import { type EndMarker, readMarker } from '../producer/producer-replay.ts'
 import { BatchScanner } from '../segment/batch-scanner.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { account, type CompactionHooks } from './hooks.ts'
+import { account, type CompactionHooks } from './batch-reader.ts'
 import type { SegmentFacts } from './plan.ts'
 
 export interface AbortedRange {

@@ -1,10 +1,24 @@
 // Reads and writes checkpoint files in Kafka's format, with a checksum added.
-import { type Disk, readWhole, replaceWhole } from '@streambus/base'
-import { splitChecksumLine, withChecksumLine } from './checksum-line.ts'
+import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
 
 export const RECOVERY_POINT_CHECKPOINT = 'recovery-point-offset-checkpoint'
 export const LOG_START_CHECKPOINT = 'log-start-offset-checkpoint'
 export const HIGH_WATERMARK_CHECKPOINT = 'replication-offset-checkpoint'
+
+/**
+ * Kafka's checkpoint of each partition's first dirty offset. Without it the whole log is dirty, which only costs a
+ * compaction round. An offset that is too high would let compaction remove a tombstone but keep the value it deleted.
+ * So the file is written only after a round's segments are swapped in.
+ */
+export const CLEANER_CHECKPOINT = 'cleaner-offset-checkpoint'
+
+/**
+ * Durable when it returns. To be written after a round's files were swapped in, never before: a log that is called
+ * clean and is not would keep a stale value forever once the newer tombstone is gone. Throws DiskError.
+ */
+export function writeCleanerCheckpoint(disk: Disk, logDirectory: string, entries: readonly OffsetEntry[]): void {
+  writeOffsetCheckpoint(disk, `${logDirectory}/${CLEANER_CHECKPOINT}`, entries)
+}
 
 export interface OffsetEntry {
   readonly topic: string
@@ -77,4 +91,38 @@ export function readOffsetCheckpoint(
 export function writeOffsetCheckpoint(disk: Disk, path: string, entries: readonly OffsetEntry[]): void {
   const rows = entries.map(entry => `${entry.topic} ${entry.partition} ${entry.offset}`)
   writeCheckpoint(disk, path, rows)
+}
+
+const PREFIX = '# crc32c '
+const LINE = /^# crc32c ([0-9a-f]{8})\n$/
+const LINE_BYTES = PREFIX.length + 9
+
+/**
+ * Appends the line `# crc32c <8 hex digits>`, which covers all preceding bytes. The offsets in small text files decide
+ * what is deleted, truncated or compacted, so a flipped bit must be detected. Kafka's tools reject the extra line, and
+ * must not be run on these files.
+ */
+export function withChecksumLine(text: string): string {
+  const crc = crc32c(Buffer.from(text)).toString(16).padStart(8, '0')
+  return `${text}${PREFIX}${crc}\n`
+}
+
+/**
+ * Separates the text from its checksum line; `problem` is null if the checksum matches. A file without the line is also
+ * invalid, because a flipped bit may have made the line unrecognizable.
+ */
+export function splitChecksumLine(bytes: Buffer): {
+  readonly text: string
+  readonly problem: string | null
+  readonly hasLine: boolean
+} {
+  const at = bytes.length - LINE_BYTES
+  const line = LINE.exec(bytes.toString('latin1', Math.max(0, at)))
+  if (line === null) {
+    const problem = `it does not end with a line "${PREFIX}<8 hex digits>": corrupt, or written by another version`
+    return { text: bytes.toString('utf8'), problem, hasLine: false }
+  }
+  const crc = crc32c(bytes.subarray(0, at)).toString(16).padStart(8, '0')
+  const problem = crc === line[1] ? null : `its CRC-32C is ${crc}, but its last line has ${line[1]}: it is corrupt`
+  return { text: bytes.toString('utf8', 0, at), problem, hasLine: true }
 }

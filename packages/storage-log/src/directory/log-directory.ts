@@ -1,6 +1,5 @@
 // One log directory: its lock, clean-shutdown marker, checkpoints and partitions.
 import { type Disk, makeDurableDirectory } from '@streambus/base'
-import { CLEANER_CHECKPOINT, writeCleanerCheckpoint } from '../compaction/cleaner-checkpoint.ts'
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../file-names.ts'
 import { Journal } from '../journal/journal.ts'
 import { hasJournal, removeJournal, replayJournal } from '../journal/replay-journal.ts'
@@ -8,11 +7,13 @@ import type { LogOptions } from '../log-options.ts'
 import type { IgnoredFile } from '../log-probe.ts'
 import { Ballast } from './ballast.ts'
 import {
+  CLEANER_CHECKPOINT,
   HIGH_WATERMARK_CHECKPOINT,
   LOG_START_CHECKPOINT,
   type OffsetEntry,
   RECOVERY_POINT_CHECKPOINT,
   readOffsetCheckpoint,
+  writeCleanerCheckpoint,
   writeOffsetCheckpoint
 } from './checkpoints.ts'
 import { CleanShutdownMarker } from './clean-shutdown.ts'

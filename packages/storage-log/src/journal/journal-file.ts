@@ -1,7 +1,7 @@
 // One of the journal's two files: a generation of consecutive frames, which the next generation overwrites.
 import type { Disk, DiskError, DiskFile } from '@streambus/base'
+import type { Segment } from '../segment/segment.ts'
 import type { FillingEnd, FrameBuilder } from './journal-frame.ts'
-import type { JournaledLog } from './journaled-log.ts'
 import type { FoundFile } from './replay-journal.ts'
 
 /** The file is preallocated in steps that double up to this size, so that most fsyncs need not update the file size. */
@@ -10,6 +10,29 @@ const ROOM_BYTES_MIN = 2 * 1024
 /** Limits the concurrent background fsyncs of segments, because they share the thread pool with producers' fsyncs. */
 const SETTLED_AT_ONCE = 4
 const ZEROS = Buffer.alloc(ROOM_BYTES_MAX)
+
+/** The journal's view of a log with unsynced writes. */
+export interface JournaledLog {
+  /** Name of the log's directory. */
+  readonly name: string
+  readonly segment: Segment
+  /** The byte range of the segment to make durable. If it is unknown (−1), the segment file itself must be fsynced. */
+  readonly fromBytes: number
+  readonly untilBytes: number
+  /** Called just before the frame is written, to extend the range by later writes that also requested an fsync. */
+  extend(): void
+  /** Called when the range is durable or the fsync has failed. The log may queue its next range immediately. */
+  synced(error: DiskError | null): void
+  /** Called after `synced`, to notify the log's listeners. */
+  tell(): void
+  /** Called instead of `synced` if the log must fsync its own segment. */
+  syncFile(): void
+  /**
+   * Fsyncs the segment, so that its journal entries are no longer needed, and then calls `done`. Returns false without
+   * calling `done` if the segment is already fsynced.
+   */
+  settle(done: (error: DiskError | null) => void): boolean
+}
 
 export class JournalFile {
   /** The logs that have entries in this file and whose segments may not be fsynced yet. */

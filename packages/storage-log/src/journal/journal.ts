@@ -1,9 +1,8 @@
 // The write-ahead journal of a log directory: one fsync makes the recent writes of many logs durable.
 import { type Disk, DiskError } from '@streambus/base'
 import { isShortage } from '../errors.ts'
-import { JournalFile } from './journal-file.ts'
+import { type JournaledLog, JournalFile } from './journal-file.ts'
 import { entryBytes, FrameBuilder } from './journal-frame.ts'
-import type { JournaledLog } from './journaled-log.ts'
 import { type FoundFiles, syncLastSegment } from './replay-journal.ts'
 import { readIdentity } from './stale-entries.ts'
 

@@ -3,9 +3,8 @@ import type { BatchScanner } from '../segment/batch-scanner.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { AbortedRanges } from './aborted-ranges.ts'
-import { firstRecordSince, type RecordTime } from './record-times.ts'
-import type { AbortedTransaction } from './transaction-index.ts'
+import { firstRecordSince, type RecordTime } from './time-lookup.ts'
+import { AbortedRanges, type AbortedTransaction } from './transaction-index.ts'
 
 /** Limits the batch headers scanned per call to a few milliseconds of work. The next call resumes the scan. */
 const BATCHES_MAX = 1_000

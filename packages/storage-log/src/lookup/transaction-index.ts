@@ -1,5 +1,6 @@
-// The `.txnindex` file format: the aborted transactions of a segment, protected by a checksum.
+// The aborted transactions of a segment: the checksummed `.txnindex` file format, and lookups by batch.
 import { crc32c } from '@streambus/base'
+import type { StoredBatch } from '../segment/stored-batch.ts'
 
 const ENTRY_BYTES = 34
 const SEAL_BYTES = 32
@@ -79,4 +80,33 @@ export function decodeTransactionIndex(bytes: Buffer): TransactionIndexFile | nu
     logBytes: bytes.readInt32BE(sealAt + 24)
   }
   return { aborted, seal }
+}
+
+/** Aborted transactions by producer. */
+export class AbortedRanges {
+  /** Each list is sorted by marker offset, and so also by first offset: a producer has one transaction at a time. */
+  readonly #byProducer = new Map<number, AbortedTransaction[]>()
+
+  /** Ignores transactions whose marker is at or above `untilOffset`. */
+  constructor(transactions: readonly AbortedTransaction[], untilOffset: number) {
+    for (const transaction of transactions) {
+      if (transaction.lastOffset >= untilOffset) continue
+      const mine = this.#byProducer.get(transaction.producerId)
+      if (mine === undefined) this.#byProducer.set(transaction.producerId, [transaction])
+      else mine.push(transaction)
+    }
+  }
+
+  has({ producerId, baseOffset }: StoredBatch): boolean {
+    const mine = this.#byProducer.get(producerId)
+    if (mine === undefined) return false
+    let low = 0
+    let high = mine.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((mine[middle] as AbortedTransaction).lastOffset < baseOffset) low = middle + 1
+      else high = middle
+    }
+    return (mine[low]?.firstOffset ?? Number.POSITIVE_INFINITY) <= baseOffset
+  }
 }

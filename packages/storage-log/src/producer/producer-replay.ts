@@ -2,10 +2,9 @@
 import { HEADER_BYTES } from '@streambus/protocol/records'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import type { Segment } from '../segment/segment.ts'
-import type { StoredBatch } from '../segment/stored-batch.ts'
-import { VarintCursor } from '../segment/varint-cursor.ts'
+import { type StoredBatch, VarintCursor } from '../segment/stored-batch.ts'
+import type { SnapshotFiles, SnapshotRestore } from './producer-snapshot.ts'
 import type { ProducerState } from './producer-state.ts'
-import type { SnapshotFiles, SnapshotRestore } from './snapshot-files.ts'
 
 export interface ReplayOptions {
   readonly segments: readonly Segment[]

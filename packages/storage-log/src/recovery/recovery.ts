@@ -1,9 +1,8 @@
 // Recovers a partition's log at startup: repairs or removes files until the log can be written to again.
 import { DiskError, type DiskFile, makeDurableDirectory, parentOf } from '@streambus/base'
-import { type EpochStart, readCompactedEpochs } from '../compacted-epochs.ts'
 import { namesIn, recoverSwaps } from '../compaction/swap.ts'
 import { CompactionGaps } from '../compaction-gaps.ts'
-import { EpochCache } from '../epoch-cache.ts'
+import { EpochCache, type EpochStart, readCompactedEpochs } from '../epoch-cache.ts'
 import { isShortage, LogCorrupt } from '../errors.ts'
 import {
   COMPACTED_EPOCHS_FILE,
@@ -18,10 +17,10 @@ import type { LogProbe } from '../log-probe.ts'
 import { readLogStart, writeLogStart } from '../log-start.ts'
 import { LostRanges } from '../lost-ranges.ts'
 import { findAborted, loadProducerState } from '../producer/producer-replay.ts'
+import { SnapshotFiles } from '../producer/producer-snapshot.ts'
 import { ProducerState } from '../producer/producer-state.ts'
-import { SnapshotFiles } from '../producer/snapshot-files.ts'
 import type { Segment, SegmentContext } from '../segment/segment.ts'
-import { createSegment, deleteSegment, openSegment } from '../segment/segment-life.ts'
+import { createSegment, deleteSegment, openSegment } from '../segment/segment-lifecycle.ts'
 import { classifyBadTail, isZeroUntil } from './bad-tail.ts'
 import { findHoles } from './find-holes.ts'
 import { planRecovery, type RecoveryPlan } from './recovery-plan.ts'

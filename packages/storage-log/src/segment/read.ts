@@ -1,9 +1,11 @@
-// Reads whole batches from a segment into a pooled buffer, within offset and size limits.
+// Reads complete batches from a segment: into a pooled buffer, or in chunks while a large response is sent.
+
+import type { ByteSource } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
 import type { ReadBufferPool, ReadOptions, ReadResult } from '../log-options.ts'
-import { LateRead, PIECE_BYTES, type ReadHost } from './late-read.ts'
 import type { Segment } from './segment.ts'
+import type { LentFile } from './segment-file.ts'
 
 /** How far a read scans batch headers to find its end when no index is usable. */
 const WALKED_BYTES = 1024 * 1024
@@ -30,6 +32,82 @@ class PooledRead implements ReadResult {
     if (this.#whole === null) return
     this.#pool.give(this.#whole)
     this.#whole = null
+  }
+}
+
+/** The chunk size of a deferred read that has no initial chunk. */
+export const PIECE_BYTES = 64 * 1024
+
+export interface ReadHost {
+  readonly pool: ReadBufferPool
+  /** Runs and times one deferred read, and handles its errors. `read` returns the number of bytes read. */
+  readLater(read: () => number): void
+}
+
+interface LateReadOptions {
+  /** The segment file, borrowed until this read is released. */
+  readonly file: LentFile
+  readonly position: number
+  readonly bytes: number
+  readonly nextOffset: number
+  readonly host: ReadHost
+  /** The bytes already read at `position`: the first chunk, or only the first batch header. */
+  readonly begun: Buffer
+  /** The pooled buffer that holds `head`, or null if `head` is only a header. */
+  readonly whole: Buffer | null
+}
+
+/** A read result of known length that streams its batches from the file, one chunk at a time, through one buffer. */
+class LateRead implements ReadResult, ByteSource {
+  readonly buffer: Buffer
+  readonly bytes: number
+  readonly nextOffset: number
+  readonly late = this
+  readonly #options: LateReadOptions
+  #whole: Buffer | null
+  #given = 0
+  #isReleased = false
+
+  constructor(options: LateReadOptions) {
+    this.#options = options
+    this.buffer = options.begun
+    this.bytes = options.bytes
+    this.nextOffset = options.nextOffset
+    this.#whole = options.whole
+  }
+
+  get length(): number {
+    return this.bytes
+  }
+
+  get isLastUser(): boolean {
+    return !this.#isReleased && this.#options.file.isKept
+  }
+
+  next(): Buffer {
+    const { whole, begun } = this.#options
+    const piece = this.#given === 0 && whole !== null ? begun : this.#read()
+    this.#given += piece.length
+    return piece
+  }
+
+  release(): void {
+    if (this.#isReleased) return
+    this.#isReleased = true
+    if (this.#whole !== null) this.#options.host.pool.give(this.#whole)
+    this.#whole = null
+    this.#options.file.giveBack()
+  }
+
+  #read(): Buffer {
+    const { file, position, host } = this.#options
+    this.#whole ??= host.pool.take(PIECE_BYTES)
+    const piece = this.#whole.subarray(0, Math.min(this.#whole.length, this.bytes - this.#given))
+    host.readLater(() => {
+      file.readLent(piece, position + this.#given)
+      return piece.length
+    })
+    return piece
   }
 }
 

@@ -8,7 +8,6 @@ import type { IndexFault } from '../log-probe.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import { BatchScanner } from './batch-scanner.ts'
 import type { OpenFiles } from './open-files.ts'
-import { ReadCursors } from './read-cursors.ts'
 import { SealedLookup, UNKNOWN } from './sealed-lookup.ts'
 import { type LentFile, SegmentFile } from './segment-file.ts'
 import { SegmentIndexes, WALK_CHUNK_BYTES } from './segment-indexes.ts'
@@ -436,5 +435,35 @@ export class Segment {
 
   #scannerAt(position: number, chunkBytes: number): BatchScanner {
     return new BatchScanner(this.handle, { from: position, until: this.sizeBytes, chunkBytes })
+  }
+}
+
+const SLOTS = 8
+
+/**
+ * Caches where the last eight reads of a segment ended, so that a sequential consumer needs no index lookup. It
+ * allocates nothing until the first read.
+ */
+class ReadCursors {
+  #pairs: Float64Array | null = null
+  #next = 0
+
+  remember(offset: number, position: number): void {
+    if (this.#pairs === null) this.#pairs = new Float64Array(SLOTS * 2).fill(-1)
+    this.#pairs[this.#next] = offset
+    this.#pairs[this.#next + 1] = position
+    this.#next = (this.#next + 2) % (SLOTS * 2)
+  }
+
+  /** The position where the batch with this first offset begins, or −1. */
+  find(offset: number): number {
+    const pairs = this.#pairs
+    if (pairs === null) return -1
+    for (let i = 0; i < SLOTS * 2; i += 2) if (pairs[i] === offset) return pairs[i + 1] as number
+    return -1
+  }
+
+  clear(): void {
+    this.#pairs = null
   }
 }

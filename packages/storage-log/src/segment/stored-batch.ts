@@ -1,4 +1,4 @@
-// Decodes the header of a stored batch into an object that is reused for the next batch.
+// Decodes stored batches: the header into a reused object, and the varints of the records.
 import * as header from '@streambus/protocol/records'
 
 /** One batch header as it is on disk, read repeatedly into the same object while scanning a segment. */
@@ -60,5 +60,33 @@ export class StoredBatch {
     this.recordCount = header.readRecordCount(bytes, at)
     // A batch that compaction has emptied keeps its header's time, but no record has it.
     if (this.recordCount === 0) this.maxTimestamp = -1
+  }
+}
+
+/** Reads consecutive zigzag varints from records that were validated on append. Past the end, it returns 0. */
+export class VarintCursor {
+  at = 0
+  readonly #bytes: Buffer
+
+  constructor(bytes: Buffer, at = 0) {
+    this.#bytes = bytes
+    this.at = at
+  }
+
+  get isAtEnd(): boolean {
+    return this.at >= this.#bytes.length
+  }
+
+  /** Uses floating-point instead of 32-bit arithmetic, to be exact within ±2^53. */
+  varint(): number {
+    let unsigned = 0
+    let scale = 1
+    for (let count = 0; count < 10; count++) {
+      const byte = this.#bytes[this.at++] ?? 0
+      unsigned += (byte & 0x7f) * scale
+      if (byte < 0x80) break
+      scale *= 128
+    }
+    return unsigned % 2 === 0 ? unsigned / 2 : -(unsigned + 1) / 2
   }
 }

@@ -1,11 +1,10 @@
 // Reads the checkpoints and the clean-shutdown marker of a log directory for `verify-log`.
-import type { Disk } from '@streambus/base'
-import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
-import { LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
+import { type Disk, readWhole } from '@streambus/base'
+import { CLEANER_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
 import { parseCleanMarker } from '../directory/clean-shutdown.ts'
+import { METADATA_DIRECTORY } from '../file-names.ts'
 import { readJournal } from '../journal/replay-journal.ts'
 import { type Say, sayAbout, type VerifyReport } from './finding.ts'
-import { isKafkaDirectory } from './kafka-directory.ts'
 import { type CheckpointText, readCheckpointText, readIfThere } from './small-file.ts'
 
 const CLEAN_MARKER = '.kafka_cleanshutdown'
@@ -102,4 +101,20 @@ export function markerProblem(bytes: Buffer): string | null {
   } catch {
     return 'it is not JSON'
   }
+}
+
+const META_PROPERTIES = 'meta.properties'
+const KAFKA_FILES = ['bootstrap.checkpoint', `${METADATA_DIRECTORY}-0`]
+const STREAMBUS_FILES = [METADATA_DIRECTORY, `${META_PROPERTIES}.copy`, '.ballast', '.journal-0', '.journal-1']
+
+/**
+ * Needs evidence of Kafka and none of StreamBus, so that corruption cannot exempt one of our directories from its
+ * checksums. Throws DiskError.
+ */
+function isKafkaDirectory(disk: Disk, directory: string): boolean {
+  const has = (name: string): boolean => disk.exists(`${directory}/${name}`)
+  if (!has(META_PROPERTIES) || STREAMBUS_FILES.some(has)) return false
+  const properties = readWhole(disk, `${directory}/${META_PROPERTIES}`).toString('latin1')
+  // Java begins a properties file with a comment.
+  return !/^checksum=/m.test(properties) && (properties.startsWith('#') || KAFKA_FILES.some(has))
 }

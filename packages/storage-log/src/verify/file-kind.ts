@@ -1,7 +1,12 @@
 // Classifies the files in a StreamBus or Apache Kafka log directory by name.
-import { CLEANER_CHECKPOINT } from '../compaction/cleaner-checkpoint.ts'
+
 import { PURGED_OFFSET_FILE } from '../compaction/purged-offset.ts'
-import { HIGH_WATERMARK_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } from '../directory/checkpoints.ts'
+import {
+  CLEANER_CHECKPOINT,
+  HIGH_WATERMARK_CHECKPOINT,
+  LOG_START_CHECKPOINT,
+  RECOVERY_POINT_CHECKPOINT
+} from '../directory/checkpoints.ts'
 import { SOLE_REPLICAS_FILE } from '../directory/sole-replicas.ts'
 import {
   COMPACTED_EPOCHS_FILE,

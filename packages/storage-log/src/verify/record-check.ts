@@ -1,5 +1,5 @@
 // Checks the structure of stored records, independently of the code that validates produced ones.
-import { VarintCursor } from '../segment/varint-cursor.ts'
+import { VarintCursor } from '../segment/stored-batch.ts'
 
 /** Length, attributes, two deltas, lengths of key and value, count of headers. */
 const RECORD_BYTES_MIN = 7

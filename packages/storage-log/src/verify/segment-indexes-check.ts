@@ -4,9 +4,9 @@ import { type LogFileKind, logFileName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import { EntryReader } from './entry-reader.ts'
-import { type CheckedFile, type Say, type VerifyOptions, type VerifyReport } from './finding.ts'
+import type { CheckedFile, Say, VerifyOptions, VerifyReport } from './finding.ts'
 import { OFFSET_ENTRY_BYTES, OffsetIndexCheck, TIME_ENTRY_BYTES, TimeIndexCheck } from './index-check.ts'
-import type { ProducerReplay } from './producer-check.ts'
+import type { ProducerReplay } from './snapshot-check.ts'
 import { TransactionIndexCheck } from './transaction-check.ts'
 
 export interface IndexesJob {

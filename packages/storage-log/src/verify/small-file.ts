@@ -1,6 +1,6 @@
 // Reads small files such as checkpoints for `verify-log`, up to the first corruption.
 import { type Disk, DiskError, readWhole } from '@streambus/base'
-import { splitChecksumLine } from '../directory/checksum-line.ts'
+import { splitChecksumLine } from '../directory/checkpoints.ts'
 import type { Say } from './finding.ts'
 
 /** The read limit. Valid snapshots and checkpoints are far smaller. */

@@ -1,25 +1,28 @@
 // Checks that producer snapshots are intact and agree with the batches of the log.
 import { crc32c, type Disk, DiskError } from '@streambus/base'
+import { HEADER_BYTES } from '@streambus/protocol/records'
 import { logFileName } from '../file-names.ts'
+import type { AbortedTransaction } from '../lookup/transaction-index.ts'
+import { readMarker } from '../producer/producer-replay.ts'
 import { decodeSnapshot } from '../producer/producer-snapshot.ts'
-import { ProducerState } from '../producer/producer-state.ts'
+import { type ProducerEntry, ProducerState } from '../producer/producer-state.ts'
+import type { StoredBatch } from '../segment/stored-batch.ts'
 import { type Say, sayAbout, type VerifyReport } from './finding.ts'
-import type { ProducerReplay } from './producer-check.ts'
 import { readLimited } from './small-file.ts'
 
 const VERSION = 1
-const HEADER_BYTES = 10
+const SNAPSHOT_HEADER_BYTES = 10
 const CRC_START = 6
 const ENTRY_BYTES = 46
 
 /** Returns the problem of a producer snapshot and its byte position, or null if the snapshot is valid. */
 export function snapshotProblem(bytes: Buffer): { at: number; message: string } | null {
-  if (bytes.length < HEADER_BYTES)
+  if (bytes.length < SNAPSHOT_HEADER_BYTES)
     return { at: bytes.length, message: `${bytes.length} bytes are too few for a header` }
   const version = bytes.readInt16BE(0)
   if (version !== VERSION) return { at: 0, message: `version is ${version}, only ${VERSION} can be read` }
   const count = bytes.readInt32BE(CRC_START)
-  const expected = HEADER_BYTES + count * ENTRY_BYTES
+  const expected = SNAPSHOT_HEADER_BYTES + count * ENTRY_BYTES
   if (bytes.length !== expected) {
     return {
       at: Math.min(expected, bytes.length),
@@ -74,7 +77,7 @@ export class SnapshotsCheck {
     const problem = snapshotProblem(bytes)
     if (problem !== null) say('damage', 'bad-snapshot', problem.at, problem.message)
     else if (replay !== null) this.#compare(bytes, at, replay, say)
-    const producers = Math.max(0, Math.floor((bytes.length - HEADER_BYTES) / ENTRY_BYTES))
+    const producers = Math.max(0, Math.floor((bytes.length - SNAPSHOT_HEADER_BYTES) / ENTRY_BYTES))
     this.#report.file({ path, kind: 'snapshot', bytes: bytes.length, counts: { producers } })
     return say
   }
@@ -97,4 +100,91 @@ export class SnapshotsCheck {
       return null
     }
   }
+}
+
+const PROBLEMS_MAX = 20
+
+/**
+ * Replays producer and transaction state from the log start or from a snapshot. The state is exact while no batch is
+ * missing. After corruption or a compaction gap, only the next snapshot makes it exact again.
+ */
+export class ProducerReplay {
+  readonly #producersMax: number
+  #state = new ProducerState()
+  /** Offset at which the replay began. */
+  knownFrom: number
+  isExact: boolean
+  /** Whether batches are missing, as after compaction, which may have removed aborted transactions. */
+  hasHoles = false
+
+  constructor(options: { baseOffset: number; producersMax: number }) {
+    this.#producersMax = options.producersMax
+    this.knownFrom = options.baseOffset
+    this.isExact = options.baseOffset === 0
+  }
+
+  /** `bytes` is the whole batch. Returns the transaction that its marker aborts. */
+  apply(batch: StoredBatch, bytes: Buffer): AbortedTransaction | null {
+    if (batch.producerId < 0) return null
+    if (!batch.isControl) {
+      this.#state.apply(batch, batch.lastOffset, 0)
+      if (this.#state.size > this.#producersMax) this.#giveUp()
+      return null
+    }
+    const marker = readMarker(bytes, HEADER_BYTES)
+    if (marker === null) return null
+    const { producerId, producerEpoch, maxTimestamp: timestampMs } = batch
+    return this.#state.applyMarker({ producerId, producerEpoch, timestampMs, ...marker }, batch.lastOffset, 0)
+  }
+
+  /** Marks the state as inexact, because batches are missing. */
+  loseTrack(): void {
+    this.isExact = false
+    this.hasHoles = true
+  }
+
+  /** Continues the replay from a snapshot's state. */
+  adopt(state: ProducerState, offset: number): void {
+    this.#state = state
+    this.knownFrom = offset
+    this.isExact = true
+  }
+
+  /** Compares the replayed state with the snapshot taken at the same offset. */
+  compare(snapshot: ProducerState, say: Say): void {
+    let problems = 0
+    for (const entry of snapshot.values()) {
+      const mine = this.#state.get(entry.producerId)
+      const problem = mine === undefined ? 'the log has no batch from it' : difference(entry, mine)
+      if (problem !== null && problems++ < PROBLEMS_MAX) {
+        say('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
+      }
+    }
+    const missing = this.#state.size - snapshot.size + problems
+    // Idle producers expire (producer.id.expiration.ms) by wall-clock time, which the log does not record.
+    if (problems === 0 && missing > 0) say('info', 'bad-snapshot', -1, `${missing} idle producers are no longer in it`)
+  }
+
+  #giveUp(): void {
+    this.#state = new ProducerState()
+    this.isExact = false
+  }
+}
+
+function difference(snapshot: ProducerEntry, replayed: ProducerEntry): string | null {
+  const pairs: readonly (readonly [string, number, number])[] = [
+    ['epoch', snapshot.epoch, replayed.epoch],
+    ['last sequence', snapshot.lastSequence, replayed.lastSequence],
+    ['last offset', lastOffset(snapshot), lastOffset(replayed)],
+    ['last timestamp', snapshot.lastTimestampMs, replayed.lastTimestampMs],
+    ['coordinator epoch', snapshot.coordinatorEpoch, replayed.coordinatorEpoch],
+    ['first offset of the open transaction', snapshot.txnFirstOffset, replayed.txnFirstOffset]
+  ]
+  const wrong = pairs.filter(([, saved, seen]) => saved !== seen)
+  if (wrong.length === 0) return null
+  return wrong.map(([name, saved, seen]) => `${name} ${saved}, but the batches have ${seen}`).join('; ')
+}
+
+function lastOffset(entry: ProducerEntry): number {
+  return entry.batchCount === 0 ? -1 : entry.lastOffsetOf(entry.batchCount - 1)
 }

@@ -6,10 +6,9 @@ import { type DirectoryContext, NO_CONTEXT } from './directory-context.ts'
 import { EpochsCheck } from './epoch-check.ts'
 import { classifyFileName, type StoredFileKind } from './file-kind.ts'
 import { sayAbout, type VerifyOptions, type VerifyReport } from './finding.ts'
-import { ProducerReplay } from './producer-check.ts'
 import { checkSegment, isGone, type LogWalk } from './segment-check.ts'
 import { readCheckpointText, readLimited } from './small-file.ts'
-import { SnapshotsCheck } from './snapshot-check.ts'
+import { ProducerReplay, SnapshotsCheck } from './snapshot-check.ts'
 
 const PRODUCERS_MAX = 1_000_000
 

@@ -1,7 +1,7 @@
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { CLEANER_CHECKPOINT, writeCleanerCheckpoint } from '../../src/compaction/cleaner-checkpoint.ts'
+import { CLEANER_CHECKPOINT, writeCleanerCheckpoint } from '../../src/directory/checkpoints.ts'
 import { LogDirectory, type OffsetEntry, readOffsetCheckpoint, withChecksumLine } from '../../src/index.ts'
 import { newDisk } from '../helpers.ts'
 

@@ -48,18 +48,21 @@ const FILES = [
 ]
 
 describe.each([true, false])('one flipped bit after a stop (clean: %j)', isClean => {
-  it.each(isClean ? FILES : FILES.filter(path => !path.includes('clean')))('in %s is reported and loses nothing', path => {
-    const bits = readWhole(stopped({ isClean }), path).length * 8
-    for (let bit = 0; bit < bits; bit++) {
-      const disk = stopped({ isClean })
-      disk.flipBit(path, bit >> 3, bit & 7)
-      const { log, directory, ignored } = start(disk)
-      expect(ignored.map(each => each.path)).toEqual([path])
-      expect([log.logStartOffset, log.logEndOffset, log.latestEpoch]).toEqual([3, 10, 0])
-      expect([-1, 2]).toContain(directory.firstDirtyOffsetOf('orders', 0))
-      expect(readAll(log).length).toBeGreaterThan(0)
+  it.each(isClean ? FILES : FILES.filter(path => !path.includes('clean')))(
+    'in %s is reported and loses nothing',
+    path => {
+      const bits = readWhole(stopped({ isClean }), path).length * 8
+      for (let bit = 0; bit < bits; bit++) {
+        const disk = stopped({ isClean })
+        disk.flipBit(path, bit >> 3, bit & 7)
+        const { log, directory, ignored } = start(disk)
+        expect(ignored.map(each => each.path)).toEqual([path])
+        expect([log.logStartOffset, log.logEndOffset, log.latestEpoch]).toEqual([3, 10, 0])
+        expect([-1, 2]).toContain(directory.firstDirtyOffsetOf('orders', 0))
+        expect(readAll(log).length).toBeGreaterThan(0)
+      }
     }
-  })
+  )
 })
 
 test('a corrupt file is rewritten where possible, so that it is reported only once', () => {

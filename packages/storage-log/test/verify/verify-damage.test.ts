@@ -1,7 +1,7 @@
 import { crc32c, type Disk, readWhole } from '@streambus/base'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { splitChecksumLine } from '../../src/directory/checksum-line.ts'
+import { splitChecksumLine } from '../../src/directory/checkpoints.ts'
 import { logFileName, withChecksumLine } from '../../src/index.ts'
 import { append, DIRECTORY, openLog, SMALL } from '../helpers.ts'
 import { contents, damage, fill, names, overwrite, storedLog, verify } from './fixtures.ts'

@@ -1,7 +1,7 @@
 import { readWhole } from '@streambus/base'
 import type { MemoryDisk } from '@streambus/testkit'
 import { describe, expect, it } from 'vitest'
-import { splitChecksumLine } from '../../src/directory/checksum-line.ts'
+import { splitChecksumLine } from '../../src/directory/checkpoints.ts'
 import { DIRECTORY } from '../helpers.ts'
 import { contents, damage, names, overwrite, storedLog, verify } from './fixtures.ts'
 

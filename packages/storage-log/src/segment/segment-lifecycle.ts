@@ -1,5 +1,5 @@
 // Creates, opens and deletes segments on disk.
-import { DiskError } from '@streambus/base'
+import { type Disk, DiskError, type DiskWork, syncedDirectory, syncedFile } from '@streambus/base'
 import { logFileName } from '../file-names.ts'
 import { Segment, type SegmentContext } from './segment.ts'
 
@@ -47,4 +47,26 @@ export function deleteSegment(context: SegmentContext, segment: Segment, torn = 
     const path = `${directory}/${name}`
     if (name.startsWith(prefix) && disk.exists(path)) disk.unlink(path)
   }
+}
+
+/**
+ * Creates a log's directory with an empty first segment and the caller's file `own`, so that `Log.open` needs no fsync.
+ * Afterwards everything is durable except the directory's own name. Throws DiskError.
+ */
+export function* beginLog(
+  disk: Disk,
+  directory: string,
+  own: { readonly name: string; readonly bytes: Uint8Array }
+): DiskWork {
+  disk.makeDirectory(directory)
+  disk.open(`${directory}/${logFileName(0, 'log')}`, { create: true }).close()
+  const path = `${directory}/${own.name}`
+  const file = disk.open(path, { create: true })
+  try {
+    file.write([own.bytes], 0)
+  } finally {
+    file.close()
+  }
+  yield () => syncedFile(disk, path)
+  yield () => syncedDirectory(disk, directory)
 }

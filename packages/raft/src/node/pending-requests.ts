@@ -1,7 +1,15 @@
 // Tracks the callers that wait for a proposal or a read.
 import type { Entry, Position } from '../core/entry.ts'
-import type { ReadAnswer } from '../core/reads.ts'
-import type { Outcome } from './outcome.ts'
+import type { ReadAnswer } from '../core/leader.ts'
+import type { Refusal } from '../core/raft.ts'
+
+/**
+ * The result of a proposal or read. `unknown` means that this node lost leadership or shut down, so the command may or
+ * may not be applied.
+ */
+export type Outcome<Result> =
+  | { readonly isDone: true; readonly result: Result }
+  | { readonly isDone: false; readonly why: Refusal | 'unknown' }
 
 type Done<Result> = (outcome: Outcome<Result>) => void
 

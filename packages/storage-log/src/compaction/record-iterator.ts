@@ -7,7 +7,7 @@ import {
   readCodec,
   UNPACKED_BYTES_MAX
 } from '@streambus/protocol/records'
-import { VarintCursor } from '../segment/varint-cursor.ts'
+import { VarintCursor } from '../segment/stored-batch.ts'
 import type { BatchReader } from './batch-reader.ts'
 
 /**

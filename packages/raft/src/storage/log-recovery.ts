@@ -1,11 +1,11 @@
 // Reconciles the log with the latest snapshot at startup. Unreadable files are quarantined, never deleted.
-import type { Clock, Disk, DiskError } from '@streambus/base'
-import { findLastBatch, LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import { type Clock, type Disk, type DiskError, readWhole } from '@streambus/base'
+import { findLastBatch, LogCorrupt, type LogProbe, parseLogFileName } from '@streambus/storage-log'
 import type { Entry, Position, SnapshotInfo } from '../core/entry.ts'
 import { NOBODY } from '../core/membership.ts'
+import { EntryBatches } from './entry-batches.ts'
 import { EntryLog } from './entry-log.ts'
 import type { LogCopy } from './log-copy.ts'
-import { salvage } from './salvage.ts'
 import type { StoredVote, VoteFile } from './vote-file.ts'
 
 /** The term of bootstrap entries, written before the first leader. A log that begins with one is complete. */
@@ -230,4 +230,56 @@ export class Opening {
 /** The empty snapshot that precedes a log without a snapshot. Its index is just before the first bootstrap entry. */
 function beforeFounding([first]: readonly Entry[]): SnapshotInfo {
   return first?.term === FOUNDING_TERM ? { ...EMPTY, index: first.index - 1 } : EMPTY
+}
+
+interface SalvageOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  /** The log's directory. */
+  readonly directory: string
+  readonly copied: readonly Entry[]
+  /** The first index to recover, or null for all entries since the cluster's bootstrap. */
+  readonly fromIndex: number | null
+  /** The last index known to have been durable. */
+  readonly reach: number
+}
+
+/** Merges the entries of log and copy. Returns null if an entry is missing from both. Read-only. Throws DiskError. */
+function salvage(options: SalvageOptions): Entry[] | null {
+  const { copied, fromIndex, reach } = options
+  const found = new Map(copied.map(entry => [entry.index, entry]))
+  for (const entry of readable(options)) found.set(entry.index, entry)
+  const indexes = [...found.keys()].filter(index => index >= (fromIndex ?? 0)).sort((a, b) => a - b)
+  const last = Math.max(reach, indexes.at(-1) ?? 0)
+  const entries: Entry[] = []
+  for (let index = fromIndex ?? indexes[0] ?? 0; index <= last; index++) {
+    const entry = found.get(index)
+    if (entry === undefined || entry.term < (entries.at(-1)?.term ?? 0)) return null
+    entries.push(entry)
+  }
+  return entries
+}
+
+/** Yields the valid entries in all segments, including quarantined ones. */
+function* readable({ disk, clock, directory }: SalvageOptions): Generator<Entry, void> {
+  const batches = new EntryBatches(clock)
+  if (!disk.exists(directory)) return
+  for (const { name } of disk.list(directory)) {
+    const file = parseLogFileName(name.replace(/\.corrupt$/, ''))
+    if (file?.kind !== 'log') continue
+    const bytes = readWhole(disk, `${directory}/${name}`)
+    // No checksum covers an entry's index, so it must be checked against the previous entry's.
+    let expected: number | null = file.baseOffset
+    for (let at = 0; at < bytes.length; ) {
+      const batch = batches.lookAt(bytes, at)
+      if (batch === null || (expected !== null && batch.index !== expected)) {
+        expected = null
+        at++
+        continue
+      }
+      yield batches.entryOf(bytes, batch)
+      expected = batch.index + 1
+      at += batch.sizeBytes
+    }
+  }
 }
