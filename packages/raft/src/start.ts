@@ -11,9 +11,10 @@ import type { StateMachine } from './node/interfaces.ts'
 import { RaftNode } from './raft-node.ts'
 import { DiskStorage, type OpenedStorage } from './storage/disk-storage.ts'
 import type { SnapshotDatabase } from './storage/snapshot-store.ts'
-import type { Welcome } from './transport/handshake.ts'
 import { plainSockets, type Sockets } from './transport/sockets.ts'
 import { TcpTransport, type TransportLimits } from './transport/tcp-transport.ts'
+
+const HANDSHAKE_RETRY_MS = 100
 
 export interface RaftNodeOptions<Result> {
   /** The cluster id. Connections from nodes of other clusters are rejected. */
@@ -131,18 +132,8 @@ async function foundIfWanted<Result>(
 ): Promise<StoredState> {
   if (!isNew(opened)) return opened.stored
   const self = { id: opened.identity.id, address }
-  const voters = await firstMembers({ founders, self, clock, meet: each => transport.meet(each) })
+  const voters = await firstMembers(founders, self, transport, clock)
   return voters === null ? opened.stored : opened.storage.found({ voters, learners: [] }, machine.snapshot())
-}
-
-const RETRY_MS = 100
-
-interface FoundingOptions {
-  /** The addresses of the initial voters. Every node must have the same list. */
-  readonly founders: readonly string[]
-  readonly self: Member
-  readonly clock: Clock
-  meet(address: string): Promise<Welcome>
 }
 
 /**
@@ -150,17 +141,21 @@ interface FoundingOptions {
  * for a handshake with all others. If one already belongs to a cluster, this node has lost its disk and must be added
  * again, so the result is null.
  */
-async function firstMembers(options: FoundingOptions): Promise<readonly Member[] | null> {
-  const { founders, self, clock } = options
+async function firstMembers(
+  founders: readonly string[],
+  self: Member,
+  transport: TcpTransport,
+  clock: Clock
+): Promise<readonly Member[] | null> {
   if (founders.length === 0) return null
   if (founders.length === 1) return [self]
   if (founders[0] !== self.address) return null
   const others = await Promise.all(
     founders.slice(1).map(async address => {
       for (;;) {
-        const welcome = await options.meet(address).catch(() => null)
+        const welcome = await transport.meet(address).catch(() => null)
         if (welcome !== null) return { id: welcome.id, address, isNew: welcome.isNew }
-        await new Promise<void>(resolve => clock.after(RETRY_MS, resolve))
+        await new Promise<void>(resolve => clock.after(HANDSHAKE_RETRY_MS, resolve))
       }
     })
   )

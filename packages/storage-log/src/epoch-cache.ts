@@ -9,9 +9,7 @@ export interface EpochEnd {
   readonly endOffset: number
 }
 
-interface EpochBatch {
-  readonly leaderEpoch: number
-  readonly baseOffset: number
+interface EpochBatch extends EpochStart {
   /** The batch's last offset. If omitted, the next epoch starts at its own first batch, even after a gap. */
   readonly lastOffset?: number
 }
@@ -34,7 +32,7 @@ export class EpochCache {
   /** The latest epoch known to have a batch in the log. */
   #writtenEpoch = -1
   #hasFile: boolean
-  /** Returns false if the file was missing or corrupt: then the pairs have to be read from the batches again. */
+  /** False if the file was missing or corrupt: then the pairs have to be read from the batches again. */
   readonly wasIntact: boolean
   /** Why the file is invalid, or null if it is valid or missing. */
   readonly problem: string | null

@@ -1,6 +1,9 @@
 // Builds and parses Kafka's names of log files and partition directories.
 export type LogFileKind = 'log' | 'index' | 'timeindex' | 'txnindex' | 'snapshot'
 
+export const INDEX_KINDS = ['index', 'timeindex', 'txnindex'] as const
+/** The kinds of files that make up a segment, the data file first. */
+export const SEGMENT_KINDS = ['log', ...INDEX_KINDS] as const
 const PATTERN = /^(\d{20})\.(log|index|timeindex|txnindex|snapshot)$/
 
 export const EPOCH_CHECKPOINT = 'leader-epoch-checkpoint'

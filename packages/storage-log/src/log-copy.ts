@@ -1,12 +1,11 @@
 // Copies the files of a log to another directory while the log is in use.
 import { type Disk, readWhole, syncedFile } from '@streambus/base'
 import { LogCorrupt } from './errors.ts'
-import { LEFTOVER_SUFFIXES, logFileName } from './file-names.ts'
+import { INDEX_KINDS, LEFTOVER_SUFFIXES, logFileName } from './file-names.ts'
 import type { Log } from './log.ts'
 import type { SegmentView } from './lookup/record-after.ts'
 import type { Segment } from './segment/segment.ts'
 
-const INDEX_KINDS = ['index', 'timeindex', 'txnindex'] as const
 const CHUNK_BYTES = 256 * 1024
 
 /** A file of a segment. It is valid until that segment is truncated, replaced or deleted. */

@@ -18,6 +18,20 @@ export interface AppendOptions {
   readonly admission?: number
 }
 
+/** The transaction state of one producer in a log. */
+export interface ProducerTransaction {
+  /** The first offset of the open transaction, or −1. */
+  readonly firstOffset: number
+  /**
+   * The offset of the producer's last marker, which serves as Kafka's verification guard. Read it before verifying a
+   * batch with the coordinator and pass it to `append`, which rejects the batch if a marker was written in between.
+   */
+  readonly admission: number
+  readonly producerEpoch: number
+  /** The coordinator epoch of the producer's last marker, or −1. */
+  readonly coordinatorEpoch: number
+}
+
 export interface AppendResult {
   /** `duplicate`: the batch is in the log already, at these offsets; success for the producer. */
   readonly kind: 'appended' | 'duplicate'

@@ -2,18 +2,12 @@
 import { type Clock, DiskError } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@streambus/protocol/records'
 import { LogCorrupt } from './errors.ts'
-import type { ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
+import type { LogOptions, ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
 import { type DamageListener, ReadCheck } from './read-verifier.ts'
 import { emptyRead, FRESH_BUFFERS, type ReadHost, readBatches } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
 import type { SegmentList } from './segment/segment-list.ts'
-
-export interface LogReaderOptions {
-  readonly clock: Clock
-  readonly probe: LogProbe
-  readonly buffers?: ReadBufferPool
-}
 
 export class LogReader implements ReadHost {
   readonly #segments: SegmentList
@@ -26,7 +20,7 @@ export class LogReader implements ReadHost {
   #lastIn: Segment | null = null
   #lastPosition = 0
 
-  constructor(segments: SegmentList, { clock, probe, buffers }: LogReaderOptions) {
+  constructor(segments: SegmentList, { clock, probe, buffers }: Pick<LogOptions, 'clock' | 'probe' | 'buffers'>) {
     this.#segments = segments
     this.#clock = clock
     this.#probe = probe

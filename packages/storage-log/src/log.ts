@@ -9,7 +9,14 @@ import type { EpochEnd } from './epoch-cache.ts'
 import { isShortage, LogCorrupt, OffsetOutOfRange } from './errors.ts'
 import type { Flusher } from './flush/flusher.ts'
 import { LogLayout } from './log-layout.ts'
-import type { AppendOptions, AppendResult, LogOptions, ReadOptions, ReadResult } from './log-options.ts'
+import type {
+  AppendOptions,
+  AppendResult,
+  LogOptions,
+  ProducerTransaction,
+  ReadOptions,
+  ReadResult
+} from './log-options.ts'
 import type { IndexFault, LogProbe } from './log-probe.ts'
 import { LogReader } from './log-reader.ts'
 import { LogTail, type MarkerListener } from './log-tail.ts'
@@ -196,18 +203,7 @@ export class Log {
     return this.#layout.producers.values()
   }
 
-  /**
-   * A producer's transaction state. `firstOffset` is the start of its open transaction, or −1. `admission` is the
-   * offset of its last marker, and serves as Kafka's verification guard: the caller reads it before verifying a batch
-   * with the coordinator and passes it to `append`, which rejects the batch if a marker was written in between.
-   */
-  transactionOf(producerId: number): {
-    readonly firstOffset: number
-    readonly admission: number
-    readonly producerEpoch: number
-    /** Coordinator epoch of the producer's last marker, or −1. */
-    readonly coordinatorEpoch: number
-  } {
+  transactionOf(producerId: number): ProducerTransaction {
     const entry = this.#layout.producers.get(producerId)
     return {
       firstOffset: entry?.txnFirstOffset ?? -1,

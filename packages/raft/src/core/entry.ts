@@ -55,3 +55,7 @@ export function entryBytes(entry: Entry): number {
 export function isAtLeast(a: Position, b: Position): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index)
 }
+
+export function isSamePosition(a: Position, b: Position): boolean {
+  return a.index === b.index && a.term === b.term
+}

@@ -15,6 +15,11 @@ export function isVoter({ voters }: Membership, id: NodeId): boolean {
   return voters.some(voter => voter.id === id)
 }
 
+/** The membership of the last membership entry in `entries`, if there is one. */
+export function membershipIn(entries: readonly Entry[]): Membership | undefined {
+  return entries.findLast(entry => entry.kind === 'membership')?.membership
+}
+
 export function isMember(membership: Membership, id: NodeId): boolean {
   return isVoter(membership, id) || membership.learners.some(learner => learner.id === id)
 }

@@ -7,15 +7,6 @@ import { isVoter } from './membership.ts'
 import type { Body, Message } from './messages.ts'
 import type { RaftLimits } from './options.ts'
 
-export interface StateOptions {
-  readonly id: NodeId
-  readonly limits: RaftLimits
-  readonly vote: VoteState
-  readonly snapshot: SnapshotInfo
-  readonly log: RaftLog
-  readonly recoverTo: Position | null
-}
-
 /** Invariants: the term and the commit index never decrease, and a vote never changes within a term. */
 export class State {
   readonly id: NodeId
@@ -35,7 +26,7 @@ export class State {
   #outbox: Message[] = []
   #held: Message[] = []
 
-  constructor(options: StateOptions) {
+  constructor(options: Pick<State, 'id' | 'limits' | 'vote' | 'snapshot' | 'log' | 'recoverTo'>) {
     this.id = options.id
     this.limits = options.limits
     this.log = options.log

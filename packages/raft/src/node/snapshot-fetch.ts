@@ -1,5 +1,5 @@
 // Fetches a snapshot from the leader in pieces, and resumes after an interruption.
-import type { NodeId, Position, SnapshotInfo } from '../core/entry.ts'
+import { isSamePosition, type NodeId, type SnapshotInfo } from '../core/entry.ts'
 import type { RaftStorage, SnapshotPiece, TransferMessage } from './interfaces.ts'
 
 interface Fetch {
@@ -30,7 +30,7 @@ export class SnapshotFetch {
   /** Starts or retries a fetch. The leader repeats its offer with each heartbeat, so retries need no timer. */
   offered(from: NodeId, snapshot: SnapshotInfo): void {
     const fetch = this.#fetch
-    if (fetch === null || !isSame(fetch.snapshot, snapshot)) {
+    if (fetch === null || !isSamePosition(fetch.snapshot, snapshot)) {
       if (fetch?.isCompleting === true) return
       // Request the last stored piece again: it may be the final one, and only a response has the piece count.
       const asked = Math.max(0, this.#options.storage.receivedCount(snapshot) - 1)
@@ -47,7 +47,7 @@ export class SnapshotFetch {
   pieceReceived({ snapshot, piece, pieceCount, bytes }: SnapshotPiece): void {
     const fetch = this.#fetch
     const { storage } = this.#options
-    if (fetch === null || fetch.isCompleting || !isSame(fetch.snapshot, snapshot)) return
+    if (fetch === null || fetch.isCompleting || !isSamePosition(fetch.snapshot, snapshot)) return
     if (piece !== fetch.asked) return
     // The snapshot of an empty state has no pieces.
     if (pieceCount > 0 && piece === storage.receivedCount(snapshot)) storage.receivePiece(snapshot, piece, bytes)
@@ -66,8 +66,4 @@ export class SnapshotFetch {
     const { index, term } = snapshot
     this.#options.send(from, { kind: 'snapshot-request', snapshot: { index, term }, piece: asked })
   }
-}
-
-function isSame(a: Position, b: Position): boolean {
-  return a.index === b.index && a.term === b.term
 }

@@ -3,7 +3,7 @@ import { type Clock, type Disk, DiskError, makeDurableDirectory } from '@streamb
 import { AppendRefused, type IndexFiles, isShortage, type LogProbe } from '@streambus/storage-log'
 import type { Write } from '../core/durability.ts'
 import type { Entry, Membership, NodeId, Position, SnapshotInfo, VoteState } from '../core/entry.ts'
-import { isVoter, NOBODY } from '../core/membership.ts'
+import { isVoter, membershipIn, NOBODY } from '../core/membership.ts'
 import type { StoredState } from '../core/raft.ts'
 import type { FoundPiece, RaftStorage } from '../node/interfaces.ts'
 import type { EntryLog } from './entry-log.ts'
@@ -370,10 +370,6 @@ function differs(found: StoredVote, kept: StoredVote): boolean {
 function isNoRoom(error: unknown): error is Error {
   const cause = error instanceof AppendRefused ? error.cause : error
   return cause instanceof DiskError && isShortage(cause)
-}
-
-function membershipIn(entries: readonly Entry[]): Membership | undefined {
-  return entries.findLast(entry => entry.kind === 'membership')?.membership
 }
 
 function isAlone(id: NodeId, membership: Membership): boolean {

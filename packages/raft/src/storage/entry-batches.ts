@@ -26,27 +26,6 @@ interface EntryRecord {
   readonly value: Uint8Array | null
 }
 
-class EntryCodec {
-  readonly #packr = new Packr({ useRecords: false, moreTypes: false })
-  readonly #unpackr = new Unpackr({ useRecords: false, moreTypes: false })
-
-  toRecord(entry: Entry): EntryRecord {
-    if (entry.kind === 'command') return { key: null, value: entry.command }
-    if (entry.kind === 'leader') return { key: LEADER, value: null }
-    return { key: MEMBERSHIP, value: Buffer.from(this.#packr.pack(entry.membership)) }
-  }
-
-  /** Throws if the record is not a known kind of entry. */
-  fromRecord({ key, value }: EntryRecord, { index, term }: Position): Entry {
-    // Copy the command, because the record is a view of a reused buffer.
-    if (key === null) return { kind: 'command', command: Buffer.from(value ?? []), index, term }
-    if (LEADER.equals(key)) return { kind: 'leader', index, term }
-    if (!MEMBERSHIP.equals(key)) throw new Error(`entry ${index} is of an unknown kind`)
-    const membership = this.#unpackr.unpack(Buffer.from(value ?? [])) as Membership
-    return { kind: 'membership', membership, index, term }
-  }
-}
-
 /** An entry's position, and the location of its batch. */
 export interface BatchPosition extends Position {
   readonly at: number
@@ -54,7 +33,8 @@ export interface BatchPosition extends Position {
 }
 
 export class EntryBatches {
-  readonly #codec = new EntryCodec()
+  readonly #packr = new Packr({ useRecords: false, moreTypes: false })
+  readonly #unpackr = new Unpackr({ useRecords: false, moreTypes: false })
   readonly #builder = new RecordBatchBuilder()
   readonly #clock: Clock
 
@@ -64,7 +44,7 @@ export class EntryBatches {
 
   encode(entry: Entry): Buffer {
     this.#builder.reset()
-    this.#builder.append({ ...this.#codec.toRecord(entry), headers: [], timestamp: this.#clock.wallMs() })
+    this.#builder.append({ ...this.#toRecord(entry), headers: [], timestamp: this.#clock.wallMs() })
     // The batch CRC does not cover the leader epoch, so the otherwise unused base sequence repeats the term.
     return this.#builder.build({ baseOffset: entry.index, leaderEpoch: entry.term, baseSequence: entry.term })
   }
@@ -87,9 +67,25 @@ export class EntryBatches {
   entryOf(bytes: Buffer, { at, sizeBytes, index, term }: BatchPosition): Entry {
     let found: Entry | null = null
     forEachRecord(bytes.subarray(at, at + sizeBytes), {}, ({ key, value }) => {
-      found = this.#codec.fromRecord({ key, value }, { index, term })
+      found = this.#fromRecord({ key, value }, { index, term })
     })
     if (found === null) throw new Error(`entry ${index} has no record`)
     return found
+  }
+
+  #toRecord(entry: Entry): EntryRecord {
+    if (entry.kind === 'command') return { key: null, value: entry.command }
+    if (entry.kind === 'leader') return { key: LEADER, value: null }
+    return { key: MEMBERSHIP, value: Buffer.from(this.#packr.pack(entry.membership)) }
+  }
+
+  /** Throws if the record is not a known kind of entry. */
+  #fromRecord({ key, value }: EntryRecord, { index, term }: Position): Entry {
+    // Copy the command, because the record is a view of a reused buffer.
+    if (key === null) return { kind: 'command', command: Buffer.from(value ?? []), index, term }
+    if (LEADER.equals(key)) return { kind: 'leader', index, term }
+    if (!MEMBERSHIP.equals(key)) throw new Error(`entry ${index} is of an unknown kind`)
+    const membership = this.#unpackr.unpack(Buffer.from(value ?? [])) as Membership
+    return { kind: 'membership', membership, index, term }
   }
 }

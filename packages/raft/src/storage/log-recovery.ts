@@ -1,10 +1,10 @@
 // Reconciles the log with the latest snapshot at startup. Unreadable files are quarantined, never deleted.
-import { type Clock, type Disk, type DiskError, readWhole } from '@streambus/base'
-import { findLastBatch, LogCorrupt, type LogProbe, parseLogFileName } from '@streambus/storage-log'
+import { type Clock, type Disk, readWhole } from '@streambus/base'
+import { findLastBatch, LogCorrupt, parseLogFileName } from '@streambus/storage-log'
 import type { Entry, Position, SnapshotInfo } from '../core/entry.ts'
 import { NOBODY } from '../core/membership.ts'
 import { EntryBatches } from './entry-batches.ts'
-import { EntryLog } from './entry-log.ts'
+import { EntryLog, type EntryLogOptions } from './entry-log.ts'
 import type { LogCopy } from './log-copy.ts'
 import type { StoredVote, VoteFile } from './vote-file.ts'
 
@@ -15,14 +15,8 @@ const EMPTY: SnapshotInfo = { index: 0, term: FOUNDING_TERM, membership: NOBODY 
 const REPLACED =
   'the latest snapshot is corrupt; no data is lost, because the log and the previous snapshot, if any, cover it'
 
-export interface OpeningOptions {
-  readonly disk: Disk
-  readonly clock: Clock
-  readonly directory: string
-  readonly onFatal: (error: DiskError) => void
-  readonly makeRoom?: () => boolean
+export interface OpeningOptions extends Omit<EntryLogOptions, 'beginsAt' | 'copy'> {
   readonly onDamage?: (what: string) => void
-  readonly probe?: LogProbe
   readonly isBackup?: boolean
 }
 

@@ -1,7 +1,7 @@
 // Detects a node that no longer knows its term and vote, and lets it continue as a new member.
 import { LogCorrupt, SILENT_LOG_PROBE } from '@streambus/storage-log'
-import type { Entry, Membership, SnapshotInfo } from '../core/entry.ts'
-import { isVoter } from '../core/membership.ts'
+import type { Membership } from '../core/entry.ts'
+import { isVoter, membershipIn } from '../core/membership.ts'
 import { EntryLog } from './entry-log.ts'
 import { FileDatabase } from './file-database.ts'
 import { LogCopy } from './log-copy.ts'
@@ -84,9 +84,5 @@ async function storedMembership(options: LostVoteOptions): Promise<Membership> {
   }
   const { log, entries, snapshot } = new Opening({ ...options, probe: SILENT_LOG_PROBE }, known).open()
   log.closeUnclean()
-  return latestMembership(entries, snapshot)
-}
-
-function latestMembership(entries: readonly Entry[], snapshot: SnapshotInfo): Membership {
-  return entries.findLast(entry => entry.kind === 'membership')?.membership ?? snapshot.membership
+  return membershipIn(entries) ?? snapshot.membership
 }

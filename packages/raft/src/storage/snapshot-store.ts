@@ -1,6 +1,6 @@
 // Snapshots in an ordered key-value store such as `level`: a checksum for each piece, the manifest last.
 import { crc32c } from '@streambus/base'
-import type { Position, SnapshotInfo } from '../core/entry.ts'
+import { isSamePosition, type Position, type SnapshotInfo } from '../core/entry.ts'
 import type { FoundPiece } from '../node/interfaces.ts'
 
 /** The subset of the `abstract-level` API that the store uses. No other module may use the same database. */
@@ -97,7 +97,7 @@ export class SnapshotStore {
   }
 
   receivedCount(snapshot: Position): number {
-    return this.#received !== null && isSame(this.#received.snapshot, snapshot) ? this.#received.count : 0
+    return this.#received !== null && isSamePosition(this.#received.snapshot, snapshot) ? this.#received.count : 0
   }
 
   /** Counts a piece whose write is queued. The next one may arrive before that write has begun. */
@@ -209,8 +209,4 @@ function manifestKey({ index, term }: Position): string {
 
 function pieceKey({ index, term }: Position, piece: number): string {
   return `piece/${padded(index)}/${padded(term)}/${padded(piece)}`
-}
-
-function isSame(a: Position, b: Position): boolean {
-  return a.index === b.index && a.term === b.term
 }

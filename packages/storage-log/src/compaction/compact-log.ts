@@ -177,7 +177,7 @@ class Round {
       indexIntervalBytes: config.indexIntervalBytes,
       reader: this.#reader,
       filter,
-      writeBuffer: Buffer.allocUnsafe(this.#input.ioBytes ?? IO_BYTES_DEFAULT),
+      buffer: Buffer.allocUnsafe(this.#input.ioBytes ?? IO_BYTES_DEFAULT),
       hooks: this.#hooks
     }
     const cleanable = segments.filter(segment => segment.baseOffset < range.endOffset)
@@ -201,12 +201,8 @@ class Round {
   }
 }
 
-interface BuildMapOptions {
+interface BuildMapOptions extends CompactionInput {
   readonly disk: Disk
-  readonly directory: string
-  readonly segments: readonly SegmentFacts[]
-  readonly firstDirtyOffset: number
-  readonly upToOffset: number
   readonly map: KeyMap
   readonly reader: BatchReader
   readonly transactions: TransactionWalk

@@ -92,12 +92,7 @@ function backdated(facts: SegmentFacts, { firstAppendMs, lastAppendMs }: AppendT
 
 /** Extracts each producer's last write from the producer state. */
 export function lastRecordsOf(
-  producers: Iterable<{
-    readonly producerId: number
-    readonly epoch: number
-    readonly batchCount: number
-    lastOffsetOf(batch: number): number
-  }>
+  producers: Iterable<Pick<ProducerEntry, 'producerId' | 'epoch' | 'batchCount' | 'lastOffsetOf'>>
 ): LastRecord[] {
   return Array.from(producers, entry => ({
     producerId: entry.producerId,

@@ -7,13 +7,8 @@ import {
   readCodec,
   UNPACKED_BYTES_MAX
 } from '@streambus/protocol/records'
-import { VarintCursor } from '../segment/stored-batch.ts'
+import { RECORD_BYTES_MIN, VarintCursor } from '../segment/stored-batch.ts'
 import type { BatchReader } from './batch-reader.ts'
-
-/**
- * The smallest record has one byte each for length, attributes, two deltas, key and value lengths, and header count.
- */
-export const RECORD_BYTES_MIN = 7
 
 /** Iterates over the records of a batch without an object per record. Its fields locate the current record. */
 export class RecordWalk {

@@ -1,34 +1,21 @@
 // Merges adjacent segments into one compacted `.cleaned` segment.
-import type { Disk } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
 import { StoredBatch } from '../segment/stored-batch.ts'
 import type { BatchFilter } from './batch-filter.ts'
-import type { BatchReader, CompactionHooks } from './batch-reader.ts'
-import { CleanedSegment } from './cleaned-segment.ts'
+import type { BatchReader } from './batch-reader.ts'
+import { CleanedSegment, type CleanedSegmentOptions } from './cleaned-segment.ts'
 import type { SegmentFacts } from './plan.ts'
 import { emptyBatch, rebuildBatch } from './rebuild-batch.ts'
-import { dropCleaned, writeManifest } from './swap.ts'
+import { dropCleaned, type Replacement, writeManifest } from './swap.ts'
 
-export interface RewriteOptions {
-  readonly disk: Disk
-  readonly directory: string
-  readonly indexIntervalBytes: number
+export interface RewriteOptions extends Omit<CleanedSegmentOptions, 'baseOffset'> {
   readonly reader: BatchReader
   readonly filter: BatchFilter
-  readonly writeBuffer: Buffer
-  readonly hooks: CompactionHooks
-  /** The maximum size of the cleaned segment, including its indexes. */
-  readonly bytesMax: number
 }
 
 /** A cleaned segment that waits for `swapIn`. Plain data: it crosses threads. */
-export interface CleanedGroup {
-  /** Base offsets of the segments that it replaces, ascending; the first is also its own. */
-  readonly replaced: readonly number[]
-  /** The sizes of the replaced data files when compaction read them. */
-  readonly replacedBytes: readonly number[]
-  /** This field and the next four describe the cleaned segment. */
+export interface CleanedGroup extends Replacement {
   readonly baseOffset: number
   readonly endOffset: number
   readonly sizeBytes: number
@@ -50,7 +37,7 @@ export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOpt
   const last = group.at(-1) as SegmentFacts
   let isWritten = false
   try {
-    const cleaned = new CleanedSegment({ ...options, baseOffset: first.baseOffset, buffer: options.writeBuffer })
+    const cleaned = new CleanedSegment({ ...options, baseOffset: first.baseOffset })
     const isChanged = copySegments(group, cleaned, options)
     const isSame = !isChanged && group.length === 1
     if (isSame || cleaned.isTooLarge) {

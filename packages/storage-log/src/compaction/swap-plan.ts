@@ -1,13 +1,11 @@
 // Plans how a replacement of segments that a crash interrupted is completed or undone.
 import { crc32c } from '@streambus/base'
 import { parseRows, printRows } from '../directory/checkpoints.ts'
-import { logFileName } from '../file-names.ts'
+import { INDEX_KINDS, logFileName, SEGMENT_KINDS } from '../file-names.ts'
 
 /** The suffix of a cleaned segment's files until they are swapped in. */
 export const CLEANED_SUFFIX = '.cleaned'
 const SWAP_SUFFIX = '.swap'
-/** The files of a segment. */
-export const SEGMENT_KINDS = ['log', 'index', 'timeindex', 'txnindex'] as const
 const CLEANED = /^(\d{20})\.(log|index|timeindex|txnindex|swap)\.cleaned$/
 const SWAPPED = /^(\d{20})\.(log|index|timeindex|txnindex)\.swap$/
 const MANIFEST = /^(\d{20})\.swap$/
@@ -119,7 +117,7 @@ function missingSegment(replaced: readonly number[], names: ReadonlySet<string>)
  */
 function undo(manifest: string, names: Set<string>, steps: SwapStep[]): void {
   const base = Number.parseInt(manifest, 10)
-  for (const kind of ['index', 'timeindex', 'txnindex'] as const) remove(logFileName(base, kind), names, steps)
+  for (const kind of INDEX_KINDS) remove(logFileName(base, kind), names, steps)
   for (const kind of SEGMENT_KINDS) remove(logFileName(base, kind) + CLEANED_SUFFIX, names, steps)
   remove(manifest, names, steps)
   steps.push({ do: 'sync' })

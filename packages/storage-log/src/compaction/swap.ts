@@ -1,7 +1,7 @@
 // Replaces segments by their compacted version so that a crash at any moment does no harm.
 import { type Disk, mayBeInUse, readWhole } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
-import { logFileName } from '../file-names.ts'
+import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
 import {
   CLEANED_SUFFIX,
   finish,
@@ -9,13 +9,12 @@ import {
   manifestName,
   planSwapRecovery,
   printManifest,
-  SEGMENT_KINDS,
   type SwapStep
 } from './swap-plan.ts'
 
 /** The segments that a cleaned segment replaces. Its files are named after the first one's base offset. */
 export interface Replacement {
-  /** Base offsets, ascending. */
+  /** The base offsets of the replaced segments, ascending. */
   readonly replaced: readonly number[]
   /** The sizes of the replaced data files when compaction read them. */
   readonly replacedBytes: readonly number[]

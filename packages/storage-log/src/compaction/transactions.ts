@@ -4,7 +4,7 @@ import { HEADER_BYTES } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName } from '../file-names.ts'
 import { type EndMarker, readMarker } from '../producer/producer-replay.ts'
-import { BatchScanner } from '../segment/batch-scanner.ts'
+import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import { account, type CompactionHooks } from './batch-reader.ts'
 import type { SegmentFacts } from './plan.ts'
@@ -17,7 +17,6 @@ export interface AbortedRange {
   readonly lastOffset: number
 }
 
-const SCAN_CHUNK_BYTES = 256 * 1024
 /** The read limit for a control batch. A normal transaction marker has 78 bytes. */
 const MARKER_BYTES_MAX = 1024
 /**

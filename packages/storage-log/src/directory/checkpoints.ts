@@ -12,14 +12,6 @@ export const HIGH_WATERMARK_CHECKPOINT = 'replication-offset-checkpoint'
  */
 export const CLEANER_CHECKPOINT = 'cleaner-offset-checkpoint'
 
-/**
- * Durable when it returns. To be written after a round's files were swapped in, never before: a log that is called
- * clean and is not would keep a stale value forever once the newer tombstone is gone. Throws DiskError.
- */
-export function writeCleanerCheckpoint(disk: Disk, logDirectory: string, entries: readonly OffsetEntry[]): void {
-  writeOffsetCheckpoint(disk, `${logDirectory}/${CLEANER_CHECKPOINT}`, entries)
-}
-
 export interface OffsetEntry {
   readonly topic: string
   readonly partition: number

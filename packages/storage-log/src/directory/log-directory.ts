@@ -13,7 +13,6 @@ import {
   type OffsetEntry,
   RECOVERY_POINT_CHECKPOINT,
   readOffsetCheckpoint,
-  writeCleanerCheckpoint,
   writeOffsetCheckpoint
 } from './checkpoints.ts'
 import { CleanShutdownMarker } from './clean-shutdown.ts'
@@ -283,7 +282,7 @@ export class LogDirectory {
   }
 
   #saveFirstDirty(firstDirty: Map<string, OffsetEntry>): void {
-    this.ballast.withRoom(() => writeCleanerCheckpoint(this.#disk, this.path, [...firstDirty.values()]))
+    this.#write(CLEANER_CHECKPOINT, [...firstDirty.values()])
     this.#firstDirty = firstDirty
   }
 

@@ -1,8 +1,7 @@
 // Recognizes journal entries whose invalidation was lost, so that a replay never writes them into a newer log.
 import { type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isShortage } from '../errors.ts'
-import { BatchScanner } from '../segment/batch-scanner.ts'
-import { WALK_CHUNK_BYTES } from '../segment/segment-indexes.ts'
+import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import { readTopicId } from '../topic-id.ts'
 import type { JournalEntry } from './journal-frame.ts'
 
@@ -59,7 +58,7 @@ function inValidBatches(file: DiskFile, positions: readonly number[]): ReadonlyS
   const valid = new Set<number>()
   const left = positions.filter(position => position >= 0).sort((a, b) => b - a)
   if (left.length === 0) return valid
-  const scanner = new BatchScanner(file, { from: 0, until: file.sizeBytes(), chunkBytes: WALK_CHUNK_BYTES })
+  const scanner = new BatchScanner(file, { from: 0, until: file.sizeBytes(), chunkBytes: SCAN_CHUNK_BYTES })
   while (left.length > 0 && scanner.next() === 'batch') {
     const end = scanner.position + scanner.batch.sizeBytes
     const inside = left.splice(left.findLastIndex(position => position >= end) + 1)

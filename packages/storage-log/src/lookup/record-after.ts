@@ -7,7 +7,7 @@ import { firstRecordSince, type RecordTime } from './time-lookup.ts'
 import { AbortedRanges, type AbortedTransaction } from './transaction-index.ts'
 
 /** Limits the batch headers scanned per call to a few milliseconds of work. The next call resumes the scan. */
-const BATCHES_MAX = 1_000
+export const BATCHES_MAX = 1_000
 
 /** The part of a segment list that lookups need. */
 export type SegmentView = Pick<SegmentList, 'all' | 'count' | 'floorIndex' | 'use'>

@@ -1,11 +1,9 @@
 // Counts the consumer-visible records from an offset on, reading each batch only once.
 import type { Segment } from '../segment/segment.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import type { SearchedLog, SegmentView } from './record-after.ts'
+import { BATCHES_MAX, type SearchedLog, type SegmentView, type UnreadSearch } from './record-after.ts'
 import { AbortedRanges } from './transaction-index.ts'
 
-/** Limits the batch headers scanned per call to a few milliseconds of work. The next call resumes the scan. */
-const BATCHES_MAX = 1_000
 /**
  * Limits the batches scanned above the last stable offset. Their counts are not final, and are redone as the log grows.
  */
@@ -13,13 +11,7 @@ const UNDECIDED_MAX = 1_000
 /** The maximum number of cached runs per segment. The least recently used run is evicted. */
 const RUNS_MAX = 16
 
-export interface CountSearch {
-  readonly fromOffset: number
-  /** The exclusive upper bound, which is the high watermark. */
-  readonly untilOffset: number
-  readonly lastStableOffset: number
-  readonly batchesMax?: number
-}
+export type CountSearch = UnreadSearch
 
 export interface RecordCount {
   /** An upper bound of the count: each offset that was not scanned counts as one record. */

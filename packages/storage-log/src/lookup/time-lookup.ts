@@ -14,9 +14,7 @@ import type { Segment } from '../segment/segment.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import { VarintCursor } from '../segment/stored-batch.ts'
 
-export interface TimestampOffset {
-  readonly offset: number
-  readonly timestamp: number
+export interface TimestampOffset extends RecordTime {
   readonly leaderEpoch: number
 }
 

@@ -68,19 +68,6 @@ export function decodeSnapshot(
   return true
 }
 
-/** Durable when it returns. Throws DiskError. */
-export function writeSnapshot(disk: Disk, path: string, state: ProducerState): void {
-  replaceWhole(disk, path, encodeSnapshot(state))
-}
-
-export function readSnapshot(
-  disk: Disk,
-  path: string,
-  options: { state: ProducerState; nowMs: number; expirationMs: number }
-): boolean {
-  return decodeSnapshot(readWhole(disk, path), options.state, options)
-}
-
 /** A second snapshot is kept, so that a corrupt one only causes a longer replay and loses no state. */
 const SNAPSHOTS_KEPT = 2
 
@@ -113,7 +100,7 @@ export class SnapshotFiles {
    */
   save(offset: number, producers: ProducerState, activeBaseOffset: number): void {
     if (this.#offsets[0] === offset) return
-    writeSnapshot(this.#disk, this.#path(offset), producers)
+    replaceWhole(this.#disk, this.#path(offset), encodeSnapshot(producers))
     const all = [offset, ...this.#offsets]
     const kept = all.filter((each, i) => i < SNAPSHOTS_KEPT || each === activeBaseOffset)
     for (const old of all) if (!kept.includes(old)) this.#disk.unlink(this.#path(old))
@@ -141,7 +128,8 @@ export class SnapshotFiles {
     for (const candidate of this.#offsets) {
       if (candidate > range.until || candidate < range.from) continue
       const state = new ProducerState()
-      if (readSnapshot(this.#disk, this.#path(candidate), { state, ...expiry })) return { state, offset: candidate }
+      const bytes = readWhole(this.#disk, this.#path(candidate))
+      if (decodeSnapshot(bytes, state, expiry)) return { state, offset: candidate }
     }
     return { state: new ProducerState(), offset: 0 }
   }

@@ -281,11 +281,6 @@ export class ProducerState {
     return before - this.#producers.size
   }
 
-  clear(): void {
-    this.#producers.clear()
-    this.#open.clear()
-  }
-
   #entryFor(producerId: number, epoch: number, nowMs: number): ProducerEntry {
     let entry = this.#producers.get(producerId)
     if (entry === undefined) {

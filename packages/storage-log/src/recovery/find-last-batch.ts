@@ -2,8 +2,7 @@
 import type { Disk, DiskFile } from '@streambus/base'
 import { CORRUPT_SUFFIX, parseLogFileName } from '../file-names.ts'
 import { MAX_RELATIVE_OFFSET } from '../roll-policy.ts'
-import { BatchScanner } from '../segment/batch-scanner.ts'
-import { WALK_CHUNK_BYTES } from '../segment/segment-indexes.ts'
+import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import { findValidBatch } from './bad-tail.ts'
 
 export interface LastBatch {
@@ -54,7 +53,7 @@ function lastBatchIn(file: DiskFile, baseOffset: number): LastBatch | null {
   let previousEpoch = -1
   let confirmedEpoch = -1
   for (let from = 0; from >= 0; ) {
-    const scanner = new BatchScanner(file, { from, until, chunkBytes: WALK_CHUNK_BYTES })
+    const scanner = new BatchScanner(file, { from, until, chunkBytes: SCAN_CHUNK_BYTES })
     const { batch } = scanner
     let isAdjacent = from === 0
     while (scanner.next() === 'batch' && scanner.hasValidCrc()) {

@@ -1,9 +1,8 @@
 // Scans a segment after a crash, up to the first byte that does not belong to a valid batch.
 import type { DiskFile } from '@streambus/base'
-import { BatchScanner } from '../segment/batch-scanner.ts'
+import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 
-const SCAN_CHUNK_BYTES = 256 * 1024
 const REWRITE_CHUNK_BYTES = 1024 * 1024
 
 export interface ScanOptions {

@@ -13,7 +13,7 @@ import {
   parseLogFileName,
   tornFileName
 } from '../file-names.ts'
-import type { LogProbe } from '../log-probe.ts'
+import type { LogOptions } from '../log-options.ts'
 import { readLogStart, writeLogStart } from '../log-start.ts'
 import { LostRanges } from '../lost-ranges.ts'
 import { findAborted, loadProducerState } from '../producer/producer-replay.ts'
@@ -28,19 +28,14 @@ import { rewrite, type ScanResult, scanSegment } from './recovery-scan.ts'
 
 const COPY_CHUNK_BYTES = 1024 * 1024
 
-export interface RecoverOptions {
+export interface RecoverOptions
+  extends Pick<LogOptions, 'probe' | 'cleanStart' | 'onChecked' | 'syncsLater' | 'storesLostRanges'> {
   readonly context: SegmentContext
-  readonly probe: LogProbe
-  readonly cleanStart: boolean
   readonly recoveryPoint: number
   readonly logStartOffset: number
   readonly firstDirtyOffset: number
   readonly producerIdExpirationMs: number
   readonly nowMs: number
-  readonly onChecked?: (bytes: number) => void
-  /** This option and the next are described in `LogOptions`. */
-  readonly syncsLater?: boolean
-  readonly storesLostRanges?: boolean
   /** Called before a segment is quarantined: its records no longer count as durable. */
   readonly lowerRecoveryPoint: (offset: number) => void
 }

@@ -6,6 +6,10 @@ import { StoredBatch } from './stored-batch.ts'
 /** `bad`: the bytes at `position` are not a whole batch. */
 export type ScanStep = 'batch' | 'end' | 'bad'
 
+/** The read size of a lookup, which scans at most one index interval. */
+export const LOOKUP_CHUNK_BYTES = 4 * 1024
+/** The read size for scanning a whole segment. */
+export const SCAN_CHUNK_BYTES = 256 * 1024
 const CRC_CHUNK_BYTES = 256 * 1024
 
 /** Iterates over the batch headers of a segment file, reading `chunkBytes` at a time. */

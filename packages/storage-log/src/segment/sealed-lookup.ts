@@ -2,14 +2,13 @@
 import { DiskError, type DiskFile } from '@streambus/base'
 import { HEADER_BYTES } from '@streambus/protocol/records'
 import type { LogFileKind } from '../file-names.ts'
-import { BatchScanner } from './batch-scanner.ts'
+import { BatchScanner, LOOKUP_CHUNK_BYTES } from './batch-scanner.ts'
 import type { IndexedSegment } from './segment-indexes.ts'
 
 const INDEX_ENTRY_BYTES = 8
 const TIME_ENTRY_BYTES = 12
 /** The binary search reads its remaining range in one call once that has at most this many entries. */
 const PAGE_ENTRIES = 256
-const LOOKUP_CHUNK_BYTES = 4 * 1024
 
 /** The result of a lookup whose index file is missing or wrong, and must be rebuilt. */
 export const UNKNOWN = -1

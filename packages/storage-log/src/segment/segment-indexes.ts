@@ -2,8 +2,7 @@
 import { type Disk, type DiskFile, readWhole } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
 import type { SegmentExtent } from '../compaction-gaps.ts'
-import { LogCorrupt } from '../errors.ts'
-import type { LogFileKind } from '../file-names.ts'
+import { INDEX_KINDS, type LogFileKind } from '../file-names.ts'
 import type { IndexFault } from '../log-probe.ts'
 import { OffsetIndex } from '../lookup/offset-index.ts'
 import { TimeIndex } from '../lookup/time-index.ts'
@@ -13,14 +12,8 @@ import {
   encodeTransactionIndex,
   type IndexSeal
 } from '../lookup/transaction-index.ts'
-import { BatchScanner } from './batch-scanner.ts'
+import { BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
 import { StoredBatch } from './stored-batch.ts'
-
-/** Lookups walk at most one index interval; whole-segment scans read more at a time. */
-const LOOKUP_CHUNK_BYTES = 4 * 1024
-export const WALK_CHUNK_BYTES = 256 * 1024
-
-const INDEX_KINDS = ['index', 'timeindex', 'txnindex'] as const
 
 /** The data file that the indexes describe. */
 export interface IndexedSegment {
@@ -30,6 +23,7 @@ export interface IndexedSegment {
   readonly sizeBytes: number
   readonly handle: DiskFile
   pathOf(kind: LogFileKind): string
+  advance(scanner: BatchScanner): boolean
 }
 
 export interface IndexContext {
@@ -342,11 +336,11 @@ export class SegmentIndexes {
    * no new transaction marker.
    */
   #walk(position: number): number {
-    const scanner = this.#scannerAt(position, WALK_CHUNK_BYTES)
+    const scanner = this.#scannerAt(position, SCAN_CHUNK_BYTES)
     const { batch } = scanner
     let endOffset = this.#segment.baseOffset
     let isMarkerUnknown = false
-    while (this.#advance(scanner)) {
+    while (this.#segment.advance(scanner)) {
       this.add(scanner.position, batch.sizeBytes, batch.lastOffset, batch.maxTimestamp)
       if (batch.isControl && batch.baseOffset >= this.#abortedUntil) isMarkerUnknown = true
       endOffset = batch.lastOffset + 1
@@ -369,7 +363,7 @@ export class SegmentIndexes {
     if (entry >= 0 && !this.#isEntryTrue(entry)) return -1
     const scanner = this.#scannerAt(entry < 0 ? 0 : this.#offsets.position(entry), LOOKUP_CHUNK_BYTES)
     const { batch } = scanner
-    while (this.#advance(scanner)) {
+    while (this.#segment.advance(scanner)) {
       if (batch.lastOffset < lastOffset) continue
       const isIt = batch.lastOffset === lastOffset && batch.maxTimestamp === this.#times.timestamp(timeEntry)
       return isIt ? scanner.position : -1
@@ -404,13 +398,6 @@ export class SegmentIndexes {
   #scannerAt(position: number, chunkBytes: number): BatchScanner {
     const { handle, sizeBytes } = this.#segment
     return new BatchScanner(handle, { from: position, until: sizeBytes, chunkBytes })
-  }
-
-  #advance(scanner: BatchScanner): boolean {
-    const step = scanner.next()
-    if (step !== 'bad') return step === 'batch'
-    const reason = 'the bytes are not a record batch'
-    throw new LogCorrupt({ path: this.#segment.path, position: scanner.position, reason, quarantined: null })
   }
 
   #readSeal(): ReturnType<typeof decodeTransactionIndex> {

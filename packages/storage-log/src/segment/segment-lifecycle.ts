@@ -1,6 +1,6 @@
 // Creates, opens and deletes segments on disk.
 import { type Disk, DiskError, type DiskWork, syncedDirectory, syncedFile } from '@streambus/base'
-import { logFileName } from '../file-names.ts'
+import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
 import { Segment, type SegmentContext } from './segment.ts'
 
 /** Creates an empty active segment; its name is durable when this returns. Throws DiskError. */
@@ -38,7 +38,7 @@ export function listTorn({ disk, directory }: SegmentContext): readonly string[]
 export function deleteSegment(context: SegmentContext, segment: Segment, torn = listTorn(context)): void {
   const { disk, directory } = context
   segment.release()
-  for (const kind of ['log', 'index', 'timeindex', 'txnindex'] as const) {
+  for (const kind of SEGMENT_KINDS) {
     const path = segment.pathOf(kind)
     if (disk.exists(path)) disk.unlink(path)
   }

@@ -4,25 +4,21 @@ import { HEADER_BYTES, readLastOffset, readMaxTimestamp } from '@streambus/proto
 import type { SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
 import { type LogFileKind, logFileName } from '../file-names.ts'
-import type { IndexFault } from '../log-probe.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
-import { BatchScanner } from './batch-scanner.ts'
+import { BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
 import type { OpenFiles } from './open-files.ts'
 import { SealedLookup, UNKNOWN } from './sealed-lookup.ts'
 import { type LentFile, SegmentFile } from './segment-file.ts'
-import { SegmentIndexes, WALK_CHUNK_BYTES } from './segment-indexes.ts'
+import { type IndexContext, SegmentIndexes } from './segment-indexes.ts'
 
-const LOOKUP_CHUNK_BYTES = 4 * 1024
 const RESERVE_STEP_BYTES = 128 * 1024
 const ZEROS = Buffer.alloc(RESERVE_STEP_BYTES)
 
 /** The dependencies and settings that all segments of a log share. */
-export interface SegmentContext {
+export interface SegmentContext extends IndexContext {
   readonly disk: Disk
   readonly directory: string
-  readonly indexIntervalBytes: number
   readonly openFiles: OpenFiles
-  readonly onIndexRebuilt: (path: string, fault: IndexFault) => void
   /** Called when a segment's handle cannot be evicted until the file is fsynced. */
   readonly onSyncWanted: () => void
 }
@@ -236,7 +232,7 @@ export class Segment {
 
   /** Returns a scanner from `position` that reads large chunks, for long scans. */
   scan(position = 0): BatchScanner {
-    return this.#scannerAt(position, WALK_CHUNK_BYTES)
+    return this.#scannerAt(position, SCAN_CHUNK_BYTES)
   }
 
   /** Borrows the data file for a deferred read. The caller must release it. */
@@ -280,7 +276,7 @@ export class Segment {
   /** Like `scan`, but starts with small reads, for a batch that is probably close to `position`. */
   scanNear(position: number): BatchScanner {
     const { handle, sizeBytes: until } = this
-    return new BatchScanner(handle, { from: position, until, chunkBytes: LOOKUP_CHUNK_BYTES, growTo: WALK_CHUNK_BYTES })
+    return new BatchScanner(handle, { from: position, until, chunkBytes: LOOKUP_CHUNK_BYTES, growTo: SCAN_CHUNK_BYTES })
   }
 
   /** Next batch of a scan of this segment; false at the end. Throws LogCorrupt where the bytes are not a batch. */

@@ -63,6 +63,9 @@ export class StoredBatch {
   }
 }
 
+/** The smallest record: one byte each for length, attributes, two deltas, key and value lengths, and header count. */
+export const RECORD_BYTES_MIN = 7
+
 /** Reads consecutive zigzag varints from records that were validated on append. Past the end, it returns 0. */
 export class VarintCursor {
   at = 0

@@ -1,5 +1,6 @@
 // Checks a stored batch for `verify-log`: its header, its transaction marker and its decompressed records.
 import {
+  ATTRIBUTES_AT,
   CODEC_BITS,
   CorruptCompressedData,
   codecName,
@@ -19,7 +20,6 @@ import { RecordCheck } from './record-check.ts'
 
 /** The defined attribute bits: codec, timestamp type, transactional, control, delete horizon (KIP-534). */
 const KNOWN_ATTRIBUTES = 0x7f
-const ATTRIBUTES_AT = 21
 
 /** Checks that a header is valid and its batch fits into `leftBytes`. Returns the problem and its byte, or null. */
 export function frameProblem(batch: StoredBatch, leftBytes: number): { at: number; message: string } | null {
@@ -38,17 +38,13 @@ export function frameProblem(batch: StoredBatch, leftBytes: number): { at: numbe
   return batch.lastOffsetDelta < 0 ? { at: 23, message: `last offset delta is ${batch.lastOffsetDelta}` } : null
 }
 
-export interface BatchCheckOptions {
-  readonly decompressedBytesMax: number
-}
-
 /** Checks the contents of batches with a valid CRC. A problem found here comes from the writer, not the disk. */
 export class BatchCheck {
   readonly #decompressedBytesMax: number
   readonly #records = new RecordCheck()
 
-  constructor(options: BatchCheckOptions) {
-    this.#decompressedBytesMax = options.decompressedBytesMax
+  constructor(decompressedBytesMax: number) {
+    this.#decompressedBytesMax = decompressedBytesMax
   }
 
   /** `bytes` is the whole batch that begins at `position`. Returns the number of its records. */

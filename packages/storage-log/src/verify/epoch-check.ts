@@ -58,22 +58,17 @@ export class EpochsCheck {
       const problem = `${what} at offset ${offset}, but the batch has ${batch.leaderEpoch}`
       const isLater = this.#current === this.#epochs.length - 1 && batch.leaderEpoch > epoch
       if (isLater) this.#unsaved ??= problem
-      else this.#say('damage', 'bad-epochs', -1, problem)
+      else this.#reportMismatch(problem)
     }
     const next = this.#starts[this.#current + 1] ?? Number.POSITIVE_INFINITY
     if (next <= batch.lastOffset) {
-      this.#say(
-        'damage',
-        'bad-epochs',
-        -1,
-        `an epoch begins at offset ${next}, in the middle of the batch at ${batch.baseOffset}`
-      )
+      this.#reportMismatch(`an epoch begins at offset ${next}, in the middle of the batch at ${batch.baseOffset}`)
     }
   }
 
   end(endOffset: number, isClean: boolean): void {
     if (this.#fileBytes < 0) return
-    if (isClean && this.#unsaved !== null) this.#say('damage', 'bad-epochs', -1, this.#unsaved)
+    if (isClean && this.#unsaved !== null) this.#reportMismatch(this.#unsaved)
     const beyond = this.#starts.find(start => start > endOffset)
     if (beyond !== undefined) {
       const severity = isClean ? 'damage' : 'warning'
@@ -87,17 +82,16 @@ export class EpochsCheck {
     })
   }
 
+  #reportMismatch(message: string): void {
+    this.#say('damage', 'bad-epochs', -1, message)
+  }
+
   #checkRises(i: number): void {
     const rises =
       (this.#epochs[i] as number) > (this.#epochs[i - 1] as number) &&
       (this.#starts[i] as number) > (this.#starts[i - 1] as number)
     if (!rises) {
-      this.#say(
-        'damage',
-        'bad-epochs',
-        -1,
-        `row ${i + 1} (${this.#epochs[i]} ${this.#starts[i]}) is not greater than the previous row`
-      )
+      this.#reportMismatch(`row ${i + 1} (${this.#epochs[i]} ${this.#starts[i]}) is not greater than the previous row`)
     }
   }
 }

@@ -58,7 +58,6 @@ const NAMED: ReadonlyMap<string, StoredFileKind> = new Map([
   [LOG_START_CHECKPOINT, 'offset-checkpoint'],
   [HIGH_WATERMARK_CHECKPOINT, 'offset-checkpoint'],
   [CLEANER_CHECKPOINT, 'offset-checkpoint'],
-  ['replication-offset-checkpoint', 'offset-checkpoint'],
   ['.kafka_cleanshutdown', 'clean-marker'],
   [COMPACTION_GAPS_FILE, 'other'],
   [COMPACTED_EPOCHS_FILE, 'other'],

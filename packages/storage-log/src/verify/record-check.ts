@@ -1,8 +1,6 @@
 // Checks the structure of stored records, independently of the code that validates produced ones.
-import { VarintCursor } from '../segment/stored-batch.ts'
+import { RECORD_BYTES_MIN, VarintCursor } from '../segment/stored-batch.ts'
 
-/** Length, attributes, two deltas, lengths of key and value, count of headers. */
-const RECORD_BYTES_MIN = 7
 const VARINT_BYTES_MAX = 5
 const VARLONG_BYTES_MAX = 10
 

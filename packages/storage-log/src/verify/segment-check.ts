@@ -8,7 +8,7 @@ import { StoredBatch } from '../segment/stored-batch.ts'
 import { BatchCheck, frameProblem } from './batch-check.ts'
 import type { EpochsCheck } from './epoch-check.ts'
 import { FileWindow } from './file-window.ts'
-import { type FindingCode, type Say, sayAbout } from './finding.ts'
+import { type FindingCode, type Say, type Severity, sayAbout } from './finding.ts'
 import { type IndexesJob, SegmentIndexesCheck } from './segment-indexes-check.ts'
 import type { SnapshotsCheck } from './snapshot-check.ts'
 import { readTransactionSeal } from './transaction-check.ts'
@@ -96,9 +96,7 @@ class SegmentCheck {
     this.#say = sayAbout(job.report, path)
     this.#fileBytes = file.sizeBytes()
     this.#window = new FileWindow(file, this.#fileBytes, job.options.batchBytesMax ?? BATCH_BYTES_MAX)
-    this.#batchCheck = new BatchCheck({
-      decompressedBytesMax: job.options.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX
-    })
+    this.#batchCheck = new BatchCheck(job.options.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX)
     this.#isTail = job.nextBaseOffset < 0 && !job.isClean
     this.#unsyncedFrom = Math.max(job.recoveryPoint, job.baseOffset)
   }
@@ -204,7 +202,7 @@ class SegmentCheck {
     return next.isPlausible && lastOffset >= next.baseOffset
   }
 
-  #gap(gap: { from: number; to: number; position: number }, severity: 'damage' | 'warning' | 'info'): void {
+  #gap(gap: { from: number; to: number; position: number }, severity: Severity): void {
     const { from, to, position } = gap
     if (!this.#walk.isAfterDamage) {
       this.#say(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
@@ -215,7 +213,7 @@ class SegmentCheck {
   /**
    * Rates a gap between segments. The previous index footer distinguishes compaction from a shortened or missing file.
    */
-  #boundarySeverity(from: number): 'damage' | 'warning' | 'info' {
+  #boundarySeverity(from: number): Severity {
     const { sealed } = this.#walk
     const { baseOffset, cleanedBelow } = this.#job
     if (this.#job.options.noGaps === true) return 'damage'
@@ -226,7 +224,7 @@ class SegmentCheck {
     return this.#job.isKafka && cleanedBelow === 0 && this.#job.replay.hasHoles ? 'warning' : 'damage'
   }
 
-  #gapSeverity(from: number): 'damage' | 'warning' | 'info' {
+  #gapSeverity(from: number): Severity {
     if (this.#job.options.noGaps === true) return 'damage'
     return from < this.#job.cleanedBelow ? 'info' : 'warning'
   }

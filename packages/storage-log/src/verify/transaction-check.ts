@@ -1,7 +1,7 @@
 // Compares a segment's `.txnindex` file with the abort markers in its batches.
 import { crc32c, type Disk } from '@streambus/base'
 import { readInt64Rounded } from '@streambus/protocol/records'
-import type { AbortedTransaction } from '../lookup/transaction-index.ts'
+import type { AbortedTransaction, IndexSeal } from '../lookup/transaction-index.ts'
 import { EntryReader } from './entry-reader.ts'
 import type { Say } from './finding.ts'
 
@@ -9,12 +9,7 @@ export const TRANSACTION_ENTRY_BYTES = 34
 export const TRANSACTION_SEAL_BYTES = 32
 const CRC_CHUNK_BYTES = 256 * 1024
 
-export interface TransactionSeal {
-  readonly endOffset: number
-  readonly maxTimestampMs: number
-  readonly maxTimestampOffset: number
-  /** The size of the data file when the footer was written. */
-  readonly logBytes: number
+export interface TransactionSeal extends IndexSeal {
   readonly crc: number
   /** CRC computed from the preceding bytes. */
   readonly computedCrc: number

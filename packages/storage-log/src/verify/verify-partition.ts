@@ -5,7 +5,7 @@ import { LOG_START_FILE, logFileName } from '../file-names.ts'
 import { type DirectoryContext, NO_CONTEXT } from './directory-context.ts'
 import { EpochsCheck } from './epoch-check.ts'
 import { classifyFileName, type StoredFileKind } from './file-kind.ts'
-import { sayAbout, type VerifyOptions, type VerifyReport } from './finding.ts'
+import { type FindingCode, type Severity, sayAbout, type VerifyOptions, type VerifyReport } from './finding.ts'
 import { checkSegment, isGone, type LogWalk } from './segment-check.ts'
 import { readCheckpointText, readLimited } from './small-file.ts'
 import { ProducerReplay, SnapshotsCheck } from './snapshot-check.ts'
@@ -220,13 +220,7 @@ class PartitionCheck {
   }
 
   // oxlint-disable-next-line max-params -- each parameter is a field of the finding
-  #say(
-    name: string,
-    severity: 'damage' | 'warning' | 'info',
-    code: Parameters<ReturnType<typeof sayAbout>>[1],
-    message: string,
-    position = -1
-  ): void {
+  #say(name: string, severity: Severity, code: FindingCode, message: string, position = -1): void {
     sayAbout(this.#options.report, `${this.#options.directory}/${name}`)(severity, code, position, message)
   }
 

@@ -1,7 +1,7 @@
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { CLEANER_CHECKPOINT, writeCleanerCheckpoint } from '../../src/directory/checkpoints.ts'
+import { CLEANER_CHECKPOINT, writeOffsetCheckpoint } from '../../src/directory/checkpoints.ts'
 import { LogDirectory, type OffsetEntry, readOffsetCheckpoint, withChecksumLine } from '../../src/index.ts'
 import { newDisk } from '../helpers.ts'
 
@@ -11,7 +11,7 @@ const ORDERS = { topic: 'orders', partition: 0 }
 test("has Kafka's name and format and a checksum, and survives a power loss", () => {
   const disk = newDisk()
   expect(saved(disk)).toEqual([])
-  writeCleanerCheckpoint(disk, '/data', [{ ...ORDERS, offset: 42 }])
+  writeOffsetCheckpoint(disk, `/data/${CLEANER_CHECKPOINT}`, [{ ...ORDERS, offset: 42 }])
   disk.crash()
   expect(readWhole(disk, '/data/cleaner-offset-checkpoint').toString()).toBe(withChecksumLine('0\n1\norders 0 42\n'))
   expect(saved(disk)).toEqual([{ ...ORDERS, offset: 42 }])
