@@ -15,7 +15,7 @@ const counter = {
 }
 
 /** Returns the latencies in milliseconds of proposals, and of plain fsynced writes interleaved with them. */
-export async function aloneBesideDisk(directory: string): Promise<{ proposals: number[]; writes: number[] }> {
+export async function measureSingleNode(directory: string): Promise<{ proposals: number[]; writes: number[] }> {
   let isLeading = (): void => {}
   const leading = new Promise<void>(resolve => (isLeading = resolve))
   const node = await startRaftNode({

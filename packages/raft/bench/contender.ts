@@ -12,7 +12,7 @@ export interface Contender {
   stop(): Promise<void>
 }
 
-const ASK_AGAIN_MS = 5
+const RETRY_MS = 5
 
 /** Committed proposals per second on the leader, `inflight` at a time. */
 export async function proposalRate(cluster: Contender, inflight: number, seconds: number): Promise<number> {
@@ -28,7 +28,7 @@ export async function proposalRate(cluster: Contender, inflight: number, seconds
 }
 
 /** The failover time: from killing the leader to the next committed proposal on another node. */
-export async function gapMs(cluster: Contender): Promise<number> {
+export async function failoverMs(cluster: Contender): Promise<number> {
   await cluster.settled()
   const leader = await cluster.leader()
   const others = [0, 1, 2].filter(i => i !== leader)
@@ -38,7 +38,7 @@ export async function gapMs(cluster: Contender): Promise<number> {
   let isOver = false
   while (!isOver) {
     for (const i of others) void cluster.put(i, 'after').then(isDone => (isOver ||= isDone))
-    await new Promise(resolve => setTimeout(resolve, ASK_AGAIN_MS))
+    await new Promise(resolve => setTimeout(resolve, RETRY_MS))
   }
   const gap = performance.now() - killedMs
   await ended

@@ -109,10 +109,10 @@ export class EtcdCluster implements Contender {
   async leader(): Promise<number> {
     for (;;) {
       for (const i of NAMES.keys()) {
-        const answer = await call(this.#session(i), '/etcdserverpb.Maintenance/Status', EMPTY)
-        if (answer === null) continue
-        const header = numbersIn(answer.subarray(2, 2 + (answer[1] ?? 0)))
-        const leader = numbersIn(answer).get(4)
+        const response = await call(this.#session(i), '/etcdserverpb.Maintenance/Status', EMPTY)
+        if (response === null) continue
+        const header = numbersIn(response.subarray(2, 2 + (response[1] ?? 0)))
+        const leader = numbersIn(response).get(4)
         if (leader !== undefined && leader === header.get(2)) return i
       }
       await new Promise(resolve => setTimeout(resolve, 10))

@@ -4,8 +4,8 @@ import os from 'node:os'
 import { quantile } from '../../../tools/quantile.ts'
 import { parseOptions } from '../../../tools/script-options.ts'
 import { ExampleCluster } from '../example/cluster.ts'
-import { aloneBesideDisk } from './alone.ts'
-import { type Contender, gapMs, proposalRate } from './contender.ts'
+import { measureSingleNode } from './alone.ts'
+import { type Contender, failoverMs, proposalRate } from './contender.ts'
 import { EtcdCluster } from './etcd.ts'
 
 const USAGE = `usage: npm run bench raft -- [options]
@@ -25,7 +25,7 @@ const { values } = parseOptions(USAGE, {
 })
 const INFLIGHT = [1, 16, 256]
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
@@ -33,7 +33,7 @@ async function startOurs(directory: string): Promise<Contender> {
   const cluster = await ExampleCluster.start(directory)
   return {
     name: 'raft',
-    put: async (i, key) => (await cluster.connection(i).ask(`set ${key} ${key}`))?.startsWith('ok') === true,
+    put: async (i, key) => (await cluster.connection(i).request(`set ${key} ${key}`))?.startsWith('ok') === true,
     leader: () => cluster.leader(),
     settled: () => cluster.settled(),
     kill: i => cluster.kill(i),
@@ -62,15 +62,15 @@ function figure(samples: readonly number[], q: number, digits = 0): string {
 const path = fs.mkdtempSync(`${os.tmpdir()}/bench-raft-`)
 const clusters: Contender[] = []
 try {
-  const { proposals, writes } = await aloneBesideDisk(path)
+  const { proposals, writes } = await measureSingleNode(path)
   const [proposal, write] = [proposals, writes].map(each => figure(each, 0.5, 2))
-  say(`a proposal to a cluster of one: p50 ${proposal} ms; a write with a sync, in turns with it: ${write} ms`)
+  print(`a proposal to a cluster of one: p50 ${proposal} ms; a write with a sync, in turns with it: ${write} ms`)
   fs.mkdirSync(`${path}/ours`)
   clusters.push(await startOurs(`${path}/ours`), await EtcdCluster.start(values.etcd, `${path}/etcd`))
   for (const cluster of clusters) await cluster.settled()
   const seconds = Number(values.seconds)
   const bare = Array.from({ length: 3 }, () => syncRate(path, 0.5))
-  say(`bare fdatasync: ${figure(bare, 0.5)} a second`)
+  print(`bare fdatasync: ${figure(bare, 0.5)} a second`)
   for (const inflight of INFLIGHT) {
     const rates = clusters.map((): number[] => [])
     // Interleave the runs, so that background load affects both alike.
@@ -78,15 +78,15 @@ try {
       for (const [i, cluster] of clusters.entries()) rates[i]?.push(await proposalRate(cluster, inflight, seconds))
     }
     const texts = clusters.map(({ name }, i) => `${name} ${figure(rates[i] ?? [], 0.5)}`)
-    say(`${inflight} in flight, committed a second: ${texts.join(', ')}`)
+    print(`${inflight} in flight, committed a second: ${texts.join(', ')}`)
   }
   const gaps = clusters.map((): number[] => [])
   for (let kill = 0; kill < Number(values.kills); kill++) {
-    for (const [i, cluster] of clusters.entries()) gaps[i]?.push(await gapMs(cluster))
+    for (const [i, cluster] of clusters.entries()) gaps[i]?.push(await failoverMs(cluster))
   }
   for (const [i, { name }] of clusters.entries()) {
     const all = gaps[i] ?? []
-    say(
+    print(
       `${name}, from a leader's death to the next commit: p50 ${figure(all, 0.5)} ms, p99 ${figure(all, 0.99)} ms, worst ${figure(all, 1)} ms`
     )
   }

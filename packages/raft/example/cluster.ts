@@ -19,7 +19,7 @@ export interface Status {
 /** A client connection with any number of requests in flight. All of them fail when it closes. */
 export class Connection {
   readonly #socket: net.Socket
-  readonly #waiting = new Map<number, (answer: string | null) => void>()
+  readonly #waiting = new Map<number, (response: string | null) => void>()
   #count = 0
 
   constructor(port: number) {
@@ -44,7 +44,7 @@ export class Connection {
   }
 
   /** Resolves with the response, or with null if the outcome is unknown. */
-  ask(text: string): Promise<string | null> {
+  request(text: string): Promise<string | null> {
     if (!this.isOpen) return Promise.resolve(null)
     const id = this.#count++
     return new Promise(resolve => {
@@ -105,8 +105,8 @@ export class ExampleCluster {
   }
 
   async status(i: number): Promise<Status | null> {
-    const answer = await this.connection(i).ask('status')
-    return answer === null ? null : (JSON.parse(answer) as Status)
+    const response = await this.connection(i).request('status')
+    return response === null ? null : (JSON.parse(response) as Status)
   }
 
   /** Waits for a leader, and returns the index of its process. */

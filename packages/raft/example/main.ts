@@ -4,7 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { ExampleCluster } from './cluster.ts'
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
@@ -12,12 +12,12 @@ const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'raft-example-'))
 const cluster = await ExampleCluster.start(directory)
 
 /** Sends a request to the leader, and retries until it succeeds. */
-async function ask(text: string): Promise<void> {
+async function request(text: string): Promise<void> {
   for (;;) {
     const leader = await cluster.leader()
-    const answer = await cluster.connection(leader).ask(text)
-    if (answer === null || answer.startsWith('error')) continue
-    say(`${text.padEnd(24)} → ${answer}`)
+    const response = await cluster.connection(leader).request(text)
+    if (response === null || response.startsWith('error')) continue
+    print(`${text.padEnd(24)} → ${response}`)
     return
   }
 }
@@ -28,17 +28,17 @@ async function end(): Promise<void> {
 }
 
 process.once('SIGINT', () => void end().then(() => process.exit(0)))
-say(`three processes answer at 127.0.0.1, ports ${cluster.ports.join(', ')}`)
-await ask('set colour green')
-await ask('get colour')
+print(`three processes answer at 127.0.0.1, ports ${cluster.ports.join(', ')}`)
+await request('set colour green')
+await request('get colour')
 const leader = await cluster.leader()
-say(`the process at port ${cluster.ports[leader]} leads: kill -9`)
+print(`the process at port ${cluster.ports[leader]} leads: kill -9`)
 const killedMs = performance.now()
 await cluster.kill(leader)
-await ask('set colour blue')
-say(`that took ${Math.round(performance.now() - killedMs)} ms`)
+await request('set colour blue')
+print(`that took ${Math.round(performance.now() - killedMs)} ms`)
 cluster.startProcess(leader)
-await ask('get colour')
+await request('get colour')
 if (process.argv.includes('--stay'))
-  say(`try: echo 'get colour' | nc 127.0.0.1 ${cluster.ports[await cluster.leader()]}`)
+  print(`try: echo 'get colour' | nc 127.0.0.1 ${cluster.ports[await cluster.leader()]}`)
 else await end()

@@ -8,7 +8,7 @@ const [name = 'a', listen = '127.0.0.1:7001', port = '8001', ...founders] = proc
 const [store, node] = await startStore(name, listen, founders)
 
 /** Handles `set KEY VALUE`, `get KEY` and `status`. `get` is a linearizable read. */
-async function answer(line: string): Promise<string> {
+async function respond(line: string): Promise<string> {
   const [command, key = '', ...words] = line.split(' ')
   if (command === 'set') return `ok, version ${await node.propose(Buffer.from(JSON.stringify([key, words.join(' ')])))}`
   if (command === 'status') return JSON.stringify(node.status)
@@ -25,7 +25,7 @@ const server = net.createServer(socket => {
     // Several requests may be in flight, so each response repeats its request's id.
     const [id = '', ...rest] = line.split('|')
     const isNumbered = rest.length > 0
-    void answer(isNumbered ? rest.join('|') : line)
+    void respond(isNumbered ? rest.join('|') : line)
       .catch((error: unknown) => {
         if (error instanceof RaftError) return `error: ${error.message}`
         throw error

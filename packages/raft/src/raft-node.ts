@@ -9,7 +9,7 @@ import type { TcpTransport } from './transport/tcp-transport.ts'
 
 const RETRY_MS = 50
 /** How long a graceful shutdown waits for the leadership transfer. */
-const HAND_OVER_MS = 1_000
+const TRANSFER_TIMEOUT_MS = 1_000
 
 export interface RaftStatus {
   readonly id: NodeId
@@ -73,7 +73,7 @@ export class RaftNode<Result> {
 
   /** Adds the node at `address` as a learner, promotes it to voter, and resolves with its id. Leader only. */
   async addMember(address: string): Promise<NodeId> {
-    const { id } = await this.#parts.transport.meet(address)
+    const { id } = await this.#parts.transport.handshake(address)
     const { voters, learners } = this.status
     if (voters.some(voter => voter.id === id)) return id
     if (!learners.some(learner => learner.id === id)) {
@@ -89,12 +89,12 @@ export class RaftNode<Result> {
   }
 
   /** Transfers leadership to voter `to`, or to one that the leader picks. Resolves when this node has stepped down. */
-  async handOver(to: NodeId | null = null): Promise<void> {
+  async transferLeadership(to: NodeId | null = null): Promise<void> {
     const { driver } = this.#parts
-    const refusal = driver.raft.handOver(to)
+    const rejection = driver.raft.transferLeadership(to)
     driver.work()
-    if (refusal !== null) throw this.#error(refusal)
-    while (driver.raft.role === 'leader' && driver.raft.isHandingOver) await this.#pause()
+    if (rejection !== null) throw this.#error(rejection)
+    while (driver.raft.role === 'leader' && driver.raft.isTransferringLeadership) await this.#pause()
     if (driver.raft.role === 'leader') throw this.#error('handing-over')
   }
 
@@ -102,8 +102,8 @@ export class RaftNode<Result> {
   async stop(): Promise<void> {
     if (this.#isStopped) return
     const { driver, clock } = this.#parts
-    const untilMs = clock.monotonicMs() + HAND_OVER_MS
-    if (driver.raft.role === 'leader' && driver.raft.handOver() === null) {
+    const untilMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
+    if (driver.raft.role === 'leader' && driver.raft.transferLeadership() === null) {
       driver.work()
       while (driver.raft.role === 'leader' && clock.monotonicMs() < untilMs) await this.#pause()
     }
@@ -115,9 +115,9 @@ export class RaftNode<Result> {
   async #change(change: MembershipChange): Promise<void> {
     const { driver, clock } = this.#parts
     for (;;) {
-      const refusal = await changeMembers(driver, change, clock)
-      if (refusal === null) return
-      if (refusal !== 'not-caught-up') throw this.#error(refusal)
+      const rejection = await changeMembers(driver, change, clock)
+      if (rejection === null) return
+      if (rejection !== 'not-caught-up') throw this.#error(rejection)
       await this.#pause()
     }
   }
@@ -144,6 +144,11 @@ export class RaftNode<Result> {
       this.#tick()
     })
   }
+
+  /** @deprecated Use `transferLeadership`. */
+  handOver(to: NodeId | null = null): Promise<void> {
+    return this.transferLeadership(to)
+  }
 }
 
 /**
@@ -157,13 +162,13 @@ export class RaftError extends Error {
   readonly leader: string | null
 
   constructor(code: Refusal | 'unknown', leader: string | null) {
-    super(`${SAYS[code]}${leader === null ? '' : `; the leader is ${leader}`}`)
+    super(`${ERROR_MESSAGES[code]}${leader === null ? '' : `; the leader is ${leader}`}`)
     this.code = code
     this.leader = leader
   }
 }
 
-const SAYS: Readonly<Record<RaftError['code'], string>> = {
+const ERROR_MESSAGES: Readonly<Record<RaftError['code'], string>> = {
   'not-leader': 'this node is not the leader',
   'handing-over': 'a leadership transfer is in progress; try again',
   busy: 'too many uncommitted proposals; try again',

@@ -101,7 +101,7 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
   })
   closers.push(() => transport.close())
   const address = await transport.listen(options.listen)
-  const stored = await foundIfWanted(options, { opened, transport, address, clock })
+  const stored = await bootstrapIfNew(options, { opened, transport, address, clock })
   if (opened.pieces.length > 0) options.machine.restore(opened.pieces)
   driver = new Driver({
     ...options,
@@ -113,27 +113,27 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
     keepEntries: 1_000,
     send: message => transport.send(message),
     defer: inNextTurn,
-    onMembership: ({ voters, learners }) => transport.follow([...voters, ...learners])
+    onMembership: ({ voters, learners }) => transport.setMembers([...voters, ...learners])
   })
   const close = (): Promise<void> => closeAll(closers)
   return new RaftNode({ driver, transport, clock, address, tickMs: options.tickMs ?? 100, close })
 }
 
-interface Beginning {
+interface BootstrapContext {
   readonly opened: OpenedStorage
   readonly transport: TcpTransport
   readonly address: string
   readonly clock: Clock
 }
 
-async function foundIfWanted<Result>(
+async function bootstrapIfNew<Result>(
   { founders = [], machine }: RaftNodeOptions<Result>,
-  { opened, transport, address, clock }: Beginning
+  { opened, transport, address, clock }: BootstrapContext
 ): Promise<StoredState> {
   if (!isNew(opened)) return opened.stored
   const self = { id: opened.identity.id, address }
-  const voters = await firstMembers(founders, self, transport, clock)
-  return voters === null ? opened.stored : opened.storage.found({ voters, learners: [] }, machine.snapshot())
+  const voters = await discoverInitialVoters(founders, self, transport, clock)
+  return voters === null ? opened.stored : opened.storage.bootstrap({ voters, learners: [] }, machine.snapshot())
 }
 
 /**
@@ -141,7 +141,7 @@ async function foundIfWanted<Result>(
  * for a handshake with all others. If one already belongs to a cluster, this node has lost its disk and must be added
  * again, so the result is null.
  */
-async function firstMembers(
+async function discoverInitialVoters(
   founders: readonly string[],
   self: Member,
   transport: TcpTransport,
@@ -153,8 +153,8 @@ async function firstMembers(
   const others = await Promise.all(
     founders.slice(1).map(async address => {
       for (;;) {
-        const welcome = await transport.meet(address).catch(() => null)
-        if (welcome !== null) return { id: welcome.id, address, isNew: welcome.isNew }
+        const response = await transport.handshake(address).catch(() => null)
+        if (response !== null) return { id: response.id, address, isNew: response.isNew }
         await new Promise<void>(resolve => clock.after(HANDSHAKE_RETRY_MS, resolve))
       }
     })

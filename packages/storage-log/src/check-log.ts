@@ -47,13 +47,13 @@ export function bytesToRecover(disk: Disk, directory: string, recoveryPoint: num
   }
   if (baseOffset < 0) return 0
   const { indexIntervalBytes } = LOG_CONFIG_DEFAULTS
-  const silent = { onIndexRebuilt() {}, onSyncWanted() {} }
+  const silent = { onIndexRebuilt() {}, onSyncNeeded() {} }
   const context = { disk, directory, indexIntervalBytes, openFiles: new OpenFiles(1), ...silent }
   const segment = openSegment(context, { baseOffset, nextBaseOffset: -1, nowMs: 0 })
   try {
     const { sizeBytes } = segment
-    const isWalked = sizeBytes > REPLAY_BYTES_MAX && snapshotOffset < recoveryPoint
-    return sizeBytes - segment.beginReplay(isWalked ? snapshotOffset : recoveryPoint)
+    const needsReplay = sizeBytes > REPLAY_BYTES_MAX && snapshotOffset < recoveryPoint
+    return sizeBytes - segment.beginReplay(needsReplay ? snapshotOffset : recoveryPoint)
   } finally {
     segment.release()
   }

@@ -32,7 +32,7 @@ export class EpochCache {
   /** The latest epoch known to have a batch in the log. */
   #writtenEpoch = -1
   #hasFile: boolean
-  /** False if the file was missing or corrupt: then the pairs have to be read from the batches again. */
+  /** Whether the file was present and valid. If not, the cache must be rebuilt from the batches. */
   readonly wasIntact: boolean
   /** Why the file is invalid, or null if it is valid or missing. */
   readonly problem: string | null
@@ -70,7 +70,7 @@ export class EpochCache {
   }
 
   /** Like `assign`, but in memory only. Losing an epoch without records in a crash is harmless. */
-  announce(epoch: number, startOffset: number): void {
+  assignInMemory(epoch: number, startOffset: number): void {
     if (epoch <= this.latestEpoch) return
     const { epochs, starts } = this.#with(epoch, startOffset)
     this.#epochs = epochs
@@ -81,9 +81,9 @@ export class EpochCache {
    * Records the epoch of an appended or recovered batch in memory, so that a failover of thousands of partitions costs
    * no fsyncs. `save` must run before the recovery point passes the batch.
    */
-  follow(epoch: number, startOffset: number): void {
+  recordBatch(epoch: number, startOffset: number): void {
     if (epoch <= this.#writtenEpoch) return
-    this.announce(epoch, startOffset)
+    this.assignInMemory(epoch, startOffset)
     this.#writtenEpoch = epoch
   }
 
@@ -148,7 +148,7 @@ export class EpochCache {
    * Removes the epochs without records when the replica becomes a follower, because the next batches may have an older
    * epoch. Rewrites the file only if it lists such an epoch.
    */
-  retract(endOffset: number): void {
+  removeEmpty(endOffset: number): void {
     const kept = this.#countBelow(endOffset)
     if (kept === this.#starts.length) return
     if ((this.#epochs[kept] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
@@ -168,7 +168,7 @@ export class EpochCache {
     this.#writtenEpoch = -1
     let endOffset: number | undefined
     for (const { leaderEpoch, baseOffset, lastOffset } of batches) {
-      this.follow(leaderEpoch, endOffset ?? baseOffset)
+      this.recordBatch(leaderEpoch, endOffset ?? baseOffset)
       endOffset = lastOffset === undefined ? undefined : lastOffset + 1
     }
     if (this.#hasFile) this.#change(this.#epochs, this.#starts)
@@ -192,8 +192,8 @@ export class EpochCache {
     for (const [epochText, startText] of rows) {
       const epoch = Number(epochText)
       const startOffset = Number(startText)
-      const rises = epoch > (epochs.at(-1) ?? -1) && startOffset > (starts.at(-1) ?? -1)
-      if (!rises || !Number.isSafeInteger(epoch) || !Number.isSafeInteger(startOffset)) return false
+      const isIncreasing = epoch > (epochs.at(-1) ?? -1) && startOffset > (starts.at(-1) ?? -1)
+      if (!isIncreasing || !Number.isSafeInteger(epoch) || !Number.isSafeInteger(startOffset)) return false
       epochs.push(epoch)
       starts.push(startOffset)
     }

@@ -1,4 +1,4 @@
-// Errors of the log, such as AppendRefused, OffsetOutOfRange and LogCorrupt.
+// Errors of the log, such as AppendError, OffsetOutOfRange and LogCorrupt.
 import { DiskError } from '@streambus/base'
 
 /** Error names of the protocol that an append can fail with; `@streambus/protocol` has their codes. */
@@ -52,12 +52,12 @@ export class LogCorrupt extends Error {
   /** `way` replaces the default remedy in the error message. */
   constructor(options: { path: string; position: number; reason: string; quarantined: string | null; way?: string }) {
     const { quarantined } = options
-    const usualWay =
+    const defaultRemedy =
       quarantined === null
         ? 'Its records cannot be served; restore the segment from a copy, or delete the records up to its end'
         : `The file is kept as ${quarantined} and the partition stays offline; restore the segment from a copy, ` +
           'or move the .corrupt file away to accept the loss of its records'
-    super(`${options.path} is corrupt at byte ${options.position}: ${options.reason}. ${options.way ?? usualWay}`)
+    super(`${options.path} is corrupt at byte ${options.position}: ${options.reason}. ${options.way ?? defaultRemedy}`)
     this.path = options.path
     this.position = options.position
     this.reason = options.reason
@@ -105,10 +105,10 @@ export function isOutOfDescriptors(error: unknown): boolean {
   return error instanceof DiskError && ['EMFILE', 'ENFILE'].includes(error.code)
 }
 
-const TAKES_ROOM = ['write', 'open', 'lock', 'mkdir']
+const ALLOCATING_OPERATIONS = ['write', 'open', 'lock', 'mkdir']
 
 /** Whether an operation failed only because the disk is full, so that it can be retried once space is freed. */
 export function isDiskFull(error: unknown): boolean {
-  if (!(error instanceof DiskError) || !TAKES_ROOM.includes(error.operation)) return false
+  if (!(error instanceof DiskError) || !ALLOCATING_OPERATIONS.includes(error.operation)) return false
   return error.code === 'ENOSPC' || error.code === 'EDQUOT'
 }

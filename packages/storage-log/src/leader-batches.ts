@@ -39,32 +39,32 @@ export interface RunLimits {
  */
 export function runEnd(bytes: Buffer, start: number, first: StoredBatch, limits: RunLimits): number {
   let end = checkedEnd(bytes, start, first, limits.latestEpoch)
-  if (first.baseOffset < limits.endOffset) throw refused(`offset ${first.baseOffset} is below ${limits.endOffset}`)
+  if (first.baseOffset < limits.endOffset) throw appendError(`offset ${first.baseOffset} is below ${limits.endOffset}`)
   const batch = new StoredBatch()
   let { leaderEpoch, lastOffset } = first
   while (end < bytes.length) {
     const next = checkedEnd(bytes, end, batch, leaderEpoch)
-    if (batch.baseOffset <= lastOffset) throw refused(`offset ${batch.baseOffset} comes after ${lastOffset}`)
+    if (batch.baseOffset <= lastOffset) throw appendError(`offset ${batch.baseOffset} comes after ${lastOffset}`)
     const isNext = batch.baseOffset === lastOffset + 1
     if (!isNext || next - start > limits.bytesMax || batch.lastOffset > limits.offsetMax) break
     leaderEpoch = batch.leaderEpoch
     lastOffset = batch.lastOffset
     end = next
   }
-  if (leaderEpoch > limits.leaderEpoch) throw refused(`epoch ${leaderEpoch} is newer than its leader's`)
+  if (leaderEpoch > limits.leaderEpoch) throw appendError(`epoch ${leaderEpoch} is newer than its leader's`)
   return end
 }
 
 /**
  * The leader's filler may begin below the end of the follower's log. Returns the part of it that the follower lacks,
- * and null if `bytes` begin with any other batch. Throws AppendRefused as `runEnd` does.
+ * and null if `bytes` begin with any other batch. Throws AppendError as `runEnd` does.
  */
 export function restOfFiller(bytes: Buffer, limits: Omit<RunLimits, 'bytesMax' | 'offsetMax'>): Buffer | null {
   if (bytes.length < HEADER_BYTES || !isFiller(bytes) || readBaseOffset(bytes, 0) >= limits.endOffset) return null
   const batch = new StoredBatch()
   checkedEnd(bytes, 0, batch, limits.latestEpoch)
   if (batch.lastOffset < limits.endOffset) return null
-  if (batch.leaderEpoch > limits.leaderEpoch) throw refused(`epoch ${batch.leaderEpoch} is newer than its leader's`)
+  if (batch.leaderEpoch > limits.leaderEpoch) throw appendError(`epoch ${batch.leaderEpoch} is newer than its leader's`)
   return fillerFor(limits.endOffset, batch.lastOffset + 1, batch.leaderEpoch)
 }
 
@@ -73,16 +73,16 @@ function isFiller(bytes: Buffer): boolean {
 }
 
 function checkedEnd(bytes: Buffer, at: number, batch: StoredBatch, epochMin: number): number {
-  if (bytes.length - at < HEADER_BYTES) throw refused('a batch header is truncated')
+  if (bytes.length - at < HEADER_BYTES) throw appendError('a batch header is truncated')
   batch.read(bytes, at)
   const end = at + batch.sizeBytes
-  if (!batch.isPlausible || end > bytes.length) throw refused('the bytes are not a whole batch')
-  if (batch.leaderEpoch < epochMin) throw refused(`epoch ${batch.leaderEpoch} comes after ${epochMin}`)
-  if (computeCrc(bytes, at, end) !== batch.crc) throw refused(`the batch at offset ${batch.baseOffset} is corrupt`)
+  if (!batch.isPlausible || end > bytes.length) throw appendError('the bytes are not a whole batch')
+  if (batch.leaderEpoch < epochMin) throw appendError(`epoch ${batch.leaderEpoch} comes after ${epochMin}`)
+  if (computeCrc(bytes, at, end) !== batch.crc) throw appendError(`the batch at offset ${batch.baseOffset} is corrupt`)
   return end
 }
 
-function refused(what: string): AppendRefused {
+function appendError(what: string): AppendRefused {
   return new AppendRefused('CORRUPT_MESSAGE', `from the leader: ${what}`)
 }
 

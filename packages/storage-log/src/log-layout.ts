@@ -23,7 +23,7 @@ import { SegmentList } from './segment/segment-list.ts'
 export const REPLAY_BYTES_MAX = 4 * 1024 * 1024
 
 /** Replaying this much of a log at startup is faster than fsyncing a producer snapshot at shutdown. */
-const REPLAYED_BYTES = 64 * 1024
+const CLEAN_REPLAY_BYTES_MAX = 64 * 1024
 
 export interface LogLayoutOptions {
   readonly clock: Clock
@@ -92,11 +92,11 @@ export class LogLayout {
    * fsyncs. A snapshot at or above the active segment's base offset is required, or producers of deleted records would
    * be lost.
    */
-  saveForStart(): void {
+  saveForShutdown(): void {
     const { baseOffset, sizeBytes } = this.active
     this.active.dropReserve()
-    const isKnownBelow = baseOffset === 0 || (this.snapshots.offsets[0] ?? -1) >= baseOffset
-    if (!isKnownBelow || sizeBytes - this.#snapshotBytes > REPLAYED_BYTES) this.saveSnapshot()
+    const hasBaseSnapshot = baseOffset === 0 || (this.snapshots.offsets[0] ?? -1) >= baseOffset
+    if (!hasBaseSnapshot || sizeBytes - this.#snapshotBytes > CLEAN_REPLAY_BYTES_MAX) this.saveSnapshot()
     this.active.saveIndexes(true)
     this.epochs.save()
   }
@@ -162,9 +162,9 @@ export class LogLayout {
 
   /**
    * Throws LogCorrupt if the batches around `offset` overlap, which shows a corrupt base offset. If it is too high,
-   * `cutAt(offset)` would remove earlier records; if it is too low, it would keep a batch that must be removed.
+   * `truncateTo(offset)` would remove earlier records; if it is too low, it would keep a batch that must be removed.
    */
-  checkCut(offset: number): void {
+  checkTruncation(offset: number): void {
     const index = this.segments.floorIndex(offset - 1)
     const segment = this.segments.all[index] as Segment
     const position = segment.positionOf(offset - 1)
@@ -183,22 +183,22 @@ export class LogLayout {
   }
 
   /** Truncates the log from the batch that contains `offset`, which must be above the first segment's base offset. */
-  cutAt(offset: number, nowMs: number): void {
+  truncateTo(offset: number, nowMs: number): void {
     const endOffset = this.#batchStart(offset)
     this.lost.save()
     truncateCompactedEpochs(this.#context.disk, this.#context.directory, endOffset)
     this.#options.lowerRecoveryPoint(endOffset)
     this.isPartlyTruncated = true
-    this.#cutOff(this.segments.removeFrom(offset))
+    this.#deleteNewestFirst(this.segments.removeFrom(offset))
     const { active } = this
-    const wasEnded = !active.isActive
+    const wasInactive = !active.isActive
     active.isActive = true
     const position = active.positionOf(offset)
     active.truncateTo(position >= 0 ? position : active.sizeBytes)
     active.syncNow()
     // Roll a new segment if the truncation ends in a compaction gap, because offsets must continue after it. Also roll
     // if the segment was inactive: it may have gaps, which recovery treats as corruption in the last segment.
-    if (active.endOffset < endOffset || (wasEnded && active.sizeBytes > 0)) this.#beginSegmentAt(endOffset, nowMs)
+    if (active.endOffset < endOffset || (wasInactive && active.sizeBytes > 0)) this.#beginSegmentAt(endOffset, nowMs)
     // The log start offset may have been inside the batch that was just removed.
     this.#start.reset(Math.min(this.logStartOffset, endOffset))
     this.#truncated(nowMs)
@@ -218,7 +218,7 @@ export class LogLayout {
     this.snapshots.dropAbove(-1)
     const removed = this.segments.all
     const isBelowStart = ({ endOffset }: Segment): boolean => isUpwards && endOffset <= offset
-    this.#cutOff(removed.filter(segment => !isBelowStart(segment)))
+    this.#deleteNewestFirst(removed.filter(segment => !isBelowStart(segment)))
     for (const segment of removed) if (isBelowStart(segment)) this.#delete(segment)
     this.segments.reset(createSegment(this.#context, offset, nowMs))
     this.#start.reset(offset)
@@ -328,7 +328,7 @@ export class LogLayout {
   /**
    * Deletes segments newest first, with a directory fsync each, so that a power loss cannot leave a hole in the log.
    */
-  #cutOff(segments: readonly Segment[]): void {
+  #deleteNewestFirst(segments: readonly Segment[]): void {
     for (const segment of segments.toReversed()) {
       this.#delete(segment)
       this.#syncDirectory()

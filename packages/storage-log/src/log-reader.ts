@@ -4,7 +4,7 @@ import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@
 import { LogCorrupt } from './errors.ts'
 import type { LogOptions, ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
-import { type DamageListener, ReadCheck } from './read-verifier.ts'
+import { type CorruptionListener, ReadVerifier } from './read-verifier.ts'
 import { emptyRead, FRESH_BUFFERS, type ReadHost, readBatches } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
 import type { SegmentList } from './segment/segment-list.ts'
@@ -14,10 +14,10 @@ export class LogReader implements ReadHost {
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly pool: ReadBufferPool
-  /** Null until a corruption listener is set. The log then verifies no CRCs on reads, and leaves that to consumers. */
-  #check: { readonly of: ReadCheck; readonly onDamage: DamageListener } | null = null
+  /** Null until a corruption listener is set. While it is null, reads leave CRC verification to consumers. */
+  #check: { readonly of: ReadVerifier; readonly listener: CorruptionListener } | null = null
   /** The segment of the last read. */
-  #lastIn: Segment | null = null
+  #lastSegment: Segment | null = null
   #lastPosition = 0
 
   constructor(segments: SegmentList, { clock, probe, buffers }: Pick<LogOptions, 'clock' | 'probe' | 'buffers'>) {
@@ -34,9 +34,9 @@ export class LogReader implements ReadHost {
     return found
   }
 
-  /** From now on batches are checked when they are first read. */
-  watch(onDamage: DamageListener): void {
-    this.#check ??= { of: new ReadCheck(this.#segments, { pool: this.pool, clock: this.#clock }), onDamage }
+  /** Enables CRC verification of each batch at its first read, and sets the corruption listener. */
+  onCorruption(listener: CorruptionListener): void {
+    this.#check ??= { of: new ReadVerifier(this.#segments, { pool: this.pool, clock: this.#clock }), listener }
   }
 
   distrust(): void {
@@ -49,7 +49,7 @@ export class LogReader implements ReadHost {
     try {
       yield* this.#check.of.all(stepBytes)
     } catch (error) {
-      if (isDamage(error)) this.#tell(error)
+      if (isCorruption(error)) this.#reportCorruption(error)
       else if (!(error instanceof DiskError)) throw error
     }
   }
@@ -60,7 +60,7 @@ export class LogReader implements ReadHost {
   }
 
   /** Runs a deferred read. */
-  readLater(read: () => number): void {
+  runDeferredRead(read: () => number): void {
     const startedMs = this.#clock.monotonicMs()
     this.#probe.readBytes(this.attempt(read), this.#clock.monotonicMs() - startedMs)
   }
@@ -73,10 +73,10 @@ export class LogReader implements ReadHost {
     try {
       return read()
     } catch (error) {
-      const segment = isDamage(error) ? this.#segments.takeOffline(error.path, error) : null
+      const segment = isCorruption(error) ? this.#segments.takeOffline(error.path, error) : null
       if (segment !== null) {
         this.#probe.rangeOffline(segment.path, segment.baseOffset, segment.endOffset, error as Error)
-        this.#tell(error as LogCorrupt | DiskError)
+        this.#reportCorruption(error as LogCorrupt | DiskError)
       }
       throw error
     }
@@ -85,22 +85,22 @@ export class LogReader implements ReadHost {
   /** Verifies the batches just read. A corrupt batch fails only this read; the rest of its segment stays readable. */
   #checkLast(found: ReadResult, batches: Buffer): void {
     // Recent batches are not verified, and a consumer's own CRC check would not notice a corrupt base offset.
-    if (!isInOrder(batches, this.#lastIn as Segment)) this.distrust()
+    if (!isInOrder(batches, this.#lastSegment as Segment)) this.distrust()
     const position = this.#lastPosition
     const check = (): LogCorrupt | null =>
-      this.#check?.of.damageIn(this.#lastIn as Segment, position, position + found.bytes) ?? null
+      this.#check?.of.findCorruption(this.#lastSegment as Segment, position, position + found.bytes) ?? null
     try {
-      const damage = this.attempt(check)
-      if (damage !== null && this.#tell(damage)) throw damage
+      const corruption = this.attempt(check)
+      if (corruption !== null && this.#reportCorruption(corruption)) throw corruption
     } catch (error) {
       found.release()
       throw error
     }
   }
 
-  #tell(error: LogCorrupt | DiskError): boolean {
+  #reportCorruption(error: LogCorrupt | DiskError): boolean {
     const segment = this.#segments.all.find(({ path }) => path === error.path)
-    return segment !== undefined && this.#check?.onDamage(error, segment.endOffset) === true
+    return segment !== undefined && this.#check?.listener(error, segment.endOffset) === true
   }
 
   #read(options: ReadOptions): ReadResult {
@@ -111,7 +111,7 @@ export class LogReader implements ReadHost {
       const position = segment.positionOf(fromOffset)
       if (position < 0) continue
       const found = readBatches(segment, position, this, options)
-      this.#lastIn = segment
+      this.#lastSegment = segment
       this.#lastPosition = position
       if (found.buffer !== null) this.#probe.readBytes(found.buffer.length, this.#clock.monotonicMs() - startedMs)
       return found
@@ -144,6 +144,6 @@ function isInOrder(batches: Buffer, { baseOffset, endOffset }: Segment): boolean
 }
 
 /** Whether an error shows corrupt or unreadable data, as opposed to a temporary lack of file descriptors. */
-function isDamage(error: unknown): error is LogCorrupt | DiskError {
+function isCorruption(error: unknown): error is LogCorrupt | DiskError {
   return error instanceof LogCorrupt || (error instanceof DiskError && error.operation === 'read')
 }

@@ -9,7 +9,7 @@ import {
 } from '@streambus/protocol/records'
 import type { LogConfig } from './config.ts'
 import { AppendRefused, isDiskFull, isShortage } from './errors.ts'
-import { Flusher, Unsynced } from './flush/flusher.ts'
+import { Flusher, UnsyncedWrites } from './flush/flusher.ts'
 import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
 import type { AppendOptions, AppendOrigin, AppendResult, LogOptions } from './log-options.ts'
@@ -32,7 +32,7 @@ export class LogTail {
   readonly #makeRoom: () => boolean
   readonly #layout: LogLayout
   readonly #rollPolicy: RollPolicy
-  readonly #unsynced = new Unsynced()
+  readonly #unsynced = new UnsyncedWrites()
   readonly #writeParts: Uint8Array[] = [Buffer.alloc(0)]
   #config: LogConfig
   #endOffset: number
@@ -50,7 +50,7 @@ export class LogTail {
     this.#endOffset = layout.active.endOffset
     const name = basename(options.directory)
     // The journal was already replayed, so any entries for an empty log belong to files that were removed.
-    if (layout.segments.sizeBytes === 0) options.journal?.forget([name])
+    if (layout.segments.sizeBytes === 0) options.journal?.invalidate([name])
     this.flusher = new Flusher({
       name,
       journal: options.journal ?? null,
@@ -97,11 +97,11 @@ export class LogTail {
       const duplicateOf = producers.check(batch)
       if (duplicateOf >= 0) {
         const found = result('duplicate', duplicateOf, batch)
-        return producers.isLocated(batch) ? found : { ...found, baseOffset: -1 }
+        return producers.isCached(batch) ? found : { ...found, baseOffset: -1 }
       }
     }
     if (batch.isTransactional && !isControl && options.admission !== undefined) {
-      this.#layout.producers.checkAdmission(batch, options.admission)
+      this.#layout.producers.checkVerificationGuard(batch, options.admission)
     }
     const marker = isControl && batch.producerId >= 0 ? markerIn(bytes, start, batch) : null
     if (marker !== null) this.#layout.producers.checkMarker(marker)
@@ -109,7 +109,7 @@ export class LogTail {
     const baseOffset = this.#endOffset
     if (this.#isRollDue(batch, end - start, nowMs)) this.#beforeAppend(() => this.roll(nowMs), origin)
     const { leaderEpoch } = options
-    this.#layout.epochs.follow(leaderEpoch, baseOffset)
+    this.#layout.epochs.recordBatch(leaderEpoch, baseOffset)
     stampOffsetAndEpoch(bytes, start, baseOffset, options.leaderEpoch)
     const { active } = this.#layout
     if (active.sizeBytes === 0) active.firstAppendMs = nowMs
@@ -130,7 +130,7 @@ export class LogTail {
   }
 
   /** Implements `Log.appendAsFollower`. */
-  appendFollowed(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
+  appendAsFollower(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
     if (this.#state !== 'open') throw this.#notWritable()
     const first = new StoredBatch()
     const own = { endOffset: this.#endOffset, leaderEpoch, latestEpoch: this.#layout.epochs.latestEpoch }
@@ -166,7 +166,7 @@ export class LogTail {
     let recordCount = 0
     for (let at = start; at < end; at += batch.sizeBytes) {
       batch.read(bytes, at)
-      this.#layout.epochs.follow(batch.leaderEpoch, batch.baseOffset)
+      this.#layout.epochs.recordBatch(batch.leaderEpoch, batch.baseOffset)
       const marker = batch.isControl && batch.producerId >= 0 ? markerIn(bytes, at, batch) : null
       if (marker !== null)
         onMarker(this.#layout.producers.get(batch.producerId)?.txnFirstOffset ?? -1, batch.baseOffset)
@@ -191,7 +191,7 @@ export class LogTail {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#writeFailed(error)
-      return this.#hasMadeRoom(error) && this.reserve(bytes)
+      return this.#tryReleaseReserve(error) && this.reserve(bytes)
     }
   }
 
@@ -206,7 +206,7 @@ export class LogTail {
   }
 
   /** Starts an fsync so that the active segment's descriptor can be evicted. Even journaled writes keep it open. */
-  freeFile(): void {
+  syncForEviction(): void {
     if (this.flusher.durableEndOffset < this.#endOffset) return this.requestCountedSync()
     this.#layout.active.sync(error => {
       if (error !== null) this.fail(error)
@@ -215,8 +215,8 @@ export class LogTail {
 
   /** Rolls the active segment if `segment.ms` has elapsed. Returns true if it rolled. */
   maybeRoll(nowMs: number): boolean {
-    if (!this.isOpen || !this.#rollPolicy.isTimeOver(this.#layout.active, -1, nowMs)) return false
-    this.withRoom(() => this.roll(nowMs))
+    if (!this.isOpen || !this.#rollPolicy.isRollTimeElapsed(this.#layout.active, -1, nowMs)) return false
+    this.withReserve(() => this.roll(nowMs))
     return true
   }
 
@@ -245,11 +245,11 @@ export class LogTail {
   /**
    * Like `guarded`, but retries once with the reserved space if the disk is full. For changes that help to free space.
    */
-  withRoom<T>(change: () => T): T {
+  withReserve<T>(change: () => T): T {
     try {
       return this.guarded(change)
     } catch (error) {
-      if (!this.#hasMadeRoom(error)) throw error
+      if (!this.#tryReleaseReserve(error)) throw error
       return this.guarded(change)
     }
   }
@@ -274,14 +274,14 @@ export class LogTail {
     try {
       this.#layout.active.write(this.#writeParts)
     } catch (error) {
-      const refused = this.#writeFailed(error)
-      if (origin === 'client' || !this.#hasMadeRoom(error)) throw refused
+      const appendError = this.#writeFailed(error)
+      if (origin === 'client' || !this.#tryReleaseReserve(error)) throw appendError
       this.#write(bytes, start, end, 'client')
     }
   }
 
   /** Frees the reserved space after a disk-full error, and returns whether it did. Never used for producers' writes. */
-  #hasMadeRoom(error: unknown): boolean {
+  #tryReleaseReserve(error: unknown): boolean {
     return isDiskFull(error) && this.#makeRoom()
   }
 
@@ -291,7 +291,7 @@ export class LogTail {
     const { active } = this.#layout
     if (!isShortage(error)) this.fail(error)
     // If the file could not be opened, there is no partial write to truncate, and no handle to do it with.
-    else if (error.operation !== 'open') this.guarded(() => active.cutBack())
+    else if (error.operation !== 'open') this.guarded(() => active.discardFailedWrite())
     return this.#storageError(error)
   }
 
@@ -319,7 +319,7 @@ export class LogTail {
     try {
       change()
     } catch (error) {
-      if (origin !== 'client' && this.#hasMadeRoom(error)) return this.#beforeAppend(change, 'client')
+      if (origin !== 'client' && this.#tryReleaseReserve(error)) return this.#beforeAppend(change, 'client')
       throw error instanceof DiskError ? this.#storageError(error) : error
     }
   }
@@ -351,7 +351,7 @@ function checkBatchSize(sizeBytes: number, origin: AppendOrigin, config: LogConf
   }
 }
 
-/** Null for a control batch that ends no transaction. */
+/** Decodes a transaction marker. Returns null for any other control batch. */
 function markerIn(
   bytes: Buffer,
   start: number,

@@ -25,7 +25,7 @@ import { findMaxTimestamp, findTimestamp, type TimestampOffset } from './lookup/
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
 import type { LostRange } from './lost-ranges.ts'
 import type { ProducerEntry } from './producer/producer-state.ts'
-import type { DamageListener } from './read-verifier.ts'
+import type { CorruptionListener } from './read-verifier.ts'
 import { recoverLog } from './recovery/recovery.ts'
 import { countExpired, isWorthUploading, type RetentionLimits } from './retention.ts'
 import { OpenFiles } from './segment/open-files.ts'
@@ -86,7 +86,7 @@ export class Log {
       throw new LogCorrupt({ path: log.directory, position: 0, reason, quarantined: null })
     }
     log.#layout.producers = this.#layout.producers
-    log.announceEpoch(this.latestEpoch)
+    log.assignEpochStartOffset(this.latestEpoch)
     return log
   }
 
@@ -100,7 +100,7 @@ export class Log {
       indexIntervalBytes: config.indexIntervalBytes,
       openFiles: options.openFiles ?? new OpenFiles(OPEN_FILES_DEFAULT),
       onIndexRebuilt: (path: string, fault: IndexFault) => probe.indexRebuilt(path, fault),
-      onSyncWanted: () => this.#tail.freeFile()
+      onSyncNeeded: () => this.#tail.syncForEviction()
     }
     const recovered = recoverLog({
       ...options,
@@ -224,7 +224,7 @@ export class Log {
 
   /**
    * Appends the validated batch in `bytes[start, end)`; base offset and leader epoch are set in place. Not durable yet:
-   * see `requestSync`. Throws AppendRefused, and then nothing has changed; KAFKA_STORAGE_ERROR means that the disk is
+   * see `requestSync`. Throws AppendError, and then nothing has changed; KAFKA_STORAGE_ERROR means that the disk is
    * full or unreadable (a later append may succeed), or that a write has failed (`onFatal` was called).
    */
   // oxlint-disable-next-line max-params -- runs once per produced batch, so it avoids allocating an options object
@@ -237,8 +237,8 @@ export class Log {
    * Calls `onMarker` before each transaction marker is applied. Throws AppendError; batches before the rejected one may
    * have been appended.
    */
-  appendFollowed(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
-    this.#tail.appendFollowed(bytes, leaderEpoch, onMarker)
+  appendAsFollower(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
+    this.#tail.appendAsFollower(bytes, leaderEpoch, onMarker)
   }
 
   /**
@@ -267,8 +267,8 @@ export class Log {
    * Enables CRC verification on reads, at most once an hour per batch and not for newly written batches. `listener` is
    * called for corrupt or unreadable records, and returns true to withhold them from the reader.
    */
-  watchDamage(onDamage: DamageListener): void {
-    this.#reader.watch(onDamage)
+  onCorruption(listener: CorruptionListener): void {
+    this.#reader.onCorruption(listener)
   }
 
   /** Throws LogCorrupt if the batches around `offset` overlap, which shows a corrupt base offset. Throws DiskError. */
@@ -276,8 +276,8 @@ export class Log {
     const { segments } = this.#layout
     const { baseOffset } = segments.all[segments.floorIndex(offset)] as Segment
     // A search for `offset` skips a batch whose base offset is too low, so the check starts one offset earlier.
-    if (offset > baseOffset) this.#layout.checkCut(offset)
-    this.#layout.checkCut(offset + 1)
+    if (offset > baseOffset) this.#layout.checkTruncation(offset)
+    this.#layout.checkTruncation(offset + 1)
   }
 
   /** The next read of each batch compares its checksum, however recently it was written or checked. */
@@ -372,13 +372,13 @@ export class Log {
    * Like `assignEpoch`, but persisted only some time after the epoch's first record, so that becoming leader of
    * thousands of partitions costs no fsyncs.
    */
-  announceEpoch(epoch: number): void {
-    this.#layout.epochs.announce(epoch, this.logEndOffset)
+  assignEpochStartOffset(epoch: number): void {
+    this.#layout.epochs.assignInMemory(epoch, this.logEndOffset)
   }
 
   /** Removes the leader epochs without records from the end of the cache. Call it on becoming a follower. */
-  retractEpoch(): void {
-    this.#tail.guarded(() => this.#layout.epochs.retract(this.logEndOffset))
+  removeEmptyEpochs(): void {
+    this.#tail.guarded(() => this.#layout.epochs.removeEmpty(this.logEndOffset))
   }
 
   /** Truncates the log from the batch that contains `offset`. Durable when it returns. For followers and Raft. */
@@ -386,8 +386,8 @@ export class Log {
     if (offset >= this.logEndOffset) return
     if (offset <= this.#layout.segments.first.baseOffset) return this.restartAt(offset)
     this.#truncate(() => {
-      this.#reader.attempt(() => this.#layout.checkCut(offset))
-      this.#layout.cutAt(offset, this.#clock.wallMs())
+      this.#reader.attempt(() => this.#layout.checkTruncation(offset))
+      this.#layout.truncateTo(offset, this.#clock.wallMs())
     })
   }
 
@@ -400,7 +400,7 @@ export class Log {
   deleteRecordsBefore(offset: number): void {
     assert(offset <= this.logEndOffset, 'records that do not exist yet cannot be deleted')
     if (offset <= this.logStartOffset) return
-    this.#tail.withRoom(() => this.#layout.moveLogStart(offset))
+    this.#tail.withReserve(() => this.#layout.moveLogStart(offset))
   }
 
   /** Stores the log start a second time, so that it survives the loss of its file. Skipped on a full disk. */
@@ -438,8 +438,8 @@ export class Log {
    */
   retainStep(nowMs: number, highWatermark = Number.POSITIVE_INFINITY, limits: RetentionLimits = this.config): boolean {
     if (!this.#tail.isOpen) return false
-    if (!this.#layout.isFirstDeleted && !this.#moveStartToWanted(nowMs, highWatermark, limits)) return false
-    const bytes = this.#tail.withRoom(() => this.#layout.deleteFirst())
+    if (!this.#layout.isFirstDeleted && !this.#advanceLogStart(nowMs, highWatermark, limits)) return false
+    const bytes = this.#tail.withReserve(() => this.#layout.deleteFirst())
     this.#probe.segmentsDeleted(1, bytes)
     return true
   }
@@ -452,7 +452,7 @@ export class Log {
     if (!this.#tail.isOpen) return
     const limits = isWorthUploading(this.activeSegment, nowMs, this.#clock.skips) ? local : this.config
     if (this.#countExpired([this.activeSegment], nowMs, highWatermark, limits) === 0) return
-    this.#tail.withRoom(() => this.#tail.roll(nowMs))
+    this.#tail.withReserve(() => this.#tail.roll(nowMs))
   }
 
   /** Plans a compaction round: its range, and whether it is due. Throws LogCorrupt, DiskError. */
@@ -482,7 +482,7 @@ export class Log {
 
   /** Call before tombstones or markers below `offset` are purged. Durable when it returns. Throws DiskError. */
   setPurgedOffset(offset: number): void {
-    if (offset !== this.purgedOffset) this.#tail.withRoom(() => this.#purged.set(offset))
+    if (offset !== this.purgedOffset) this.#tail.withReserve(() => this.#purged.set(offset))
   }
 
   /** Expires idle producers (`producer.id.expiration.ms`), and returns their number. */
@@ -522,7 +522,7 @@ export class Log {
     if (!this.#tail.isOpen) return this.closeUnclean()
     this.#tail.guarded(() => {
       this.#flusher.syncNow()
-      this.#layout.saveForStart()
+      this.#layout.saveForShutdown()
     })
     this.closeUnclean()
   }
@@ -535,15 +535,16 @@ export class Log {
   }
 
   /** Advances the log start offset past the expired segments. Returns false if none has expired. */
-  #moveStartToWanted(nowMs: number, highWatermark: number, limits: RetentionLimits): boolean {
+  #advanceLogStart(nowMs: number, highWatermark: number, limits: RetentionLimits): boolean {
     const { all: segments } = this.#layout.segments
     const { logStartOffset } = this
     const count = this.#countExpired(segments, nowMs, highWatermark, limits)
     if (count === 0) return false
     // Roll only after all inactive segments are deleted, because that frees the space for the new segment.
-    if (segments.length === 1) this.#tail.withRoom(() => this.#tail.roll(nowMs))
-    const wanted = segments[Math.min(count, segments.length - 1)] as Segment
-    if (wanted.baseOffset > logStartOffset) this.#tail.withRoom(() => this.#layout.moveLogStart(wanted.baseOffset))
+    if (segments.length === 1) this.#tail.withReserve(() => this.#tail.roll(nowMs))
+    const firstRetained = segments[Math.min(count, segments.length - 1)] as Segment
+    if (firstRetained.baseOffset > logStartOffset)
+      this.#tail.withReserve(() => this.#layout.moveLogStart(firstRetained.baseOffset))
     return true
   }
 
@@ -558,7 +559,7 @@ export class Log {
     if (this.#truncationError !== null) throw this.#truncationError
     try {
       this.#tail.guarded(() => {
-        this.#flusher.leaveJournal()
+        this.#flusher.invalidateJournal()
         change()
       })
     } catch (error) {
@@ -571,5 +572,25 @@ export class Log {
     }
     this.#generation++
     this.#tail.truncated()
+  }
+
+  /** @deprecated Use `appendAsFollower`. */
+  appendFollowed(bytes: Buffer, leaderEpoch: number, onMarker: MarkerListener): void {
+    this.appendAsFollower(bytes, leaderEpoch, onMarker)
+  }
+
+  /** @deprecated Use `onCorruption`. */
+  watchDamage(listener: CorruptionListener): void {
+    this.onCorruption(listener)
+  }
+
+  /** @deprecated Use `assignEpochStartOffset`. */
+  announceEpoch(epoch: number): void {
+    this.assignEpochStartOffset(epoch)
+  }
+
+  /** @deprecated Use `removeEmptyEpochs`. */
+  retractEpoch(): void {
+    this.removeEmptyEpochs()
   }
 }

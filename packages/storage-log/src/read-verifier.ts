@@ -8,16 +8,16 @@ import type { SegmentList } from './segment/segment-list.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
 
 /** The size of one read. */
-const PIECE_BYTES = 256 * 1024
+const CHUNK_BYTES = 256 * 1024
 /** How long a verification stays valid. Bit rot can corrupt a batch later. */
 const TRUSTED_MS = 3_600_000
 
 /** Called for corrupt or unreadable records. Returns true to withhold them from the reader. */
-export type DamageListener = (error: Error, endOffset: number) => boolean
+export type CorruptionListener = (error: Error, endOffset: number) => boolean
 
-interface Checked {
+interface VerifiedRange {
   /** The segment's size when the verification period began. Later bytes are new, and are not verified. */
-  readonly foundBytes: number
+  readonly initialBytes: number
   from: number
   until: number
 }
@@ -25,7 +25,7 @@ interface Checked {
 /**
  * Where a scan stopped. `reason` is null at the end of a valid batch; otherwise it describes the invalid batch there.
  */
-interface Walked {
+interface ScanResult {
   readonly position: number
   readonly reason: string | null
 }
@@ -34,12 +34,12 @@ interface Walked {
  * Verifies batches and remembers the verified range, so that further readers do not repeat the work. The CRC does not
  * cover base offset, length and leader epoch, so these are checked against the previous batch.
  */
-export class ReadCheck {
+export class ReadVerifier {
   readonly #segments: SegmentList
   readonly #pool: ReadBufferPool
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** The verified range of each segment. A segment without an entry was written recently, and is trusted. */
-  #checked = new WeakMap<Segment, Checked>()
+  #checked = new WeakMap<Segment, VerifiedRange>()
   #sinceMs = Number.NEGATIVE_INFINITY
 
   constructor(
@@ -49,7 +49,7 @@ export class ReadCheck {
     this.#segments = segments
     this.#pool = options.pool
     this.#clock = options.clock
-    this.#renew()
+    this.#expireIfDue()
   }
 
   /** Marks all batches as unverified. */
@@ -57,28 +57,28 @@ export class ReadCheck {
     this.#sinceMs = Number.NEGATIVE_INFINITY
   }
 
-  #renew(): void {
+  #expireIfDue(): void {
     const nowMs = this.#clock.monotonicMs()
     if (nowMs - this.#sinceMs <= TRUSTED_MS) return
     this.#sinceMs = nowMs
-    const found = this.#segments.all.map(segment => [segment, { foundBytes: segment.sizeBytes, from: 0, until: 0 }])
-    this.#checked = new WeakMap(found as [Segment, Checked][])
+    const found = this.#segments.all.map(segment => [segment, { initialBytes: segment.sizeBytes, from: 0, until: 0 }])
+    this.#checked = new WeakMap(found as [Segment, VerifiedRange][])
   }
 
   /** Verifies whole batches in `segment`. Returns null if they are intact. Throws DiskError. */
-  damageIn(segment: Segment, position: number, end: number): LogCorrupt | null {
-    this.#renew()
+  findCorruption(segment: Segment, position: number, end: number): LogCorrupt | null {
+    this.#expireIfDue()
     const checked = this.#checked.get(segment)
-    if (checked === undefined || position >= checked.foundBytes) return null
+    if (checked === undefined || position >= checked.initialBytes) return null
     const isNext = position >= checked.from && position <= checked.until
-    if (isNext && Math.min(end, checked.foundBytes) <= checked.until) return null
+    if (isNext && Math.min(end, checked.initialBytes) <= checked.until) return null
     const before = { endOffset: -1, leaderEpoch: -1 }
-    const { position: at, reason } = this.#walk(segment, { from: position, until: end, bytesMax: end, before })
-    if (reason !== null) return damaged(segment, at, reason)
+    const { position: at, reason } = this.#scan(segment, { from: position, until: end, bytesMax: end, before })
+    if (reason !== null) return corruptionError(segment, at, reason)
     // Only the next batch shows that the base offset of the last one is too high.
     const next = segment.scanNear(end)
     if (next.next() === 'batch' && next.batch.baseOffset < before.endOffset)
-      return damaged(segment, end, 'the offsets of two batches overlap')
+      return corruptionError(segment, end, 'the offsets of two batches overlap')
     if (!isNext) checked.from = position
     checked.until = isNext ? Math.max(checked.until, end) : end
     return null
@@ -92,37 +92,37 @@ export class ReadCheck {
     for (const segment of this.#segments.all.slice()) {
       let position = 0
       let before = { endOffset: segment.baseOffset, leaderEpoch: -1 }
-      let isDoubtful = false
+      let isRescan = false
       // Retention, compaction and truncation may change the segments between steps.
       while (position < segment.sizeBytes && this.#segments.all.includes(segment)) {
-        const walked = this.#walk(segment, { from: position, until: segment.sizeBytes, bytesMax: stepBytes, before })
-        if (walked.reason !== null && isDoubtful) throw damaged(segment, walked.position, walked.reason)
-        yield walked.position - position
-        position = walked.position
-        if (walked.reason === null) continue
+        const scanned = this.#scan(segment, { from: position, until: segment.sizeBytes, bytesMax: stepBytes, before })
+        if (scanned.reason !== null && isRescan) throw corruptionError(segment, scanned.position, scanned.reason)
+        yield scanned.position - position
+        position = scanned.position
+        if (scanned.reason === null) continue
         // A truncation may have moved the batch boundaries, so rescan the segment before reporting corruption.
-        isDoubtful = true
+        isRescan = true
         position = 0
         before = { endOffset: segment.baseOffset, leaderEpoch: -1 }
       }
     }
   }
 
-  #walk(segment: Segment, range: Range): Walked {
+  #scan(segment: Segment, range: Range): ScanResult {
     const bytes = this.#pool.take(
-      Math.min(PIECE_BYTES, range.until - range.from, Math.max(range.bytesMax, HEADER_BYTES))
+      Math.min(CHUNK_BYTES, range.until - range.from, Math.max(range.bytesMax, HEADER_BYTES))
     )
     try {
       const { endOffset } = segment
       const offsetMax = endOffset < 0 ? Number.POSITIVE_INFINITY : endOffset - 1
-      return walk(new Piece(segment.handle, bytes, range.until), range, offsetMax)
+      return scanBatches(new ChunkReader(segment.handle, bytes, range.until), range, offsetMax)
     } finally {
       this.#pool.give(bytes)
     }
   }
 }
 
-function damaged({ path }: Segment, position: number, reason: string): LogCorrupt {
+function corruptionError({ path }: Segment, position: number, reason: string): LogCorrupt {
   return new LogCorrupt({ path, position, reason, quarantined: null })
 }
 
@@ -136,17 +136,17 @@ interface Range {
   readonly before: { endOffset: number; leaderEpoch: number }
 }
 
-function walk(piece: Piece, { from, until, bytesMax, before }: Range, offsetMax: number): Walked {
+function scanBatches(chunk: ChunkReader, { from, until, bytesMax, before }: Range, offsetMax: number): ScanResult {
   const batch = new StoredBatch()
   let position = from
   while (position < until && position - from < bytesMax) {
-    if (!piece.has(position, HEADER_BYTES)) return { position, reason: 'the file ends too early' }
-    batch.read(piece.bytes, position - piece.start)
+    if (!chunk.has(position, HEADER_BYTES)) return { position, reason: 'the file ends too early' }
+    batch.read(chunk.bytes, position - chunk.start)
     const end = position + batch.sizeBytes
     const isInOrder = batch.baseOffset >= before.endOffset && batch.lastOffset <= offsetMax
     const isNext = isInOrder && batch.leaderEpoch >= before.leaderEpoch
     if (!batch.isPlausible || end > until || !isNext) return { position, reason: 'the bytes are not a record batch' }
-    if (piece.crcOf(position + CRC_START, end) !== batch.crc) return { position, reason: 'the checksum is wrong' }
+    if (chunk.crcOf(position + CRC_START, end) !== batch.crc) return { position, reason: 'the checksum is wrong' }
     before.endOffset = batch.lastOffset + 1
     before.leaderEpoch = batch.leaderEpoch
     position = end
@@ -155,7 +155,7 @@ function walk(piece: Piece, { from, until, bytesMax, before }: Range, offsetMax:
 }
 
 /** The part of a file that is in memory. */
-class Piece {
+class ChunkReader {
   readonly bytes: Buffer
   start = 0
   readonly #file: DiskFile

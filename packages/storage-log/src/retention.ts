@@ -125,8 +125,8 @@ export function countExpired(input: RetentionInput): number {
     const isActive = count === segments.length - 1
     const isEmptyActive = isActive && segment.sizeBytes === 0
     if (isEmptyActive || segment.endOffset > input.deletableEndOffset) break
-    const isWorthIt = !isActive || segment.sizeBytes >= DELETED_BYTES_MIN
-    const isBelowStart = segment.endOffset <= input.logStartOffset && isWorthIt
+    const isWorthRolling = !isActive || segment.sizeBytes >= DELETED_BYTES_MIN
+    const isBelowStart = segment.endOffset <= input.logStartOffset && isWorthRolling
     // As in Kafka, a segment is deleted only if the remaining log still has at least retention.bytes.
     const isExcess = config.retentionBytes >= 0 && excessBytes >= segment.sizeBytes
     if (!isBelowStart && !isExcess && !isTooOld(segment, input)) break

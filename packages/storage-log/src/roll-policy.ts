@@ -35,7 +35,7 @@ export class RollPolicy {
       active.sizeBytes + sizeBytes > this.#config.segmentBytes ||
       active.indexSizeBytes > this.#config.indexBytesMax ||
       active.endOffset + batch.lastOffsetDelta - active.baseOffset > MAX_RELATIVE_OFFSET ||
-      this.isTimeOver(active, batch.maxTimestamp, nowMs)
+      this.isRollTimeElapsed(active, batch.maxTimestamp, nowMs)
     )
   }
 
@@ -43,7 +43,7 @@ export class RollPolicy {
    * Whether `segment.ms` has elapsed. It uses record timestamps if there are any (`timestampMs` is not −1), so that
    * replayed old records roll as the originals did.
    */
-  isTimeOver(active: Segment, timestampMs: number, nowMs: number): boolean {
+  isRollTimeElapsed(active: Segment, timestampMs: number, nowMs: number): boolean {
     if (active.sizeBytes === 0) return false
     const { firstTimestampMs, firstAppendMs, createdMs } = active
     const usesRecords = firstTimestampMs >= 0 && timestampMs >= 0

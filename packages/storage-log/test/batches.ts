@@ -20,13 +20,13 @@ export interface BatchSpec {
   readonly tag?: number
 }
 
-export interface Made {
+export interface TestBatch {
   readonly bytes: Buffer
   readonly summary: BatchSummary
 }
 
 /** An uncompressed batch written from the format's description, independent of the builder that the broker uses. */
-export function makeBatch(spec: BatchSpec): Made {
+export function makeBatch(spec: BatchSpec): TestBatch {
   const { timestamps, valueBytes = 8, tag = 0 } = spec
   const baseTimestamp = timestamps[0] ?? 0
   const records = timestamps.map((timestamp, i) => {
@@ -61,7 +61,7 @@ export function makeMarker(
   producerEpoch: number,
   coordinatorEpoch: number,
   type: 'commit' | 'abort' = 'commit'
-): Made {
+): TestBatch {
   const key = Buffer.from([0, 0, 0, type === 'commit' ? 1 : 0])
   const value = Buffer.alloc(6)
   value.writeInt32BE(coordinatorEpoch, 2)
@@ -149,7 +149,7 @@ function varint(value: number): Buffer {
 }
 
 /** The same records compressed, as a producer would have sent them. */
-export function recompressed(made: Made, codec: 'none' | 'gzip' | 'zstd'): Made {
+export function recompressed(made: TestBatch, codec: 'none' | 'gzip' | 'zstd'): TestBatch {
   if (codec === 'none') return made
   const plain = made.bytes.subarray(61)
   const packed = codec === 'gzip' ? gzipSync(plain) : zstdCompressSync(plain)

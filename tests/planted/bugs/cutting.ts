@@ -26,10 +26,10 @@ export const CUTTING_BUGS: readonly Bug[] = [
     name: 'a read buffer is given back before it is released',
     file: 'packages/storage-log/src/segment/read.ts',
     edits: [
-      ['this.#pool.give(this.#whole)', ''],
+      ['this.#pool.give(this.#pooled)', ''],
       [
         'segment.cursors.remember(nextOffset, position + endBytes)',
-        'segment.cursors.remember(nextOffset, position + endBytes)\n  pool.give(whole)'
+        'segment.cursors.remember(nextOffset, position + endBytes)\n  pool.give(pooled)'
       ]
     ],
     test: 'packages/storage-log/test/planted/reads.test.ts'
@@ -59,7 +59,7 @@ export const CUTTING_BUGS: readonly Bug[] = [
     id: '44',
     name: 'the seal of an index is believed after a truncation',
     file: 'packages/storage-log/src/segment/segment.ts',
-    edits: [['this.#dropSeal()\n    this.#file.truncate(position)', 'this.#file.truncate(position)']],
+    edits: [['this.#deleteTransactionIndex()\n    this.#file.truncate(position)', 'this.#file.truncate(position)']],
     test: TRUNCATION
   },
   {

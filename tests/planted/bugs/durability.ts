@@ -23,7 +23,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     edits: [
       [
         'this.segment.sync(this.#fileSynced)',
-        'this.#durable = this.#target\n    this.tell()\n    this.segment.sync(this.#fileSynced)'
+        'this.#durable = this.#target\n    this.notifyListeners()\n    this.segment.sync(this.#fileSynced)'
       ]
     ],
     test: SYNCS
@@ -69,21 +69,21 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     id: '1g',
     name: 'what was cut comes back out of the journal',
     file: FLUSHER,
-    edits: [['this.#journal?.forget([this.name])', '']],
+    edits: [['this.#journal?.invalidate([this.name])', '']],
     test: JOURNAL_TEST
   },
   {
     id: '1h',
     name: 'a file of the journal is used again before the logs in it are synced',
     file: JOURNAL,
-    edits: [[' || this.#other.unsettled.size > 0', '']],
+    edits: [[' || this.#other.unflushed.size > 0', '']],
     test: JOURNAL_TEST
   },
   {
     id: '1i',
     name: 'what a start has put back counts as synced',
     file: FLUSHER,
-    edits: [['if (this.#journal?.join(this) === true) this.segment.wroteAgain()', 'this.#journal?.join(this)']],
+    edits: [['if (this.#journal?.join(this) === true) this.segment.markUnsynced()', 'this.#journal?.join(this)']],
     test: JOURNAL_TEST
   },
   {
@@ -186,7 +186,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     id: '42',
     name: 'a short write on a full disk is not cut back',
     file: TAIL,
-    edits: [['this.guarded(() => active.cutBack())', 'void active']],
+    edits: [['this.guarded(() => active.discardFailedWrite())', 'void active']],
     test: SYNCS
   },
   {

@@ -30,26 +30,29 @@ export const RAFT_BUGS: readonly Bug[] = [
     'this.#matchedIndex'
   ]),
   bug('r5', 'a leader counts itself before its sync', 'core/leader.ts', [
-    'this.#ofVoters(durability.durableIndex,',
-    'this.#ofVoters(log.lastIndex,'
+    'this.#quorumValue(durability.durableIndex,',
+    'this.#quorumValue(log.lastIndex,'
   ]),
   bug('r6', 'a new leader appends nothing of its own', 'core/leader.ts', [
-    "this.append({ kind: 'leader', index: this.#firstIndex, term })",
+    "this.append({ kind: 'leader', index: this.#noOpIndex, term })",
     ''
   ]),
   rareBug('r7', 'a read is answered without asking whether this node still leads', 'core/leader.ts', [
-    'this.#reads.confirmed(this.#ofVoters(this.#round, follower => follower.ackedRound))',
+    'this.#reads.confirmed(this.#quorumValue(this.#round, follower => follower.ackedRound))',
     'this.#reads.confirmed(this.#round)'
   ]),
   bug('r8', 'a new leader answers reads before it has committed anything', 'core/leader.ts', [
-    'this.#reads.isRoundWanted && this.hasCommittedInTerm',
-    'this.#reads.isRoundWanted'
+    'this.#reads.needsRound && this.hasCommittedInTerm',
+    'this.#reads.needsRound'
   ]),
   bug('r9', 'a snapshot has the wrong term', 'core/raft.ts', [
     'return { index, term, membership: log.membershipAt(index) }',
     'return { index, term: this.term, membership: log.membershipAt(index) }'
   ]),
-  rareBug('r10', 'a membership that was cut off stays in force', 'core/log.ts', ['this.#members.cutFrom(index)', '']),
+  rareBug('r10', 'a membership that was cut off stays in force', 'core/log.ts', [
+    'this.#members.truncateFrom(index)',
+    ''
+  ]),
   rareBug('r11', 'a leader changes the membership before it has committed anything', 'core/raft.ts', [
     "if (this.#leader?.hasCommittedInTerm !== true) return 'not-ready'",
     ''
@@ -63,8 +66,8 @@ export const RAFT_BUGS: readonly Bug[] = [
     'a.index >= b.index'
   ]),
   rareBug('r14', 'a node that has lost entries votes', 'core/election.ts', [
-    'isAtLeast(body.last, log.last) && recoverTo === null',
-    'isAtLeast(body.last, log.last)'
+    'isUpToDate(body.last, log.last) && recoverTo === null',
+    'isUpToDate(body.last, log.last)'
   ]),
   bug('r15', 'a late append cuts entries that are right', 'core/follower.ts', [
     'entry.index <= commitIndex || log.matches(entry)',
@@ -95,7 +98,7 @@ export const RAFT_BUGS: readonly Bug[] = [
     'this.#state.isVoter'
   ]),
   bug('r22', 'whoever has lost entries is believed to have them', 'core/leader.ts', [
-    'if (body.isRecovering) follower.forget(index)\n      else follower',
+    'if (body.isRecovering) follower.resetMatchIndex(index)\n      else follower',
     'follower'
   ]),
   {

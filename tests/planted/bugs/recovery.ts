@@ -35,21 +35,21 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     id: '34',
     name: 'the index of an ended segment is trusted without a look at the batch',
     file: 'packages/storage-log/src/segment/sealed-lookup.ts',
-    edits: [['return isTrue ? position : UNKNOWN', 'return position']],
+    edits: [['return isValid ? position : UNKNOWN', 'return position']],
     test: CACHES
   },
   {
     id: '34b',
     name: 'a loaded index is trusted without a look at the batch',
     file: INDEXES,
-    edits: [['if (entry < 0 || this.#isEntryTrue(entry)) return entry', 'return entry']],
+    edits: [['if (entry < 0 || this.#isEntryValid(entry)) return entry', 'return entry']],
     test: CACHES
   },
   {
     id: '34c',
     name: 'a start after a crash trusts the index without a look at the batch',
     file: INDEXES,
-    edits: [['if (header === null || !this.#isEntryTrue(entry))', 'if (header === null)']],
+    edits: [['if (header === null || !this.#isEntryValid(entry))', 'if (header === null)']],
     test: CACHES
   },
   {
@@ -65,7 +65,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     file: INDEXES,
     edits: [
       [
-        'const entry = this.#offsets.floorByOffset(seal.endOffset - 1 - this.#segment.baseOffset)',
+        'const entry = this.#offsets.floorByOffset(footer.endOffset - 1 - this.#segment.baseOffset)',
         'const entry = this.#offsets.count - 1'
       ]
     ],
@@ -103,7 +103,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     id: '44c',
     name: 'a seal that recovery had no use for stays, and speaks of other batches later',
     file: 'packages/storage-log/src/segment/segment.ts',
-    edits: [['if (this.#indexes.sealedUntil > this.endOffset) this.#dropSeal()', '']],
+    edits: [['if (this.#indexes.footerEndOffset > this.endOffset) this.#deleteTransactionIndex()', '']],
     test: START
   },
   {
@@ -145,7 +145,7 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     id: '55',
     name: 'a segment that ends too early is passed over',
     file: 'packages/storage-log/src/recovery/find-holes.ts',
-    edits: [['vouchedEnd >= endOffset', 'true']],
+    edits: [['recordedEnd >= endOffset', 'true']],
     test: 'packages/storage-log/test/recovery/find-holes.test.ts'
   },
   {

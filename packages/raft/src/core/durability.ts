@@ -48,7 +48,7 @@ export class Durability {
   }
 
   /** Records a truncation of the log. A write in flight then confirms only the entries that remain. */
-  cutFrom(index: number): void {
+  truncateFrom(index: number): void {
     const last = index - 1
     this.#writtenIndex = Math.min(this.#writtenIndex, last)
     this.durableIndex = Math.min(this.durableIndex, last)

@@ -1,8 +1,8 @@
 // Leader election: campaigning and granting votes.
 import type { Prng } from '@streambus/base'
-import { isAtLeast, type NodeId, type Position } from './entry.ts'
+import { isUpToDate, type NodeId, type Position } from './entry.ts'
 import { isVoter, majorityOf } from './membership.ts'
-import type { Message, PreVote, PreVoteResult, Vote, VoteResult } from './messages.ts'
+import type { Message, PreVoteRequest, PreVoteResponse, RequestVote, RequestVoteResponse } from './messages.ts'
 import type { State } from './state.ts'
 
 /**
@@ -16,51 +16,51 @@ export class Election {
   readonly #state: State
   readonly #prng: Prng
   role: 'follower' | 'pre-candidate' | 'candidate' = 'follower'
-  #quietTicks = 0
+  #elapsedTicks = 0
   #timeoutTicks = 0
   #granted = new Set<NodeId>()
-  #refused = new Set<NodeId>()
+  #rejected = new Set<NodeId>()
   /** The voters that were sent a second pre-vote request in this round. */
-  #askedAgain = new Set<NodeId>()
+  #retried = new Set<NodeId>()
   #isTransfer = false
 
   constructor(state: State, prng: Prng) {
     this.#state = state
     this.#prng = prng
-    this.rest()
+    this.resetToFollower()
     // Campaign at the first tick, so that a restarted cluster does not wait for an election timeout. This cannot
     // disrupt a leader, because its followers reject the pre-vote.
-    this.#quietTicks = this.#timeoutTicks - 1
+    this.#elapsedTicks = this.#timeoutTicks - 1
   }
 
   /** Whether the leader has contacted this node within the minimum election timeout. */
   get hasLeader(): boolean {
-    return this.#state.leader !== null && this.#quietTicks < this.#state.limits.electionTicks
+    return this.#state.leader !== null && this.#elapsedTicks < this.#state.limits.electionTicks
   }
 
   /** Becomes a follower and resets the election timer to a new random timeout. */
-  rest(): void {
+  resetToFollower(): void {
     this.role = 'follower'
-    this.#quietTicks = 0
+    this.#elapsedTicks = 0
     const { electionTicks } = this.#state.limits
     this.#timeoutTicks = electionTicks + (this.#prng.u32() % electionTicks)
   }
 
-  heardLeader(): void {
+  recordLeaderContact(): void {
     this.role = 'follower'
-    this.#quietTicks = 0
+    this.#elapsedTicks = 0
   }
 
   /** Returns true if the election timeout has elapsed and this node should campaign. */
   tick(): boolean {
-    this.#quietTicks++
-    if (this.#quietTicks < this.#timeoutTicks) return false
+    this.#elapsedTicks++
+    if (this.#elapsedTicks < this.#timeoutTicks) return false
     // Campaigning clears the leader. A node that cannot campaign would otherwise keep a stale leader forever.
-    if (!this.mayStand) this.#state.leader = null
-    return this.mayStand
+    if (!this.canCampaign) this.#state.leader = null
+    return this.canCampaign
   }
 
-  get mayStand(): boolean {
+  get canCampaign(): boolean {
     return this.#state.isElectable && this.#state.recoverTo === null
   }
 
@@ -69,18 +69,18 @@ export class Election {
     this.#begin('pre-candidate')
     this.#state.leader = null
     this.#granted.add(this.#state.id)
-    for (const id of this.#others()) this.#askForPreVote(id)
+    for (const id of this.#otherVoters()) this.#requestPreVote(id)
     return this.#isWon
   }
 
   /** Increments the term and requests votes. The node's own vote counts only once durable: see `ownVoteDurable`. */
   beginVote(isTransfer: boolean): void {
-    this.#state.adoptTerm(this.#state.term + 1)
+    this.#state.advanceTerm(this.#state.term + 1)
     this.#begin('candidate')
     this.#state.leader = null
     this.#state.voteFor(this.#state.id)
     this.#isTransfer = isTransfer
-    for (const id of this.#others()) this.#askForVote(id)
+    for (const id of this.#otherVoters()) this.#requestVote(id)
   }
 
   /** Counts the candidate's own vote. Returns true if that wins the election. */
@@ -94,64 +94,65 @@ export class Election {
    * Responds to a pre-vote request. `hasLeader` is true if this node is the leader or in contact with it. Returns true
    * if this node should campaign itself, because it has no leader and the sender's log is less up-to-date.
    */
-  preVoteAsked({ from, term, body }: Message<PreVote>, isLed: boolean): boolean {
-    const isWorthy = isAtLeast(body.last, this.#state.log.last) && term >= this.#state.term
-    const isBetter = this.role === 'pre-candidate' && term === this.#state.term && this.#hasBetterClaim(from, body.last)
-    const isGranted = isWorthy && !isLed && !isBetter && this.#state.recoverTo === null
+  handlePreVoteRequest({ from, term, body }: Message<PreVoteRequest>, hasLeader: boolean): boolean {
+    const isEligible = isUpToDate(body.last, this.#state.log.last) && term >= this.#state.term
+    const hasPriority =
+      this.role === 'pre-candidate' && term === this.#state.term && this.#hasPriorityOver(from, body.last)
+    const isGranted = isEligible && !hasLeader && !hasPriority && this.#state.recoverTo === null
     const result = { kind: 'pre-vote-result', askedInTerm: term, isGranted } as const
     this.#state.send(from, result)
     // Two simultaneous candidates would split the vote, so the one without priority withdraws.
-    if (isGranted && this.role === 'pre-candidate') this.rest()
+    if (isGranted && this.role === 'pre-candidate') this.resetToFollower()
     // The sender may have rejected this node's first request while it still had a leader, so request again.
-    if (isBetter && !this.#askedAgain.has(from)) {
-      this.#askedAgain.add(from)
-      this.#askForPreVote(from)
+    if (hasPriority && !this.#retried.has(from)) {
+      this.#retried.add(from)
+      this.#requestPreVote(from)
     }
-    const isTooShort = !isAtLeast(body.last, this.#state.log.last)
-    return isTooShort && !isLed && this.role === 'follower' && this.mayStand
+    const isSenderBehind = !isUpToDate(body.last, this.#state.log.last)
+    return isSenderBehind && !hasLeader && this.role === 'follower' && this.canCampaign
   }
 
   /** Resends the vote or pre-vote request to `id`, because it may have been lost with the old connection. */
   reconnected(id: NodeId): void {
     if (!isVoter(this.#state.log.membership, id)) return
-    if (this.role === 'pre-candidate') this.#askForPreVote(id)
-    else if (this.role === 'candidate') this.#askForVote(id)
+    if (this.role === 'pre-candidate') this.#requestPreVote(id)
+    else if (this.role === 'candidate') this.#requestVote(id)
   }
 
   /** Returns true if a majority has granted the pre-vote. */
-  preVoteAnswered({ from, body }: Message<PreVoteResult>): boolean {
+  handlePreVoteResponse({ from, body }: Message<PreVoteResponse>): boolean {
     if (this.role !== 'pre-candidate' || body.askedInTerm !== this.#state.term) return false
-    return this.#count(from, body.isGranted)
+    return this.#countVote(from, body.isGranted)
   }
 
-  voteAsked({ from, body }: Message<Vote>): void {
+  handleVoteRequest({ from, body }: Message<RequestVote>): void {
     const { vote, log, recoverTo } = this.#state
-    const isFree = vote.vote === null || vote.vote === from
-    const isGranted = isFree && isAtLeast(body.last, log.last) && recoverTo === null
+    const canVote = vote.vote === null || vote.vote === from
+    const isGranted = canVote && isUpToDate(body.last, log.last) && recoverTo === null
     if (isGranted) {
       this.#state.voteFor(from)
-      this.rest()
+      this.resetToFollower()
     }
     this.#state.send(from, { kind: 'vote-result', isGranted })
   }
 
   /** Returns true if a majority has granted the vote. */
-  voteAnswered({ from, body }: Message<VoteResult>): boolean {
-    return this.role === 'candidate' && this.#count(from, body.isGranted)
+  handleVoteResponse({ from, body }: Message<RequestVoteResponse>): boolean {
+    return this.role === 'candidate' && this.#countVote(from, body.isGranted)
   }
 
   #begin(role: 'pre-candidate' | 'candidate'): void {
-    this.rest()
+    this.resetToFollower()
     this.role = role
     this.#granted = new Set()
-    this.#refused = new Set()
-    this.#askedAgain = new Set()
+    this.#rejected = new Set()
+    this.#retried = new Set()
   }
 
-  #count(from: NodeId, isGranted: boolean): boolean {
-    const set = isGranted ? this.#granted : this.#refused
+  #countVote(from: NodeId, isGranted: boolean): boolean {
+    const set = isGranted ? this.#granted : this.#rejected
     set.add(from)
-    if (this.#votersIn(this.#refused) >= majorityOf(this.#voterIds.length)) this.rest()
+    if (this.#votersIn(this.#rejected) >= majorityOf(this.#voterIds.length)) this.resetToFollower()
     return isGranted && this.#isWon
   }
 
@@ -167,23 +168,23 @@ export class Election {
     return this.#voterIds.filter(id => ids.has(id)).length
   }
 
-  #others(): NodeId[] {
+  #otherVoters(): NodeId[] {
     return this.#voterIds.filter(id => id !== this.#state.id)
   }
 
-  #askForPreVote(id: NodeId): void {
+  #requestPreVote(id: NodeId): void {
     this.#state.send(id, { kind: 'pre-vote', last: positionOf(this.#state.log.last) })
   }
 
-  #askForVote(id: NodeId): void {
+  #requestVote(id: NodeId): void {
     const last = positionOf(this.#state.log.last)
     this.#state.send(id, { kind: 'vote', last, isTransfer: this.#isTransfer })
   }
 
   /** Whether this node has priority over pre-candidate `other`, whose log ends at `last`. Both nodes agree on this. */
-  #hasBetterClaim(other: NodeId, last: Position): boolean {
+  #hasPriorityOver(other: NodeId, last: Position): boolean {
     const own = this.#state.log.last
-    if (own.term !== last.term || own.index !== last.index) return isAtLeast(own, last)
+    if (own.term !== last.term || own.index !== last.index) return isUpToDate(own, last)
     return this.#state.id < other
   }
 }

@@ -52,7 +52,7 @@ export function entryBytes(entry: Entry): number {
 }
 
 /** Whether a log that ends at `a` is at least as up-to-date as a log that ends at `b` (Raft paper, §5.4.1). */
-export function isAtLeast(a: Position, b: Position): boolean {
+export function isUpToDate(a: Position, b: Position): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index)
 }
 

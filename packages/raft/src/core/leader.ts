@@ -1,8 +1,8 @@
 // The leader role: replicates the log, commits entries stored on a majority, and confirms reads (ReadIndex).
 import { assert } from '@streambus/base'
 import { type Entry, entryBytes, type NodeId } from './entry.ts'
-import { isVoter, reachedByMajority } from './membership.ts'
-import type { AppendResult, HeartbeatResult, Message } from './messages.ts'
+import { isVoter, quorumValue } from './membership.ts'
+import type { AppendEntriesResponse, HeartbeatResponse, Message } from './messages.ts'
 import { Progress } from './progress.ts'
 import type { State } from './state.ts'
 
@@ -10,39 +10,39 @@ import type { State } from './state.ts'
  * The CheckQuorum timeout, in election timeouts, as in KRaft. On average, an isolated leader then steps down before its
  * followers have elected a new one.
  */
-const QUORUM_LOST_FACTOR = 1.5
+const CHECK_QUORUM_FACTOR = 1.5
 
 export class Leader {
   readonly #state: State
   readonly #followers = new Map<NodeId, Progress>()
   readonly #reads = new PendingReads()
   /** The index of this leader's no-op entry. Committing it commits all earlier entries. */
-  readonly #firstIndex: number
+  readonly #noOpIndex: number
   #tick = 0
   #round = 0
   #uncommittedBytes = 0
-  #successor: { readonly id: NodeId; readonly untilTick: number } | null = null
+  #transferTarget: { readonly id: NodeId; readonly untilTick: number } | null = null
 
   /** Appends the first entry of the term. */
   constructor(state: State) {
     this.#state = state
     const { log, commitIndex, term } = state
     for (const entry of log.slice(commitIndex + 1, log.lastIndex + 1)) this.#uncommittedBytes += entryBytes(entry)
-    this.#firstIndex = log.lastIndex + 1
-    this.#followMembership()
-    this.append({ kind: 'leader', index: this.#firstIndex, term })
+    this.#noOpIndex = log.lastIndex + 1
+    this.#syncFollowers()
+    this.append({ kind: 'leader', index: this.#noOpIndex, term })
   }
 
   get hasCommittedInTerm(): boolean {
-    return this.#state.commitIndex >= this.#firstIndex
+    return this.#state.commitIndex >= this.#noOpIndex
   }
 
   get uncommittedBytes(): number {
     return this.#uncommittedBytes
   }
 
-  get isHandingOver(): boolean {
-    return this.#successor !== null
+  get isTransferringLeadership(): boolean {
+    return this.#transferTarget !== null
   }
 
   get readCount(): number {
@@ -58,48 +58,48 @@ export class Leader {
     const follower = this.#followers.get(id)
     if (follower === undefined || follower.state !== 'replicating') return false
     const { log, limits } = this.#state
-    const isAlive = this.#tick - follower.heardTick <= limits.electionTicks
+    const isAlive = this.#tick - follower.lastContactTick <= limits.electionTicks
     return isAlive && log.lastIndex - follower.matchIndex <= limits.promotionLagMax
   }
 
   append(entry: Entry): void {
     this.#state.log.append(entry)
     this.#uncommittedBytes += entryBytes(entry)
-    if (entry.kind === 'membership') this.#followMembership()
+    if (entry.kind === 'membership') this.#syncFollowers()
   }
 
   /** Returns false if the leader must step down, because no majority has responded in time (CheckQuorum). */
   tick(): boolean {
     this.#tick++
     const { heartbeatTicks, electionTicks } = this.#state.limits
-    if (this.#successor !== null && this.#tick >= this.#successor.untilTick) this.#successor = null
+    if (this.#transferTarget !== null && this.#tick >= this.#transferTarget.untilTick) this.#transferTarget = null
     if (this.#tick % heartbeatTicks === 0) this.#heartbeat()
-    const heardTick = this.#ofVoters(this.#tick, follower => follower.heardTick)
-    return this.#tick - heardTick <= electionTicks * QUORUM_LOST_FACTOR
+    const lastContactTick = this.#quorumValue(this.#tick, follower => follower.lastContactTick)
+    return this.#tick - lastContactTick <= electionTicks * CHECK_QUORUM_FACTOR
   }
 
-  heard(from: NodeId): void {
+  recordContact(from: NodeId): void {
     const follower = this.#followers.get(from)
-    if (follower !== undefined) follower.heardTick = this.#tick
+    if (follower !== undefined) follower.lastContactTick = this.#tick
   }
 
-  appendAnswered({ from, body }: Message<AppendResult>): void {
+  handleAppendResponse({ from, body }: Message<AppendEntriesResponse>): void {
     const follower = this.#followers.get(from)
     if (follower === undefined) return
     if (body.outcome === 'refused') {
-      const { index } = this.#state.log.lastInCommonWith(body.at)
-      if (body.isRecovering) follower.forget(index)
-      else follower.refused(body.previousIndex, index)
+      const { index } = this.#state.log.lastPossibleMatch(body.at)
+      if (body.isRecovering) follower.resetMatchIndex(index)
+      else follower.rejected(body.previousIndex, index)
       return
     }
     assert(body.at.index <= this.#state.log.lastIndex, 'a follower has only what its leader sent')
     follower.accepted(body.at.index)
     const isWithinLog = follower.matchIndex + 1 >= this.#state.log.firstIndex
     if (follower.state !== 'replicating' && isWithinLog) follower.replicate()
-    this.#nudgeSuccessor(follower)
+    this.#maybeSendTimeoutNow(follower)
   }
 
-  heartbeatAnswered({ from, body }: Message<HeartbeatResult>): void {
+  handleHeartbeatResponse({ from, body }: Message<HeartbeatResponse>): void {
     const follower = this.#followers.get(from)
     if (follower === undefined) return
     follower.ackedRound = Math.max(follower.ackedRound, body.round)
@@ -108,7 +108,7 @@ export class Leader {
     else if (follower.state === 'replicating' && follower.matchIndex < this.#state.log.lastIndex) {
       this.#send(follower, 0)
     }
-    this.#nudgeSuccessor(follower)
+    this.#maybeSendTimeoutNow(follower)
   }
 
   /** Probes follower `id` again, because messages may have been lost with the old connection. */
@@ -121,25 +121,25 @@ export class Leader {
     this.#reads.add(id)
   }
 
-  refuseReads(): ReadAnswer[] {
-    return this.#reads.refuseAll()
+  rejectReads(): ReadAnswer[] {
+    return this.#reads.rejectAll()
   }
 
   /** Advances the commit index, and returns the reads for which a majority has confirmed the leadership. */
-  decide(): ReadAnswer[] {
+  advanceCommitIndex(): ReadAnswer[] {
     const { log, durability, commitIndex, term } = this.#state
-    const index = this.#ofVoters(durability.durableIndex, follower => follower.matchIndex)
+    const index = this.#quorumValue(durability.durableIndex, follower => follower.matchIndex)
     // Entries of earlier terms are never committed by counting replicas: a later leader could still replace them.
     if (index > commitIndex && log.termAt(index) === term) {
       for (const entry of log.slice(commitIndex + 1, index + 1)) this.#uncommittedBytes -= entryBytes(entry)
       this.#state.commitTo(index)
     }
-    if (this.#reads.isRoundWanted && this.hasCommittedInTerm) {
+    if (this.#reads.needsRound && this.hasCommittedInTerm) {
       this.#round++
       this.#reads.begin(this.#round, this.#state.commitIndex)
       this.#heartbeat()
     }
-    return this.#reads.confirmed(this.#ofVoters(this.#round, follower => follower.ackedRound))
+    return this.#reads.confirmed(this.#quorumValue(this.#round, follower => follower.ackedRound))
   }
 
   /** Sends each follower its missing entries, within the in-flight limits. */
@@ -147,8 +147,8 @@ export class Leader {
     const { log, commitIndex, limits } = this.#state
     for (const follower of this.#followers.values()) {
       while (follower.maySend && follower.nextIndex <= log.lastIndex) this.#send(follower, limits.messageBytesMax)
-      if (follower.toldCommitIndex >= commitIndex) continue
-      if (follower.state === 'replicating') this.#tellCommit(follower)
+      if (follower.sentCommitIndex >= commitIndex) continue
+      if (follower.state === 'replicating') this.#sendCommitIndex(follower)
       else if (follower.maySend) this.#send(follower, 0)
     }
   }
@@ -157,19 +157,19 @@ export class Leader {
    * Starts a leadership transfer: rejects proposals, and sends TimeoutNow to `id` once it has caught up. With null,
    * picks the voter with the latest contact, then the highest match index. Returns false if there is no such voter.
    */
-  handOver(id: NodeId | null): boolean {
+  transferLeadership(id: NodeId | null): boolean {
     const { membership } = this.#state.log
     const voters = [...this.#followers.values()].filter(follower => isVoter(membership, follower.id))
     const candidates = id === null ? voters : voters.filter(follower => follower.id === id)
-    const successor = candidates.sort((a, b) => b.heardTick - a.heardTick || b.matchIndex - a.matchIndex)[0]
+    const successor = candidates.sort((a, b) => b.lastContactTick - a.lastContactTick || b.matchIndex - a.matchIndex)[0]
     if (successor === undefined) return false
-    this.#successor = { id: successor.id, untilTick: this.#tick + this.#state.limits.electionTicks }
-    this.#nudgeSuccessor(successor)
+    this.#transferTarget = { id: successor.id, untilTick: this.#tick + this.#state.limits.electionTicks }
+    this.#maybeSendTimeoutNow(successor)
     return true
   }
 
   /** Sends TimeoutNow to the voter with the highest match index, before a removed leader steps down. */
-  leaveToOthers(): void {
+  startSuccessorElection(): void {
     const { voters } = this.#state.log.membership
     const best = voters
       .map(({ id }) => this.#followers.get(id))
@@ -177,8 +177,8 @@ export class Leader {
     if (best !== undefined) this.#state.send(best.id, { kind: 'timeout-now' })
   }
 
-  #nudgeSuccessor(follower: Progress): void {
-    if (this.#successor?.id !== follower.id || follower.matchIndex < this.#state.log.lastIndex) return
+  #maybeSendTimeoutNow(follower: Progress): void {
+    if (this.#transferTarget?.id !== follower.id || follower.matchIndex < this.#state.log.lastIndex) return
     this.#state.send(follower.id, { kind: 'timeout-now' })
   }
 
@@ -195,9 +195,9 @@ export class Leader {
     this.#state.send(follower.id, { kind: 'snapshot-offer', snapshot: this.#state.snapshot })
   }
 
-  #tellCommit(follower: Progress): void {
+  #sendCommitIndex(follower: Progress): void {
     const { commitIndex } = this.#state
-    follower.toldCommitIndex = commitIndex
+    follower.sentCommitIndex = commitIndex
     this.#state.send(follower.id, { kind: 'commit', commitIndex })
   }
 
@@ -216,15 +216,15 @@ export class Leader {
   }
 
   /** The largest value that a majority of the voters has reached; `own` counts if this node is one of them. */
-  #ofVoters(own: number, valueOf: (follower: Progress) => number): number {
+  #quorumValue(own: number, valueOf: (follower: Progress) => number): number {
     const values = this.#state.log.membership.voters.map(({ id }) => {
       const follower = this.#followers.get(id)
       return follower === undefined ? own : valueOf(follower)
     })
-    return reachedByMajority(values)
+    return quorumValue(values)
   }
 
-  #followMembership(): void {
+  #syncFollowers(): void {
     const { membership, lastIndex } = this.#state.log
     const ids = [...membership.voters, ...membership.learners].map(({ id }) => id)
     for (const id of this.#followers.keys()) if (!ids.includes(id)) this.#followers.delete(id)
@@ -245,14 +245,14 @@ export interface ReadAnswer {
 /** Batches reads: one heartbeat round confirms all reads queued before it began. Later reads share the next round. */
 class PendingReads {
   #waiting: number[] = []
-  #asked: { readonly ids: readonly number[]; readonly round: number; readonly index: number } | null = null
+  #inFlight: { readonly ids: readonly number[]; readonly round: number; readonly index: number } | null = null
 
   get count(): number {
-    return this.#waiting.length + (this.#asked?.ids.length ?? 0)
+    return this.#waiting.length + (this.#inFlight?.ids.length ?? 0)
   }
 
-  get isRoundWanted(): boolean {
-    return this.#asked === null && this.#waiting.length > 0
+  get needsRound(): boolean {
+    return this.#inFlight === null && this.#waiting.length > 0
   }
 
   add(id: number): void {
@@ -261,21 +261,21 @@ class PendingReads {
 
   /** Starts a round. `index` is the commit index before the round's first heartbeat is sent. */
   begin(round: number, index: number): void {
-    this.#asked = { ids: this.#waiting, round, index }
+    this.#inFlight = { ids: this.#waiting, round, index }
     this.#waiting = []
   }
 
   /** Removes and returns the reads that are confirmed now that a majority has acknowledged `round`. */
   confirmed(round: number): ReadAnswer[] {
-    if (this.#asked === null || this.#asked.round > round) return []
-    const { ids, index } = this.#asked
-    this.#asked = null
+    if (this.#inFlight === null || this.#inFlight.round > round) return []
+    const { ids, index } = this.#inFlight
+    this.#inFlight = null
     return ids.map(id => ({ id, index }))
   }
 
-  refuseAll(): ReadAnswer[] {
-    const ids = [...(this.#asked?.ids ?? []), ...this.#waiting]
-    this.#asked = null
+  rejectAll(): ReadAnswer[] {
+    const ids = [...(this.#inFlight?.ids ?? []), ...this.#waiting]
+    this.#inFlight = null
     this.#waiting = []
     return ids.map(id => ({ id, index: null }))
   }

@@ -4,7 +4,7 @@ import { type Entry, entryBytes, type Membership, type Position, type SnapshotIn
 import { MembershipHistory } from './membership.ts'
 
 /** The number of compacted slots that may stay in the array. Removing them copies all other entries. */
-const FORGOTTEN_MAX = 1_024
+const COMPACTED_SLOTS_MAX = 1_024
 
 /**
  * The Raft log, without I/O. Invariants: indexes are consecutive, terms never decrease, and the current membership is
@@ -71,7 +71,7 @@ export class RaftLog {
    * The last entry at or before `position.index` whose term is not above `position.term`: the most that this log can
    * have in common with one that ends at `position`. So a conflict costs a round trip per term, not per entry.
    */
-  lastInCommonWith(position: Position): Position {
+  lastPossibleMatch(position: Position): Position {
     let index = Math.min(position.index, this.lastIndex)
     while (index > this.#base.index && (this.termAt(index) as number) > position.term) index--
     return { index, term: this.termAt(index) ?? this.#base.term }
@@ -86,10 +86,10 @@ export class RaftLog {
   }
 
   /** Removes the entry at `index` and all later entries. */
-  cutFrom(index: number): void {
+  truncateFrom(index: number): void {
     assert(index > this.#base.index, 'what a snapshot stands for is never cut')
     while (this.lastIndex >= index) this.#bytes -= entryBytes(this.#entries.pop() as Entry)
-    this.#members.cutFrom(index)
+    this.#members.truncateFrom(index)
   }
 
   /** Entries of [fromIndex, untilIndex), as many as fit into `bytesMax`, at least one when there is one. */
@@ -116,7 +116,7 @@ export class RaftLog {
     }
     this.#base = { index, term }
     this.#members.compactTo(index)
-    if (this.#head > FORGOTTEN_MAX && this.#head * 2 > this.#entries.length) {
+    if (this.#head > COMPACTED_SLOTS_MAX && this.#head * 2 > this.#entries.length) {
       this.#entries = this.#entries.slice(this.#head)
       this.#head = 0
     }

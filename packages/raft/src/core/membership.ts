@@ -1,7 +1,7 @@
 // Cluster membership: single-server changes, the membership in effect in a log, and majorities.
 import type { Entry, Member, Membership, NodeId } from './entry.ts'
 
-export const NOBODY: Membership = { voters: [], learners: [] }
+export const EMPTY_MEMBERSHIP: Membership = { voters: [], learners: [] }
 
 /** A single-server membership change. A new voter joins as a learner and is promoted when it has caught up. */
 export type MembershipChange =
@@ -28,7 +28,7 @@ export function isMember(membership: Membership, id: NodeId): boolean {
  * Returns the membership after the change, or null if the change is invalid or has no effect. At most one voter
  * differs, so any old majority overlaps any new one.
  */
-export function changed(membership: Membership, change: MembershipChange): Membership | null {
+export function applyChange(membership: Membership, change: MembershipChange): Membership | null {
   const { voters, learners } = membership
   switch (change.kind) {
     case 'add-learner':
@@ -87,13 +87,13 @@ export class MembershipHistory {
     if (entry.kind === 'membership') this.#steps.push({ index: entry.index, membership: entry.membership })
   }
 
-  cutFrom(index: number): void {
+  truncateFrom(index: number): void {
     while (this.#steps.length > 1 && this.#last.index >= index) this.#steps.pop()
   }
 
   /** The membership in force at `index`, for a snapshot there. */
   at(index: number): Membership {
-    return (this.#steps.findLast(step => step.index <= index) ?? this.#steps[0])?.membership ?? NOBODY
+    return (this.#steps.findLast(step => step.index <= index) ?? this.#steps[0])?.membership ?? EMPTY_MEMBERSHIP
   }
 
   /** Discards the memberships that were superseded at or before `index`. */
@@ -108,7 +108,7 @@ export function majorityOf(voterCount: number): number {
 }
 
 /** The largest value that a majority has reached; −1 without voters. */
-export function reachedByMajority(values: readonly number[]): number {
-  const falling = values.toSorted((a, b) => b - a)
-  return falling[majorityOf(values.length) - 1] ?? -1
+export function quorumValue(values: readonly number[]): number {
+  const descending = values.toSorted((a, b) => b - a)
+  return descending[majorityOf(values.length) - 1] ?? -1
 }

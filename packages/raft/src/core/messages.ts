@@ -2,32 +2,32 @@
 import type { Entry, NodeId, Position, SnapshotInfo } from './entry.ts'
 
 /** Checks whether a voter would grant its vote, before an election starts. It changes no node's term. */
-export interface PreVote {
+export interface PreVoteRequest {
   readonly kind: 'pre-vote'
   /** Where the candidate's log ends. */
   readonly last: Position
 }
 
-export interface PreVoteResult {
+export interface PreVoteResponse {
   readonly kind: 'pre-vote-result'
   /** The pre-candidate's term when it sent the request. */
   readonly askedInTerm: number
   readonly isGranted: boolean
 }
 
-export interface Vote {
+export interface RequestVote {
   readonly kind: 'vote'
   readonly last: Position
   /** True in a leadership transfer: voters then handle the request even though they have a live leader. */
   readonly isTransfer: boolean
 }
 
-export interface VoteResult {
+export interface RequestVoteResponse {
   readonly kind: 'vote-result'
   readonly isGranted: boolean
 }
 
-export interface Append {
+export interface AppendEntries {
   readonly kind: 'append'
   /** The entry before the first of `entries`; the follower must have it. */
   readonly previous: Position
@@ -44,7 +44,7 @@ export interface Commit {
   readonly commitIndex: number
 }
 
-export interface AppendResult {
+export interface AppendEntriesResponse {
   readonly kind: 'append-result'
   /**
    * `accepted`: the follower's log is durable up to `at`. `refused`: the follower lacks the request's `previous` entry,
@@ -65,7 +65,7 @@ export interface Heartbeat {
   readonly round: number
 }
 
-export interface HeartbeatResult {
+export interface HeartbeatResponse {
   readonly kind: 'heartbeat-result'
   readonly round: number
 }
@@ -82,15 +82,15 @@ export interface TimeoutNow {
 }
 
 export type Body =
-  | PreVote
-  | PreVoteResult
-  | Vote
-  | VoteResult
-  | Append
+  | PreVoteRequest
+  | PreVoteResponse
+  | RequestVote
+  | RequestVoteResponse
+  | AppendEntries
   | Commit
-  | AppendResult
+  | AppendEntriesResponse
   | Heartbeat
-  | HeartbeatResult
+  | HeartbeatResponse
   | SnapshotOffer
   | TimeoutNow
 

@@ -31,12 +31,12 @@ export class Progress {
   /** The index of the next entry to send. */
   nextIndex: number
   /** The last commit index sent to the follower. */
-  toldCommitIndex = 0
+  sentCommitIndex = 0
   /** The leader's tick count when it last received a message from the follower. */
-  heardTick: number
+  lastContactTick: number
   /** The latest heartbeat round that the follower acknowledged. */
   ackedRound = 0
-  #isProbeOut = false
+  #isProbeInFlight = false
   #inflight: Inflight[] = []
   #inflightBytes = 0
 
@@ -44,11 +44,11 @@ export class Progress {
     this.id = id
     this.#limits = limits
     this.nextIndex = start.nextIndex
-    this.heardTick = start.tick
+    this.lastContactTick = start.tick
   }
 
   get maySend(): boolean {
-    if (this.state === 'probing') return !this.#isProbeOut
+    if (this.state === 'probing') return !this.#isProbeInFlight
     if (this.state === 'snapshot') return false
     const { inflightMessagesMax, inflightBytesMax } = this.#limits
     return this.#inflight.length < inflightMessagesMax && this.#inflightBytes < inflightBytesMax
@@ -57,9 +57,9 @@ export class Progress {
   /** Records that the entries below `nextIndex` were sent. */
   sent(nextIndex: number, bytes: number, commitIndex: number): void {
     assert(nextIndex >= this.nextIndex, 'what was sent is not sent again unless the follower lacks it')
-    this.toldCommitIndex = commitIndex
+    this.sentCommitIndex = commitIndex
     if (this.state === 'probing') {
-      this.#isProbeOut = true
+      this.#isProbeInFlight = true
       return
     }
     if (nextIndex === this.nextIndex) return
@@ -70,17 +70,17 @@ export class Progress {
 
   /** Records an acknowledgement. Returns true if the match index advanced. */
   accepted(index: number): boolean {
-    const isNews = index > this.matchIndex
-    if (isNews) this.matchIndex = index
+    const hasAdvanced = index > this.matchIndex
+    if (hasAdvanced) this.matchIndex = index
     this.nextIndex = Math.max(this.nextIndex, index + 1)
     while (this.#inflight[0] !== undefined && this.#inflight[0].lastIndex <= index) {
       this.#inflightBytes -= (this.#inflight.shift() as Inflight).bytes
     }
-    return isNews
+    return hasAdvanced
   }
 
   /** Lowers `nextIndex` after a rejection, unless it is stale. The logs can match at most up to `commonIndex`. */
-  refused(previousIndex: number, commonIndex: number): void {
+  rejected(previousIndex: number, commonIndex: number): void {
     if (this.state === 'snapshot' || previousIndex <= this.matchIndex) return
     // The current probe has the previous index `nextIndex - 1`. Any other rejection is stale.
     if (this.state === 'probing' && previousIndex !== this.nextIndex - 1) return
@@ -89,7 +89,7 @@ export class Progress {
   }
 
   /** Resets the match index of a follower that has lost acknowledged entries. */
-  forget(commonIndex: number): void {
+  resetMatchIndex(commonIndex: number): void {
     this.matchIndex = 0
     this.nextIndex = commonIndex + 1
     this.#enter('probing')
@@ -111,14 +111,14 @@ export class Progress {
 
   /** Allows another probe, because the last probe or its response may have been lost. */
   retryProbe(): void {
-    this.#isProbeOut = false
+    this.#isProbeInFlight = false
   }
 
   #enter(state: Progress['state']): void {
     this.state = state
-    this.#isProbeOut = false
+    this.#isProbeInFlight = false
     this.#inflight = []
     this.#inflightBytes = 0
-    this.toldCommitIndex = 0
+    this.sentCommitIndex = 0
   }
 }

@@ -14,8 +14,8 @@ import {
 import { Follower } from './follower.ts'
 import { Leader, type ReadAnswer } from './leader.ts'
 import { RaftLog } from './log.ts'
-import { changed, type MembershipChange } from './membership.ts'
-import { isFromLeader, type Message, type PreVoteResult, type SnapshotOffer } from './messages.ts'
+import { applyChange, type MembershipChange } from './membership.ts'
+import { isFromLeader, type Message, type PreVoteResponse, type SnapshotOffer } from './messages.ts'
 import { checkLimits, RAFT_LIMITS, type RaftLimits } from './options.ts'
 import type { Progress } from './progress.ts'
 import { State } from './state.ts'
@@ -97,7 +97,7 @@ export class Raft {
     this.#follower = new Follower(this.#state)
     this.#appliedIndex = stored.snapshot.index
     // The only voter need not wait for an election timeout.
-    if (this.#state.isVoter && log.membership.voters.length === 1 && this.#election.mayStand) this.#stand()
+    if (this.#state.isVoter && log.membership.voters.length === 1 && this.#election.canCampaign) this.#campaign()
   }
 
   get id(): NodeId {
@@ -113,8 +113,8 @@ export class Raft {
   }
 
   /** Whether this leader is transferring its leadership, during which it rejects proposals. */
-  get isHandingOver(): boolean {
-    return this.#leader?.isHandingOver === true
+  get isTransferringLeadership(): boolean {
+    return this.#leader?.isTransferringLeadership === true
   }
 
   /** The leader of this term, as far as it is known. */
@@ -167,25 +167,25 @@ export class Raft {
   /** Advances the logical clock, which drives all timeouts and heartbeats. */
   tick(): void {
     if (this.#leader === null) {
-      if (this.#election.tick()) this.#stand()
-    } else if (!this.#leader.tick()) this.#follow(this.term, null)
+      if (this.#election.tick()) this.#campaign()
+    } else if (!this.#leader.tick()) this.#becomeFollower(this.term, null)
   }
 
   step(message: Message): void {
     const { from, to, term, body } = message
     if (to !== this.id) return
     if (body.kind === 'pre-vote') {
-      if (this.#election.preVoteAsked({ ...message, body }, this.#isLed)) this.#stand()
+      if (this.#election.handlePreVoteRequest({ ...message, body }, this.#hasLeader)) this.#campaign()
       return
     }
-    if (body.kind === 'pre-vote-result') return this.#preVoteAnswered({ ...message, body })
+    if (body.kind === 'pre-vote-result') return this.#handlePreVoteResponse({ ...message, body })
     if (term > this.term) {
-      if (body.kind === 'vote' && !body.isTransfer && this.#isLed) return
-      this.#follow(term, null)
+      if (body.kind === 'vote' && !body.isTransfer && this.#hasLeader) return
+      this.#becomeFollower(term, null)
     }
-    if (term < this.term) return this.#tellTerm(message)
-    this.#leader?.heard(from)
-    if (isFromLeader(body.kind)) this.#heardLeader(from)
+    if (term < this.term) return this.#respondToStaleTerm(message)
+    this.#leader?.recordContact(from)
+    if (isFromLeader(body.kind)) this.#recordLeaderContact(from)
     this.#dispatch(message)
   }
 
@@ -193,7 +193,7 @@ export class Raft {
   peerGone(id: NodeId): void {
     if (id !== this.#state.leader || id === this.id) return
     this.#state.leader = null
-    if (this.#election.mayStand) this.#stand()
+    if (this.#election.canCampaign) this.#campaign()
   }
 
   /** Reports a new connection to `id`. Messages sent to it earlier may have been lost. */
@@ -206,20 +206,20 @@ export class Raft {
    * Appends a command and returns its position. The entry may still be lost if the leader changes before the commit.
    */
   propose(command: Uint8Array): Position | Refusal {
-    const refusal = this.#refusalOf(command.length)
-    if (refusal !== null) return refusal
+    const rejection = this.#checkProposal(command.length)
+    if (rejection !== null) return rejection
     return this.#append({ kind: 'command', command, ...this.#nextPosition() })
   }
 
   /** Appends a membership change. The next change is accepted only after this one is committed. */
   changeMembership(change: MembershipChange): Position | Refusal {
-    const refusal = this.#refusalOf(0)
-    if (refusal !== null) return refusal
+    const rejection = this.#checkProposal(0)
+    if (rejection !== null) return rejection
     const { log, commitIndex } = this.#state
     if (log.membershipIndex > commitIndex) return 'change-pending'
     // Without a commit in this term, the changes of two successive leaders could have disjoint majorities.
     if (this.#leader?.hasCommittedInTerm !== true) return 'not-ready'
-    const membership = changed(log.membership, change)
+    const membership = applyChange(log.membership, change)
     if (membership === null) return 'senseless'
     if (change.kind === 'promote' && !this.#leader.isCaughtUp(change.id)) return 'not-caught-up'
     return this.#append({ kind: 'membership', membership, ...this.#nextPosition() })
@@ -237,15 +237,15 @@ export class Raft {
    * Transfers leadership to voter `to`, or to one that the leader picks. Returns null if the transfer has started. It
    * is aborted after one election timeout.
    */
-  handOver(to: NodeId | null = null): Refusal | null {
+  transferLeadership(to: NodeId | null = null): Refusal | null {
     if (this.#leader === null) return 'not-leader'
-    return this.#leader.handOver(to) ? null : 'senseless'
+    return this.#leader.transferLeadership(to) ? null : 'senseless'
   }
 
   /** The write with this sequence, and all before it, are durable. */
   persisted(sequence: number): void {
     this.#state.durability.persisted(sequence)
-    if (this.#state.durability.isVoteDurable && this.#election.ownVoteDurable()) this.#lead()
+    if (this.#state.durability.isVoteDurable && this.#election.ownVoteDurable()) this.#becomeLeader()
   }
 
   /** Returns the index, term and membership for a snapshot of the currently applied state. */
@@ -292,7 +292,7 @@ export class Raft {
 
   /** Returns the pending actions. After any other call, the driver must call this method until it returns null. */
   takeReady(): Ready | null {
-    if (this.#leader === null) this.#follower.confirm()
+    if (this.#leader === null) this.#follower.acknowledge()
     else this.#advance(this.#leader)
     const { log, durability, vote, commitIndex } = this.#state
     const write = durability.take(log, vote)
@@ -308,17 +308,17 @@ export class Raft {
     return { write, messages, committed, reads, wantedSnapshot }
   }
 
-  get #isLed(): boolean {
+  get #hasLeader(): boolean {
     return this.#leader !== null || this.#election.hasLeader
   }
 
   #advance(leader: Leader): void {
-    this.#reads.push(...leader.decide())
+    this.#reads.push(...leader.advanceCommitIndex())
     const { log, commitIndex } = this.#state
     if (!this.#state.isVoter && log.membershipIndex <= commitIndex) {
       // A removed leader steps down only once its removal is committed.
-      leader.leaveToOthers()
-      return this.#follow(this.term, null)
+      leader.startSuccessorElection()
+      return this.#becomeFollower(this.term, null)
     }
     leader.replicate()
   }
@@ -327,9 +327,9 @@ export class Raft {
     return { index: this.#state.log.lastIndex + 1, term: this.term }
   }
 
-  #refusalOf(commandBytes: number): Refusal | null {
+  #checkProposal(commandBytes: number): Refusal | null {
     if (this.#leader === null) return 'not-leader'
-    if (this.#leader.isHandingOver) return 'handing-over'
+    if (this.#leader.isTransferringLeadership) return 'handing-over'
     const { commandBytesMax, uncommittedBytesMax } = this.#state.limits
     if (commandBytes > commandBytesMax) return 'too-large'
     return this.#leader.uncommittedBytes + commandBytes > uncommittedBytesMax ? 'busy' : null
@@ -340,42 +340,42 @@ export class Raft {
     return { index: entry.index, term: entry.term }
   }
 
-  #stand(isTransfer = false): void {
+  #campaign(isTransfer = false): void {
     if (isTransfer || this.#election.beginPreVote()) this.#election.beginVote(isTransfer)
   }
 
-  #lead(): void {
-    this.#election.rest()
+  #becomeLeader(): void {
+    this.#election.resetToFollower()
     this.#state.leader = this.id
     this.#leader = new Leader(this.#state)
   }
 
   /** `term` must be the current term or a later one. */
-  #follow(term: number, leader: NodeId | null): void {
-    if (this.#leader !== null) this.#reads.push(...this.#leader.refuseReads())
+  #becomeFollower(term: number, leader: NodeId | null): void {
+    if (this.#leader !== null) this.#reads.push(...this.#leader.rejectReads())
     this.#leader = null
-    if (term > this.term) this.#state.adoptTerm(term)
+    if (term > this.term) this.#state.advanceTerm(term)
     this.#state.leader = leader
     this.#follower.termChanged()
-    this.#election.rest()
+    this.#election.resetToFollower()
   }
 
   /** Unlike other messages, a pre-vote response from an earlier term counts. */
-  #preVoteAnswered(message: Message<PreVoteResult>): void {
+  #handlePreVoteResponse(message: Message<PreVoteResponse>): void {
     // A delayed response with a higher term must not disrupt an established leader.
     if (this.role !== 'pre-candidate') return
-    if (message.term > this.term) return this.#follow(message.term, null)
-    if (this.#election.preVoteAnswered(message)) this.#election.beginVote(false)
+    if (message.term > this.term) return this.#becomeFollower(message.term, null)
+    if (this.#election.handlePreVoteResponse(message)) this.#election.beginVote(false)
   }
 
-  #heardLeader(from: NodeId): void {
+  #recordLeaderContact(from: NodeId): void {
     assert(this.#leader === null, 'one leader for each term')
-    if (this.#state.leader !== from) this.#follow(this.term, from)
-    this.#election.heardLeader()
+    if (this.#state.leader !== from) this.#becomeFollower(this.term, from)
+    this.#election.recordLeaderContact()
   }
 
   /** Responds to a message with a stale term, so that its sender learns the current term. */
-  #tellTerm({ from, body }: Message): void {
+  #respondToStaleTerm({ from, body }: Message): void {
     if (isFromLeader(body.kind)) this.#state.send(from, { kind: 'heartbeat-result', round: 0 })
     else if (body.kind === 'vote') this.#state.send(from, { kind: 'vote-result', isGranted: false })
   }
@@ -387,30 +387,40 @@ export class Raft {
       case 'pre-vote-result':
         return
       case 'vote':
-        return this.#election.voteAsked({ ...message, body })
+        return this.#election.handleVoteRequest({ ...message, body })
       case 'vote-result':
-        if (this.#election.voteAnswered({ ...message, body })) this.#lead()
+        if (this.#election.handleVoteResponse({ ...message, body })) this.#becomeLeader()
         return
       case 'append':
-        return this.#follower.appendReceived({ ...message, body })
+        return this.#follower.handleAppendEntries({ ...message, body })
       case 'commit':
-        return this.#follower.commitReceived({ ...message, body })
+        return this.#follower.handleCommit({ ...message, body })
       case 'append-result':
-        return this.#leader?.appendAnswered({ ...message, body })
+        return this.#leader?.handleAppendResponse({ ...message, body })
       case 'heartbeat':
-        return this.#follower.heartbeatReceived({ ...message, body })
+        return this.#follower.handleHeartbeat({ ...message, body })
       case 'heartbeat-result':
-        return this.#leader?.heartbeatAnswered({ ...message, body })
+        return this.#leader?.handleHeartbeatResponse({ ...message, body })
       case 'snapshot-offer':
-        return this.#snapshotOffered({ ...message, body })
+        return this.#handleSnapshotOffer({ ...message, body })
       case 'timeout-now':
-        if (this.#election.mayStand) this.#stand(true)
+        if (this.#election.canCampaign) this.#campaign(true)
         return
     }
   }
 
-  #snapshotOffered(message: Message<SnapshotOffer>): void {
-    const snapshot = this.#follower.snapshotOffered(message)
+  #handleSnapshotOffer(message: Message<SnapshotOffer>): void {
+    const snapshot = this.#follower.handleSnapshotOffer(message)
     if (snapshot !== null) this.#wantedSnapshot = { from: message.from, snapshot }
+  }
+
+  /** @deprecated Use `isTransferringLeadership`. */
+  get isHandingOver(): boolean {
+    return this.isTransferringLeadership
+  }
+
+  /** @deprecated Use `transferLeadership`. */
+  handOver(to: NodeId | null = null): Refusal | null {
+    return this.transferLeadership(to)
   }
 }

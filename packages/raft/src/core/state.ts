@@ -24,7 +24,7 @@ export class State {
   recoverTo: Position | null
   #vote: VoteState
   #outbox: Message[] = []
-  #held: Message[] = []
+  #withheld: Message[] = []
 
   constructor(options: Pick<State, 'id' | 'limits' | 'vote' | 'snapshot' | 'log' | 'recoverTo'>) {
     this.id = options.id
@@ -56,7 +56,7 @@ export class State {
     return this.isVoter || (isRemoving && isVoter(log.membershipAt(log.membershipIndex - 1), this.id))
   }
 
-  adoptTerm(term: number): void {
+  advanceTerm(term: number): void {
     assert(term > this.term, 'terms never fall')
     this.#vote = { term, vote: null }
     this.durability.voteChanged()
@@ -77,12 +77,12 @@ export class State {
   /** Queues a message. It is withheld until the current term and vote are durable. */
   send(to: NodeId, body: Body): void {
     const message = { from: this.id, to, term: this.term, body }
-    if (this.durability.isVoteDurable && this.#held.length === 0) this.#outbox.push(message)
-    else this.#held.push(message)
+    if (this.durability.isVoteDurable && this.#withheld.length === 0) this.#outbox.push(message)
+    else this.#withheld.push(message)
   }
 
   takeMessages(): Message[] {
-    if (this.#held.length > 0 && this.durability.isVoteDurable) this.#outbox.push(...this.#held.splice(0))
+    if (this.#withheld.length > 0 && this.durability.isVoteDurable) this.#outbox.push(...this.#withheld.splice(0))
     return this.#outbox.splice(0)
   }
 }

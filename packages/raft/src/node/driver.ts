@@ -12,7 +12,7 @@ import {
   type SnapshotRequest,
   type StateMachine
 } from './interfaces.ts'
-import { type Outcome, Waiting } from './pending-requests.ts'
+import { type Outcome, PendingRequests } from './pending-requests.ts'
 import { SnapshotFetch } from './snapshot-fetch.ts'
 
 /** A node's role, its term, and the leader that it knows. */
@@ -41,7 +41,7 @@ export interface DriverOptions<Result> {
   /** Called when the membership changes. */
   readonly onMembership?: (membership: Membership) => void
   /** Called when the role, term or leader changes. */
-  readonly onStanding?: (standing: Standing) => void
+  readonly onStanding?: (state: Standing) => void
   /** Called for each snapshot piece sent to a follower. */
   readonly onPieceSent?: (to: NodeId, piece: SnapshotPiece) => void
   /** Schedules the processing of Readys, to batch the events of one event loop turn. Default: run immediately. */
@@ -52,7 +52,7 @@ export class Driver<Result> {
   readonly raft: Raft
   readonly #options: DriverOptions<Result>
   readonly #fetch: SnapshotFetch
-  readonly #waiting = new Waiting<Result>()
+  readonly #pending = new PendingRequests<Result>()
   #isScheduled = false
   #isStopped = false
   #isSaving = false
@@ -62,7 +62,7 @@ export class Driver<Result> {
   #wasLeader = false
   #isLeading = false
   #membership: Membership | null = null
-  #standing: Standing = { role: 'follower', term: -1, leader: null }
+  #roleState: Standing = { role: 'follower', term: -1, leader: null }
 
   /** The state machine must already be restored from `stored.snapshot`. */
   constructor(options: DriverOptions<Result>) {
@@ -80,7 +80,7 @@ export class Driver<Result> {
   /** Stops sending messages and applying entries, and fails all pending requests. */
   stop(): void {
     this.#isStopped = true
-    this.#waiting.failAll()
+    this.#pending.failAll()
   }
 
   tick(): void {
@@ -96,19 +96,19 @@ export class Driver<Result> {
   }
 
   propose(command: Uint8Array, done: (outcome: Outcome<Result>) => void): void {
-    const hasRoom = this.raft.role !== 'leader' || (this.#options.storage.reserve?.(command.length) ?? true)
-    const position = hasRoom ? this.raft.propose(command) : 'no-room'
+    const hasSpace = this.raft.role !== 'leader' || (this.#options.storage.reserve?.(command.length) ?? true)
+    const position = hasSpace ? this.raft.propose(command) : 'no-room'
     if (typeof position === 'string') return done({ isDone: false, why: position })
-    this.#waiting.addProposal(position, done)
+    this.#pending.addProposal(position, done)
     this.work()
   }
 
   /** `done` is called when everything that was committed before this call has been applied here. */
   read(done: (outcome: Outcome<null>) => void): void {
-    const id = this.#waiting.nextReadId()
-    const refusal = this.raft.read(id)
-    if (refusal !== null) return done({ isDone: false, why: refusal })
-    this.#waiting.addRead(id, done)
+    const id = this.#pending.nextReadId()
+    const rejection = this.raft.read(id)
+    if (rejection !== null) return done({ isDone: false, why: rejection })
+    this.#pending.addRead(id, done)
     this.work()
   }
 
@@ -128,7 +128,7 @@ export class Driver<Result> {
     this.#isScheduled = true
     const run = (): void => {
       try {
-        for (let ready = this.#next(); ready !== null; ready = this.#next()) this.#carryOut(ready)
+        for (let ready = this.#next(); ready !== null; ready = this.#next()) this.#execute(ready)
       } finally {
         this.#isScheduled = false
       }
@@ -143,19 +143,19 @@ export class Driver<Result> {
     if (ready !== null) return ready
     // Notify listeners even without a Ready, because a node that has just started must connect to the members. A
     // listener may propose a command, so check for a Ready again.
-    this.#noticeChanges()
+    this.#notifyChanges()
     return this.#isStopped ? null : this.raft.takeReady()
   }
 
-  #carryOut({ write, messages, committed, reads, wantedSnapshot }: Ready): void {
+  #execute({ write, messages, committed, reads, wantedSnapshot }: Ready): void {
     const { storage } = this.#options
     // Writes are issued in Ready order, and reported only after their fsync. The core relies on both.
     if (write !== null) storage.write(write, () => this.#persisted(write.sequence))
     for (const message of messages) this.#options.send(message)
-    this.#noticeChanges()
+    this.#notifyChanges()
     for (const entry of committed) this.#apply(entry)
-    for (const read of reads) this.#waiting.readAnswered(read)
-    if (committed.length + reads.length > 0) this.#waiting.applied(this.raft.appliedIndex)
+    for (const read of reads) this.#pending.handleReadState(read)
+    if (committed.length + reads.length > 0) this.#pending.applied(this.raft.appliedIndex)
     if (wantedSnapshot !== null) this.#fetch.offered(wantedSnapshot.from, wantedSnapshot.snapshot)
     if (committed.length > 0) this.#snapshotIfDue()
   }
@@ -166,31 +166,31 @@ export class Driver<Result> {
     this.work()
   }
 
-  #noticeChanges(): void {
+  #notifyChanges(): void {
     const isLeader = this.raft.role === 'leader'
-    if (this.#wasLeader && !isLeader) this.#deposed()
+    if (this.#wasLeader && !isLeader) this.#handleStepDown()
     this.#wasLeader = isLeader
     if (this.#wasRecovering && !this.raft.isRecovering) this.#options.storage.recovered()
     this.#wasRecovering = this.raft.isRecovering
     const { membership, role, term, leader } = this.raft
-    const { role: oldRole, term: oldTerm, leader: oldLeader } = this.#standing
+    const { role: oldRole, term: oldTerm, leader: oldLeader } = this.#roleState
     if (role !== oldRole || term !== oldTerm || leader !== oldLeader) {
-      this.#standing = { role, term, leader }
-      this.#options.onStanding?.(this.#standing)
+      this.#roleState = { role, term, leader }
+      this.#options.onStanding?.(this.#roleState)
     }
     if (membership !== this.#membership) this.#options.onMembership?.(membership)
     this.#membership = membership
   }
 
-  #deposed(): void {
-    this.#waiting.failProposals()
+  #handleStepDown(): void {
+    this.#pending.failProposals()
     if (this.#isLeading) this.#options.onDeposed?.()
     this.#isLeading = false
   }
 
   #apply(entry: Entry): void {
     const result = entry.kind === 'command' ? this.#options.machine.apply(entry.command, entry) : null
-    this.#waiting.entryApplied(entry, result as Result)
+    this.#pending.entryApplied(entry, result as Result)
     if (entry.kind === 'leader' && entry.term === this.raft.term && this.raft.role === 'leader') {
       this.#isLeading = true
       this.#options.onLeading?.(entry.term)
@@ -199,9 +199,9 @@ export class Driver<Result> {
 
   #snapshotIfDue(): void {
     const { snapshotAfterBytes, storage } = this.#options
-    const isWanted = storage.lacksSnapshot === true && this.#bytesAtFailure === 0
+    const isRequired = storage.lacksSnapshot === true && this.#bytesAtFailure === 0
     const isLong = this.raft.bytesSinceSnapshot - this.#bytesAtFailure > snapshotAfterBytes
-    if (!this.#isSaving && (isWanted || isLong)) this.takeSnapshot()
+    if (!this.#isSaving && (isRequired || isLong)) this.takeSnapshot()
   }
 
   /** Takes a snapshot, unless one is in progress or nothing was applied since the last one. */
@@ -226,7 +226,7 @@ export class Driver<Result> {
     if (this.#isStopped) return
     if (this.raft.snapshotInstalled(snapshot)) {
       this.#options.machine.restore(pieces)
-      this.#waiting.failProposals()
+      this.#pending.failProposals()
     }
     this.work()
   }
@@ -244,7 +244,7 @@ export class Driver<Result> {
 
 const RETRY_MS_MAX = 50
 /** Rejections that end soon while this node is leader. `not-caught-up` is not one: catching up can take any time. */
-const PASSING: ReadonlySet<Refusal> = new Set(['change-pending', 'not-ready', 'busy'])
+const TRANSIENT_REJECTIONS: ReadonlySet<Refusal> = new Set(['change-pending', 'not-ready', 'busy'])
 
 /**
  * Resolves with null once the change is committed, or with the reason for its rejection. `unknown` means that this node
@@ -267,11 +267,11 @@ export async function changeMembers(
     const outcome = raft.changeMembership(change)
     driver.work()
     if (typeof outcome !== 'string') {
-      const isUnderWay = (): boolean => raft.commitIndex < outcome.index && raft.term === outcome.term
-      while (isUnderWay() && raft.role === 'leader' && !isStopped()) await pause()
+      const isPending = (): boolean => raft.commitIndex < outcome.index && raft.term === outcome.term
+      while (isPending() && raft.role === 'leader' && !isStopped()) await pause()
       return raft.commitIndex >= outcome.index ? null : 'unknown'
     }
-    if (!PASSING.has(outcome)) return outcome
+    if (!TRANSIENT_REJECTIONS.has(outcome)) return outcome
     await pause()
     if (isStopped()) return 'not-leader'
   }

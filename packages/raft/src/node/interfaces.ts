@@ -44,7 +44,7 @@ export interface TransferMessage {
 export type NodeMessage = Message | TransferMessage
 
 /** An opaque message between the host applications of two nodes. It may be lost. */
-export interface ProgramMessage {
+export interface ApplicationMessage {
   readonly from: NodeId
   readonly to: NodeId
   readonly body: { readonly kind: 'program'; readonly bytes: Uint8Array }

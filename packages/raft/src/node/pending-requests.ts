@@ -13,10 +13,10 @@ export type Outcome<Result> =
 
 type Done<Result> = (outcome: Outcome<Result>) => void
 
-export class Waiting<Result> {
+export class PendingRequests<Result> {
   /** Pending proposals by log index. */
   readonly #proposals = new Map<number, { readonly term: number; readonly done: Done<Result> }>()
-  readonly #asked = new Map<number, Done<null>>()
+  readonly #unconfirmedReads = new Map<number, Done<null>>()
   /** Confirmed reads that wait for entries to be applied; their indexes never decrease. */
   #confirmed: { readonly index: number; readonly done: Done<null> }[] = []
   #readCount = 0
@@ -30,7 +30,7 @@ export class Waiting<Result> {
   }
 
   addRead(id: number, done: Done<null>): void {
-    this.#asked.set(id, done)
+    this.#unconfirmedReads.set(id, done)
   }
 
   entryApplied({ index, term }: Entry, result: Result): void {
@@ -40,10 +40,10 @@ export class Waiting<Result> {
     proposal.done(proposal.term === term ? { isDone: true, result } : { isDone: false, why: 'unknown' })
   }
 
-  readAnswered({ id, index }: ReadAnswer): void {
-    const done = this.#asked.get(id)
+  handleReadState({ id, index }: ReadAnswer): void {
+    const done = this.#unconfirmedReads.get(id)
     if (done === undefined) return
-    this.#asked.delete(id)
+    this.#unconfirmedReads.delete(id)
     if (index === null) done({ isDone: false, why: 'not-leader' })
     else this.#confirmed.push({ index, done })
   }
@@ -63,8 +63,8 @@ export class Waiting<Result> {
 
   failAll(): void {
     this.failProposals()
-    const reads = [...this.#asked.values(), ...this.#confirmed.map(({ done }) => done)]
-    this.#asked.clear()
+    const reads = [...this.#unconfirmedReads.values(), ...this.#confirmed.map(({ done }) => done)]
+    this.#unconfirmedReads.clear()
     this.#confirmed = []
     for (const done of reads) done({ isDone: false, why: 'unknown' })
   }

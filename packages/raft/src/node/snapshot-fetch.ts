@@ -6,9 +6,9 @@ interface Fetch {
   readonly snapshot: SnapshotInfo
   from: NodeId
   /** The number of the requested piece. A response with any other piece is a duplicate. */
-  asked: number
+  requestedPiece: number
   /** Whether a piece has arrived since the last offer. If not, a request or its response was lost. */
-  hasMoved: boolean
+  hasProgressed: boolean
   isCompleting: boolean
 }
 
@@ -33,27 +33,27 @@ export class SnapshotFetch {
     if (fetch === null || !isSamePosition(fetch.snapshot, snapshot)) {
       if (fetch?.isCompleting === true) return
       // Request the last stored piece again: it may be the final one, and only a response has the piece count.
-      const asked = Math.max(0, this.#options.storage.receivedCount(snapshot) - 1)
-      this.#fetch = { snapshot, from, asked, hasMoved: false, isCompleting: false }
-      this.#ask(this.#fetch)
+      const requestedPiece = Math.max(0, this.#options.storage.receivedCount(snapshot) - 1)
+      this.#fetch = { snapshot, from, requestedPiece, hasProgressed: false, isCompleting: false }
+      this.#requestPiece(this.#fetch)
       return
     }
-    const isStuck = !fetch.hasMoved || fetch.from !== from
+    const isStuck = !fetch.hasProgressed || fetch.from !== from
     fetch.from = from
-    fetch.hasMoved = false
-    if (isStuck && !fetch.isCompleting) this.#ask(fetch)
+    fetch.hasProgressed = false
+    if (isStuck && !fetch.isCompleting) this.#requestPiece(fetch)
   }
 
   pieceReceived({ snapshot, piece, pieceCount, bytes }: SnapshotPiece): void {
     const fetch = this.#fetch
     const { storage } = this.#options
     if (fetch === null || fetch.isCompleting || !isSamePosition(fetch.snapshot, snapshot)) return
-    if (piece !== fetch.asked) return
+    if (piece !== fetch.requestedPiece) return
     // The snapshot of an empty state has no pieces.
     if (pieceCount > 0 && piece === storage.receivedCount(snapshot)) storage.receivePiece(snapshot, piece, bytes)
-    fetch.hasMoved = true
-    fetch.asked = piece + 1
-    if (fetch.asked < pieceCount) return this.#ask(fetch)
+    fetch.hasProgressed = true
+    fetch.requestedPiece = piece + 1
+    if (fetch.requestedPiece < pieceCount) return this.#requestPiece(fetch)
     fetch.isCompleting = true
     storage.completeReceived(fetch.snapshot, pieceCount, pieces => {
       this.#fetch = null
@@ -62,8 +62,8 @@ export class SnapshotFetch {
     })
   }
 
-  #ask({ from, snapshot, asked }: Fetch): void {
+  #requestPiece({ from, snapshot, requestedPiece }: Fetch): void {
     const { index, term } = snapshot
-    this.#options.send(from, { kind: 'snapshot-request', snapshot: { index, term }, piece: asked })
+    this.#options.send(from, { kind: 'snapshot-request', snapshot: { index, term }, piece: requestedPiece })
   }
 }

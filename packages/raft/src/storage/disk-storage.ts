@@ -3,13 +3,13 @@ import { type Clock, type Disk, DiskError, makeDurableDirectory } from '@streamb
 import { AppendRefused, type IndexFiles, isShortage, type LogProbe } from '@streambus/storage-log'
 import type { Write } from '../core/durability.ts'
 import type { Entry, Membership, NodeId, Position, SnapshotInfo, VoteState } from '../core/entry.ts'
-import { isVoter, membershipIn, NOBODY } from '../core/membership.ts'
+import { EMPTY_MEMBERSHIP, isVoter, membershipIn } from '../core/membership.ts'
 import type { StoredState } from '../core/raft.ts'
 import type { FoundPiece, RaftStorage } from '../node/interfaces.ts'
 import type { EntryLog } from './entry-log.ts'
 import { FileDatabase } from './file-database.ts'
 import { LogCopy } from './log-copy.ts'
-import { FOUNDING_TERM, type OpenedLog, Opening } from './log-recovery.ts'
+import { BOOTSTRAP_TERM, LogRecovery, type OpenedLog } from './log-recovery.ts'
 import { type SnapshotDatabase, SnapshotStore } from './snapshot-store.ts'
 import { type Identity, type StoredVote, VoteFile, VoteUnreadable } from './vote-file.ts'
 
@@ -60,7 +60,7 @@ export interface OpenedStorage {
   readonly pieces: readonly Uint8Array[]
 }
 
-const FIRST: Position = { index: 1, term: 1 }
+const FIRST_POSITION: Position = { index: 1, term: 1 }
 /** The delay before a write is retried on a full disk. */
 const RETRY_MS = 1_000
 
@@ -75,7 +75,7 @@ export class DiskStorage implements RaftStorage {
   #isTermInLog: boolean
   #hasFailed = false
   /** Writes that wait for free disk space. */
-  readonly #held: { readonly write: Write; readonly durable: () => void }[] = []
+  readonly #queuedWrites: { readonly write: Write; readonly durable: () => void }[] = []
   /** Index of the older of the two snapshots; 0 until there are two. */
   #oldestIndex = 0
   /** Serializes snapshot operations, so that a snapshot is completed only after all its pieces are written. */
@@ -104,26 +104,26 @@ export class DiskStorage implements RaftStorage {
     const voteFile = new VoteFile(disk, `${directory}/vote`)
     const snapshots = new SnapshotStore(options.snapshots ?? new FileDatabase(disk, `${directory}/snapshots`))
     const copy = new LogCopy(disk, clock, `${directory}/log.copy`)
-    const { latest, isDamaged: isSnapshotDamaged } = await snapshots.open()
+    const { latest, isCorrupt: isSnapshotCorrupt } = await snapshots.open()
     const found = voteFile.tryRead()
     // Without a vote file, only a single voter may start. Any other node could vote twice in a term.
     const unknown = { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true }
     const vote = found === null || found instanceof VoteUnreadable ? unknown : found
-    const isBegun = found === vote || isSnapshotDamaged
-    const known = { voteFile, vote, snapshot: latest?.info ?? null, isSnapshotDamaged, isBegun, copy }
-    const opened = new Opening(options, known).open()
+    const hasRunBefore = found === vote || isSnapshotCorrupt
+    const known = { voteFile, vote, snapshot: latest?.info ?? null, isSnapshotCorrupt, hasRunBefore, copy }
+    const opened = new LogRecovery(options, known).open()
     try {
-      const hasNothing = found === null && latest === null && !isSnapshotDamaged
-      const isNew = hasNothing && opened.entries.every(({ term }) => term === FOUNDING_TERM)
-      const begun = isNew ? begin(options, opened) : { ...opened, term: 0 }
-      const kept = keptVote(vote, begun)
-      saveKept(voteFile, { found, kept, isNew })
+      const isEmpty = found === null && latest === null && !isSnapshotCorrupt
+      const isNew = isEmpty && opened.entries.every(({ term }) => term === BOOTSTRAP_TERM)
+      const initial = isNew ? bootstrapLog(options, opened) : { ...opened, term: 0 }
+      const recovered = recoveredVote(vote, initial)
+      saveRecoveredVote(voteFile, { found, recovered, isNew })
       if (found instanceof VoteUnreadable) options.onDamage?.(`${directory}/vote was corrupt and has been rewritten`)
-      if (kept.isAlone) copy.follow(begun.entries)
+      if (recovered.isAlone) copy.mirror(initial.entries)
       else copy.remove()
-      const storage = new DiskStorage(options, { voteFile, vote: kept, log: opened.log, snapshots, copy })
+      const storage = new DiskStorage(options, { voteFile, vote: recovered, log: opened.log, snapshots, copy })
       storage.#oldestIndex = await snapshots.oldestIndex()
-      const stored = { ...begun, vote: { term: kept.term, vote: kept.vote } }
+      const stored = { ...initial, vote: { term: recovered.term, vote: recovered.vote } }
       return { storage, identity: { cluster: vote.cluster, id: vote.id }, stored, pieces: latest?.pieces ?? [] }
     } catch (error) {
       opened.log.closeUnclean()
@@ -135,15 +135,15 @@ export class DiskStorage implements RaftStorage {
    * Stores the initial state of a new cluster as a snapshot, which the other members then fetch. The snapshot is the
    * commit point: after an earlier crash, the node starts as a new one.
    */
-  async found(membership: Membership, pieces: Iterable<Uint8Array>): Promise<StoredState> {
-    const snapshot = { ...FIRST, membership }
-    const vote = { term: FIRST.term, vote: null }
+  async bootstrap(membership: Membership, pieces: Iterable<Uint8Array>): Promise<StoredState> {
+    const snapshot = { ...FIRST_POSITION, membership }
+    const vote = { term: FIRST_POSITION.term, vote: null }
     this.#saveVote({ ...this.#vote, ...vote })
     if ((await this.#snapshots.save(snapshot, pieces)) === null) {
       throw new Error('the first snapshot cannot be read back')
     }
     this.#log.restartAfter(snapshot)
-    this.#saveVote({ ...this.#vote, isAlone: isAlone(this.#vote.id, membership) })
+    this.#saveVote({ ...this.#vote, isAlone: isSoleVoter(this.#vote.id, membership) })
     if (this.#vote.isAlone) this.#copy.begin([])
     return { vote, snapshot, entries: [], recoverTo: null }
   }
@@ -154,7 +154,7 @@ export class DiskStorage implements RaftStorage {
   }
 
   async close(): Promise<void> {
-    this.#noteTerm()
+    this.#saveTermForDowngrade()
     this.#log.close()
     this.#copy.close()
     await this.#queue
@@ -162,12 +162,12 @@ export class DiskStorage implements RaftStorage {
   }
 
   /** Supports a downgrade: the release before clustering requires the vote file's term to be at least the log's. */
-  #noteTerm(): void {
+  #saveTermForDowngrade(): void {
     if (this.#hasFailed || !this.#isTermInLog || !this.#voteFile.exists) return
     try {
       this.#voteFile.write(this.#vote)
     } catch (error) {
-      if (!isNoRoom(error)) throw error
+      if (!isOutOfResources(error)) throw error
     }
   }
 
@@ -179,37 +179,37 @@ export class DiskStorage implements RaftStorage {
   }
 
   reserve(commandBytes: number): boolean {
-    return !this.#hasFailed && this.#held.length === 0 && this.#log.reserve(commandBytes)
+    return !this.#hasFailed && this.#queuedWrites.length === 0 && this.#log.reserve(commandBytes)
   }
 
   /** A write has found the disk full, and waits for its retry. */
   get isOutOfSpace(): boolean {
-    return this.#held.length > 0
+    return this.#queuedWrites.length > 0
   }
 
   write(write: Write, durable: () => void): void {
-    this.#held.push({ write, durable })
-    if (this.#held.length === 1) this.#writeHeld()
+    this.#queuedWrites.push({ write, durable })
+    if (this.#queuedWrites.length === 1) this.#writeQueued()
   }
 
   recovered(): void {
-    this.#orEnd(() => this.#saveVote({ ...this.#vote, recoverTo: null }))
+    this.#runOrFail(() => this.#saveVote({ ...this.#vote, recoverTo: null }))
   }
 
   /** Whether a single voter's trimmed entries exist only in its one snapshot. */
   get lacksSnapshot(): boolean {
-    return this.#vote.isAlone && this.#oldestIndex === 0 && this.#log.firstIndex > FIRST.index
+    return this.#vote.isAlone && this.#oldestIndex === 0 && this.#log.firstIndex > FIRST_POSITION.index
   }
 
   saveSnapshot(info: SnapshotInfo, pieces: Iterable<Uint8Array>, done: (isSaved: boolean) => void): void {
-    this.#enqueue(() => this.#saveIfThereIsRoom(info, pieces), done)
+    this.#enqueue(() => this.#trySaveSnapshot(info, pieces), done)
   }
 
   /**
    * Keeps the entries after the second-latest snapshot, or all without one, so that a corrupt snapshot loses no data.
    */
   dropPrefix(index: number): void {
-    this.#orEnd(() => {
+    this.#runOrFail(() => {
       this.#log.dropPrefix(Math.min(index, this.#oldestIndex))
       if (this.#vote.isAlone) this.#copy.dropPrefix(index)
     })
@@ -236,28 +236,28 @@ export class DiskStorage implements RaftStorage {
   }
 
   /** Writes the queue in order. On a full disk it retries later, and no later write is issued or confirmed before. */
-  #writeHeld(): void {
-    this.#orEnd(() => {
+  #writeQueued(): void {
+    this.#runOrFail(() => {
       try {
-        for (let next = this.#held[0]; next !== undefined; next = this.#held[0]) {
+        for (let next = this.#queuedWrites[0]; next !== undefined; next = this.#queuedWrites[0]) {
           this.#writeNow(next.write, next.durable)
-          this.#held.shift()
+          this.#queuedWrites.shift()
         }
       } catch (error) {
-        if (!isNoRoom(error)) throw error
-        this.#options.clock.after(RETRY_MS, () => this.#writeHeld())
+        if (!isOutOfResources(error)) throw error
+        this.#options.clock.after(RETRY_MS, () => this.#writeQueued())
       }
     })
   }
 
   #writeNow({ vote, restart, entries }: Write, durable: () => void): void {
     // Persist the term first: after a crash, the log must not have entries of a term above the stored one.
-    this.#keepVote(vote, restart, entries)
+    this.#persistVote(vote, restart, entries)
     if (restart !== null) this.#log.restartAfter(restart)
     this.#log.append(entries, durable)
   }
 
-  async #saveIfThereIsRoom(info: SnapshotInfo, pieces: Iterable<Uint8Array>): Promise<boolean> {
+  async #trySaveSnapshot(info: SnapshotInfo, pieces: Iterable<Uint8Array>): Promise<boolean> {
     const { clock, snapshotProbe } = this.#options
     const beganMs = clock.monotonicMs()
     try {
@@ -266,7 +266,7 @@ export class DiskStorage implements RaftStorage {
       if (bytes !== null) snapshotProbe?.saved(bytes, clock.monotonicMs() - beganMs)
       return bytes !== null
     } catch (error) {
-      if (!isNoRoom(error)) throw error
+      if (!isOutOfResources(error)) throw error
       snapshotProbe?.failed(error)
       return false
     }
@@ -276,24 +276,24 @@ export class DiskStorage implements RaftStorage {
    * Persists the term and vote. A single voter skips the vote file, which saves two fsyncs per startup: it receives no
    * vote requests, and its term is that of its last entry. The file is written before a second voter is added.
    */
-  #keepVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
+  #persistVote(vote: VoteState | null, restart: SnapshotInfo | null, entries: readonly Entry[]): void {
     const known = this.#vote
     const membership = membershipIn(entries) ?? restart?.membership
     // A recovering node may refetch old entries that list it as the only voter. They do not make it one again.
-    const isStillAlone =
-      membership === undefined ? known.isAlone : known.recoverTo === null && isAlone(known.id, membership)
-    const next = { ...known, ...vote, isAlone: isStillAlone }
-    this.#isTermInLog &&= isStillAlone && next.vote === known.id
+    const isStillSoleVoter =
+      membership === undefined ? known.isAlone : known.recoverTo === null && isSoleVoter(known.id, membership)
+    const next = { ...known, ...vote, isAlone: isStillSoleVoter }
+    this.#isTermInLog &&= isStillSoleVoter && next.vote === known.id
     if (this.#isTermInLog) this.#vote = next
-    else if (vote !== null || isStillAlone !== known.isAlone) this.#saveVote(next)
-    if (!isStillAlone) this.#copy.remove()
+    else if (vote !== null || isStillSoleVoter !== known.isAlone) this.#saveVote(next)
+    if (!isStillSoleVoter) this.#copy.remove()
   }
 
   /**
    * Runs a disk operation. After any error, nothing more is written or confirmed while the process exits: the entries
    * of a term must not be stored if the term itself could not be.
    */
-  #orEnd(run: () => void): void {
+  #runOrFail(run: () => void): void {
     if (this.#hasFailed) return
     try {
       run()
@@ -311,9 +311,14 @@ export class DiskStorage implements RaftStorage {
   #enqueue<T>(run: () => Promise<T>, done: (value: T) => void): void {
     this.#queue = this.#queue.then(run).then(done, error => this.#options.onFatal(error as Error))
   }
+
+  /** @deprecated Use `bootstrap`. */
+  found(membership: Membership, pieces: Iterable<Uint8Array>): Promise<StoredState> {
+    return this.bootstrap(membership, pieces)
+  }
 }
 
-interface Begun extends Pick<OpenedLog, 'snapshot' | 'entries' | 'recoverTo'> {
+interface InitialState extends Pick<OpenedLog, 'snapshot' | 'entries' | 'recoverTo'> {
   /** A lower bound of the current term. */
   readonly term: number
 }
@@ -322,16 +327,16 @@ interface Begun extends Pick<OpenedLog, 'snapshot' | 'entries' | 'recoverTo'> {
  * Writes the initial state of a single-node cluster as the first log entries. They become durable with the first
  * leader's no-op entry. Until then, a restart repeats the bootstrap.
  */
-function begin({ founding, identity }: DiskStorageOptions, { log, recoverTo }: OpenedLog): Begun {
-  const before = { index: 0, term: FOUNDING_TERM, membership: NOBODY }
+function bootstrapLog({ founding, identity }: DiskStorageOptions, { log, recoverTo }: OpenedLog): InitialState {
+  const before = { index: 0, term: BOOTSTRAP_TERM, membership: EMPTY_MEMBERSHIP }
   if (founding === undefined) return { snapshot: before, entries: [], recoverTo, term: 0 }
   const { commands, at } = founding()
   const snapshot = { ...before, index: at.index - 1 }
   const membership = { voters: [{ id: identity.id, address: '' }], learners: [] }
   const entries: Entry[] = [
-    { kind: 'membership', membership, index: at.index, term: FOUNDING_TERM },
+    { kind: 'membership', membership, index: at.index, term: BOOTSTRAP_TERM },
     ...commands.map((command, i) => {
-      return { kind: 'command', command, index: at.index + 1 + i, term: FOUNDING_TERM } as const
+      return { kind: 'command', command, index: at.index + 1 + i, term: BOOTSTRAP_TERM } as const
     })
   ]
   if (log.firstIndex !== at.index || log.lastIndex !== snapshot.index) log.restartAfter(snapshot)
@@ -339,39 +344,39 @@ function begin({ founding, identity }: DiskStorageOptions, { log, recoverTo }: O
   return { snapshot, entries, recoverTo, term: at.term }
 }
 
-function keptVote(vote: StoredVote, { snapshot, entries, recoverTo, term }: Begun): StoredVote {
+function recoveredVote(vote: StoredVote, { snapshot, entries, recoverTo, term }: InitialState): StoredVote {
   const last = entries.at(-1) ?? snapshot
-  const isSingle = recoverTo === null && isAlone(vote.id, membershipIn(entries) ?? snapshot.membership)
+  const isSingle = recoverTo === null && isSoleVoter(vote.id, membershipIn(entries) ?? snapshot.membership)
   // The log's term may exceed the vote file's on a single voter, and on a new member that kept its old log.
   return { ...vote, recoverTo, isAlone: isSingle, term: Math.max(vote.term, last.term, term) }
 }
 
-interface Kept {
+interface VoteRecovery {
   readonly found: StoredVote | VoteUnreadable | null
-  readonly kept: StoredVote
+  readonly recovered: StoredVote
   readonly isNew: boolean
 }
 
 /** Writes the recovered vote if it changed. Throws VoteUnreadable if a candidate may have counted a lost vote. */
-function saveKept(voteFile: VoteFile, { found, kept, isNew }: Kept): void {
+function saveRecoveredVote(voteFile: VoteFile, { found, recovered, isNew }: VoteRecovery): void {
   const isUnreadable = found instanceof VoteUnreadable
   const isLost = isUnreadable || (found === null && !isNew)
-  if (isLost && !kept.isAlone) throw isUnreadable ? found : voteFile.unreadable()
-  const isChanged = found === null || isUnreadable ? isUnreadable || !kept.isAlone : differs(found, kept)
-  if (isChanged) voteFile.write(kept)
+  if (isLost && !recovered.isAlone) throw isUnreadable ? found : voteFile.unreadable()
+  const isChanged = found === null || isUnreadable ? isUnreadable || !recovered.isAlone : differs(found, recovered)
+  if (isChanged) voteFile.write(recovered)
 }
 
-function differs(found: StoredVote, kept: StoredVote): boolean {
+function differs(found: StoredVote, recovered: StoredVote): boolean {
   // Earlier releases take the term from the log only for a single voter.
-  const isTermBehind = !kept.isAlone && found.term < kept.term
-  return found.recoverTo !== kept.recoverTo || found.isAlone !== kept.isAlone || isTermBehind
+  const isTermBehind = !recovered.isAlone && found.term < recovered.term
+  return found.recoverTo !== recovered.recoverTo || found.isAlone !== recovered.isAlone || isTermBehind
 }
 
-function isNoRoom(error: unknown): error is Error {
+function isOutOfResources(error: unknown): error is Error {
   const cause = error instanceof AppendRefused ? error.cause : error
   return cause instanceof DiskError && isShortage(cause)
 }
 
-function isAlone(id: NodeId, membership: Membership): boolean {
+function isSoleVoter(id: NodeId, membership: Membership): boolean {
   return membership.voters.length === 1 && isVoter(membership, id)
 }

@@ -53,7 +53,7 @@ export class EntryBatches {
    * Validates the batch that begins at `at`. Returns null if it is missing or corrupt. The index is the only field that
    * no checksum covers.
    */
-  lookAt(bytes: Buffer, at: number): BatchPosition | null {
+  validateAt(bytes: Buffer, at: number): BatchPosition | null {
     if (at + HEADER_BYTES > bytes.length || readMagic(bytes, at) !== MAGIC) return null
     const sizeBytes = readSizeInBytes(bytes, at)
     if (sizeBytes < HEADER_BYTES || at + sizeBytes > bytes.length) return null

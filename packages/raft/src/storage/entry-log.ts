@@ -43,7 +43,7 @@ export interface EntryLogOptions {
   readonly copy: LogCopy
 }
 
-interface Waiting {
+interface SyncWaiter {
   endOffset: number
   readonly durable: () => void
 }
@@ -53,10 +53,10 @@ export class EntryLog {
   readonly #mark: DurableMark
   readonly #log: Log
   readonly #batches: EntryBatches
-  #waiting: Waiting[] = []
+  #waiting: SyncWaiter[] = []
   /** The minimum end offset at open. A shorter log has lost durable entries. */
   #expectedEndOffset: number
-  #promisedBytes = 0
+  #reservedBytes = 0
   #isClosed = false
 
   /** Throws LogCorrupt if durable entries are corrupt. Nothing is truncated or deleted in that case. */
@@ -82,7 +82,7 @@ export class EntryLog {
         }
       })
       isOpen = true
-      this.#checkReach()
+      this.#checkEndOffset()
       // Recovery has fsynced the entries it accepted. A new mark is fsynced, so a blank one always means corruption.
       if (this.#mark.isBlank) this.#mark.reset(this.#log.logEndOffset)
       else this.#mark.write(this.#log.logEndOffset)
@@ -94,7 +94,7 @@ export class EntryLog {
   }
 
   /** The index of the last durable entry according to the durable mark. Does not open the log. */
-  static reachOf(disk: Disk, directory: string): number {
+  static lastDurableIndex(disk: Disk, directory: string): number {
     const mark = new DurableMark(disk, markPath(directory))
     mark.close()
     return mark.offset - 1
@@ -108,12 +108,12 @@ export class EntryLog {
   }
 
   /** Whether the log or its durable mark exists. */
-  static hasTraces(disk: Disk, directory: string): boolean {
+  static exists(disk: Disk, directory: string): boolean {
     return disk.exists(directory) || disk.exists(markPath(directory))
   }
 
   /** Resets the durable mark after the log was quarantined, so that an empty log can be opened in its place. */
-  static forget(disk: Disk, directory: string): void {
+  static resetMark(disk: Disk, directory: string): void {
     const mark = new DurableMark(disk, markPath(directory))
     mark.reset(0)
     mark.close()
@@ -155,7 +155,7 @@ export class EntryLog {
       try {
         const bytes = read.buffer ?? Buffer.alloc(0)
         for (let at = 0; at < bytes.length || at === 0; ) {
-          const batch = this.#batches.lookAt(bytes, at)
+          const batch = this.#batches.validateAt(bytes, at)
           if (batch?.index !== next) throw this.#corrupt(`entry ${next} is missing or corrupt`)
           entries.push(this.#batches.entryOf(bytes, batch))
           at += batch.sizeBytes
@@ -171,15 +171,15 @@ export class EntryLog {
   /** Discards all entries, so that the next one has `index + 1`. Durable when it returns. */
   restartAfter({ index }: Position): void {
     this.#log.restartAt(index + 1)
-    this.#options.copy.cutFrom(0)
+    this.#options.copy.truncateFrom(0)
     this.#clampWaiting()
   }
 
   /** Preallocates space for one entry, in addition to earlier reservations. Returns false if the disk is full. */
   reserve(commandBytes: number): boolean {
     const bytes = commandBytes + BATCH_OVERHEAD_BYTES
-    if (!this.#log.reserve(this.#promisedBytes + bytes)) return false
-    this.#promisedBytes += bytes
+    if (!this.#log.reserve(this.#reservedBytes + bytes)) return false
+    this.#reservedBytes += bytes
     return true
   }
 
@@ -188,7 +188,7 @@ export class EntryLog {
     const first = entries[0]
     if (first !== undefined && first.index < this.#log.logEndOffset) {
       this.#log.truncateTo(first.index)
-      this.#options.copy.cutFrom(first.index)
+      this.#options.copy.truncateFrom(first.index)
       this.#clampWaiting()
     }
     this.add(entries)
@@ -207,7 +207,7 @@ export class EntryLog {
       assert(entry.index === this.#log.logEndOffset, 'the stored log has no holes')
       this.#appendOne(entry)
     }
-    this.#promisedBytes = 0
+    this.#reservedBytes = 0
   }
 
   dropPrefix(index: number): void {
@@ -262,7 +262,7 @@ export class EntryLog {
   }
 
   /** Throws LogCorrupt if the log ends before the durable mark, even if all its batches are valid. */
-  #checkReach(): void {
+  #checkEndOffset(): void {
     if (this.#log.logEndOffset >= this.#expectedEndOffset) return
     const problem = `it ends at ${this.#log.logEndOffset}, but was durable up to ${this.#expectedEndOffset}`
     this.#log.closeUnclean()

@@ -35,7 +35,7 @@ export class LogCopy {
   range(): CopiedRange | null {
     let first: Position | null = null
     let last: Position | null = null
-    for (const batch of this.#whole(this.#bytes())) {
+    for (const batch of this.#validBatches(this.#bytes())) {
       first ??= batch
       last = batch
     }
@@ -45,21 +45,21 @@ export class LogCopy {
   /** Returns the consecutive entries from `fromIndex` up to the first unreadable one. Throws DiskError. */
   read(fromIndex = 0): Entry[] {
     const bytes = this.#bytes()
-    const wanted = [...this.#whole(bytes)].filter(({ index }) => index >= fromIndex)
+    const wanted = [...this.#validBatches(bytes)].filter(({ index }) => index >= fromIndex)
     return wanted.map(batch => this.#batches.entryOf(bytes, batch))
   }
 
   /** Starts mirroring the log. Rewrites the copy unless it covers `entries` and ends with the last of them. */
-  follow(entries: readonly Entry[]): void {
+  mirror(entries: readonly Entry[]): void {
     const range = this.range()
     const [first, last] = [entries[0], entries.at(-1)]
-    const isWhole =
+    const isComplete =
       range !== null &&
       first !== undefined &&
       range.first.index <= first.index &&
       range.last.index === last?.index &&
       range.last.term === last.term
-    if (!isWhole) return this.begin(entries)
+    if (!isComplete) return this.begin(entries)
     this.#attempt(() => {
       this.#file = this.#disk.open(this.#path)
       // Truncate an unreadable tail, which would hide later appends.
@@ -95,7 +95,7 @@ export class LogCopy {
   }
 
   /** Removes the entry at `index` and all later entries. */
-  cutFrom(index: number): void {
+  truncateFrom(index: number): void {
     if (this.#file !== null) this.begin(this.read().filter(entry => entry.index < index))
   }
 
@@ -129,10 +129,10 @@ export class LogCopy {
     return this.#disk.exists(this.#path) ? readWhole(this.#disk, this.#path) : Buffer.alloc(0)
   }
 
-  *#whole(bytes: Buffer): Generator<BatchPosition, void> {
+  *#validBatches(bytes: Buffer): Generator<BatchPosition, void> {
     this.#sizeBytes = 0
     for (let before: Position | null = null; ; ) {
-      const batch = this.#batches.lookAt(bytes, this.#sizeBytes)
+      const batch = this.#batches.validateAt(bytes, this.#sizeBytes)
       if (batch === null) return
       if (before !== null && (batch.index !== before.index + 1 || batch.term < before.term)) return
       yield batch

@@ -2,33 +2,33 @@
 import { type Clock, type Disk, readWhole } from '@streambus/base'
 import { findLastBatch, LogCorrupt, parseLogFileName } from '@streambus/storage-log'
 import type { Entry, Position, SnapshotInfo } from '../core/entry.ts'
-import { NOBODY } from '../core/membership.ts'
+import { EMPTY_MEMBERSHIP } from '../core/membership.ts'
 import { EntryBatches } from './entry-batches.ts'
 import { EntryLog, type EntryLogOptions } from './entry-log.ts'
 import type { LogCopy } from './log-copy.ts'
 import type { StoredVote, VoteFile } from './vote-file.ts'
 
 /** The term of bootstrap entries, written before the first leader. A log that begins with one is complete. */
-export const FOUNDING_TERM = 0
+export const BOOTSTRAP_TERM = 0
 
-const EMPTY: SnapshotInfo = { index: 0, term: FOUNDING_TERM, membership: NOBODY }
-const REPLACED =
+const EMPTY: SnapshotInfo = { index: 0, term: BOOTSTRAP_TERM, membership: EMPTY_MEMBERSHIP }
+const CORRUPT_SNAPSHOT_NOTICE =
   'the latest snapshot is corrupt; no data is lost, because the log and the previous snapshot, if any, cover it'
 
-export interface OpeningOptions extends Omit<EntryLogOptions, 'beginsAt' | 'copy'> {
+export interface LogRecoveryOptions extends Omit<EntryLogOptions, 'beginsAt' | 'copy'> {
   readonly onDamage?: (what: string) => void
   readonly isBackup?: boolean
 }
 
-export interface Known {
+export interface RecoveryInput {
   readonly voteFile: VoteFile
   readonly vote: StoredVote
   /** The latest readable snapshot, or null if there is none. */
   readonly snapshot: SnapshotInfo | null
   /** Whether a later snapshot exists but is unreadable. */
-  readonly isSnapshotDamaged: boolean
+  readonly isSnapshotCorrupt: boolean
   /** This node has run before. */
-  readonly isBegun: boolean
+  readonly hasRunBefore: boolean
   readonly copy: LogCopy
 }
 
@@ -40,44 +40,44 @@ export interface OpenedLog {
   readonly recoverTo: Position | null
 }
 
-export class Opening {
-  readonly #options: OpeningOptions
-  readonly #known: Known
+export class LogRecovery {
+  readonly #options: LogRecoveryOptions
+  readonly #input: RecoveryInput
   readonly #directory: string
 
-  constructor(options: OpeningOptions, known: Known) {
+  constructor(options: LogRecoveryOptions, known: RecoveryInput) {
     this.#options = options
-    this.#known = known
+    this.#input = known
     this.#directory = `${options.directory}/log`
   }
 
   /** Throws LogCorrupt if the only voter has lost entries. Throws DiskError. */
   open(): OpenedLog {
-    const { vote, isSnapshotDamaged } = this.#known
+    const { vote, isSnapshotCorrupt } = this.#input
     // A log that has lost its tail may even show this node as the only voter.
     const needsMark = !vote.isAlone && vote.term > 0 && this.#options.isBackup !== true
-    const isUnproven = needsMark && EntryLog.lacksMark(this.#options.disk, this.#directory)
-    const recoverTo = isUnproven ? this.#suspendVoting() : vote.recoverTo
-    if (isUnproven) this.#options.onDamage?.(`${this.#directory}.durable is missing or corrupt`)
+    const isMarkMissing = needsMark && EntryLog.lacksMark(this.#options.disk, this.#directory)
+    const recoverTo = isMarkMissing ? this.#suspendVoting() : vote.recoverTo
+    if (isMarkMissing) this.#options.onDamage?.(`${this.#directory}.durable is missing or corrupt`)
     try {
-      const whole = { ...this.#openWhole(), recoverTo }
-      const opened = vote.isAlone ? this.#withCopied(whole) : whole
-      if (isSnapshotDamaged) this.#options.onDamage?.(`${this.#snapshotsPath}: ${REPLACED}`)
+      const whole = { ...this.#openIntact(), recoverTo }
+      const opened = vote.isAlone ? this.#appendFromCopy(whole) : whole
+      if (isSnapshotCorrupt) this.#options.onDamage?.(`${this.#snapshotsPath}: ${CORRUPT_SNAPSHOT_NOTICE}`)
       return opened
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
-      return vote.isAlone ? this.#restore(error) : this.#startOver(error)
+      return vote.isAlone ? this.#restore(error) : this.#quarantineAndReset(error)
     }
   }
 
-  #openWhole(): OpenedLog {
-    const { vote, snapshot } = this.#known
+  #openIntact(): OpenedLog {
+    const { vote, snapshot } = this.#input
     const log = this.#openLog(this.#directory)
     try {
       if (log.lastIndex < 0 || log.firstIndex === 0) log.restartAfter(this.#snapshot)
-      if (snapshot === null) return this.#openWithout(log)
-      if (log.firstIndex > snapshot.index + 1) throw this.#gap(log.firstIndex)
-      return { log, entries: this.#entriesBehind(snapshot, log), snapshot, recoverTo: vote.recoverTo }
+      if (snapshot === null) return this.#openWithoutSnapshot(log)
+      if (log.firstIndex > snapshot.index + 1) throw this.#gapError(log.firstIndex)
+      return { log, entries: this.#entriesAfter(snapshot, log), snapshot, recoverTo: vote.recoverTo }
     } catch (error) {
       log.closeUnclean()
       throw error
@@ -85,13 +85,15 @@ export class Opening {
   }
 
   /** Without a snapshot, the log must be complete from its first entry. */
-  #openWithout(log: EntryLog): OpenedLog {
-    const { vote, isBegun } = this.#known
+  #openWithoutSnapshot(log: EntryLog): OpenedLog {
+    const { vote, hasRunBefore } = this.#input
     const entries = log.readFrom(log.firstIndex)
-    const snapshot = beforeFounding(entries)
-    if (entries.length === 0 && vote.isAlone && isBegun) throw this.#corrupt('there is neither a log nor a snapshot')
+    const snapshot = snapshotBeforeBootstrap(entries)
+    if (entries.length === 0 && vote.isAlone && hasRunBefore)
+      throw this.#corrupt('there is neither a log nor a snapshot')
     // A single voter's empty log may begin anywhere: its bootstrap was interrupted.
-    if ((entries.length > 0 || !vote.isAlone) && log.firstIndex > snapshot.index + 1) throw this.#gap(log.firstIndex)
+    if ((entries.length > 0 || !vote.isAlone) && log.firstIndex > snapshot.index + 1)
+      throw this.#gapError(log.firstIndex)
     return { log, entries, snapshot, recoverTo: vote.recoverTo }
   }
 
@@ -100,13 +102,13 @@ export class Opening {
    * they are needed. Otherwise they are unacknowledged proposals, which are safe to keep: no other entries had their
    * indexes.
    */
-  #withCopied(opened: OpenedLog): OpenedLog {
+  #appendFromCopy(opened: OpenedLog): OpenedLog {
     const { log, entries, snapshot } = opened
-    const { copy } = this.#known
+    const { copy } = this.#input
     const copied = copy.range()
     if (copied === null || copied.last.index <= log.lastIndex) return opened
-    if (log.lastIndex < log.firstIndex && this.#known.snapshot === null) {
-      if (copied.last.term > FOUNDING_TERM) throw this.#corrupt('it is empty, but its copy is not')
+    if (log.lastIndex < log.firstIndex && this.#input.snapshot === null) {
+      if (copied.last.term > BOOTSTRAP_TERM) throw this.#corrupt('it is empty, but its copy is not')
       return opened
     }
     const more = copy.read(log.lastIndex + 1)
@@ -119,17 +121,17 @@ export class Opening {
   }
 
   get #snapshot(): SnapshotInfo {
-    return this.#known.snapshot ?? EMPTY
+    return this.#input.snapshot ?? EMPTY
   }
 
   #openLog(directory: string): EntryLog {
-    const { copy } = this.#known
+    const { copy } = this.#input
     return new EntryLog({ ...this.#options, directory, copy, beginsAt: this.#snapshot.index + 1 })
   }
 
   /** Reads the entries after the snapshot. Earlier entries are skipped, so corruption in them is harmless. */
-  #entriesBehind(snapshot: SnapshotInfo, log: EntryLog): readonly Entry[] {
-    const { vote } = this.#known
+  #entriesAfter(snapshot: SnapshotInfo, log: EntryLog): readonly Entry[] {
+    const { vote } = this.#input
     // No other leader has written to a single voter's log, so it cannot conflict with the snapshot.
     if (vote.isAlone && log.lastIndex >= snapshot.index) return log.readFrom(snapshot.index + 1)
     const entries = log.readFrom(snapshot.index)
@@ -145,38 +147,38 @@ export class Opening {
   #restore(error: LogCorrupt): OpenedLog {
     const { disk, clock, onDamage } = this.#options
     const directory = this.#directory
-    const { snapshot: known, copy } = this.#known
+    const { snapshot: known, copy } = this.#input
     const fromIndex = known === null ? null : known.index + 1
-    const reach = EntryLog.reachOf(disk, directory)
-    const entries = salvage({ disk, clock, directory, copied: copy.read(), fromIndex, reach })
-    const isWhole = entries !== null && (known !== null || entries[0]?.term === FOUNDING_TERM)
-    if (!isWhole) throw error
+    const durableIndex = EntryLog.lastDurableIndex(disk, directory)
+    const entries = salvage({ disk, clock, directory, copied: copy.read(), fromIndex, durableIndex })
+    const isComplete = entries !== null && (known !== null || entries[0]?.term === BOOTSTRAP_TERM)
+    if (!isComplete) throw error
     // The corrupt log stays in place until its replacement is complete.
     const restored = `${directory}.restored`
     EntryLog.remove(disk, restored)
-    const snapshot = known ?? beforeFounding(entries)
+    const snapshot = known ?? snapshotBeforeBootstrap(entries)
     const log = this.#openLog(restored)
     log.restartAfter(snapshot)
     log.add(entries)
     log.close()
-    const aside = this.#setAside()
+    const quarantined = this.#quarantine()
     disk.rename(restored, directory)
     disk.syncDirectory(this.#options.directory)
     EntryLog.remove(disk, restored)
-    onDamage?.(`${error.message}. It is kept as ${aside}, and the lost entries were restored from its copy`)
+    onDamage?.(`${error.message}. It is kept as ${quarantined}, and the lost entries were restored from its copy`)
     return { log: this.#openLog(directory), entries, snapshot, recoverTo: null }
   }
 
-  #startOver(error: LogCorrupt): OpenedLog {
+  #quarantineAndReset(error: LogCorrupt): OpenedLog {
     const { disk, onDamage } = this.#options
-    const { isSnapshotDamaged } = this.#known
+    const { isSnapshotCorrupt } = this.#input
     const snapshot = this.#snapshot
     const recoverTo = this.#suspendVoting()
-    const aside = this.#setAside()
+    const quarantined = this.#quarantine()
     disk.syncDirectory(this.#options.directory)
-    EntryLog.forget(disk, this.#directory)
+    EntryLog.resetMark(disk, this.#directory)
     onDamage?.(
-      `${error.message}. It is kept as ${aside}${isSnapshotDamaged ? '; the latest snapshot is also corrupt' : ''}`
+      `${error.message}. It is kept as ${quarantined}${isSnapshotCorrupt ? '; the latest snapshot is also corrupt' : ''}`
     )
     const log = this.#openLog(this.#directory)
     log.restartAfter(snapshot)
@@ -186,28 +188,31 @@ export class Opening {
   /** Stores and returns the position that a leader has to confirm before this node votes again. */
   #suspendVoting(): Position {
     const { disk } = this.#options
-    const { vote, voteFile } = this.#known
+    const { vote, voteFile } = this.#input
     // Scan the segments too, because the mark may be corrupt, or out of date after a power loss.
     const lastBatch = disk.exists(this.#directory) ? findLastBatch(disk, this.#directory) : null
     const lastStored = (lastBatch?.endOffset ?? 0) - 1
-    const reach = Math.max(EntryLog.reachOf(disk, this.#directory), lastStored)
-    const recoverTo = { index: Math.max(reach, vote.recoverTo?.index ?? 0, this.#snapshot.index), term: vote.term }
+    const durableIndex = Math.max(EntryLog.lastDurableIndex(disk, this.#directory), lastStored)
+    const recoverTo = {
+      index: Math.max(durableIndex, vote.recoverTo?.index ?? 0, this.#snapshot.index),
+      term: vote.term
+    }
     // Persist this before any file is moved: after a crash, a node that has lost entries must not vote.
     voteFile.write({ ...vote, recoverTo })
     return recoverTo
   }
 
-  #setAside(): string {
+  #quarantine(): string {
     const { disk } = this.#options
     for (let count = 1; ; count++) {
-      const aside = `${this.#directory}.damaged-${count}`
-      if (disk.exists(aside)) continue
-      disk.rename(this.#directory, aside)
-      return aside
+      const quarantined = `${this.#directory}.damaged-${count}`
+      if (disk.exists(quarantined)) continue
+      disk.rename(this.#directory, quarantined)
+      return quarantined
     }
   }
 
-  #gap(firstIndex: number): LogCorrupt {
+  #gapError(firstIndex: number): LogCorrupt {
     const readable = `the latest snapshot in ${this.#snapshotsPath} that can be read ends at ${this.#snapshot.index}`
     return this.#corrupt(`it begins at entry ${firstIndex}, and ${readable}`)
   }
@@ -222,8 +227,8 @@ export class Opening {
 }
 
 /** The empty snapshot that precedes a log without a snapshot. Its index is just before the first bootstrap entry. */
-function beforeFounding([first]: readonly Entry[]): SnapshotInfo {
-  return first?.term === FOUNDING_TERM ? { ...EMPTY, index: first.index - 1 } : EMPTY
+function snapshotBeforeBootstrap([first]: readonly Entry[]): SnapshotInfo {
+  return first?.term === BOOTSTRAP_TERM ? { ...EMPTY, index: first.index - 1 } : EMPTY
 }
 
 interface SalvageOptions {
@@ -235,16 +240,16 @@ interface SalvageOptions {
   /** The first index to recover, or null for all entries since the cluster's bootstrap. */
   readonly fromIndex: number | null
   /** The last index known to have been durable. */
-  readonly reach: number
+  readonly durableIndex: number
 }
 
 /** Merges the entries of log and copy. Returns null if an entry is missing from both. Read-only. Throws DiskError. */
 function salvage(options: SalvageOptions): Entry[] | null {
-  const { copied, fromIndex, reach } = options
+  const { copied, fromIndex, durableIndex } = options
   const found = new Map(copied.map(entry => [entry.index, entry]))
-  for (const entry of readable(options)) found.set(entry.index, entry)
+  for (const entry of readValidEntries(options)) found.set(entry.index, entry)
   const indexes = [...found.keys()].filter(index => index >= (fromIndex ?? 0)).sort((a, b) => a - b)
-  const last = Math.max(reach, indexes.at(-1) ?? 0)
+  const last = Math.max(durableIndex, indexes.at(-1) ?? 0)
   const entries: Entry[] = []
   for (let index = fromIndex ?? indexes[0] ?? 0; index <= last; index++) {
     const entry = found.get(index)
@@ -255,7 +260,7 @@ function salvage(options: SalvageOptions): Entry[] | null {
 }
 
 /** Yields the valid entries in all segments, including quarantined ones. */
-function* readable({ disk, clock, directory }: SalvageOptions): Generator<Entry, void> {
+function* readValidEntries({ disk, clock, directory }: SalvageOptions): Generator<Entry, void> {
   const batches = new EntryBatches(clock)
   if (!disk.exists(directory)) return
   for (const { name } of disk.list(directory)) {
@@ -265,7 +270,7 @@ function* readable({ disk, clock, directory }: SalvageOptions): Generator<Entry,
     // No checksum covers an entry's index, so it must be checked against the previous entry's.
     let expected: number | null = file.baseOffset
     for (let at = 0; at < bytes.length; ) {
-      const batch = batches.lookAt(bytes, at)
+      const batch = batches.validateAt(bytes, at)
       if (batch === null || (expected !== null && batch.index !== expected)) {
         expected = null
         at++

@@ -5,18 +5,19 @@ import { isVoter, membershipIn } from '../core/membership.ts'
 import { EntryLog } from './entry-log.ts'
 import { FileDatabase } from './file-database.ts'
 import { LogCopy } from './log-copy.ts'
-import { Opening, type OpeningOptions } from './log-recovery.ts'
+import { LogRecovery, type LogRecoveryOptions } from './log-recovery.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 import { type Identity, VoteFile, VoteUnreadable } from './vote-file.ts'
 
-export interface LostVoteOptions extends Pick<OpeningOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'onDamage'> {
+export interface LostVoteOptions
+  extends Pick<LogRecoveryOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'onDamage'> {
   readonly identity: Identity
 }
 
 /**
- * `kept`: `DiskStorage.open` decides; that includes a single voter, which needs no vote. `lost`: the node is one of
- * several members and must not use its id again. `empty`: nothing readable is stored: the node is new or has lost both
- * its vote and its log.
+ * - `kept`: `DiskStorage.open` decides whether the node starts. This includes a single voter, which needs no vote.
+ * - `lost`: the node is one of several members, and must not use its id again.
+ * - `empty`: nothing readable is stored. The node is new, or has lost both its vote and its log.
  */
 export type VoteStatus = 'kept' | 'lost' | 'empty'
 
@@ -38,7 +39,7 @@ export function storedIdentity(disk: LostVoteOptions['disk'], directory: string)
 export async function voteStatus(options: LostVoteOptions): Promise<VoteStatus> {
   const { disk, directory, identity } = options
   const found = new VoteFile(disk, `${directory}/vote`).tryRead()
-  const hasLog = EntryLog.hasTraces(disk, `${directory}/log`)
+  const hasLog = EntryLog.exists(disk, `${directory}/log`)
   if (found !== null && !(found instanceof VoteUnreadable)) {
     if (found.isAlone || found.cluster !== identity.cluster) return 'kept'
     // Without the log and its durable mark, there is no record of which entries the node has acknowledged.
@@ -73,16 +74,16 @@ export function becomeNewMember({
 /** Opens the log as a single voter would, which never writes the vote. Throws LogCorrupt, DiskError. */
 async function storedMembership(options: LostVoteOptions): Promise<Membership> {
   const { disk, clock, directory, identity } = options
-  const { latest, isDamaged } = await new SnapshotStore(new FileDatabase(disk, `${directory}/snapshots`)).open()
+  const { latest, isCorrupt } = await new SnapshotStore(new FileDatabase(disk, `${directory}/snapshots`)).open()
   const known = {
     voteFile: new VoteFile(disk, `${directory}/vote`),
     vote: { ...identity, term: 0, vote: null, recoverTo: null, isAlone: true },
     snapshot: latest?.info ?? null,
-    isSnapshotDamaged: isDamaged,
-    isBegun: isDamaged,
+    isSnapshotCorrupt: isCorrupt,
+    hasRunBefore: isCorrupt,
     copy: new LogCopy(disk, clock, `${directory}/log.copy`)
   }
-  const { log, entries, snapshot } = new Opening({ ...options, probe: SILENT_LOG_PROBE }, known).open()
+  const { log, entries, snapshot } = new LogRecovery({ ...options, probe: SILENT_LOG_PROBE }, known).open()
   log.closeUnclean()
   return membershipIn(entries) ?? snapshot.membership
 }

@@ -25,7 +25,7 @@ interface Manifest extends SnapshotInfo {
 }
 
 const CRC_BYTES = 4
-const KEPT = 2
+const SNAPSHOTS_KEPT = 2
 
 /**
  * Every write is fsynced, because LevelDB may lose an older file of its own log and keep a newer one. A manifest
@@ -36,7 +36,7 @@ export class SnapshotStore {
   /** The snapshot being received, and the number of its consecutive pieces so far. */
   #received: { readonly snapshot: Position; count: number } | null = null
   /** Manifests of snapshots that could not be read at the start. */
-  readonly #damaged = new Set<string>()
+  readonly #corruptManifests = new Set<string>()
 
   constructor(database: SnapshotDatabase) {
     this.#database = database
@@ -45,15 +45,15 @@ export class SnapshotStore {
   /**
    * Returns the latest readable snapshot. `isCorrupt` is true if a later one is unreadable; that one is not deleted.
    */
-  async open(): Promise<{ readonly latest: FoundSnapshot | null; readonly isDamaged: boolean }> {
+  async open(): Promise<{ readonly latest: FoundSnapshot | null; readonly isCorrupt: boolean }> {
     await this.#database.open()
     await this.#findReceived()
     for (const key of (await this.#keys('manifest/')).toReversed()) {
       const latest = await this.#read(key)
-      if (latest !== null) return { latest, isDamaged: this.#damaged.size > 0 }
-      this.#damaged.add(key)
+      if (latest !== null) return { latest, isCorrupt: this.#corruptManifests.size > 0 }
+      this.#corruptManifests.add(key)
     }
-    return { latest: null, isDamaged: this.#damaged.size > 0 }
+    return { latest: null, isCorrupt: this.#corruptManifests.size > 0 }
   }
 
   close(): Promise<void> {
@@ -85,7 +85,7 @@ export class SnapshotStore {
    * replace a corrupt newer one.
    */
   async oldestIndex(): Promise<number> {
-    const oldest = (await this.#keys('manifest/')).filter(key => !this.#damaged.has(key)).at(-KEPT)
+    const oldest = (await this.#keys('manifest/')).filter(key => !this.#corruptManifests.has(key)).at(-SNAPSHOTS_KEPT)
     return oldest === undefined ? 0 : Number(oldest.split('/')[1])
   }
 
@@ -150,7 +150,7 @@ export class SnapshotStore {
 
   async #dropOld(): Promise<void> {
     const manifests = await this.#keys('manifest/')
-    const oldest = manifests.filter(key => !this.#damaged.has(key)).at(-KEPT)
+    const oldest = manifests.filter(key => !this.#corruptManifests.has(key)).at(-SNAPSHOTS_KEPT)
     if (oldest === undefined || oldest === manifests[0]) return
     const old = manifests.filter(key => key < oldest)
     const pieces = await this.#database.keys({ gt: 'piece/', lt: oldest.replace('manifest/', 'piece/') }).all()

@@ -6,11 +6,11 @@ import type { Socket, Sockets } from './sockets.ts'
 /** The transport's protocol version. Increment it for a change that older versions would misread. */
 export const WIRE_VERSION = 1
 /** The maximum frame size before the peer is identified. */
-export const HELLO_BYTES_MAX = 4_096
+export const HANDSHAKE_BYTES_MAX = 4_096
 /** A connection is closed after this long without data from the peer. TCP's own timeout may take many minutes. */
-export const SILENCE_MS_MAX = 3_000
+export const IDLE_TIMEOUT_MS = 3_000
 
-export interface Hello {
+export interface HandshakeRequest {
   readonly protocol: 'streambus-raft'
   readonly version: number
   /** The sender's cluster id. It may be '' if `to` is null, to discover the cluster at an address. */
@@ -46,64 +46,71 @@ export interface Welcome {
 }
 
 /** Performs the handshake and closes the connection. Rejects if the peer is unreachable or rejects the handshake. */
-export async function meet(address: string, hello: Hello, sockets: Pick<Sockets, 'dial'>): Promise<Welcome> {
-  const { socket, welcome } = await greet(address, hello, sockets)
+export async function handshake(
+  address: string,
+  request: HandshakeRequest,
+  sockets: Pick<Sockets, 'dial'>
+): Promise<Welcome> {
+  const { socket, response } = await greet(address, request, sockets)
   socket.destroy()
-  return welcome
+  return response
 }
 
 /** Performs an anonymous handshake, for a node without a cluster id. `greeting` has the response to `question`. */
 export function whoIsAt(address: string, sockets: Pick<Sockets, 'dial'>, question = ''): Promise<Welcome> {
-  const nobody = { cluster: '', from: '', address: '', to: null, question }
-  return meet(address, { protocol: 'streambus-raft', version: WIRE_VERSION, ...nobody }, sockets)
+  const anonymous = { cluster: '', from: '', address: '', to: null, question }
+  return handshake(address, { protocol: 'streambus-raft', version: WIRE_VERSION, ...anonymous }, sockets)
 }
 
 /** Connects and performs the handshake. The caller must attach its listeners to the socket immediately. */
 export function greet(
   address: string,
-  hello: Hello,
+  request: HandshakeRequest,
   sockets: Pick<Sockets, 'dial'>
-): Promise<{ readonly socket: Socket; readonly welcome: Welcome }> {
+): Promise<{ readonly socket: Socket; readonly response: Welcome }> {
   return new Promise((resolve, reject) => {
     const socket = sockets.dial(address)
-    const reader = new FrameReader(HELLO_BYTES_MAX)
+    const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     const fail = (error: Error): void => {
       socket.destroy()
       reject(new Error(`${address}: ${error.message}`, { cause: error }))
     }
     const closed = (): void => fail(new Error('the connection was closed'))
-    const silent = (): void => fail(new Error('no response'))
+    const timedOut = (): void => fail(new Error('no response'))
     const received = (chunk: Buffer): void => {
       try {
         reader.push(chunk)
         const body = reader.next()
-        const welcome = body === null ? null : readWelcome(body)
-        if (body !== null && welcome === null) fail(new Error('the peer is not a cluster node'))
-        if (welcome === null) return
-        if (welcome.refusal !== null) return fail(new Error(`it belongs to ${welcome.refusal}`))
-        socket.off('data', received).off('close', closed).off('error', fail).off('timeout', silent).setTimeout(0)
-        resolve({ socket, welcome })
+        const response = body === null ? null : parseHandshakeResponse(body)
+        if (body !== null && response === null) fail(new Error('the peer is not a cluster node'))
+        if (response === null) return
+        if (response.refusal !== null) return fail(new Error(`it belongs to ${response.refusal}`))
+        socket.off('data', received).off('close', closed).off('error', fail).off('timeout', timedOut).setTimeout(0)
+        resolve({ socket, response })
       } catch (error) {
         fail(error as Error)
       }
     }
-    socket.setTimeout(SILENCE_MS_MAX)
-    socket.on('data', received).on('close', closed).on('error', fail).on('timeout', silent)
-    socket.write(frame(Buffer.from(JSON.stringify(hello))))
+    socket.setTimeout(IDLE_TIMEOUT_MS)
+    socket.on('data', received).on('close', closed).on('error', fail).on('timeout', timedOut)
+    socket.write(frame(Buffer.from(JSON.stringify(request))))
   })
 }
 
-export function refusalOf(hello: Hello, own: { readonly cluster: string; readonly id: NodeId }): Welcome['refusal'] {
-  if (hello.version !== WIRE_VERSION) return 'another version'
-  const isAsking = hello.cluster === '' && hello.to === null
-  if (hello.cluster !== own.cluster && !isAsking) return 'another cluster'
-  return hello.to === null || hello.to === own.id ? null : 'another node'
+export function rejectionReason(
+  request: HandshakeRequest,
+  own: { readonly cluster: string; readonly id: NodeId }
+): Welcome['refusal'] {
+  if (request.version !== WIRE_VERSION) return 'another version'
+  const isDiscovery = request.cluster === '' && request.to === null
+  if (request.cluster !== own.cluster && !isDiscovery) return 'another cluster'
+  return request.to === null || request.to === own.id ? null : 'another node'
 }
 
 /** Returns null if the bytes are not a valid handshake request. */
-export function readHello(bytes: Buffer): Hello | null {
+export function parseHandshakeRequest(bytes: Buffer): HandshakeRequest | null {
   const value = parse(bytes)
-  const isHello =
+  const isValid =
     value?.['protocol'] === 'streambus-raft' &&
     typeof value['version'] === 'number' &&
     typeof value['cluster'] === 'string' &&
@@ -111,19 +118,19 @@ export function readHello(bytes: Buffer): Hello | null {
     typeof value['address'] === 'string' &&
     (value['to'] === null || typeof value['to'] === 'string') &&
     ['question', 'incarnation'].every(name => value[name] === undefined || typeof value[name] === 'string')
-  return isHello ? (value as unknown as Hello) : null
+  return isValid ? (value as unknown as HandshakeRequest) : null
 }
 
-export function readWelcome(bytes: Buffer): Welcome | null {
+export function parseHandshakeResponse(bytes: Buffer): Welcome | null {
   const value = parse(bytes)
-  const isWelcome =
+  const isValid =
     typeof value?.['id'] === 'string' &&
     typeof value['cluster'] === 'string' &&
     typeof value['greeting'] === 'string' &&
     typeof value['incarnation'] === 'string' &&
     typeof value['isNew'] === 'boolean' &&
     (value['refusal'] === null || typeof value['refusal'] === 'string')
-  return isWelcome ? (value as unknown as Welcome) : null
+  return isValid ? (value as unknown as Welcome) : null
 }
 
 function parse(bytes: Buffer): Record<string, unknown> | null {

@@ -3,16 +3,22 @@
 import { type Clock, microtask, type Timer } from '@streambus/base'
 import type { NodeId } from '../core/entry.ts'
 import { FrameReader, frame } from './frames.ts'
-import { HELLO_BYTES_MAX, type Hello, readWelcome, SILENCE_MS_MAX, type Welcome } from './handshake.ts'
+import {
+  HANDSHAKE_BYTES_MAX,
+  type HandshakeRequest,
+  IDLE_TIMEOUT_MS,
+  parseHandshakeResponse,
+  type Welcome
+} from './handshake.ts'
 import type { Socket } from './sockets.ts'
 
-const LOOK_MS = 20
-const REDIAL_MS = { first: 20, most: 1_000 }
+const IDLE_RECHECK_MS = 20
+const RECONNECT_BACKOFF_MS = { first: 20, max: 1_000 }
 
 export interface LinkOptions {
   readonly clock: Clock
   readonly address: string
-  readonly hello: Hello & { readonly to: NodeId }
+  readonly request: HandshakeRequest & { readonly to: NodeId }
   readonly queuedBytesMax: number
   dial(address: string): Socket
   /** Called when the handshake succeeds. Messages sent earlier may have been lost. */
@@ -36,10 +42,10 @@ export class Link {
   #isLost = false
   #isClosed = false
   #isFirstAttempt = true
-  #redialMs = REDIAL_MS.first
+  #redialMs = RECONNECT_BACKOFF_MS.first
   #redial: Timer | null = null
-  #heardMs = 0
-  #silence: Timer | null = null
+  #lastReceivedMs = 0
+  #idleTimer: Timer | null = null
   /** The incarnation of the last connected peer process, unless it is known to have exited. */
   #incarnation: string | null = null
 
@@ -58,7 +64,7 @@ export class Link {
   }
 
   /** Whether the link is connected to a different incarnation (process) of the peer. */
-  isOtherThan(incarnation: string): boolean {
+  hasOtherIncarnation(incarnation: string): boolean {
     return this.#isOpen && this.#incarnation !== incarnation
   }
 
@@ -76,7 +82,7 @@ export class Link {
   }
 
   /** Reconnects without waiting for the backoff, because the peer is known to be up. */
-  wake(): void {
+  reconnectNow(): void {
     if (this.#socket !== null || this.#isClosed) return
     this.#redial?.cancel()
     this.#dial()
@@ -85,19 +91,19 @@ export class Link {
   close(): void {
     this.#isClosed = true
     this.#redial?.cancel()
-    this.#silence?.cancel()
+    this.#idleTimer?.cancel()
     this.#socket?.destroy()
   }
 
   #dial(): void {
-    const { dial, address, hello } = this.#options
+    const { dial, address, request } = this.#options
     const socket = dial(address)
-    const reader = new FrameReader(HELLO_BYTES_MAX)
+    const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     this.#socket = socket
     socket.setNoDelay(true)
-    this.#heardMs = this.#options.clock.monotonicMs()
-    this.#giveUpWhenSilent(socket)
-    socket.write(frame(Buffer.from(JSON.stringify(hello))))
+    this.#lastReceivedMs = this.#options.clock.monotonicMs()
+    this.#closeWhenIdle(socket)
+    socket.write(frame(Buffer.from(JSON.stringify(request))))
     socket.on('data', chunk => this.#received(socket, reader, chunk))
     let code: string | undefined
     socket.on('error', (error: NodeJS.ErrnoException) => {
@@ -105,24 +111,24 @@ export class Link {
       this.#reportLost()
     })
     socket.on('end', () => this.#reportLost())
-    socket.on('close', () => this.#ended(code))
+    socket.on('close', () => this.#handleClose(code))
   }
 
   /**
    * Enforces the idle timeout. `socket.setTimeout` cannot, because every write resets it, even one that never arrives.
    */
-  #giveUpWhenSilent(socket: Socket, hasLooked = false): void {
+  #closeWhenIdle(socket: Socket, isRecheck = false): void {
     const { clock } = this.#options
-    const leftMs = this.#heardMs + SILENCE_MS_MAX - clock.monotonicMs()
-    if (leftMs > 0) this.#silence = clock.after(leftMs, () => this.#giveUpWhenSilent(socket))
-    else if (hasLooked) socket.destroy()
+    const leftMs = this.#lastReceivedMs + IDLE_TIMEOUT_MS - clock.monotonicMs()
+    if (leftMs > 0) this.#idleTimer = clock.after(leftMs, () => this.#closeWhenIdle(socket))
+    else if (isRecheck) socket.destroy()
     // After a process pause, this timer fires before pending data is read, so check once more.
-    else this.#silence = clock.after(LOOK_MS, () => this.#giveUpWhenSilent(socket, true))
+    else this.#idleTimer = clock.after(IDLE_RECHECK_MS, () => this.#closeWhenIdle(socket, true))
   }
 
   /** After the handshake response, the peer sends only keepalives, which are empty frames. */
   #received(socket: Socket, reader: FrameReader, chunk: Buffer): void {
-    this.#heardMs = this.#options.clock.monotonicMs()
+    this.#lastReceivedMs = this.#options.clock.monotonicMs()
     try {
       reader.push(chunk)
       for (let body = reader.next(); body !== null; body = reader.next()) {
@@ -130,45 +136,45 @@ export class Link {
           this.#options.alive()
           continue
         }
-        const welcome = readWelcome(body)
-        if (welcome === null || this.#isOpen) throw new Error('the handshake response is invalid')
-        this.#welcomed(socket, welcome)
+        const response = parseHandshakeResponse(body)
+        if (response === null || this.#isOpen) throw new Error('the handshake response is invalid')
+        this.#handleHandshakeResponse(socket, response)
       }
     } catch {
       socket.destroy()
     }
   }
 
-  #welcomed(socket: Socket, { id, incarnation, refusal }: Welcome): void {
+  #handleHandshakeResponse(socket: Socket, { id, incarnation, refusal }: Welcome): void {
     this.#isFirstAttempt = false
     const isOther = this.#incarnation !== null && this.#incarnation !== incarnation
     // A different process now has the address, so the previous one has exited.
-    if (isOther) this.#reportGone()
+    if (isOther) this.#reportExit()
     if (refusal === 'another process') this.#options.refusedAsCopy()
     if (refusal === 'another quorum') this.#options.refusedAsLost()
-    if (refusal !== null || id !== this.#options.hello.to) {
+    if (refusal !== null || id !== this.#options.request.to) {
       socket.destroy()
       return
     }
     this.#incarnation = incarnation
     this.#isOpen = true
     this.#isLost = false
-    this.#redialMs = REDIAL_MS.first
+    this.#redialMs = RECONNECT_BACKOFF_MS.first
     this.#options.connected()
   }
 
-  #ended(code: string | undefined): void {
+  #handleClose(code: string | undefined): void {
     const wasOpen = this.#isOpen
     this.#isFirstAttempt = false
     if (!this.#isClosed) this.#reportLost()
     this.#isOpen = false
     this.#socket = null
-    this.#silence?.cancel()
+    this.#idleTimer?.cancel()
     if (this.#isClosed) return
     // A closed connection followed by a refused one means that the peer's process has exited.
-    if (code === 'ECONNREFUSED') this.#reportGone()
+    if (code === 'ECONNREFUSED') this.#reportExit()
     const delayMs = wasOpen ? 0 : this.#redialMs
-    this.#redialMs = Math.min(this.#redialMs * 2, REDIAL_MS.most)
+    this.#redialMs = Math.min(this.#redialMs * 2, RECONNECT_BACKOFF_MS.max)
     this.#redial = this.#options.clock.after(delayMs, () => this.#dial())
   }
 
@@ -179,7 +185,7 @@ export class Link {
     this.#options.lost()
   }
 
-  #reportGone(): void {
+  #reportExit(): void {
     if (this.#incarnation === null) return
     this.#incarnation = null
     this.#options.gone()

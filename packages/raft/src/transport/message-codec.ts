@@ -3,9 +3,9 @@ import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Entry, Member, Membership, Position, SnapshotInfo } from '../core/entry.ts'
 import type { Body } from '../core/messages.ts'
-import type { NodeMessage, ProgramMessage, TransferMessage } from '../node/interfaces.ts'
+import type { ApplicationMessage, NodeMessage, TransferMessage } from '../node/interfaces.ts'
 
-type AnyBody = Body | TransferMessage['body'] | ProgramMessage['body']
+type AnyBody = Body | TransferMessage['body'] | ApplicationMessage['body']
 
 /** A kind's index in this list is its code on the wire, so new kinds must be appended. */
 const KINDS = [
@@ -33,7 +33,7 @@ export class MessageCodec {
   readonly #packr = new Packr({ useRecords: false, moreTypes: false })
   readonly #unpackr = new Unpackr({ useRecords: false, moreTypes: false })
 
-  encode(message: NodeMessage | ProgramMessage): Buffer {
+  encode(message: NodeMessage | ApplicationMessage): Buffer {
     const term = 'term' in message ? message.term : 0
     return this.#packr.pack([
       KINDS.indexOf(message.body.kind),
@@ -45,7 +45,7 @@ export class MessageCodec {
   }
 
   /** Throws BadMessage. Nothing in the result refers to `bytes`. */
-  decode(bytes: Uint8Array): NodeMessage | ProgramMessage {
+  decode(bytes: Uint8Array): NodeMessage | ApplicationMessage {
     let values: unknown
     try {
       values = this.#unpackr.unpack(bytes)
@@ -60,7 +60,7 @@ export class MessageCodec {
     const term = fields.count()
     const body = readBody(kind, fields)
     fields.end()
-    return { from, to, term, body } as NodeMessage | ProgramMessage
+    return { from, to, term, body } as NodeMessage | ApplicationMessage
   }
 }
 

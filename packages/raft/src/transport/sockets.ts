@@ -29,7 +29,7 @@ export interface TlsFiles {
 
 export function plainSockets(): Sockets {
   return {
-    dial: address => net.connect(remotePlaceOf(address)),
+    dial: address => net.connect(parseRemoteEndpoint(address)),
     listen: (address, accept) => listen(net.createServer(accept), address)
   }
 }
@@ -42,16 +42,16 @@ export type OnRefused = (address: string, error: NodeJS.ErrnoException) => void
  * rotated. `onTlsError` is called when a connection fails because one side does not use TLS or has an untrusted
  * certificate.
  */
-export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefused = () => {}): Sockets {
+export function tlsSockets(given: TlsFiles | (() => TlsFiles), onTlsError: OnRefused = () => {}): Sockets {
   // Loaded lazily, because most programs do not use TLS.
   const tls = process.getBuiltinModule('node:tls')
   const files = typeof given === 'function' ? given : (): TlsFiles => given
-  const refuseStranger = (socket: TLSSocket, address: string): boolean => {
+  const rejectNonMember = (socket: TLSSocket, address: string): boolean => {
     const certificate = socket.getPeerX509Certificate()
     const isMember = certificate !== undefined && (files().isMember?.(certificate) ?? true)
     if (isMember) return false
     const error = new Error('the certificate does not belong to a cluster member')
-    onRefused(address, error)
+    onTlsError(address, error)
     socket.destroy(error)
     return true
   }
@@ -60,16 +60,16 @@ export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefu
       const own = files()
       // `isMember` replaces host name verification.
       const byMember = own.isMember !== undefined && { checkServerIdentity: () => undefined }
-      const socket = tls.connect({ ...own, ...byMember, ...remotePlaceOf(address) })
+      const socket = tls.connect({ ...own, ...byMember, ...parseRemoteEndpoint(address) })
       socket.on('error', (error: NodeJS.ErrnoException) => {
-        if (OF_TLS.test(error.code ?? '')) onRefused(address, error)
+        if (TLS_ERROR_CODES.test(error.code ?? '')) onTlsError(address, error)
       })
-      return socket.on('secureConnect', () => void refuseStranger(socket, address))
+      return socket.on('secureConnect', () => void rejectNonMember(socket, address))
     },
     listen(address, accept) {
       let used = files()
       const server = tls.createServer({ ...used, requestCert: true, rejectUnauthorized: true }, socket => {
-        if (!refuseStranger(socket, socket.remoteAddress ?? '')) accept(socket)
+        if (!rejectNonMember(socket, socket.remoteAddress ?? '')) accept(socket)
       })
       // A socket no longer has its remote address after a failed TLS handshake, so remember the latest one.
       let latest = ''
@@ -80,7 +80,7 @@ export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefu
         used = next
       })
       server.on('tlsClientError', (error: NodeJS.ErrnoException, { remoteAddress = latest }) => {
-        if (OF_TLS.test(error.code ?? '')) onRefused(remoteAddress, error)
+        if (TLS_ERROR_CODES.test(error.code ?? '')) onTlsError(remoteAddress, error)
       })
       return listen(server, address)
     }
@@ -88,10 +88,10 @@ export function tlsSockets(given: TlsFiles | (() => TlsFiles), onRefused: OnRefu
 }
 
 /** Matches the codes of TLS errors, as opposed to network errors. */
-const OF_TLS = /^ERR_SSL_|CERT|SELF_SIGNED|UNABLE_TO/
+const TLS_ERROR_CODES = /^ERR_SSL_|CERT|SELF_SIGNED|UNABLE_TO/
 
 function listen(server: net.Server, address: string): Promise<Listening> {
-  const { host, port } = placeOf(address)
+  const { host, port } = parseEndpoint(address)
   return new Promise((resolve, reject) => {
     server.once('error', reject)
     server.listen({ port, ...(host !== '' && { host }) }, () => {
@@ -104,7 +104,7 @@ function listen(server: net.Server, address: string): Promise<Listening> {
   })
 }
 
-interface Place {
+interface Endpoint {
   /** In a listen address, '' means all interfaces. */
   readonly host: string
   readonly port: number
@@ -115,21 +115,21 @@ export function isRemote(address: string): boolean {
   return (parse(address)?.host ?? '') !== ''
 }
 
-function remotePlaceOf(address: string): Place {
-  const place = placeOf(address)
-  if (place.host === '') throw new Error(`'${address}' is not an address to connect to; expected 'host:port'`)
-  return place
+function parseRemoteEndpoint(address: string): Endpoint {
+  const endpoint = parseEndpoint(address)
+  if (endpoint.host === '') throw new Error(`'${address}' is not an address to connect to; expected 'host:port'`)
+  return endpoint
 }
 
 /** Throws on anything but `host:port`. */
-function placeOf(address: string): Place {
-  const place = parse(address)
-  if (place === null) throw new Error(`'${address}' is not a valid address; expected 'host:port'`)
-  return place
+function parseEndpoint(address: string): Endpoint {
+  const endpoint = parse(address)
+  if (endpoint === null) throw new Error(`'${address}' is not a valid address; expected 'host:port'`)
+  return endpoint
 }
 
 /** Parses `host:port`, or returns null. The brackets around an IPv6 host are optional. */
-function parse(address: string): Place | null {
+function parse(address: string): Endpoint | null {
   const at = address.lastIndexOf(':')
   const port = Number(address.slice(at + 1))
   const host = address.slice(0, Math.max(at, 0)).replace(/^\[(.*)\]$/, '$1')

@@ -1,16 +1,16 @@
 // The TCP transport: a server for inbound messages, and an outbound connection (link) to each member.
 import type { Clock, Timer } from '@streambus/base'
 import type { Member, NodeId } from '../core/entry.ts'
-import type { NodeMessage, ProgramMessage } from '../node/interfaces.ts'
+import type { ApplicationMessage, NodeMessage } from '../node/interfaces.ts'
 import { FrameReader, frame } from './frames.ts'
 import {
   greet,
-  HELLO_BYTES_MAX,
-  type Hello,
-  meet,
-  readHello,
-  refusalOf,
-  SILENCE_MS_MAX,
+  HANDSHAKE_BYTES_MAX,
+  type HandshakeRequest,
+  handshake,
+  IDLE_TIMEOUT_MS,
+  parseHandshakeRequest,
+  rejectionReason,
   type Welcome,
   WIRE_VERSION
 } from './handshake.ts'
@@ -76,7 +76,7 @@ export interface Caller {
 }
 
 /** The interval between keepalives. */
-const ALIVE_MS = 250
+const KEEPALIVE_MS = 250
 
 export class TcpTransport {
   readonly #options: TcpTransportOptions
@@ -86,10 +86,10 @@ export class TcpTransport {
   readonly #accepted = new Set<Socket>()
   #members: readonly Member[] = []
   /** The peers of inbound connections. A joining node needs their addresses to respond to a leader it does not know. */
-  readonly #guests = new Map<Socket, Member>()
+  readonly #inboundPeers = new Map<Socket, Member>()
   #address = ''
   #listening: Listening | null = null
-  #alive: Timer | null = null
+  #keepaliveTimer: Timer | null = null
   /** The number of messages that could not be sent. */
   lostCount = 0
 
@@ -104,25 +104,25 @@ export class TcpTransport {
    */
   async listen(address: string): Promise<string> {
     this.#listening = await this.#options.sockets.listen(address, socket => this.#accept(socket))
-    this.#sayAlive()
+    this.#sendKeepalives()
     const { advertised = this.#listening.address } = this.#options
     const bound = this.#listening.address.slice(this.#listening.address.lastIndexOf(':'))
     this.#address = advertised.replace(/:0$/, bound)
     // Reconnect, because earlier handshakes did not include the advertised address.
     for (const link of this.#links.values()) link.close()
     this.#links.clear()
-    this.follow(this.#members)
+    this.setMembers(this.#members)
     return this.#address
   }
 
   /** Keeps a link to each member that has an address, and to each peer with an inbound connection. */
-  follow(members: readonly Member[]): void {
+  setMembers(members: readonly Member[]): void {
     this.#members = members
-    for (const [socket, { id }] of this.#guests) if (this.#options.isLost?.(id) === true) socket.destroy()
+    for (const [socket, { id }] of this.#inboundPeers) if (this.#options.isLost?.(id) === true) socket.destroy()
     // The address in a peer's handshake overrides the one in the membership, which may be outdated. Invalid addresses
     // are skipped: a peer that is not listening yet has none, and bad input must not crash this process.
-    const reached = [...members, ...this.#guests.values()].filter(({ address }) => isRemote(address))
-    const wanted = new Map(reached.map(({ id, address }) => [id, address]))
+    const reachable = [...members, ...this.#inboundPeers.values()].filter(({ address }) => isRemote(address))
+    const wanted = new Map(reachable.map(({ id, address }) => [id, address]))
     wanted.delete(this.#options.id)
     for (const [id, link] of this.#links) {
       if (wanted.get(id) === link.address) continue
@@ -142,11 +142,11 @@ export class TcpTransport {
   }
 
   /** Sends bytes to a peer's host application. Returns false if they were dropped. A disconnect can still lose them. */
-  tell(to: NodeId, bytes: Uint8Array): boolean {
+  sendToApplication(to: NodeId, bytes: Uint8Array): boolean {
     return this.#send({ from: this.#options.id, to, body: { kind: 'program', bytes } })
   }
 
-  #send(message: NodeMessage | ProgramMessage): boolean {
+  #send(message: NodeMessage | ApplicationMessage): boolean {
     const isSent = this.#links.get(message.to)?.send(frame(this.#codec.encode(message))) === true
     if (!isSent) this.lostCount++
     return isSent
@@ -154,21 +154,21 @@ export class TcpTransport {
 
   /** The address that a peer advertised on its inbound connection, or null if there is none. */
   addressOf(id: NodeId): string | null {
-    return [...this.#guests.values()].findLast(guest => guest.id === id && isRemote(guest.address))?.address ?? null
+    return [...this.#inboundPeers.values()].findLast(peer => peer.id === id && isRemote(peer.address))?.address ?? null
   }
 
   /** Opens a connection to a peer's host application, which receives it in `visited`. Does not retry. */
-  async visit(to: NodeId): Promise<Socket> {
+  async connectToApplication(to: NodeId): Promise<Socket> {
     const address = this.#links.get(to)?.address
     if (address === undefined) throw new Error(`node ${to} is unknown`)
-    const hello = { ...this.#hello(to), isForProgram: true }
-    const { socket } = await greet(address, hello, this.#options.sockets)
+    const request = { ...this.#handshakeRequest(to), isForProgram: true }
+    const { socket } = await greet(address, request, this.#options.sockets)
     return socket
   }
 
   /** Identifies the node at an address. Rejects if it is unreachable or rejects the handshake. */
-  meet(address: string): Promise<Welcome> {
-    return meet(address, this.#hello(null), this.#options.sockets)
+  handshake(address: string): Promise<Welcome> {
+    return handshake(address, this.#handshakeRequest(null), this.#options.sockets)
   }
 
   /** Stops accepting connections, and keeps the existing ones. */
@@ -178,13 +178,13 @@ export class TcpTransport {
   }
 
   close(): void {
-    this.#alive?.cancel()
+    this.#keepaliveTimer?.cancel()
     this.#listening?.close()
     for (const link of this.#links.values()) link.close()
     for (const socket of this.#accepted) socket.destroy()
   }
 
-  #hello(to: NodeId | null): Hello {
+  #handshakeRequest(to: NodeId | null): HandshakeRequest {
     const { cluster, id: from, incarnation } = this.#options
     return { protocol: 'streambus-raft', version: WIRE_VERSION, cluster, from, address: this.#address, to, incarnation }
   }
@@ -194,7 +194,7 @@ export class TcpTransport {
     return new Link({
       clock,
       address,
-      hello: { ...this.#hello(id), to: id },
+      request: { ...this.#handshakeRequest(id), to: id },
       queuedBytesMax: this.#limits.queuedBytesMax,
       dial: sockets.dial,
       connected: () => connected(id),
@@ -211,14 +211,14 @@ export class TcpTransport {
       socket.destroy()
       return
     }
-    const reader = new FrameReader(HELLO_BYTES_MAX)
+    const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     let from: NodeId | null = null
     this.#accepted.add(socket)
     socket.setNoDelay(true)
     socket.on('error', () => {})
     const left = (): void => {
       this.#accepted.delete(socket)
-      if (this.#guests.delete(socket)) this.follow(this.#members)
+      if (this.#inboundPeers.delete(socket)) this.setMembers(this.#members)
     }
     const received = (chunk: Buffer): void => {
       // Ignore data that follows a rejected handshake.
@@ -230,11 +230,11 @@ export class TcpTransport {
             this.#receive(from, body)
             continue
           }
-          const hello = this.#welcome(socket, body)
-          if (hello === null) return
-          from = hello.from
+          const request = this.#respondToHandshake(socket, body)
+          if (request === null) return
+          from = request.from
           reader.bytesMax = this.#limits.frameBytesMax
-          if (hello.isForProgram !== true) continue
+          if (request.isForProgram !== true) continue
           socket.off('data', received).off('close', left).setTimeout(0)
           this.#accepted.delete(socket)
           const { visited = () => socket.destroy() } = this.#options
@@ -247,72 +247,93 @@ export class TcpTransport {
       }
     }
     // The timeout applies only to the handshake. An idle member keeps its connection.
-    socket.setTimeout(SILENCE_MS_MAX, () => from === null && socket.destroy())
+    socket.setTimeout(IDLE_TIMEOUT_MS, () => from === null && socket.destroy())
     socket.on('close', left).on('data', received)
   }
 
   /** Responds to a handshake request. Returns the request, or null if it was rejected. */
-  #welcome(socket: Socket, body: Buffer): Hello | null {
-    const hello = readHello(body)
-    if (hello === null) throw new BadHello('the peer is not a cluster node')
+  #respondToHandshake(socket: Socket, body: Buffer): HandshakeRequest | null {
+    const request = parseHandshakeRequest(body)
+    if (request === null) throw new BadHello('the peer is not a cluster node')
     const { id, cluster, incarnation, greeting = () => '' } = this.#options
-    const refusal = this.#refusalOf(hello)
-    const welcome = {
+    const refusal = this.#rejectionReason(request)
+    const response = {
       id,
       cluster,
       incarnation,
       isNew: this.#options.isNew(),
       refusal,
-      greeting: greeting(hello.question ?? '')
+      greeting: greeting(request.question ?? '')
     } satisfies Welcome
-    socket.write(frame(Buffer.from(JSON.stringify(welcome))))
+    socket.write(frame(Buffer.from(JSON.stringify(response))))
     if (refusal !== null) {
       socket.end()
-      const { to, address } = hello
+      const { to, address } = request
       const isForOther = refusal === 'another cluster' || refusal === 'another node'
       if (isForOther && to !== null && isRemote(address))
-        this.#options.misdialed?.({ cluster: hello.cluster, address, to })
+        this.#options.misdialed?.({ cluster: request.cluster, address, to })
       return null
     }
     // Discovery handshakes and application connections need no link in return.
-    if (hello.to !== null && hello.isForProgram !== true) {
-      this.#guests.set(socket, { id: hello.from, address: hello.address })
-      this.follow(this.#members)
-      this.#links.get(hello.from)?.wake()
+    if (request.to !== null && request.isForProgram !== true) {
+      this.#inboundPeers.set(socket, { id: request.from, address: request.address })
+      this.setMembers(this.#members)
+      this.#links.get(request.from)?.reconnectNow()
     }
-    return hello
+    return request
   }
 
-  #refusalOf(hello: Hello): Welcome['refusal'] {
-    if (hello.cluster === this.#options.cluster && this.#options.isLost?.(hello.from) === true) return 'another quorum'
-    return refusalOf(hello, this.#options) ?? (this.#isCopy(hello) ? 'another process' : null)
+  #rejectionReason(request: HandshakeRequest): Welcome['refusal'] {
+    if (request.cluster === this.#options.cluster && this.#options.isLost?.(request.from) === true)
+      return 'another quorum'
+    return rejectionReason(request, this.#options) ?? (this.#isDuplicateProcess(request) ? 'another process' : null)
   }
 
   /**
    * Whether another process with the sender's node id is connected. An exited process loses its connections at once,
    * but after a machine failure they remain until the idle timeout.
    */
-  #isCopy({ from, to, incarnation }: Hello): boolean {
-    return to !== null && incarnation !== undefined && this.#links.get(from)?.isOtherThan(incarnation) === true
+  #isDuplicateProcess({ from, to, incarnation }: HandshakeRequest): boolean {
+    return to !== null && incarnation !== undefined && this.#links.get(from)?.hasOtherIncarnation(incarnation) === true
   }
 
   #receive(from: NodeId, body: Buffer): void {
     const message = this.#codec.decode(body)
     if (message.from !== from || message.to !== this.#options.id)
       throw new BadHello('the sender of a message does not match the handshake')
-    if (isProgramMessage(message)) this.#options.told?.(from, message.body.bytes)
+    if (isApplicationMessage(message)) this.#options.told?.(from, message.body.bytes)
     else this.#options.receive(message)
   }
 
-  #sayAlive(): void {
+  #sendKeepalives(): void {
     const empty = frame(new Uint8Array(0))
     // Only peers that completed the handshake get keepalives, because the first frame must be the handshake response.
-    for (const socket of this.#guests.keys()) if (socket.writableLength === 0) socket.write(empty)
-    this.#alive = this.#options.clock.after(ALIVE_MS, () => this.#sayAlive())
+    for (const socket of this.#inboundPeers.keys()) if (socket.writableLength === 0) socket.write(empty)
+    this.#keepaliveTimer = this.#options.clock.after(KEEPALIVE_MS, () => this.#sendKeepalives())
+  }
+
+  /** @deprecated Use `setMembers`. */
+  follow(members: readonly Member[]): void {
+    this.setMembers(members)
+  }
+
+  /** @deprecated Use `sendToApplication`. */
+  tell(to: NodeId, bytes: Uint8Array): boolean {
+    return this.sendToApplication(to, bytes)
+  }
+
+  /** @deprecated Use `connectToApplication`. */
+  visit(to: NodeId): Promise<Socket> {
+    return this.connectToApplication(to)
+  }
+
+  /** @deprecated Use `handshake`. */
+  meet(address: string): Promise<Welcome> {
+    return this.handshake(address)
   }
 }
 
-function isProgramMessage(message: NodeMessage | ProgramMessage): message is ProgramMessage {
+function isApplicationMessage(message: NodeMessage | ApplicationMessage): message is ApplicationMessage {
   return message.body.kind === 'program'
 }
 

@@ -49,7 +49,7 @@ function run(log: RaftLog, model: Model, what: Step): void {
   const index = model.firstIndex + Math.floor(what.share * (lastIndex - model.firstIndex + 1))
   if (index > lastIndex) return
   if (what.do === 'cut') {
-    log.cutFrom(index)
+    log.truncateFrom(index)
     model.entries.length = index - 1
   } else {
     log.compactTo(index)

@@ -1,17 +1,17 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { majorityOf, reachedByMajority } from '../../src/core/membership.ts'
+import { majorityOf, quorumValue } from '../../src/core/membership.ts'
 
 test('what a majority has reached is the largest value that more than half are at or above', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), values => {
       const reached = values.filter(value => values.filter(other => other >= value).length * 2 > values.length)
-      expect(reachedByMajority(values)).toBe(Math.max(...reached))
+      expect(quorumValue(values)).toBe(Math.max(...reached))
     })
   )
 })
 
 test('there is no majority without voters', () => {
-  expect(reachedByMajority([])).toBe(-1)
+  expect(quorumValue([])).toBe(-1)
   expect([1, 2, 3, 4, 5].map(majorityOf)).toEqual([1, 2, 2, 3, 3])
 })

@@ -79,8 +79,8 @@ test('changeMembers reports a lagging learner, and the loss of leadership', asyn
   const { driver, finishDisk } = start(['n1'])
   finishDisk()
   const change = async (of: MembershipChange) => {
-    let answer: unknown = 'none yet'
-    void changeMembers(driver, of, clock).then(outcome => (answer = outcome))
+    let response: unknown = 'none yet'
+    void changeMembers(driver, of, clock).then(outcome => (response = outcome))
     finishDisk()
     for (let tick = 0; tick < 40; tick++) {
       driver.tick()
@@ -88,7 +88,7 @@ test('changeMembers reports a lagging learner, and the loss of leadership', asyn
       clock.advance(50)
       await Promise.resolve()
     }
-    return answer
+    return response
   }
   expect(await change({ kind: 'add-learner', member: { id: 'n2', address: 'n2:1' } })).toBeNull()
   expect(await change({ kind: 'promote', id: 'n2' })).toBe('not-caught-up')

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { type Found, firstFound } from '../sim/first-found.ts'
+import { type Found, firstViolation } from '../sim/first-violation.ts'
 
 // Each of these bugs violates a property in one of these seeds. The seeds run once for all tests.
 const SEEDS = 100
 let found: Found | null | undefined
 
 function nothingHappens(): void {
-  found = found === undefined ? firstFound(SEEDS) : found
+  found = found === undefined ? firstViolation(SEEDS) : found
   expect(found).toBeNull()
 }
 

@@ -13,12 +13,12 @@ export interface KillOptions {
   readonly seed: number
   /** The data directory, which the caller cleans up. */
   readonly directory: string
-  readonly say?: (line: string) => void
+  readonly print?: (line: string) => void
 }
 
 export interface KillOutcome {
   /** The times from the kill of a leader to the end of the first write that began after it. */
-  readonly gapsMs: readonly number[]
+  readonly failoversMs: readonly number[]
   readonly writes: number
   readonly reads: number
 }
@@ -29,11 +29,11 @@ interface Written {
 }
 
 /** Throws Violation when a result cannot be explained by one order of all writes, or a confirmed write is gone. */
-export async function runKills({ cycles, seed, directory, say }: KillOptions): Promise<KillOutcome> {
+export async function runKills({ cycles, seed, directory, print }: KillOptions): Promise<KillOutcome> {
   const random = new Random(seed)
   const cluster = await ExampleCluster.start(directory)
   const clients = new KillClients(cluster, random.fork('clients'))
-  const gapsMs: number[] = []
+  const failoversMs: number[] = []
   try {
     await cluster.leader()
     clients.start()
@@ -48,17 +48,17 @@ export async function runKills({ cycles, seed, directory, say }: KillOptions): P
       const killedMs = performance.now()
       const hasEnded = cluster.kill(victim)
       await next
-      const gapMs = performance.now() - killedMs
-      if (victim === leader) gapsMs.push(gapMs)
+      const failoverMs = performance.now() - killedMs
+      if (victim === leader) failoversMs.push(failoverMs)
       await hasEnded
-      say?.(
-        `${cycle}: ${victim === leader ? 'the leader' : 'a follower'} is killed, next write after ${gapMs.toFixed(0)} ms`
+      print?.(
+        `${cycle}: ${victim === leader ? 'the leader' : 'a follower'} is killed, next write after ${failoverMs.toFixed(0)} ms`
       )
       cluster.startProcess(victim)
     }
     await clients.stop()
     await clients.checkWritten()
-    return { gapsMs, writes: clients.history.writes, reads: clients.history.reads }
+    return { failoversMs, writes: clients.history.writes, reads: clients.history.reads }
   } finally {
     await clients.stop()
     await cluster.stop()
@@ -100,8 +100,8 @@ class KillClients {
 
   async checkWritten(): Promise<void> {
     for (const { key, version } of this.#written) {
-      const answer = await this.#askLeader(`get ${key}`)
-      if (!answer.endsWith(`: ${key}`)) throw new Violation('durability', `${key}, confirmed as ${version}, is gone`)
+      const response = await this.#requestFromLeader(`get ${key}`)
+      if (!response.endsWith(`: ${key}`)) throw new Violation('durability', `${key}, confirmed as ${version}, is gone`)
     }
   }
 
@@ -113,8 +113,8 @@ class KillClients {
       const key = `k${count}`
       const text = isWrite ? `set ${key} ${key}` : `get ${key}`
       const operation = this.history.begin(text, isWrite)
-      const answer = await this.#cluster.connection(process).ask(text)
-      const version = /version (\d+)/.exec(answer ?? '')?.[1]
+      const response = await this.#cluster.connection(process).request(text)
+      const version = /version (\d+)/.exec(response ?? '')?.[1]
       if (version === undefined) {
         process = (process + 1) % PROCESSES.length
         await new Promise(resolve => setTimeout(resolve, 2))
@@ -132,10 +132,10 @@ class KillClients {
     for (const { resolve } of done) resolve()
   }
 
-  async #askLeader(text: string): Promise<string> {
+  async #requestFromLeader(text: string): Promise<string> {
     for (;;) {
-      const answer = await this.#cluster.connection(await this.#cluster.leader()).ask(text)
-      if (answer?.startsWith('version') === true) return answer
+      const response = await this.#cluster.connection(await this.#cluster.leader()).request(text)
+      if (response?.startsWith('version') === true) return response
     }
   }
 }

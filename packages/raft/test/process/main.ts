@@ -13,14 +13,14 @@ const USAGE = `usage: npm run test:long raft-kills -- [options]
 const { values } = parseOptions(USAGE, {
   options: { cycles: { type: 'string', default: '300' }, seed: { type: 'string', default: '1' } }
 })
-const say = (line: string): void => void process.stdout.write(`${line}\n`)
+const print = (line: string): void => void process.stdout.write(`${line}\n`)
 const { path, remove } = tempDir('raft-kills')
 try {
-  const options = { cycles: Number(values.cycles), seed: Number(values.seed), directory: path, say }
-  const { gapsMs, writes, reads } = await runKills(options)
-  const at = (share: number): string => quantile(gapsMs, share).toFixed(0)
-  say(`${writes} writes and ${reads} reads, all explained; ${gapsMs.length} leaders killed`)
-  say(`next write after: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, worst ${at(1)} ms`)
+  const options = { cycles: Number(values.cycles), seed: Number(values.seed), directory: path, print }
+  const { failoversMs, writes, reads } = await runKills(options)
+  const at = (share: number): string => quantile(failoversMs, share).toFixed(0)
+  print(`${writes} writes and ${reads} reads, all explained; ${failoversMs.length} leaders killed`)
+  print(`next write after: p50 ${at(0.5)} ms, p99 ${at(0.99)} ms, worst ${at(1)} ms`)
 } finally {
   remove()
 }

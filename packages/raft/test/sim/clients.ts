@@ -7,7 +7,7 @@ import { History } from './history.ts'
 
 const THINK_MS_MAX = 20
 /** After this timeout, a client abandons its request and picks a node again. */
-const PATIENCE_MS = 250
+const REQUEST_TIMEOUT_MS = 250
 
 export class Clients {
   readonly history = new History()
@@ -33,11 +33,11 @@ export class Clients {
 
   #next(round: number): void {
     this.#sim.events.after(this.#random.between(1, THINK_MS_MAX), () => {
-      if (round === this.#round) this.#ask(round)
+      if (round === this.#round) this.#request(round)
     })
   }
 
-  #ask(round: number): void {
+  #request(round: number): void {
     const isWrite = this.#random.chance(0.7)
     const text = `${isWrite ? 'w' : 'r'}${++this.#count}`
     const operation = this.history.begin(text, isWrite)
@@ -47,10 +47,10 @@ export class Clients {
       isOver = true
       this.#next(round)
     }
-    this.#sim.events.after(PATIENCE_MS, over)
+    this.#sim.events.after(REQUEST_TIMEOUT_MS, over)
     const process = this.#choose()
     const answered = (outcome: Outcome<number | null>): void => {
-      this.#sim.say(() => `${process.id} answers ${text}: ${outcome.isDone ? 'done' : outcome.why}`)
+      this.#sim.print(() => `${process.id} answers ${text}: ${outcome.isDone ? 'done' : outcome.why}`)
       // A response that arrives after the client's timeout must still be linearizable.
       if (outcome.isDone) this.history.end(operation, outcome.result ?? process.version)
       over()

@@ -1,7 +1,7 @@
 // A model of a node's storage: fsynced data is durable, and a power loss may drop unsynced writes.
 import type { Write } from '../../src/core/durability.ts'
 import type { Entry, Position, SnapshotInfo, VoteState } from '../../src/core/entry.ts'
-import { NOBODY } from '../../src/core/membership.ts'
+import { EMPTY_MEMBERSHIP } from '../../src/core/membership.ts'
 import type { FoundPiece, RaftStorage } from '../../src/node/interfaces.ts'
 import type { DiskWorld, Opened, ProcessDisk } from './process-disk.ts'
 
@@ -24,11 +24,11 @@ export class SimDisk implements ProcessDisk {
   #writes: (() => void)[] = []
   #received: { readonly snapshot: Position; readonly pieces: Uint8Array[] } | null = null
 
-  constructor(first: SnapshotInfo = { index: 0, term: 0, membership: NOBODY }) {
+  constructor(first: SnapshotInfo = { index: 0, term: 0, membership: EMPTY_MEMBERSHIP }) {
     this.#snapshots = [{ info: first, pieces: [] }]
   }
 
-  get isDamaged(): boolean {
+  get hasLostData(): boolean {
     return this.#recoverTo !== null
   }
 
@@ -48,7 +48,7 @@ export class SimDisk implements ProcessDisk {
 
   /** Simulates a power loss that keeps the first `keep` unsynced entries. */
   cutPower(keep: number): void {
-    this.#cutAfter(this.#syncedIndex + keep)
+    this.#truncateAfter(this.#syncedIndex + keep)
     this.endProcess()
     this.#received = null
   }
@@ -63,7 +63,7 @@ export class SimDisk implements ProcessDisk {
   /** Corrupts the durable entries after the fraction `share` of the log. The storage still knows the old end. */
   rot(share: number): void {
     const index = this.#lastIndex
-    this.#cutAfter(this.#base.index + Math.floor(this.#entries.length * share))
+    this.#truncateAfter(this.#base.index + Math.floor(this.#entries.length * share))
     this.#recoverTo ??= { index, term: this.#vote.term }
   }
 
@@ -129,7 +129,7 @@ export class SimDisk implements ProcessDisk {
     const first = entries[0]
     if (first !== undefined) {
       if (first.index <= this.#lastIndex) {
-        this.#cutAfter(first.index - 1)
+        this.#truncateAfter(first.index - 1)
         world.point('after a cut')
       }
       this.#entries.push(...entries)
@@ -153,7 +153,7 @@ export class SimDisk implements ProcessDisk {
   }
 
   /** Truncates durably, as the real log does. An earlier fsync no longer covers the truncated indexes. */
-  #cutAfter(index: number): void {
+  #truncateAfter(index: number): void {
     if (index >= this.#lastIndex) return
     this.#entries.length = index - this.#base.index
     this.#syncedIndex = Math.min(this.#syncedIndex, index)

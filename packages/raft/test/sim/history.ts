@@ -13,7 +13,7 @@ export interface Operation {
  * to check: an operation that begins after another has completed must follow it in the log.
  */
 export class History {
-  #told = 0
+  #highestVersion = 0
   #writes = 0
   #reads = 0
 
@@ -26,14 +26,14 @@ export class History {
   }
 
   begin(text: string, isWrite: boolean): Operation {
-    return { text, isWrite, floor: this.#told }
+    return { text, isWrite, floor: this.#highestVersion }
   }
 
   /** Completes an operation at its log `index`. An operation that never completes may or may not have taken effect. */
   end({ text, isWrite, floor }: Operation, index: number): void {
     const isAfter = isWrite ? index > floor : index >= floor
     holds(isAfter, 'linearizability', () => `${text} is at ${index}, but began when ${floor} had been told`)
-    this.#told = Math.max(this.#told, index)
+    this.#highestVersion = Math.max(this.#highestVersion, index)
     if (isWrite) this.#writes++
     else this.#reads++
   }

@@ -41,7 +41,7 @@ function readOptions(): Options | null {
   return isRight ? { first, count, lines: isSingle ? lines : null, isStorageReal: values.storage } : null
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
@@ -50,22 +50,22 @@ async function run({ first, count, lines, isStorageReal }: Options): Promise<num
   const totals = { events: 0, writes: 0, reads: 0, failures: 0 }
   for (let seed = first; seed < first + count; seed++) {
     const transcript: string[] = []
-    const options = lines === null ? { seed } : { seed, say: (line: string) => void transcript.push(line) }
+    const options = lines === null ? { seed } : { seed, print: (line: string) => void transcript.push(line) }
     const outcome = isStorageReal
       ? await simulateStorage({ ...options, failures: seed % 3 === 0 ? FAILURES : 0 })
       : simulate(options)
-    for (const line of transcript.slice(Math.max(0, transcript.length - (lines ?? 0)))) say(line)
+    for (const line of transcript.slice(Math.max(0, transcript.length - (lines ?? 0)))) print(line)
     totals.events += outcome.events
     totals.writes += outcome.writes
     totals.reads += outcome.reads
     if (outcome.violation === null) continue
     totals.failures++
-    say(`seed ${seed}: ${outcome.violation.message}`)
-    if (lines === null) say(`npm run test:long raft -- --seed ${seed}${isStorageReal ? ' --storage' : ''}`)
+    print(`seed ${seed}: ${outcome.violation.message}`)
+    if (lines === null) print(`npm run test:long raft -- --seed ${seed}${isStorageReal ? ' --storage' : ''}`)
   }
   const seconds = Number(process.hrtime.bigint() - began) / 1e9
   const { events, writes, reads, failures } = totals
-  say(
+  print(
     `${count} seeds in ${seconds.toFixed(1)} s: ${events} events, ${writes} writes, ${reads} reads, ${failures} failures`
   )
   return failures

@@ -26,7 +26,7 @@ export interface Opened {
 
 export interface ProcessDisk {
   /** Entries that were durable are lost, and a leader has not sent them again. */
-  readonly isDamaged: boolean
+  readonly hasLostData: boolean
   open(world: DiskWorld, opened: (found: Opened) => void): void
   /** Simulates a power loss, which some unsynced writes may survive. */
   cutPower(keep: number): void

@@ -56,13 +56,13 @@ export class SimProcess {
   }
 
   /** Whether the node cannot vote, because it has lost its disk or entries. */
-  get isDamaged(): boolean {
-    return this.isLost || this.#disk.isDamaged
+  get hasLostData(): boolean {
+    return this.isLost || this.#disk.hasLostData
   }
 
   start(): void {
     if (this.#driver !== null || this.#isOpening || this.isLost) return
-    this.#sim.say(() => `${this.id} starts`)
+    this.#sim.print(() => `${this.id} starts`)
     this.#isOpening = true
     const world: DiskWorld = {
       isWriteLate: this.#sim.swarm.isWriteLate,
@@ -116,7 +116,7 @@ export class SimProcess {
   /** Kills the process, or simulates a power loss, which may drop a suffix of the unsynced entries. */
   end(how: 'killed' | 'without power'): void {
     if (this.#driver === null) return
-    this.#sim.say(() => `${this.id} is ${how}`)
+    this.#sim.print(() => `${this.id} is ${how}`)
     this.#driver.stop()
     this.#driver = null
     this.#waiting = []
@@ -127,20 +127,20 @@ export class SimProcess {
 
   loseDisk(): void {
     this.end('without power')
-    this.#sim.say(() => `${this.id} has lost its disk`)
+    this.#sim.print(() => `${this.id} has lost its disk`)
     this.isLost = true
   }
 
   rot(): void {
     this.end('killed')
     const percent = this.#random.below(100)
-    this.#sim.say(() => `the log of ${this.id} is damaged from ${percent} % on`)
+    this.#sim.print(() => `the log of ${this.id} is damaged from ${percent} % on`)
     this.#disk.rot(percent / 100)
   }
 
   pause(ms: number): void {
     if (this.#driver === null || this.#isPaused) return
-    this.#sim.say(() => `${this.id} stands still for ${ms} ms`)
+    this.#sim.print(() => `${this.id} stands still for ${ms} ms`)
     const driver = this.#driver
     this.#isPaused = true
     this.#sim.events.after(ms, () => {
@@ -168,7 +168,7 @@ export class SimProcess {
 
   #point(name: string): void {
     if (!this.#sim.isKilledAt(name, this.#random)) return
-    this.#sim.say(() => `${this.id} is killed ${name}`)
+    this.#sim.print(() => `${this.id} is killed ${name}`)
     throw new Killed(name)
   }
 

@@ -25,7 +25,7 @@ export class RealDisk implements ProcessDisk {
   #isNew = true
   /** The number of fsyncs whose completion is scheduled. */
   #expected = 0
-  isDamaged = false
+  hasLostData = false
 
   constructor(options: RealDiskOptions) {
     this.#options = options
@@ -64,7 +64,7 @@ export class RealDisk implements ProcessDisk {
     const path = paths.at(-1)
     if (path === undefined) return
     this.#disk.flipBit(path, Math.floor((this.#disk.sizeOf(path) as number) * share), 3)
-    this.isDamaged = true
+    this.hasLostData = true
   }
 
   async #open(world: DiskWorld): Promise<Opened> {
@@ -80,9 +80,9 @@ export class RealDisk implements ProcessDisk {
     })
     const isFounded = this.#isNew && first !== undefined
     this.#isNew = false
-    const stored = isFounded ? await found.storage.found(first.membership, []) : found.stored
+    const stored = isFounded ? await found.storage.bootstrap(first.membership, []) : found.stored
     // Corruption after the last entry does no harm.
-    this.isDamaged = stored.recoverTo !== null
+    this.hasLostData = stored.recoverTo !== null
     return { stored, pieces: found.pieces, storage: this.#inWorld(found, world) }
   }
 
@@ -105,7 +105,7 @@ export class RealDisk implements ProcessDisk {
       },
       recovered: () => {
         storage.recovered()
-        this.isDamaged = false
+        this.hasLostData = false
       },
       saveSnapshot: (info, pieces, done) => storage.saveSnapshot(info, pieces, value => world.later(() => done(value))),
       dropPrefix: index => storage.dropPrefix(index),
@@ -131,7 +131,7 @@ class Shadow {
   readonly #world: DiskWorld
   readonly #entries = new Map<number, Entry>()
   #lastIndex = 0
-  #tellFrom = 0
+  #reportSyncedFrom = 0
 
   constructor(world: DiskWorld) {
     this.#world = world
@@ -145,13 +145,16 @@ class Shadow {
     if (last !== undefined) {
       for (let index = last.index + 1; this.#entries.delete(index); index++);
       this.#lastIndex = last.index
-      this.#tellFrom = Math.min(this.#tellFrom === 0 ? Number.MAX_SAFE_INTEGER : this.#tellFrom, entries[0]?.index ?? 0)
+      this.#reportSyncedFrom = Math.min(
+        this.#reportSyncedFrom === 0 ? Number.MAX_SAFE_INTEGER : this.#reportSyncedFrom,
+        entries[0]?.index ?? 0
+      )
     }
     const untilIndex = this.#lastIndex
     return () => {
-      for (; this.#tellFrom > 0 && this.#tellFrom <= untilIndex; this.#tellFrom++) {
-        const entry = this.#entries.get(this.#tellFrom)
-        const previousTerm = this.#entries.get(this.#tellFrom - 1)?.term ?? null
+      for (; this.#reportSyncedFrom > 0 && this.#reportSyncedFrom <= untilIndex; this.#reportSyncedFrom++) {
+        const entry = this.#entries.get(this.#reportSyncedFrom)
+        const previousTerm = this.#entries.get(this.#reportSyncedFrom - 1)?.term ?? null
         if (entry !== undefined && previousTerm !== null) this.#world.synced([entry], previousTerm)
         else if (entry !== undefined) this.#world.synced([entry], null)
       }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { firstFound } from './first-found.ts'
+import { firstViolation } from './first-violation.ts'
 import { simulateStorage } from './simulate-storage.ts'
 import { type SimulationOptions, simulate } from './simulation.ts'
 
 // `npm run test:long raft` runs thousands of seeds.
 test('no fault violates a safety property, and the cluster recovers', () => {
-  expect(firstFound(25)).toBeNull()
+  expect(firstViolation(25)).toBeNull()
 })
 
 test('the real storage on failing disks violates no safety property', async () => {
@@ -25,7 +25,7 @@ test('the same seed is the same run, and another seed another one', () => {
 
 test('a transcript records the run and does not change it', () => {
   const lines: string[] = []
-  expect(simulate({ seed: 7, say: line => void lines.push(line) })).toEqual(simulate({ seed: 7 }))
+  expect(simulate({ seed: 7, print: line => void lines.push(line) })).toEqual(simulate({ seed: 7 }))
   expect(lines.join('\n')).toMatch(/n\d → n\d in term 1: vote for me/)
 })
 
@@ -33,7 +33,7 @@ test('a kill at each step of each storage, one after the other, loses nothing', 
   const calm = { kill: 0, power: 0, blackout: 0, pause: 0, partition: 0, isolation: 0, oneWay: 0, stall: 0, rot: 0 }
   const options: SimulationOptions = {
     seed: 1,
-    troubleMs: 150,
+    faultPeriodMs: 150,
     swarm: {
       voters: 3,
       clients: 1,

@@ -12,13 +12,13 @@ import { Checks } from './checks.ts'
 import { Clients } from './clients.ts'
 import type { Cluster } from './cluster.ts'
 import { SimDisk } from './disk.ts'
+import { FaultInjector } from './fault-injector.ts'
 import { NO_FAULTS, networkFaults } from './links.ts'
 import { SimProcess } from './process.ts'
 import type { ProcessDisk } from './process-disk.ts'
 import { drawSwarm, type Swarm } from './swarm.ts'
-import { Trouble } from './trouble.ts'
 
-const TROUBLE_MS = 4_000
+const FAULT_PERIOD_MS = 4_000
 const RECOVERY_MS = 6_000
 /** The delay between an event and the transport's notification of it. */
 const NOTICE_MS = 3
@@ -34,13 +34,13 @@ export interface SimulationOptions {
   readonly seed: number
   readonly swarm?: Partial<Swarm>
   /** Gets each line of the transcript. */
-  readonly say?: (line: string) => void
+  readonly print?: (line: string) => void
   /** Kills the process that comes to this step of a storage, counted from 1 on over all nodes. */
   readonly killAtStep?: number
   /** Default: a model of a disk, which needs no time. */
   readonly newDisk?: (options: NewDisk) => ProcessDisk
   /** How long faults are injected. Default: 4 seconds. */
-  readonly troubleMs?: number
+  readonly faultPeriodMs?: number
 }
 
 export interface Outcome {
@@ -63,8 +63,8 @@ export class Simulation implements Cluster {
   readonly processes = new Map<NodeId, SimProcess>()
   readonly clients: Clients
   readonly #options: SimulationOptions
-  readonly #trouble: Trouble
-  #isCalm = false
+  readonly #faults: FaultInjector
+  #areFaultsStopped = false
   #stallUntilMs = 0
   #steps = 0
   #fingerprint = 0
@@ -76,7 +76,7 @@ export class Simulation implements Cluster {
     const faults = networkFaults(this.swarm.network)
     this.network = new SimNetwork({ timeline: this.events, random: this.random.fork('network'), faults })
     this.clients = new Clients(this)
-    this.#trouble = new Trouble(this)
+    this.#faults = new FaultInjector(this)
   }
 
   run(): Outcome {
@@ -89,12 +89,12 @@ export class Simulation implements Cluster {
     let violation: Violation | null = null
     try {
       this.#begin()
-      yield* this.#runFor(this.#options.troubleMs ?? TROUBLE_MS)
+      yield* this.#runFor(this.#options.faultPeriodMs ?? FAULT_PERIOD_MS)
       yield* this.#recover()
     } catch (error) {
       if (!(error instanceof Violation) && (error as Error).name !== 'AssertionError') throw error
       violation = error instanceof Violation ? error : new Violation('assertion', (error as Error).message)
-      this.say(() => `VIOLATED  ${(violation as Violation).message}`)
+      this.print(() => `VIOLATED  ${(violation as Violation).message}`)
     }
     const { writes, reads } = this.clients.history
     return { violation, fingerprint: this.#fingerprint, events: this.events.count, writes, reads, steps: this.#steps }
@@ -109,13 +109,13 @@ export class Simulation implements Cluster {
 
   send(message: NodeMessage): void {
     this.network.send(message.from, message.to, () => {
-      this.say(() => messageText(message))
+      this.print(() => messageText(message))
       this.processes.get(message.to)?.run(driver => driver.receive(message))
     })
   }
 
-  say(text: () => string): void {
-    this.#options.say?.(`${this.events.nowMs.toFixed(1).padStart(8)} ms  ${text()}`)
+  print(text: () => string): void {
+    this.#options.print?.(`${this.events.nowMs.toFixed(1).padStart(8)} ms  ${text()}`)
   }
 
   leaders(): Raft[] {
@@ -139,20 +139,20 @@ export class Simulation implements Cluster {
   }
 
   diskDelayMs(random: Random): number {
-    const longest = this.#isCalm ? 0.5 : this.swarm.diskMsMax
+    const longest = this.#areFaultsStopped ? 0.5 : this.swarm.diskMsMax
     return Math.max(0, this.#stallUntilMs - this.events.nowMs) + 0.1 + (random.u32() / 2 ** 32) * longest
   }
 
   /** Stalls the fsyncs of all disks for `ms`. */
   stallDisks(ms: number): void {
-    this.say(() => `disks stand still for ${ms} ms`)
+    this.print(() => `disks stand still for ${ms} ms`)
     this.#stallUntilMs = this.events.nowMs + ms
   }
 
   isKilledAt(_point: string, random: Random): boolean {
     this.#steps++
     if (this.#options.killAtStep !== undefined) return this.#steps === this.#options.killAtStep
-    return !this.#isCalm && random.chance(this.swarm.killAtPoint)
+    return !this.#areFaultsStopped && random.chance(this.swarm.killAtPoint)
   }
 
   /** Notifies a random subset of the peers that a process has exited, as closed connections would. */
@@ -167,7 +167,7 @@ export class Simulation implements Cluster {
   }
 
   gone(driver: { readonly raft: Raft; work(): void }, id: NodeId): void {
-    this.say(() => `${driver.raft.id} hears that the process of ${id} has ended`)
+    this.print(() => `${driver.raft.id} hears that the process of ${id} has ended`)
     driver.raft.peerGone(id)
     driver.work()
   }
@@ -189,7 +189,7 @@ export class Simulation implements Cluster {
     for (const id of ids) this.processes.set(id, new SimProcess(this, id, first))
     for (const process of this.processes.values()) process.start()
     this.clients.start()
-    this.#trouble.start()
+    this.#faults.start()
   }
 
   *#runFor(ms: number): Generator<void, void> {
@@ -211,10 +211,10 @@ export class Simulation implements Cluster {
 
   /** Stops the faults. All nodes that still have a disk must then converge and make progress. */
   *#recover(): Generator<void, void> {
-    this.say(() => 'all trouble ends')
-    this.#isCalm = true
+    this.print(() => 'all trouble ends')
+    this.#areFaultsStopped = true
     this.#stallUntilMs = 0
-    this.#trouble.stop()
+    this.#faults.stop()
     this.network.heal(networkFaults(NO_FAULTS))
     for (const { id } of this.processes.values()) this.#restart(id)
     // The cluster must first converge without client requests.
@@ -243,7 +243,7 @@ export class Simulation implements Cluster {
       if (process === undefined || process.isLost) continue
       const applied = process.driver?.raft.appliedIndex ?? 0
       if (applied !== leader.commitIndex) return `${id} has applied ${applied} of ${leader.commitIndex} entries`
-      if (process.isDamaged) return `${id} has not recovered its log`
+      if (process.hasLostData) return `${id} has not recovered its log`
     }
     return null
   }

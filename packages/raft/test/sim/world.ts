@@ -20,7 +20,7 @@ export interface World {
   send(message: NodeMessage): void
   newDisk(id: NodeId, first: SnapshotInfo | undefined): ProcessDisk
   /** A line of the transcript. */
-  say(text: () => string): void
+  print(text: () => string): void
   leaders(): readonly Raft[]
   diskDelayMs(random: Random): number
   /** Whether the process is killed at this step of its storage. */

@@ -11,7 +11,7 @@ import { MemoryDatabase } from './memory-database.ts'
 
 const THREE: Membership = { voters: ['n1', 'n2', 'n3'].map(id => ({ id, address: `${id}:1` })), learners: [] }
 
-interface Place {
+interface Fixture {
   readonly disk: MemoryDisk
   readonly snapshots: SnapshotDatabase
   readonly damage: string[]
@@ -22,11 +22,11 @@ function rethrow(error: Error): void {
   throw error
 }
 
-function newPlace(): Place & { readonly snapshots: MemoryDatabase } {
+function newFixture(): Fixture & { readonly snapshots: MemoryDatabase } {
   return { disk: new MemoryDisk({ syncs: 'manual' }), snapshots: new MemoryDatabase(), damage: [] }
 }
 
-function open(place: Place, onFatal = rethrow): Promise<OpenedStorage> {
+function open(place: Fixture, onFatal = rethrow): Promise<OpenedStorage> {
   const { disk, snapshots, damage, clock = new ManualClock() } = place
   return DiskStorage.open({
     disk,
@@ -49,7 +49,7 @@ function positions({ stored }: OpenedStorage): string[] {
 }
 
 /** Writes in order and ends every fsync; resolves when the last write is durable. */
-function write(place: Place, { storage }: OpenedStorage, entries: Entry[], term = 1): Promise<void> {
+function write(place: Fixture, { storage }: OpenedStorage, entries: Entry[], term = 1): Promise<void> {
   const vote = { term, vote: 'n2' }
   return new Promise(resolve => {
     storage.write({ sequence: 1, vote, restart: null, entries }, resolve)
@@ -58,7 +58,7 @@ function write(place: Place, { storage }: OpenedStorage, entries: Entry[], term 
 }
 
 test('a new node has no membership, and keeps its id', async () => {
-  const place = newPlace()
+  const place = newFixture()
   const first = await open(place)
   expect(first.stored).toMatchObject({ vote: { term: 0, vote: null }, snapshot: { index: 0 }, entries: [] })
   place.disk.crash()
@@ -66,7 +66,7 @@ test('a new node has no membership, and keeps its id', async () => {
 })
 
 test('all kinds of entries survive a restart', async () => {
-  const place = newPlace()
+  const place = newFixture()
   const entries: Entry[] = [
     { kind: 'leader', index: 1, term: 1 },
     command(2, 1),
@@ -84,7 +84,7 @@ test('durable writes and truncations survive any power loss', async () => {
   const step = fc.record({ cut: fc.nat(3), count: fc.integer({ min: 1, max: 3 }), isSynced: fc.boolean() })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 8 }), fc.nat(), async (steps, seed) => {
-      const place = newPlace()
+      const place = newFixture()
       const { storage } = await open(place)
       let log: Entry[] = []
       let durable: Entry[] = []
@@ -115,9 +115,9 @@ test('durable writes and truncations survive any power loss', async () => {
 })
 
 test('corrupt entries are quarantined, and the node does not vote until it has them again', async () => {
-  const place = newPlace()
+  const place = newFixture()
   const opened = await open(place)
-  const founded = await opened.storage.found(THREE, [Buffer.from('state')])
+  const founded = await opened.storage.bootstrap(THREE, [Buffer.from('state')])
   expect(founded.snapshot.index).toBe(1)
   await write(place, opened, [command(2, 1), command(3, 1), command(4, 1)], 5)
   place.disk.kill()
@@ -136,9 +136,9 @@ test('corrupt entries are quarantined, and the node does not vote until it has t
 test('no flipped bit of an entry goes unnoticed, whether its checksum covers it or not', async () => {
   const path = '/raft/log/00000000000000000002.log'
   for (let at = 0, sizeBytes = 1; at < sizeBytes; at++) {
-    const place = newPlace()
+    const place = newFixture()
     const opened = await open(place)
-    await opened.storage.found(THREE, [])
+    await opened.storage.bootstrap(THREE, [])
     const entries = [command(2, 1), command(3, 1)]
     await write(place, opened, entries)
     place.disk.kill()
@@ -157,7 +157,7 @@ test('a snapshot on a full disk leaves no files, and does not change the log', a
   const disk = new MemoryDisk()
   const place = { disk, snapshots: new FileDatabase(disk, '/raft/snapshots'), damage: [] }
   const opened = await open(place)
-  await opened.storage.found(ALONE, [Buffer.from('one')])
+  await opened.storage.bootstrap(ALONE, [Buffer.from('one')])
   await write(place, opened, [command(2, 4)], 4)
   const before = place.disk.list('/raft/snapshots')
   const info = { index: 2, term: 4, membership: ALONE }
@@ -173,7 +173,7 @@ test('an entry with reserved space is written on a full disk', async () => {
   const disk = new MemoryDisk({ capacityBytes: 400_000 })
   const place = { disk, snapshots: new FileDatabase(disk, '/raft/snapshots'), damage: [] }
   const opened = await open(place)
-  await opened.storage.found(ALONE, [])
+  await opened.storage.bootstrap(ALONE, [])
   expect(opened.storage.reserve(1000)).toBe(true)
   const rest = disk.open('/rest', { create: true })
   const room = disk.space('/').availableBytes
@@ -185,7 +185,7 @@ test('an entry with reserved space is written on a full disk', async () => {
 })
 
 test('writes that find the disk full are retried in order', async () => {
-  const place = { ...newPlace(), clock: new ManualClock() }
+  const place = { ...newFixture(), clock: new ManualClock() }
   const { storage } = await open(place)
   const end = place.disk.failAlways('write', { code: 'ENOSPC', path: '/raft' })
   const durable: number[] = []
@@ -212,7 +212,7 @@ test('writes that find the disk full are retried in order', async () => {
 })
 
 test('after a term that could not be written, its entries are not written either', async () => {
-  const place = newPlace()
+  const place = newFixture()
   const failures: Error[] = []
   const opened = await open(place, error => void failures.push(error))
   await write(place, opened, [command(1, 1)])
@@ -229,7 +229,7 @@ test('after a term that could not be written, its entries are not written either
 })
 
 test('an unreadable vote fails with a remedy', async () => {
-  const place = newPlace()
+  const place = newFixture()
   await write(place, await open(place), [])
   place.disk.crash()
   place.disk.flipBit('/raft/vote', 20, 1)
@@ -237,9 +237,9 @@ test('an unreadable vote fails with a remedy', async () => {
 })
 
 test('a corrupt snapshot is replaced by the one before it, or by a fetched one', async () => {
-  const place = newPlace()
+  const place = newFixture()
   const opened = await open(place)
-  await opened.storage.found(THREE, [Buffer.from('one')])
+  await opened.storage.bootstrap(THREE, [Buffer.from('one')])
   await write(place, opened, [command(2, 1), command(3, 1)])
   const info = { index: 3, term: 1, membership: THREE }
   const isSaved = await new Promise(resolve => opened.storage.saveSnapshot(info, [Buffer.from('three')], resolve))
@@ -265,7 +265,7 @@ test('without a database, snapshots are files that survive a power loss', async 
   const snapshots = new FileDatabase(disk, '/snapshots')
   const place = { disk, snapshots, damage: [] }
   const opened = await open(place)
-  await opened.storage.found(THREE, [Buffer.from('one'), Buffer.alloc(0)])
+  await opened.storage.bootstrap(THREE, [Buffer.from('one'), Buffer.alloc(0)])
   for (const index of [5, 6, 7]) {
     const info = { index, term: 1, membership: THREE }
     await new Promise(resolve => opened.storage.saveSnapshot(info, [Buffer.from(`${index}`)], resolve))
@@ -281,7 +281,7 @@ test('without a database, snapshots are files that survive a power loss', async 
 
 // The fetcher drops a piece that does not follow the count, so a disk slower than the network never got a snapshot.
 test('a received piece counts before it is written', async () => {
-  const { storage } = await open(newPlace())
+  const { storage } = await open(newFixture())
   const snapshot = { index: 9, term: 2, membership: THREE }
   for (const [piece, text] of ['a', 'b', 'c'].entries()) {
     expect(storage.receivedCount(snapshot)).toBe(piece)
@@ -291,7 +291,7 @@ test('a received piece counts before it is written', async () => {
 })
 
 test('the pieces of a partly received snapshot survive a restart', async () => {
-  const place = newPlace()
+  const place = newFixture()
   const { storage } = await open(place)
   const snapshot = { index: 9, term: 2, membership: THREE }
   storage.receivePiece(snapshot, 0, Buffer.from('a'))
@@ -310,10 +310,10 @@ const SEGMENT = '/raft/log/00000000000000000002.log'
 /** A voter of three that has acknowledged entries 2 and 3. The last one spans three sectors. */
 async function acknowledged(
   clock = new ManualClock()
-): Promise<Place & { readonly lastAt: number; readonly end: number }> {
-  const place = { ...newPlace(), clock }
+): Promise<Fixture & { readonly lastAt: number; readonly end: number }> {
+  const place = { ...newFixture(), clock }
   const opened = await open(place)
-  await opened.storage.found(THREE, [])
+  await opened.storage.bootstrap(THREE, [])
   await write(place, opened, [command(2, 1)])
   const lastAt = place.disk.sizeOf(SEGMENT) as number
   await write(place, opened, [{ ...command(3, 1), command: Buffer.alloc(1_000, 'x') } as Entry])
@@ -360,9 +360,9 @@ test('planted: the durable mark is never fsynced', async () => {
 })
 
 test.each([true, false])('a node without its durable mark does not vote (it has its log: %s)', async hasLog => {
-  const place = newPlace()
+  const place = newFixture()
   const opened = await open(place)
-  await opened.storage.found(THREE, [Buffer.from('state')])
+  await opened.storage.bootstrap(THREE, [Buffer.from('state')])
   await write(place, opened, [command(2, 1), command(3, 1)], 5)
   place.disk.kill()
   place.disk.unlink('/raft/log.durable')

@@ -9,7 +9,7 @@ import { VoteFile } from '../../src/storage/vote-file.ts'
 const ALONE: Membership = { voters: [{ id: 'n1', address: '' }], learners: [] }
 const founding = (): Founding => ({ commands: [Buffer.from('one')], at: { index: 5, term: 3 } })
 
-interface Life {
+interface NodeHistory {
   readonly disk: MemoryDisk
   readonly opened: OpenedStorage
   /** The state that startup must recover. */
@@ -56,7 +56,7 @@ function stateOf({ pieces, stored }: OpenedStorage): string {
 }
 
 /** Histories of a node since its bootstrap. The last has more than one snapshot. */
-const LIVES: Readonly<Record<string, () => Promise<Life>>> = {
+const HISTORIES: Readonly<Record<string, () => Promise<NodeHistory>>> = {
   async founded() {
     const disk = new MemoryDisk()
     const opened = await open(disk)
@@ -67,13 +67,13 @@ const LIVES: Readonly<Record<string, () => Promise<Life>>> = {
     return { disk, opened, state: 'one two three' }
   },
   async 'one snapshot'() {
-    const { disk, opened } = await (LIVES['founded'] as () => Promise<Life>)()
+    const { disk, opened } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
     await snapshot(opened, 8, 'one two three')
     await write(opened, 4, [[9, 'four']])
     return { disk, opened, state: 'one two three four' }
   },
   async 'two snapshots'() {
-    const { disk, opened } = await (LIVES['one snapshot'] as () => Promise<Life>)()
+    const { disk, opened } = await (HISTORIES['one snapshot'] as () => Promise<NodeHistory>)()
     await snapshot(opened, 9, 'one two three four')
     await write(opened, 4, [[10, 'five']])
     return { disk, opened, state: 'one two three four five' }
@@ -93,10 +93,10 @@ function cut(disk: MemoryDisk, path: string, sizeBytes: number): void {
   file.close()
 }
 
-for (const [name, live] of Object.entries(LIVES)) {
+for (const [name, live] of Object.entries(HISTORIES)) {
   for (const end of ['a kill', 'a clean stop'] as const) {
     test(`${name}: no corrupt or truncated file loses data after ${end}`, async () => {
-      const begin = async (): Promise<Life> => {
+      const begin = async (): Promise<NodeHistory> => {
         const life = await live()
         if (end === 'a clean stop') await life.opened.storage.close()
         life.disk.kill()
@@ -132,7 +132,7 @@ for (const [name, live] of Object.entries(LIVES)) {
 }
 
 test('a corrupt log is quarantined and restored from its copy', async () => {
-  const { disk } = await (LIVES['founded'] as () => Promise<Life>)()
+  const { disk } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
   disk.kill()
   disk.flipBit('/raft/log/00000000000000000005.log', 100, 3)
   damage.length = 0
@@ -145,7 +145,7 @@ test('a corrupt log is quarantined and restored from its copy', async () => {
 
 test('if the copy is corrupt too, every startup fails', async () => {
   for (const harm of ['rot', 'cut'] as const) {
-    const { disk } = await (LIVES['founded'] as () => Promise<Life>)()
+    const { disk } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
     disk.kill()
     const path = '/raft/log/00000000000000000005.log'
     if (harm === 'rot') disk.flipBit(path, 300, 3)
@@ -160,7 +160,7 @@ test('if the copy is corrupt too, every startup fails', async () => {
 
 test('entries before the first one of a new log are not reported as missing', async () => {
   holes.length = 0
-  const { disk, state } = await (LIVES['founded'] as () => Promise<Life>)()
+  const { disk, state } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
   disk.kill()
   expect(stateOf(await open(disk))).toBe(state)
   expect(holes).toEqual([])
@@ -178,7 +178,7 @@ test('a bootstrap that crashes before the first commit is repeated', async () =>
 test('a single voter that has lost its log and snapshots does not bootstrap a new cluster', async () => {
   const disk = new MemoryDisk()
   const opened = await open(disk, null)
-  await opened.storage.found(ALONE, [Buffer.from('one')])
+  await opened.storage.bootstrap(ALONE, [Buffer.from('one')])
   await write(opened, 2, [[2, 'two']])
   expect(opened.storage.lacksSnapshot).toBe(true)
   disk.kill()
@@ -188,12 +188,12 @@ test('a single voter that has lost its log and snapshots does not bootstrap a ne
 })
 
 test('a clean shutdown writes the term to an existing vote file, for a downgrade', async () => {
-  const { disk, opened } = await (LIVES['founded'] as () => Promise<Life>)()
+  const { disk, opened } = await (HISTORIES['founded'] as () => Promise<NodeHistory>)()
   await opened.storage.close()
   expect(disk.exists('/raft/vote'), 'a new node needs none').toBe(false)
   const old = new MemoryDisk()
   const { storage } = await open(old, null)
-  await storage.found(ALONE, [Buffer.from('one')])
+  await storage.bootstrap(ALONE, [Buffer.from('one')])
   await write({ storage } as OpenedStorage, 1, [[2, 'two']])
   old.kill()
   const terms = async (term: number): Promise<number | undefined> => {

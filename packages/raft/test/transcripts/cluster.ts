@@ -19,7 +19,7 @@ interface Node {
 }
 
 /** Election timeouts are not randomized, because the transcript decides which node campaigns. */
-const NO_CHANCE = { u32: () => SIM_LIMITS.electionTicks / 2, bytes: (count: number) => new Uint8Array(count) }
+const FIXED_PRNG = { u32: () => SIM_LIMITS.electionTicks / 2, bytes: (count: number) => new Uint8Array(count) }
 
 export class TranscriptCluster {
   /** Applies to nodes that start later. */
@@ -27,11 +27,11 @@ export class TranscriptCluster {
   readonly #nodes = new Map<NodeId, Node>()
   readonly #cuts = new Set<NodeId>()
   #messages: NodeMessage[] = []
-  #said: string[] = []
+  #lines: string[] = []
 
   /** Returns the events since the last call. */
   takeLines(): string[] {
-    return this.#said.splice(0)
+    return this.#lines.splice(0)
   }
 
   add(id: NodeId, first: SnapshotInfo | undefined, terms: readonly number[] = []): void {
@@ -61,7 +61,7 @@ export class TranscriptCluster {
       id: node.id,
       stored,
       machine,
-      prng: NO_CHANCE,
+      prng: FIXED_PRNG,
       limits: { ...SIM_LIMITS, messageBytesMax: this.messageBytesMax },
       snapshotAfterBytes: Number.MAX_SAFE_INTEGER,
       keepEntries: 0,
@@ -114,12 +114,12 @@ export class TranscriptCluster {
     return driver
   }
 
-  answer(what: string): (outcome: Outcome<number | null>) => void {
-    return outcome => this.say(`${what}: ${outcome.isDone ? 'done' : outcome.why}`)
+  response(what: string): (outcome: Outcome<number | null>) => void {
+    return outcome => this.print(`${what}: ${outcome.isDone ? 'done' : outcome.why}`)
   }
 
-  say(line: string): void {
-    this.#said.push(line)
+  print(line: string): void {
+    this.#lines.push(line)
   }
 
   /** Runs disk operations and delivers messages until none are left. */
@@ -142,14 +142,14 @@ export class TranscriptCluster {
 
   describe(): void {
     for (const { id, driver } of this.#nodes.values()) {
-      if (driver === null) this.say(`${id} does not run`)
+      if (driver === null) this.print(`${id} does not run`)
       else {
         const { role, term, commitIndex, log, membership } = driver.raft
         const entries = log.slice(log.firstIndex, log.lastIndex + 1).map(positionText)
         const first = log.firstIndex > 1 ? [`… ${log.firstIndex - 1}`] : []
         const recovering = driver.raft.isRecovering ? ', has lost entries' : ''
         const line = `${id} ${role}, term ${term}, committed ${commitIndex}, members ${membershipText(membership)}${recovering}`
-        this.say(`${line}: ${[...first, ...entries].join(' ')}`)
+        this.print(`${line}: ${[...first, ...entries].join(' ')}`)
       }
     }
   }
@@ -180,7 +180,7 @@ export class TranscriptCluster {
   #give(message: NodeMessage): void {
     const driver = this.#nodes.get(message.to)?.driver ?? null
     const isLost = this.#cuts.has(message.from) || this.#cuts.has(message.to) || driver === null
-    this.say(`${messageText(message)}${isLost ? '  (lost)' : ''}`)
+    this.print(`${messageText(message)}${isLost ? '  (lost)' : ''}`)
     if (!isLost) driver?.receive(message)
   }
 

@@ -42,18 +42,18 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   quiet: (cluster, ids) => ids.forEach(id => cluster.quiet(id)),
   tick: (cluster, ids) => ids.forEach(id => cluster.driver(id).tick()),
   propose(cluster, [id = '', ...texts]) {
-    for (const text of texts) cluster.driver(id).propose(Buffer.from(text), cluster.answer(`${id} answers ${text}`))
+    for (const text of texts) cluster.driver(id).propose(Buffer.from(text), cluster.response(`${id} answers ${text}`))
   },
-  read: (cluster, [id = '']) => cluster.driver(id).read(cluster.answer(`${id} answers a read`)),
+  read: (cluster, [id = '']) => cluster.driver(id).read(cluster.response(`${id} answers a read`)),
   change(cluster, [id = '', ...words]) {
     const driver = cluster.driver(id)
     const outcome = driver.raft.changeMembership(changeOf(words))
-    cluster.say(typeof outcome === 'string' ? outcome : `in the log at ${outcome.index}`)
+    cluster.print(typeof outcome === 'string' ? outcome : `in the log at ${outcome.index}`)
     driver.work()
   },
   'hand-over'(cluster, [id = '', to = null]) {
     const driver = cluster.driver(id)
-    cluster.say(driver.raft.handOver(to) ?? 'begun')
+    cluster.print(driver.raft.transferLeadership(to) ?? 'begun')
     driver.work()
   },
   gone(cluster, [id = '', ...ids]) {

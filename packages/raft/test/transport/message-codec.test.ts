@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Entry, Membership, Position } from '../../src/core/entry.ts'
-import type { NodeMessage, ProgramMessage } from '../../src/node/interfaces.ts'
+import type { ApplicationMessage, NodeMessage } from '../../src/node/interfaces.ts'
 import { BadMessage, MessageCodec } from '../../src/transport/message-codec.ts'
 
 const count = fc.nat(2 ** 40)
@@ -10,7 +10,7 @@ const bytes = fc.uint8Array({ maxLength: 50 }).map(value => Buffer.from(value))
 const members = fc.array(fc.record({ id: fc.string(), address: fc.string() }), { maxLength: 3 })
 const membership: fc.Arbitrary<Membership> = fc.record({ voters: members, learners: members })
 
-function entriesBehind({ index }: Position): fc.Arbitrary<Entry[]> {
+function entriesAfter({ index }: Position): fc.Arbitrary<Entry[]> {
   const content = fc.oneof(
     fc.record({ kind: fc.constant('command' as const), command: bytes }),
     fc.record({ kind: fc.constant('leader' as const) }),
@@ -25,7 +25,7 @@ const append = position.chain(previous =>
     kind: fc.constant('append' as const),
     previous: fc.constant(previous),
     commitIndex: count,
-    entries: entriesBehind(previous)
+    entries: entriesAfter(previous)
   })
 )
 
@@ -53,7 +53,7 @@ const body = fc.oneof(
 )
 
 const program = fc.record({ kind: fc.constant('program' as const), bytes })
-const message: fc.Arbitrary<NodeMessage | ProgramMessage> = fc.oneof(
+const message: fc.Arbitrary<NodeMessage | ApplicationMessage> = fc.oneof(
   { weight: 9, arbitrary: fc.record({ from: fc.string(), to: fc.string(), term: count, body }) },
   fc.record({ from: fc.string(), to: fc.string(), term: fc.constant(0), body: program })
 )

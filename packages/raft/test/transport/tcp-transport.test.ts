@@ -16,11 +16,11 @@ afterEach(() => {
 
 interface Made {
   readonly transport: TcpTransport
-  readonly heard: string[]
+  readonly events: string[]
 }
 
 function newTransport(id: string, options: Partial<TcpTransportOptions> = {}): Made {
-  const heard: string[] = []
+  const events: string[] = []
   const transport = new TcpTransport({
     cluster: 'test',
     id,
@@ -28,13 +28,13 @@ function newTransport(id: string, options: Partial<TcpTransportOptions> = {}): M
     clock: nodeClock,
     sockets: plainSockets(),
     isNew: () => true,
-    receive: ({ from, body }) => void heard.push(`${from} ${body.kind}`),
-    connected: peer => void heard.push(`${peer} connected`),
-    gone: peer => void heard.push(`${peer} gone`),
+    receive: ({ from, body }) => void events.push(`${from} ${body.kind}`),
+    connected: peer => void events.push(`${peer} connected`),
+    gone: peer => void events.push(`${peer} gone`),
     ...options
   })
   open.add(transport)
-  return { transport, heard }
+  return { transport, events }
 }
 
 async function start(
@@ -51,14 +51,14 @@ function heartbeat(from: string, to: string): NodeMessage {
 }
 
 /** Returns what a raw client receives until the connection is closed. */
-function talkTo(address: string, bytes: Buffer): Promise<string> {
+function sendRaw(address: string, bytes: Buffer): Promise<string> {
   const [host, port] = address.split(':')
   return new Promise(resolve => {
-    let answer = ''
+    let response = ''
     const socket = net.connect(Number(port), host)
-    socket.on('data', chunk => (answer += chunk.toString()))
+    socket.on('data', chunk => (response += chunk.toString()))
     socket.on('error', () => {})
-    socket.on('close', () => resolve(answer))
+    socket.on('close', () => resolve(response))
     socket.write(bytes)
   })
 }
@@ -66,25 +66,25 @@ function talkTo(address: string, bytes: Buffer): Promise<string> {
 test('a message reaches a member, and the response reaches a sender that is not a member', async () => {
   const a = await start('a')
   const b = await start('b')
-  a.transport.follow([{ id: 'b', address: b.address }])
-  await vi.waitFor(() => expect(a.heard).toEqual(['b connected']))
+  a.transport.setMembers([{ id: 'b', address: b.address }])
+  await vi.waitFor(() => expect(a.events).toEqual(['b connected']))
   a.transport.send(heartbeat('a', 'b'))
   // The reverse connection may be established after the message arrives.
-  await vi.waitFor(() => expect(new Set(b.heard)).toEqual(new Set(['a connected', 'a heartbeat'])))
+  await vi.waitFor(() => expect(new Set(b.events)).toEqual(new Set(['a connected', 'a heartbeat'])))
   b.transport.send(heartbeat('b', 'a'))
-  await vi.waitFor(() => expect(a.heard).toEqual(['b connected', 'b heartbeat']))
+  await vi.waitFor(() => expect(a.events).toEqual(['b connected', 'b heartbeat']))
 })
 
 test('application messages use the same connections, also after an address change', async () => {
   const told: string[] = []
   const a = await start('a', { told: (from, bytes) => void told.push(`${from}: ${Buffer.from(bytes).toString()}`) })
   const b = await start('b')
-  expect(b.transport.tell('a', Buffer.from('too early'))).toBe(false)
-  a.transport.follow([{ id: 'b', address: '127.0.0.1:1' }])
-  b.transport.follow([{ id: 'a', address: a.address }])
-  await vi.waitFor(() => expect(b.transport.tell('a', Buffer.from('hello'))).toBe(true))
+  expect(b.transport.sendToApplication('a', Buffer.from('too early'))).toBe(false)
+  a.transport.setMembers([{ id: 'b', address: '127.0.0.1:1' }])
+  b.transport.setMembers([{ id: 'a', address: a.address }])
+  await vi.waitFor(() => expect(b.transport.sendToApplication('a', Buffer.from('hello'))).toBe(true))
   await vi.waitFor(() => expect(told).toContain('b: hello'))
-  await vi.waitFor(() => expect(a.heard).toContain('b connected'))
+  await vi.waitFor(() => expect(a.events).toContain('b connected'))
 })
 
 test('an application opens a dedicated connection to a peer', async () => {
@@ -92,16 +92,16 @@ test('an application opens a dedicated connection to a peer', async () => {
     void socket.on('data', chunk => socket.write(`${from} said ${chunk.toString()}`))
   const a = await start('a')
   const b = await start('b', { visited })
-  await expect(a.transport.visit('b')).rejects.toThrow(/node b is unknown/)
-  a.transport.follow([{ id: 'b', address: b.address }])
-  const socket = await a.transport.visit('b')
-  const answer = new Promise(resolve => void socket.once('data', chunk => resolve(String(chunk))))
+  await expect(a.transport.connectToApplication('b')).rejects.toThrow(/node b is unknown/)
+  a.transport.setMembers([{ id: 'b', address: b.address }])
+  const socket = await a.transport.connectToApplication('b')
+  const response = new Promise(resolve => void socket.once('data', chunk => resolve(String(chunk))))
   socket.write('hello')
-  expect(await answer).toBe('a said hello')
+  expect(await response).toBe('a said hello')
   socket.destroy()
   const c = await start('c')
-  a.transport.follow([{ id: 'c', address: c.address }])
-  const refused = await a.transport.visit('c')
+  a.transport.setMembers([{ id: 'c', address: c.address }])
+  const refused = await a.transport.connectToApplication('c')
   await new Promise(resolve => void refused.once('close', resolve).resume())
 })
 
@@ -119,8 +119,8 @@ test('the first frame to a peer is the handshake response, however late its requ
   const { address } = await start('a', { clock })
   const [host, port] = address.split(':')
   const socket = net.connect(Number(port), host)
-  const heard: Buffer[] = []
-  socket.on('data', chunk => void heard.push(chunk))
+  const events: Buffer[] = []
+  socket.on('data', chunk => void events.push(chunk))
   await new Promise(resolve => void socket.once('connect', resolve))
   for (let i = 0; i < 10; i++) {
     clock.advance(300)
@@ -128,42 +128,42 @@ test('the first frame to a peer is the handshake response, however late its requ
   }
   const hello = { protocol: 'streambus-raft', version: 1, cluster: 'test', from: 'b', address: 'b:1', to: null }
   socket.write(frame(Buffer.from(JSON.stringify(hello))))
-  await vi.waitFor(() => expect(Buffer.concat(heard).toString()).toContain('"refusal":null'))
-  expect(Buffer.concat(heard).readUInt32BE()).toBeGreaterThan(0)
+  await vi.waitFor(() => expect(Buffer.concat(events).toString()).toContain('"refusal":null'))
+  expect(Buffer.concat(events).readUInt32BE()).toBeGreaterThan(0)
   socket.destroy()
 })
 
 test('an exited or replaced process is detected immediately', async () => {
   const a = await start('a')
   const b = await start('b')
-  a.transport.follow([{ id: 'b', address: b.address }])
-  await vi.waitFor(() => expect(a.heard).toEqual(['b connected']))
+  a.transport.setMembers([{ id: 'b', address: b.address }])
+  await vi.waitFor(() => expect(a.events).toEqual(['b connected']))
   b.transport.close()
-  await vi.waitFor(() => expect(a.heard).toEqual(['b connected', 'b gone']))
+  await vi.waitFor(() => expect(a.events).toEqual(['b connected', 'b gone']))
   const again = await start('b', {}, b.address)
-  await vi.waitFor(() => expect(a.heard.slice(2)).toEqual(['b connected']))
+  await vi.waitFor(() => expect(a.events.slice(2)).toEqual(['b connected']))
   again.transport.close()
   await start('b', {}, b.address)
-  await vi.waitFor(() => expect(a.heard.slice(3)).toEqual(['b gone', 'b connected']))
+  await vi.waitFor(() => expect(a.events.slice(3)).toEqual(['b gone', 'b connected']))
 })
 
 test('a duplicate of a connected node is rejected until the original has exited', async () => {
   const a = await start('a')
   const b = await start('b')
-  a.transport.follow([{ id: 'b', address: b.address }])
-  b.transport.follow([{ id: 'a', address: a.address }])
-  await vi.waitFor(() => expect([a.heard, b.heard]).toEqual([['b connected'], ['a connected']]))
+  a.transport.setMembers([{ id: 'b', address: b.address }])
+  b.transport.setMembers([{ id: 'a', address: a.address }])
+  await vi.waitFor(() => expect([a.events, b.events]).toEqual([['b connected'], ['a connected']]))
   let refusedCount = 0
   const copy = await start('b', { refusedAsCopy: id => void (refusedCount += id === 'a' ? 1 : 0) })
-  copy.transport.follow([{ id: 'a', address: a.address }])
+  copy.transport.setMembers([{ id: 'a', address: a.address }])
   await vi.waitFor(() => expect(refusedCount).toBeGreaterThan(1))
   copy.transport.send(heartbeat('b', 'a'))
-  await expect(copy.transport.visit('a')).rejects.toThrow(/another process/)
+  await expect(copy.transport.connectToApplication('a')).rejects.toThrow(/another process/)
   b.transport.send(heartbeat('b', 'a'))
-  await vi.waitFor(() => expect(a.heard).toEqual(['b connected', 'b heartbeat']))
+  await vi.waitFor(() => expect(a.events).toEqual(['b connected', 'b heartbeat']))
   expect(a.transport.addressOf('b')).toBe(b.address)
   b.transport.close()
-  await vi.waitFor(() => expect(copy.heard).toEqual(['a connected']))
+  await vi.waitFor(() => expect(copy.events).toEqual(['a connected']))
   expect(a.transport.addressOf('b')).toBe(copy.address)
 })
 
@@ -179,8 +179,8 @@ test('a connection that receives nothing times out, however much is sent', async
   open.add(silent)
   const clock = new ManualClock()
   const a = await start('a', { clock })
-  a.transport.follow([{ id: 'b', address: `127.0.0.1:${(silent.address() as net.AddressInfo).port}` }])
-  await vi.waitFor(() => expect(a.heard).toEqual(['b connected']))
+  a.transport.setMembers([{ id: 'b', address: `127.0.0.1:${(silent.address() as net.AddressInfo).port}` }])
+  await vi.waitFor(() => expect(a.events).toEqual(['b connected']))
   for (let i = 0; i < 40; i++) {
     a.transport.send(heartbeat('a', 'b'))
     clock.advance(100)
@@ -191,34 +191,34 @@ test('a connection that receives nothing times out, however much is sent', async
 test('nodes of other clusters, and other nodes at the same address, are rejected', async () => {
   const a = await start('a')
   const other = await start('x', { cluster: 'other' })
-  await expect(a.transport.meet(other.address)).rejects.toThrow(/it belongs to another cluster/)
-  a.transport.follow([{ id: 'b', address: (await start('c')).address }])
+  await expect(a.transport.handshake(other.address)).rejects.toThrow(/it belongs to another cluster/)
+  a.transport.setMembers([{ id: 'b', address: (await start('c')).address }])
   await new Promise(resolve => setTimeout(resolve, 100))
-  expect(a.heard).toEqual([])
+  expect(a.events).toEqual([])
 })
 
 test('an invalid handshake, an oversized frame or a wrong sender closes the connection', async () => {
-  const { address, heard } = await start('a')
+  const { address, events } = await start('a')
   const hello = { protocol: 'streambus-raft', version: 1, cluster: 'test', from: 'b', address: 'b:1', to: 'a' }
   const greeting = frame(Buffer.from(JSON.stringify(hello)))
   const huge = Buffer.from([0xff, 0xff, 0xff, 0xff])
-  expect(await talkTo(address, Buffer.from('GET / HTTP/1.1\r\n\r\n'))).toBe('')
-  expect(await talkTo(address, frame(Buffer.from('{"protocol":"streambus-raft"}')))).toBe('')
-  expect(await talkTo(address, huge)).toBe('')
-  expect(await talkTo(address, Buffer.concat([greeting, huge]))).toContain('"refusal":null')
-  expect(await talkTo(address, Buffer.concat([greeting, frame(Buffer.from('rubbish'))]))).toContain('"refusal":null')
+  expect(await sendRaw(address, Buffer.from('GET / HTTP/1.1\r\n\r\n'))).toBe('')
+  expect(await sendRaw(address, frame(Buffer.from('{"protocol":"streambus-raft"}')))).toBe('')
+  expect(await sendRaw(address, huge)).toBe('')
+  expect(await sendRaw(address, Buffer.concat([greeting, huge]))).toContain('"refusal":null')
+  expect(await sendRaw(address, Buffer.concat([greeting, frame(Buffer.from('rubbish'))]))).toContain('"refusal":null')
   const old = frame(Buffer.from(JSON.stringify({ ...hello, version: 99 })))
-  expect(await talkTo(address, old)).toContain('another version')
-  expect(heard.filter(what => what.includes('heartbeat'))).toEqual([])
+  expect(await sendRaw(address, old)).toContain('another version')
+  expect(events.filter(what => what.includes('heartbeat'))).toEqual([])
 })
 
 test('a node without an address is tolerated, and gets responses once it has one', async () => {
   const b = await start('b')
   const a = newTransport('a')
-  a.transport.follow([{ id: 'b', address: b.address }])
-  await vi.waitFor(() => expect(a.heard).toEqual(['b connected']))
+  a.transport.setMembers([{ id: 'b', address: b.address }])
+  await vi.waitFor(() => expect(a.events).toEqual(['b connected']))
   a.transport.send(heartbeat('a', 'b'))
-  await vi.waitFor(() => expect(b.heard).toEqual(['a heartbeat']))
+  await vi.waitFor(() => expect(b.events).toEqual(['a heartbeat']))
   await a.transport.listen('127.0.0.1:0')
-  await vi.waitFor(() => expect(b.heard).toContain('a connected'))
+  await vi.waitFor(() => expect(b.events).toContain('a connected'))
 })

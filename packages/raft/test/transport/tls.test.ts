@@ -19,7 +19,7 @@ function certificate(name: string): Sockets {
   return tlsSockets({ key: readFileSync(key), cert: readFileSync(cert), ca: readFileSync(cert) })
 }
 
-function start(id: string, sockets: Sockets, heard: string[]): TcpTransport {
+function start(id: string, sockets: Sockets, events: string[]): TcpTransport {
   return new TcpTransport({
     cluster: 'test',
     id,
@@ -27,26 +27,26 @@ function start(id: string, sockets: Sockets, heard: string[]): TcpTransport {
     incarnation: id,
     clock: nodeClock,
     isNew: () => true,
-    receive: ({ body }) => void heard.push(body.kind),
-    connected: peer => void heard.push(`${peer} connected`),
+    receive: ({ body }) => void events.push(body.kind),
+    connected: peer => void events.push(`${peer} connected`),
     gone: () => {}
   })
 }
 
 test.skipIf(!hasOpenssl)('only members with a certificate from the same CA can connect', async () => {
   const ours = certificate('ours')
-  const heard: string[] = []
-  const a = start('a', ours, heard)
+  const events: string[] = []
+  const a = start('a', ours, events)
   const b = start('b', ours, [])
   const strangers = [start('c', certificate('other'), []), start('d', plainSockets(), [])]
   try {
     const address = await a.listen('127.0.0.1:0')
     await b.listen('127.0.0.1:0')
-    b.follow([{ id: 'a', address }])
-    await vi.waitFor(() => expect(heard).toEqual(['b connected']))
+    b.setMembers([{ id: 'a', address }])
+    await vi.waitFor(() => expect(events).toEqual(['b connected']))
     b.send({ from: 'b', to: 'a', term: 1, body: { kind: 'timeout-now' } })
-    await vi.waitFor(() => expect(heard).toEqual(['b connected', 'timeout-now']))
-    for (const stranger of strangers) await expect(stranger.meet(address)).rejects.toThrow(address)
+    await vi.waitFor(() => expect(events).toEqual(['b connected', 'timeout-now']))
+    for (const stranger of strangers) await expect(stranger.handshake(address)).rejects.toThrow(address)
   } finally {
     for (const each of [a, b, ...strangers]) each.close()
   }

@@ -5,8 +5,8 @@ import { readMarker } from '../producer/producer-replay.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import type { BatchReader } from './batch-reader.ts'
 import type { KeyMap } from './key-map.ts'
-import { RecordWalk } from './record-iterator.ts'
-import type { TransactionWalk } from './transactions.ts'
+import { RecordIterator } from './record-iterator.ts'
+import type { TransactionTracker } from './transactions.ts'
 
 /** The last write of an active producer. Compaction keeps that batch, because sequence validation depends on it. */
 export interface LastRecord {
@@ -28,14 +28,14 @@ export interface FilterRules {
   /** Tombstones and markers at or above this offset are kept, however old they are, and get no delete horizon. */
   readonly purgeLimit: number
   readonly lastRecords: ReadonlyMap<number, LastRecord>
-  readonly transactions: TransactionWalk
+  readonly transactions: TransactionTracker
   readonly stats: CompactionStats
 }
 
 /**
  * What happens to a batch: it is dropped, copied, reduced to its header (`empty`), or rebuilt from the kept records.
  */
-export type Verdict = 'drop' | 'copy' | 'empty' | 'rebuild'
+export type BatchAction = 'drop' | 'copy' | 'empty' | 'rebuild'
 
 /**
  * Whether a delete horizon (−1 if none) has passed. Time that a test has skipped counts from when the horizon was set,
@@ -51,7 +51,7 @@ export function hasHorizonPassed(
 /** Decides which batches and records are kept, by Kafka's rules. It must see the batches in offset order. */
 export class BatchFilter {
   /** The records of the batch last passed to `decide`. */
-  readonly walk = new RecordWalk()
+  readonly record = new RecordIterator()
   /** Holds 1 for each kept record. Only the first `recordCount` elements are valid. */
   keeps = new Uint8Array(1024)
   recordCount = 0
@@ -79,7 +79,7 @@ export class BatchFilter {
   }
 
   /** Throws LogCorrupt. */
-  judge(reader: BatchReader): Verdict {
+  decide(reader: BatchReader): BatchAction {
     const { batch, bytes, at } = reader
     const { nowMs, stats, transactions } = this.#rules
     this.recordCount = readRecordCount(bytes, at)
@@ -87,37 +87,37 @@ export class BatchFilter {
     const isExpired = hasHorizonPassed(horizonMs, this.#rules)
     const { isControl } = batch
     // The transaction tracker must see every transactional batch.
-    const isPointless = isControl
-      ? transactions.isMarkerOfNothing(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
+    const isDiscardable = isControl
+      ? transactions.isMarkerWithoutData(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
       : transactions.isAborted(batch)
     stats.recordsRead += this.recordCount
-    if (isPointless && (!isControl || (isExpired && this.#purge(batch.lastOffset)))) {
+    if (isDiscardable && (!isControl || (isExpired && this.#purge(batch.lastOffset)))) {
       if (isControl) stats.markersDropped += this.recordCount
       else stats.abortedDropped += this.recordCount
-      return this.#emptied(reader)
+      return this.#actionWhenEmpty(reader)
     }
     this.#select(reader, isExpired)
     stats.recordsKept += this.keptCount
-    if (this.keptCount === 0) return this.#emptied(reader)
-    const isAwaited = this.#hasTombstone || (isPointless && isControl)
+    if (this.keptCount === 0) return this.#actionWhenEmpty(reader)
+    const needsHorizon = this.#hasTombstone || (isDiscardable && isControl)
     // Unlike in Kafka, a tombstone gets its delete horizon only once a round's key map covers it.
-    const lacksHorizon = this.#isPurging && isAwaited && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
+    const lacksHorizon = this.#isPurging && needsHorizon && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
     // A replica that copied an expired horizon would remove a value and its tombstone in one round, and a consumer
     // that had just read the value would keep it.
     const isHorizonDue = lacksHorizon && batch.lastOffset < this.#rules.purgeLimit
     this.newHorizonMs = isHorizonDue ? nowMs + this.#rules.deleteRetentionMs : -1
-    const keptUntilMs = isAwaited ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
+    const keptUntilMs = needsHorizon ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
     if (keptUntilMs >= 0 && (stats.nextHorizonMs < 0 || keptUntilMs < stats.nextHorizonMs))
       stats.nextHorizonMs = keptUntilMs
     return this.keptCount === this.recordCount && !isHorizonDue ? 'copy' : 'rebuild'
   }
 
-  #emptied({ batch }: BatchReader): Verdict {
-    if (!this.#staysWhenEmpty(batch)) return 'drop'
+  #actionWhenEmpty({ batch }: BatchReader): BatchAction {
+    if (!this.#isRetainedWhenEmpty(batch)) return 'drop'
     return this.recordCount === 0 ? 'copy' : 'empty'
   }
 
-  #staysWhenEmpty(batch: StoredBatch): boolean {
+  #isRetainedWhenEmpty(batch: StoredBatch): boolean {
     if (batch.lastOffset + 1 === this.#rules.upToOffset) return true
     const last = batch.producerId < 0 ? undefined : this.#rules.lastRecords.get(batch.producerId)
     if (last === undefined) return false
@@ -128,33 +128,33 @@ export class BatchFilter {
 
   #select(reader: BatchReader, isExpired: boolean): void {
     const { batch, bytes, at } = reader
-    const { walk } = this
-    walk.begin(reader, this.recordCount)
+    const { record } = this
+    record.begin(reader, this.recordCount)
     if (this.keeps.length < this.recordCount) this.keeps = new Uint8Array(this.recordCount * 2)
     const baseTimestamp = readBaseTimestamp(bytes, at)
     this.keptCount = 0
     this.maxTimestamp = -1
     this.#hasTombstone = false
-    for (let i = 0; walk.next(); i++) {
-      const isKept = batch.isControl || this.#isKept(batch.baseOffset + walk.offsetDelta, isExpired)
+    for (let i = 0; record.next(); i++) {
+      const isKept = batch.isControl || this.#isKept(batch.baseOffset + record.offsetDelta, isExpired)
       this.keeps[i] = isKept ? 1 : 0
       if (!isKept) continue
       this.keptCount++
-      if (walk.valueBytes < 0) this.#hasTombstone = true
-      this.maxTimestamp = Math.max(this.maxTimestamp, baseTimestamp + walk.timestampDelta)
+      if (record.valueBytes < 0) this.#hasTombstone = true
+      this.maxTimestamp = Math.max(this.maxTimestamp, baseTimestamp + record.timestampDelta)
     }
   }
 
   #isKept(offset: number, isExpired: boolean): boolean {
     const { map, endOffset, stats } = this.#rules
     if (offset >= endOffset) return true
-    const { walk } = this
-    if (walk.keyBytes < 0) {
+    const { record } = this
+    if (record.keyBytes < 0) {
       stats.keylessDropped++
       return false
     }
-    if (offset < map.get(walk.records, walk.keyAt, walk.keyAt + walk.keyBytes)) return false
-    if (walk.valueBytes >= 0 || !isExpired || !this.#purge(offset)) return true
+    if (offset < map.get(record.records, record.keyAt, record.keyAt + record.keyBytes)) return false
+    if (record.valueBytes >= 0 || !isExpired || !this.#purge(offset)) return true
     stats.tombstonesDropped++
     return false
   }

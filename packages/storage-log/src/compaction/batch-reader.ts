@@ -19,7 +19,7 @@ export class CompactionStopped extends Error {
   override readonly name = 'CompactionStopped'
 }
 
-export function account(hooks: CompactionHooks, bytes: number): void {
+export function throttleOrStop(hooks: CompactionHooks, bytes: number): void {
   if (hooks.shouldStop()) throw new CompactionStopped('the compaction round was cancelled')
   hooks.throttle(bytes)
 }
@@ -109,7 +109,7 @@ export class BatchReader {
   }
 
   #read(target: Buffer): void {
-    account(this.#options.hooks, target.length)
+    throttleOrStop(this.#options.hooks, target.length)
     const count = (this.#file as DiskFile).read(target, this.position)
     if (count !== target.length) throw this.corrupt(`the file ends ${target.length - count} bytes too early`)
     this.bytesRead += count

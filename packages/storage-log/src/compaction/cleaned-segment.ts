@@ -4,7 +4,7 @@ import { type LogFileKind, logFileName } from '../file-names.ts'
 import { OffsetIndex } from '../lookup/offset-index.ts'
 import { TimeIndex } from '../lookup/time-index.ts'
 import { encodeTransactionIndex } from '../lookup/transaction-index.ts'
-import { account, type CompactionHooks } from './batch-reader.ts'
+import { type CompactionHooks, throttleOrStop } from './batch-reader.ts'
 import { CLEANED_SUFFIX } from './swap-plan.ts'
 
 /** Index entries hold positions in 31 bits. */
@@ -88,9 +88,9 @@ export class CleanedSegment {
     const { baseOffset } = this.#options
     const maxTimestampOffset = this.maxTimestampMs < 0 ? -1 : baseOffset + this.#maxTimestampOffset
     const { maxTimestampMs, sizeBytes: logBytes } = this
-    const seal = { endOffset, maxTimestampMs, maxTimestampOffset, logBytes }
+    const footer = { endOffset, maxTimestampMs, maxTimestampOffset, logBytes }
     // The transaction index is empty, because compaction has removed the records of aborted transactions.
-    this.#saveIndex('txnindex', encodeTransactionIndex({ aborted: [], seal }))
+    this.#saveIndex('txnindex', encodeTransactionIndex({ aborted: [], footer }))
   }
 
   /** Closes the data file without completing the segment. */
@@ -120,7 +120,7 @@ export class CleanedSegment {
   }
 
   #write(bytes: Buffer, position: number): void {
-    account(this.#options.hooks, bytes.length)
+    throttleOrStop(this.#options.hooks, bytes.length)
     this.#file.write([bytes], position)
     this.#unsyncedBytes += bytes.length
     if (this.#unsyncedBytes < SYNC_BYTES) return

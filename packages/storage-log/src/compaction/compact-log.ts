@@ -7,18 +7,18 @@ import { BatchFilter, type CompactionStats, type LastRecord, newStats } from './
 import { BatchReader, type CompactionHooks, CompactionStopped, NO_HOOKS } from './batch-reader.ts'
 import type { HashSeed } from './key-hash.ts'
 import { KeyMap } from './key-map.ts'
-import { type CompactionConfig, groupSegments, type SegmentFacts } from './plan.ts'
-import { RecordWalk } from './record-iterator.ts'
+import { type CompactionConfig, groupSegments, type SegmentMetadata } from './plan.ts'
+import { RecordIterator } from './record-iterator.ts'
 import { type CleanedGroup, rewriteGroup } from './rewrite.ts'
 import { dropCleaned } from './swap.ts'
-import { type AbortedRange, findAborted, TransactionWalk } from './transactions.ts'
+import { type AbortedRange, findAborted, TransactionTracker } from './transactions.ts'
 
 /** One cleaning round of one log. Plain data, so that it can be handed to a worker thread. */
 export interface CompactionInput {
   /** The partition's own directory. */
   readonly directory: string
   /** All segments, ascending; the last one is active. */
-  readonly segments: readonly SegmentFacts[]
+  readonly segments: readonly SegmentMetadata[]
   /** The dirty range to compact, from `planCompaction`. */
   readonly firstDirtyOffset: number
   readonly upToOffset: number
@@ -142,7 +142,7 @@ class Round {
     if (upToOffset <= firstDirtyOffset) return firstDirtyOffset
     const map = new KeyMap(input.keyMapBytes, input.hashSeed)
     try {
-      const transactions = new TransactionWalk(aborted)
+      const transactions = new TransactionTracker(aborted)
       const endOffset = buildKeyMap({ ...input, disk, upToOffset, map, reader: this.#reader, transactions })
       if (endOffset === firstDirtyOffset) throw new KeyMapTooSmall(input.directory, firstDirtyOffset, map)
       this.#stats.mapBytesRead = this.#reader.bytesRead
@@ -163,7 +163,7 @@ class Round {
     const { segments, config, directory, nowMs, lastRecords, purgeLimit = Number.POSITIVE_INFINITY } = this.#input
     const filter = new BatchFilter({
       ...range,
-      transactions: new TransactionWalk(range.aborted),
+      transactions: new TransactionTracker(range.aborted),
       nowMs,
       skips: this.#input.skips,
       purgeLimit,
@@ -185,7 +185,7 @@ class Round {
     const budget = new SpaceBudget(spareBytes ?? Number.POSITIVE_INFINITY, range.aborted)
     const groups = spareBytes === undefined ? groupSegments(cleanable, config) : cleanable.map(segment => [segment])
     for (const group of groups) {
-      const last = group.at(-1) as SegmentFacts
+      const last = group.at(-1) as SegmentMetadata
       const cleaned = rewriteGroup(group, { ...options, bytesMax: budget.bytesFor(last) })
       this.#stats.bytesRead = this.#reader.bytesRead - this.#stats.mapBytesRead
       if (cleaned === 'skipped') {
@@ -205,7 +205,7 @@ interface BuildMapOptions extends CompactionInput {
   readonly disk: Disk
   readonly map: KeyMap
   readonly reader: BatchReader
-  readonly transactions: TransactionWalk
+  readonly transactions: TransactionTracker
 }
 
 /**
@@ -243,16 +243,16 @@ function buildKeyMap(options: BuildMapOptions): number {
 function addBatch({ reader, transactions, map, firstDirtyOffset }: BuildMapOptions): boolean {
   const { batch, bytes, at } = reader
   if (batch.isControl) {
-    transactions.isMarkerOfNothing(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
+    transactions.isMarkerWithoutData(batch, readMarker(bytes.subarray(at, at + batch.sizeBytes), HEADER_BYTES))
     return true
   }
   if (transactions.isAborted(batch) || batch.lastOffset < firstDirtyOffset) return true
-  const walk = new RecordWalk()
-  walk.begin(reader, readRecordCount(bytes, at))
-  while (walk.next()) {
-    if (walk.keyBytes < 0) continue
-    const offset = batch.baseOffset + walk.offsetDelta
-    if (!map.put(walk.records, walk.keyAt, walk.keyAt + walk.keyBytes, offset)) return false
+  const record = new RecordIterator()
+  record.begin(reader, readRecordCount(bytes, at))
+  while (record.next()) {
+    if (record.keyBytes < 0) continue
+    const offset = batch.baseOffset + record.offsetDelta
+    if (!map.put(record.records, record.keyAt, record.keyAt + record.keyBytes, offset)) return false
   }
   return true
 }
@@ -279,7 +279,7 @@ class SpaceBudget {
    * The largest size that the cleaned segment may have with its indexes; negative: it must stay as it is. A cleaned
    * segment lists no aborted transactions, so one must stay if a skipped segment may have records that it aborts.
    */
-  bytesFor({ baseOffset, endOffset }: SegmentFacts): number {
+  bytesFor({ baseOffset, endOffset }: SegmentMetadata): number {
     const abortsSkipped = ({ firstOffset, lastOffset }: AbortedRange): boolean =>
       firstOffset < this.skippedEndOffset && lastOffset >= baseOffset && lastOffset < endOffset
     return this.skippedEndOffset >= 0 && this.#aborted.some(abortsSkipped) ? -1 : this.#leftBytes - FILES_BYTES

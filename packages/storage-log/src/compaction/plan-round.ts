@@ -6,7 +6,7 @@ import { type AppendTimes, skippedSinceAppend } from '../retention.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LastRecord } from './batch-filter.ts'
 import type { CompactionInput } from './compact-log.ts'
-import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentFacts, segmentFacts } from './plan.ts'
+import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentMetadata, segmentMetadata } from './plan.ts'
 
 /** The inputs of compaction planning that come from outside the log. */
 export interface RoundBounds {
@@ -48,13 +48,13 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   const { config, durableEndOffset } = log
   const dirtyFrom = firstDirtyOffset(options.checkpointed, log)
   const { indexIntervalBytes } = config
-  const factsFrom = (dirtyOffset: number): SegmentFacts[] =>
+  const metadataFrom = (dirtyOffset: number): SegmentMetadata[] =>
     segments.map(segment =>
-      backdated(segmentFacts(segment, { firstDirtyOffset: dirtyOffset, indexIntervalBytes }), segment, skips)
+      backdated(segmentMetadata(segment, { firstDirtyOffset: dirtyOffset, indexIntervalBytes }), segment, skips)
     )
-  const facts = factsFrom(dirtyFrom)
+  const metadata = metadataFrom(dirtyFrom)
   const plan = planCompaction({
-    segments: facts,
+    segments: metadata,
     firstDirtyOffset: dirtyFrom,
     lastStableOffset,
     highWatermark,
@@ -65,7 +65,7 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
   const input = (): RoundInput => ({
     directory: log.directory,
     // With time-based retention, merging is limited by age, so the timestamps of clean segments are needed too.
-    segments: config.retentionMs < 0 ? facts : factsFrom(-1),
+    segments: config.retentionMs < 0 ? metadata : metadataFrom(-1),
     firstDirtyOffset: dirtyFrom,
     upToOffset: plan.upToOffset,
     decidedOffset: Math.min(highWatermark, durableEndOffset),
@@ -78,15 +78,19 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
 }
 
 /** Moves the segment's timestamps back by the time that a test has skipped since, so that compaction sees its age. */
-function backdated(facts: SegmentFacts, { firstAppendMs, lastAppendMs }: AppendTimes, skips: TimeSkips): SegmentFacts {
-  if (skips === undefined) return facts
+function backdated(
+  metadata: SegmentMetadata,
+  { firstAppendMs, lastAppendMs }: AppendTimes,
+  skips: TimeSkips
+): SegmentMetadata {
+  if (skips === undefined) return metadata
   const back = (ms: number, appendMs: number | undefined): number =>
     ms < 0 ? ms : Math.max(0, ms - skippedSinceAppend(skips, appendMs, ms))
   return {
-    ...facts,
-    firstTimestampMs: back(facts.firstTimestampMs, firstAppendMs),
-    maxTimestampMs: back(facts.maxTimestampMs, lastAppendMs),
-    lastModifiedMs: back(facts.lastModifiedMs, lastAppendMs)
+    ...metadata,
+    firstTimestampMs: back(metadata.firstTimestampMs, firstAppendMs),
+    maxTimestampMs: back(metadata.maxTimestampMs, lastAppendMs),
+    lastModifiedMs: back(metadata.lastModifiedMs, lastAppendMs)
   }
 }
 

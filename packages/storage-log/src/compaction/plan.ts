@@ -2,7 +2,7 @@
 import type { LogConfig } from '../config.ts'
 
 /** The segment metadata that compaction needs. It is plain data, because it is sent to a worker thread. */
-export interface SegmentFacts {
+export interface SegmentMetadata {
   readonly baseOffset: number
   /** One past the last offset; for all but the active segment the next one's base offset. */
   readonly endOffset: number
@@ -26,10 +26,10 @@ const INDEX_ENTRY_BYTES = 12
  * Collects a segment's metadata. Timestamps may cost a read, so they are looked up only for segments above
  * `firstDirtyOffset`. The index size is an upper bound.
  */
-export function segmentFacts(
-  segment: Omit<SegmentFacts, 'indexBytes' | 'lastModifiedMs'> & { readonly writtenMs: number },
+export function segmentMetadata(
+  segment: Omit<SegmentMetadata, 'indexBytes' | 'lastModifiedMs'> & { readonly writtenMs: number },
   log: { readonly firstDirtyOffset: number; readonly indexIntervalBytes: number }
-): SegmentFacts {
+): SegmentMetadata {
   const { baseOffset, endOffset, sizeBytes, writtenMs } = segment
   const isDirty = endOffset > log.firstDirtyOffset
   return {
@@ -59,7 +59,7 @@ export type CompactionConfig = Pick<
 
 export interface PlanInput {
   /** All segments in offset order. The last is the active segment. */
-  readonly segments: readonly SegmentFacts[]
+  readonly segments: readonly SegmentMetadata[]
   /** The result of `firstDirtyOffset()`. */
   readonly firstDirtyOffset: number
   /** First offset of the oldest transaction that is undecided below the high watermark; the high watermark if none. */
@@ -155,13 +155,13 @@ function uncleanableFrom(input: PlanInput): number {
  * also spans at most segment.ms, because a segment is deleted only when its newest record expires.
  */
 export function groupSegments(
-  segments: readonly SegmentFacts[],
+  segments: readonly SegmentMetadata[],
   config: Pick<CompactionConfig, 'segmentBytes' | 'indexBytesMax' | 'retentionMs' | 'segmentMs'>
-): SegmentFacts[][] {
+): SegmentMetadata[][] {
   const { retentionMs = -1, segmentMs = Number.POSITIVE_INFINITY } = config
   const spanMaxMs = retentionMs < 0 ? Number.POSITIVE_INFINITY : segmentMs
-  const groups: SegmentFacts[][] = []
-  let group: SegmentFacts[] = []
+  const groups: SegmentMetadata[][] = []
+  let group: SegmentMetadata[] = []
   let sizeBytes = 0
   let indexBytes = 0
   let times = NO_TIMES
@@ -189,14 +189,14 @@ export function groupSegments(
   return groups
 }
 
-interface Times {
+interface TimeRange {
   readonly oldestMs: number
   readonly newestMs: number
 }
 
-const NO_TIMES: Times = { oldestMs: Number.POSITIVE_INFINITY, newestMs: Number.NEGATIVE_INFINITY }
+const NO_TIMES: TimeRange = { oldestMs: Number.POSITIVE_INFINITY, newestMs: Number.NEGATIVE_INFINITY }
 
-function timesOf({ firstTimestampMs, maxTimestampMs }: SegmentFacts, others: Times): Times {
+function timesOf({ firstTimestampMs, maxTimestampMs }: SegmentMetadata, others: TimeRange): TimeRange {
   if (maxTimestampMs < 0) return others
   const firstMs = firstTimestampMs < 0 ? maxTimestampMs : firstTimestampMs
   return {

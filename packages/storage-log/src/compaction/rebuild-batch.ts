@@ -31,15 +31,15 @@ const GROWTH_MAX = 14
  */
 export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
   const { bytes, at, batch } = reader
-  const { walk, newHorizonMs } = filter
+  const { record, newHorizonMs } = filter
   const shift = newHorizonMs < 0 ? 0 : readBaseTimestamp(bytes, at) - newHorizonMs
-  const plain = Buffer.allocUnsafe(walk.records.length + (newHorizonMs < 0 ? 0 : filter.keptCount * GROWTH_MAX))
+  const plain = Buffer.allocUnsafe(record.records.length + (newHorizonMs < 0 ? 0 : filter.keptCount * GROWTH_MAX))
   let to = 0
-  walk.rewind(filter.recordCount)
-  for (let i = 0; walk.next(); i++) {
+  record.rewind(filter.recordCount)
+  for (let i = 0; record.next(); i++) {
     if (filter.keeps[i] !== 1) continue
-    if (newHorizonMs < 0) to += walk.records.copy(plain, to, walk.start, walk.end)
-    else to = writeShifted(plain, to, walk, shift)
+    if (newHorizonMs < 0) to += record.records.copy(plain, to, record.start, record.end)
+    else to = writeShifted(plain, to, record, shift)
   }
   const records = compress(readCodec(bytes, at) ?? 'none', plain.subarray(0, to))
   const result = Buffer.allocUnsafe(HEADER_BYTES + records.length)
@@ -68,18 +68,18 @@ export function emptyBatch({ bytes, at }: BatchReader): Buffer {
   return result
 }
 
-/** The record at `walk` with `shift` added to its timestamp delta. Returns where it ends. */
-function writeShifted(target: Buffer, at: number, walk: BatchFilter['walk'], shift: number): number {
-  const zigZag = zigZagOf(walk.timestampDelta + shift)
-  const bodyBytes = 1 + varintBytes(zigZag) + walk.end - walk.offsetDeltaAt
+/** The record at `record` with `shift` added to its timestamp delta. Returns where it ends. */
+function writeShifted(target: Buffer, at: number, record: BatchFilter['record'], shift: number): number {
+  const zigZag = zigZagOf(record.timestampDelta + shift)
+  const bodyBytes = 1 + varintBytes(zigZag) + record.end - record.offsetDeltaAt
   let to = writeVarint(target, at, bodyBytes * 2)
-  target[to++] = attributesOf(walk)
+  target[to++] = attributesOf(record)
   to = writeVarint(target, to, zigZag)
-  return to + walk.records.copy(target, to, walk.offsetDeltaAt, walk.end)
+  return to + record.records.copy(target, to, record.offsetDeltaAt, record.end)
 }
 
 /** Returns the record's attributes byte, which follows its length. */
-function attributesOf({ records, start }: BatchFilter['walk']): number {
+function attributesOf({ records, start }: BatchFilter['record']): number {
   let at = start
   while ((records[at] as number) >= 0x80) at++
   return records[at + 1] as number

@@ -11,7 +11,7 @@ import { RECORD_BYTES_MIN, VarintCursor } from '../segment/stored-batch.ts'
 import type { BatchReader } from './batch-reader.ts'
 
 /** Iterates over the records of a batch without an object per record. Its fields locate the current record. */
-export class RecordWalk {
+export class RecordIterator {
   /** The batch's decompressed records. The position fields refer to this buffer. */
   records: Buffer = Buffer.alloc(0)
   /** The current record, including its length prefix, is at [start, end). */
@@ -46,7 +46,7 @@ export class RecordWalk {
     this.#cursor = new VarintCursor(this.records)
   }
 
-  /** False after the last record. Throws LogCorrupt when the record's fields do not lie within it. */
+  /** Advances to the next record, or returns false after the last. Throws LogCorrupt if a record is malformed. */
   next(): boolean {
     if (this.#left === 0) return false
     this.#left--

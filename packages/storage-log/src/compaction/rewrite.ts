@@ -5,7 +5,7 @@ import { StoredBatch } from '../segment/stored-batch.ts'
 import type { BatchFilter } from './batch-filter.ts'
 import type { BatchReader } from './batch-reader.ts'
 import { CleanedSegment, type CleanedSegmentOptions } from './cleaned-segment.ts'
-import type { SegmentFacts } from './plan.ts'
+import type { SegmentMetadata } from './plan.ts'
 import { emptyBatch, rebuildBatch } from './rebuild-batch.ts'
 import { dropCleaned, type Replacement, writeManifest } from './swap.ts'
 
@@ -31,10 +31,13 @@ export interface CleanedGroup extends Replacement {
  * in the order of the log, all with the same filter. Throws LogCorrupt, DiskError, CompactionStopped. Files remain only
  * if it returns a group.
  */
-export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOptions): CleanedGroup | 'skipped' | null {
+export function rewriteGroup(
+  group: readonly SegmentMetadata[],
+  options: RewriteOptions
+): CleanedGroup | 'skipped' | null {
   const { disk, directory } = options
-  const first = group[0] as SegmentFacts
-  const last = group.at(-1) as SegmentFacts
+  const first = group[0] as SegmentMetadata
+  const last = group.at(-1) as SegmentMetadata
   let isWritten = false
   try {
     const cleaned = new CleanedSegment({ ...options, baseOffset: first.baseOffset })
@@ -51,15 +54,15 @@ export function rewriteGroup(group: readonly SegmentFacts[], options: RewriteOpt
     const { sizeBytes, indexBytes, maxTimestampMs } = cleaned
     const { baseOffset } = first
     const replacedBytes = group.map(segment => segment.sizeBytes)
-    const facts = { baseOffset, endOffset: last.endOffset, sizeBytes, indexBytes, maxTimestampMs }
-    return { replaced, replacedBytes, ...facts, purgedOffset: options.filter.purgedOffset }
+    const metadata = { baseOffset, endOffset: last.endOffset, sizeBytes, indexBytes, maxTimestampMs }
+    return { replaced, replacedBytes, ...metadata, purgedOffset: options.filter.purgedOffset }
   } finally {
     if (!isWritten) dropCleaned(disk, directory, first.baseOffset)
   }
 }
 
 /** Copies the kept records into `cleaned`. Returns true if any batch was dropped or changed. */
-function copySegments(group: readonly SegmentFacts[], cleaned: CleanedSegment, options: RewriteOptions): boolean {
+function copySegments(group: readonly SegmentMetadata[], cleaned: CleanedSegment, options: RewriteOptions): boolean {
   let isChanged = false
   let isDone = false
   try {
@@ -93,13 +96,13 @@ function copySegments(group: readonly SegmentFacts[], cleaned: CleanedSegment, o
 /** Returns true if the batch was copied unchanged. */
 function copyBatch(cleaned: CleanedSegment, { reader, filter }: RewriteOptions): boolean {
   const { bytes, at, batch } = reader
-  const verdict = filter.judge(reader)
-  if (verdict === 'drop') return false
-  if (verdict === 'copy') {
+  const action = filter.decide(reader)
+  if (action === 'drop') return false
+  if (action === 'copy') {
     cleaned.append(bytes, at, at + batch.sizeBytes, batch)
     return true
   }
-  const rebuilt = verdict === 'empty' ? emptyBatch(reader) : rebuildBatch(reader, filter)
+  const rebuilt = action === 'empty' ? emptyBatch(reader) : rebuildBatch(reader, filter)
   const stored = new StoredBatch()
   stored.read(rebuilt, 0)
   cleaned.append(rebuilt, 0, rebuilt.length, stored)

@@ -21,7 +21,7 @@ export interface SwapRecovery {
   /**
    * The corrupt or missing file that prevents recovery, or null. If set, there are no steps and the log must not open.
    */
-  readonly damaged: { readonly name: string; readonly reason: string } | null
+  readonly corrupt: { readonly name: string; readonly reason: string } | null
 }
 
 export interface SwapRecoveryInput {
@@ -54,8 +54,8 @@ export function parseManifest(text: string): number[] | null {
   const last = rows?.pop()
   if (rows === null || last === undefined || rows.length === 0) return null
   const replaced = rows.map(row => Number(row[1]))
-  const isRising = replaced.every((base, i) => Number.isSafeInteger(base) && base > (replaced[i - 1] ?? -1))
-  return isRising && printManifest(replaced) === text ? replaced : null
+  const isIncreasing = replaced.every((base, i) => Number.isSafeInteger(base) && base > (replaced[i - 1] ?? -1))
+  return isIncreasing && printManifest(replaced) === text ? replaced : null
 }
 
 /**
@@ -71,17 +71,17 @@ export function planSwapRecovery(input: SwapRecoveryInput): SwapRecovery {
   const steps: SwapStep[] = []
   for (const name of [...names].filter(isManifestName).sort()) {
     const replaced = parseManifest(input.manifests.get(name) ?? '')
-    const damaged = replaced === null ? null : missingSegment(replaced, names)
-    if (damaged !== null) return { steps: [], damaged }
+    const corrupt = replaced === null ? null : missingSegment(replaced, names)
+    if (corrupt !== null) return { steps: [], corrupt }
     const data = name.replace(SWAP_SUFFIX, '.log')
     if (replaced !== null) finish(replaced, names, steps)
     else if (names.has(data) && names.has(data + CLEANED_SUFFIX)) undo(name, names, steps)
     else {
-      return { steps: [], damaged: { name, reason: 'the compaction swap manifest is corrupt' } }
+      return { steps: [], corrupt: { name, reason: 'the compaction swap manifest is corrupt' } }
     }
   }
   dropUncommitted(names, steps)
-  return { steps, damaged: null }
+  return { steps, corrupt: null }
 }
 
 /** Adds the remaining steps of a committed swap to `steps`, and updates `names` to match. */
@@ -103,10 +103,10 @@ export function finish(replaced: readonly number[], names: Set<string>, steps: S
   steps.push({ do: 'sync' })
 }
 
-function missingSegment(replaced: readonly number[], names: ReadonlySet<string>): SwapRecovery['damaged'] {
+function missingSegment(replaced: readonly number[], names: ReadonlySet<string>): SwapRecovery['corrupt'] {
   const name = logFileName(replaced[0] as number, 'log')
-  const isThere = names.has(name) || names.has(name + CLEANED_SUFFIX)
-  return isThere
+  const exists = names.has(name) || names.has(name + CLEANED_SUFFIX)
+  return exists
     ? null
     : { name, reason: 'a segment swap was interrupted, and both the old and the cleaned file are missing' }
 }

@@ -50,10 +50,10 @@ export function writeManifest(disk: Disk, directory: string, replaced: readonly 
  */
 export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes }: Replacement): boolean {
   const base = replaced[0] as number
-  const areThere =
+  const areUnchanged =
     replaced.every((each, i) => disk.sizeOf(`${directory}/${logFileName(each, 'log')}`) === replacedBytes[i]) &&
     cleanedPaths(directory, base).every(path => disk.exists(path))
-  if (!areThere) {
+  if (!areUnchanged) {
     dropCleaned(disk, directory, base)
     return false
   }
@@ -86,10 +86,10 @@ export function recoverSwaps(disk: Disk, directory: string, names = namesIn(disk
   for (const name of names.filter(isManifestName)) {
     manifests.set(name, readWhole(disk, `${directory}/${name}`).toString('utf8'))
   }
-  const { steps, damaged } = planSwapRecovery({ names, manifests })
-  if (damaged !== null) {
-    const path = `${directory}/${damaged.name}`
-    throw new LogCorrupt({ path, position: 0, reason: damaged.reason, quarantined: null })
+  const { steps, corrupt } = planSwapRecovery({ names, manifests })
+  if (corrupt !== null) {
+    const path = `${directory}/${corrupt.name}`
+    throw new LogCorrupt({ path, position: 0, reason: corrupt.reason, quarantined: null })
   }
   run(disk, directory, steps)
   return steps.length

@@ -6,8 +6,8 @@ import { logFileName } from '../file-names.ts'
 import { type EndMarker, readMarker } from '../producer/producer-replay.ts'
 import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { account, type CompactionHooks } from './batch-reader.ts'
-import type { SegmentFacts } from './plan.ts'
+import { type CompactionHooks, throttleOrStop } from './batch-reader.ts'
+import type { SegmentMetadata } from './plan.ts'
 
 export interface AbortedRange {
   readonly producerId: number
@@ -29,7 +29,7 @@ export interface TransactionScanOptions {
   readonly disk: Disk
   readonly directory: string
   /** The whole log, with the active segment: the marker of a cleanable transaction may lie beyond what is cleanable. */
-  readonly segments: readonly SegmentFacts[]
+  readonly segments: readonly SegmentMetadata[]
   readonly firstDirtyOffset: number
   readonly upToOffset: number
   /** Only markers below this offset count, because they are durable and cannot be truncated. */
@@ -48,14 +48,17 @@ export function findAborted(options: TransactionScanOptions): { aborted: Aborted
   const scan = new TransactionScan(options.upToOffset, options.decidedOffset)
   for (const segment of options.segments) {
     if (segment.baseOffset >= scan.upToOffset && scan.isSettled) break
-    const isTooMuch = scan.aborted.length >= ABORTED_MAX && segment.baseOffset > options.firstDirtyOffset
-    if (isTooMuch && segment.baseOffset < scan.upToOffset) scan.upToOffset = segment.baseOffset
+    const isOverLimit = scan.aborted.length >= ABORTED_MAX && segment.baseOffset > options.firstDirtyOffset
+    if (isOverLimit && segment.baseOffset < scan.upToOffset) scan.upToOffset = segment.baseOffset
     if (segment.sizeBytes > 0 && !scanFile(options, segment, scan)) break
   }
   const undecided = scan.firstUndecided
-  const cut = options.segments.find(segment => segment.endOffset > undecided)
+  const undecidedSegment = options.segments.find(segment => segment.endOffset > undecided)
   scan.aborted.sort((a, b) => a.firstOffset - b.firstOffset)
-  return { aborted: scan.aborted, upToOffset: Math.min(scan.upToOffset, cut?.baseOffset ?? Number.MAX_SAFE_INTEGER) }
+  return {
+    aborted: scan.aborted,
+    upToOffset: Math.min(scan.upToOffset, undecidedSegment?.baseOffset ?? Number.MAX_SAFE_INTEGER)
+  }
 }
 
 class TransactionScan {
@@ -95,7 +98,7 @@ class TransactionScan {
 }
 
 /** Scans one segment. Returns false once the scan has reached `decidedOffset`. */
-function scanFile(options: TransactionScanOptions, segment: SegmentFacts, scan: TransactionScan): boolean {
+function scanFile(options: TransactionScanOptions, segment: SegmentMetadata, scan: TransactionScan): boolean {
   const path = `${options.directory}/${logFileName(segment.baseOffset, 'log')}`
   const file = options.disk.open(path, { readOnly: true })
   try {
@@ -105,7 +108,7 @@ function scanFile(options: TransactionScanOptions, segment: SegmentFacts, scan: 
     for (let step = scanner.next(); step !== 'end'; step = scanner.next()) {
       const { position } = scanner
       if (position - accounted >= SCAN_CHUNK_BYTES) {
-        account(options.hooks, position - accounted)
+        throttleOrStop(options.hooks, position - accounted)
         accounted = position
       }
       if (step === 'bad') {
@@ -132,7 +135,7 @@ function storedMarker(file: DiskFile, position: number, sizeBytes: number): EndM
  * Follows the log's batches in order, to identify aborted data and the markers whose transaction has no data left
  * (KIP-98, KIP-534).
  */
-export class TransactionWalk {
+export class TransactionTracker {
   readonly #aborted: readonly AbortedRange[]
   #next = 0
   /** Producers in the middle of an aborted transaction, and those whose transaction has data. */
@@ -153,7 +156,7 @@ export class TransactionWalk {
   }
 
   /** Whether the marker's transaction has no data left in the log. */
-  isMarkerOfNothing(batch: StoredBatch, marker: EndMarker | null): boolean {
+  isMarkerWithoutData(batch: StoredBatch, marker: EndMarker | null): boolean {
     if (marker === null) return false
     this.#ongoing.delete(batch.producerId)
     return !this.#withData.delete(batch.producerId)

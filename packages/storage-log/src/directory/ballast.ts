@@ -15,59 +15,59 @@ export const BALLAST_BYTES = 1024 * 1024
 export class Ballast {
   readonly #disk: Disk
   readonly #directory: string
-  #isThere: boolean
-  #onGiven: () => void = () => {}
+  #isAllocated: boolean
+  #onReleased: () => void = () => {}
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk
     this.#directory = directory
-    this.#isThere = disk.exists(this.#path)
+    this.#isAllocated = disk.exists(this.#path)
   }
 
   /** Whether the ballast file exists. */
-  get isThere(): boolean {
-    return this.#isThere
+  get isAllocated(): boolean {
+    return this.#isAllocated
   }
 
   /** Sets the listener that `release` calls synchronously, before any other write can use the freed space. */
-  onGiven(listener: () => void): void {
-    this.#onGiven = listener
+  onReleased(listener: () => void): void {
+    this.#onReleased = listener
   }
 
   /**
    * Runs `change`. If the disk is full, releases the ballast and retries once. Use it only for small, essential writes
    * that are safe to retry. Throws the errors of `change`, and DiskError.
    */
-  withRoom<T>(change: () => T): T {
+  withReserve<T>(change: () => T): T {
     try {
       return change()
     } catch (error) {
-      if (!isDiskFull(error) || !this.give()) throw error
+      if (!isDiskFull(error) || !this.release()) throw error
       return change()
     }
   }
 
   /** Deletes the ballast to free space on a full disk. Returns false if it is already released. Throws DiskError. */
-  give(): boolean {
-    if (!this.#isThere) return false
+  release(): boolean {
+    if (!this.#isAllocated) return false
     this.drop()
     // A journaling file system frees the blocks only when the deletion is committed.
     this.#disk.syncDirectory(this.#directory)
-    this.#onGiven()
+    this.#onReleased()
     return true
   }
 
   drop(): void {
-    this.#isThere = false
+    this.#isAllocated = false
     if (this.#disk.exists(this.#path)) this.#disk.unlink(this.#path)
   }
 
   /** Creates the ballast file. Returns false if disk space or descriptors are exhausted. Throws any other DiskError. */
-  takeOn(): boolean {
-    if (this.#isThere && this.#disk.exists(this.#path)) return true
-    this.#isThere = this.#write()
-    if (!this.#isThere) this.drop()
-    return this.#isThere
+  allocate(): boolean {
+    if (this.#isAllocated && this.#disk.exists(this.#path)) return true
+    this.#isAllocated = this.#write()
+    if (!this.#isAllocated) this.drop()
+    return this.#isAllocated
   }
 
   #write(): boolean {
@@ -86,6 +86,31 @@ export class Ballast {
 
   get #path(): string {
     return `${this.#directory}/${FILE}`
+  }
+
+  /** @deprecated Use `isAllocated`. */
+  get isThere(): boolean {
+    return this.isAllocated
+  }
+
+  /** @deprecated Use `onReleased`. */
+  onGiven(listener: () => void): void {
+    this.onReleased(listener)
+  }
+
+  /** @deprecated Use `withReserve`. */
+  withRoom<T>(change: () => T): T {
+    return this.withReserve(change)
+  }
+
+  /** @deprecated Use `release`. */
+  give(): boolean {
+    return this.release()
+  }
+
+  /** @deprecated Use `allocate`. */
+  takeOn(): boolean {
+    return this.allocate()
   }
 }
 

@@ -20,7 +20,7 @@ import { SoleReplicas } from './sole-replicas.ts'
 
 type Checkpointed = Pick<LogOptions, 'recoveryPoint' | 'logStartOffset' | 'firstDirtyOffset'>
 
-const NOWHERE: Checkpointed = {}
+const NO_OFFSETS: Checkpointed = {}
 
 /** The checkpointed offsets of one log. */
 export interface CheckpointedLog {
@@ -34,7 +34,7 @@ export interface CheckpointedLog {
 }
 
 /** The consequence of ignoring each checkpoint file, for the operator's log. */
-const WITHOUT = {
+const CONSEQUENCE_IF_IGNORED = {
   [RECOVERY_POINT_CHECKPOINT]:
     'after an unclean shutdown the last segments are fully validated, and invalid bytes at their ends are treated as torn writes',
   [CLEANER_CHECKPOINT]: 'compacted topics are compacted again from the start',
@@ -66,7 +66,7 @@ export class LogDirectory {
   #logStarts: Map<string, OffsetEntry>
   #highWatermarks: Map<string, OffsetEntry>
   readonly #alsoCheckpointed: (() => CheckpointedLog)[] = []
-  #onJournal: (isThere: boolean) => void = () => {}
+  #onJournal: (exists: boolean) => void = () => {}
 
   /** Creates the directory when it is missing and locks it. Throws DiskError; ELOCKED names the holder. */
   static open(disk: Disk, path: string): LogDirectory {
@@ -75,7 +75,7 @@ export class LogDirectory {
     disk.makeDirectory(path)
     const ballast = new Ballast(disk, path)
     // A disk-full error means that no other process holds the lock, so the ballast may be released.
-    const lock = ballast.withRoom(() => disk.lock(`${path}/.lock`))
+    const lock = ballast.withReserve(() => disk.lock(`${path}/.lock`))
     try {
       const directory = new LogDirectory(disk, lock, { path, ballast })
       // A killed process may have created partition directories whose names are not fsynced yet.
@@ -100,16 +100,17 @@ export class LogDirectory {
     const ignored: IgnoredFile[] = []
     const cleanShutdown = new CleanShutdownMarker(disk, path)
     const marker = cleanShutdown.take()
-    if (cleanShutdown.wasDamaged) ignored.push(damagedMarker(cleanShutdown.path))
+    if (cleanShutdown.wasDamaged) ignored.push(corruptMarker(cleanShutdown.path))
     this.cleanStart = marker !== null
     this.previousBrokerEpoch = marker?.brokerEpoch ?? -1
     this.hadJournal = hasJournal(disk, path)
-    const found = ballast.withRoom(() => (this.cleanStart ? removeJournal(disk, path) : replayJournal(disk, path)))
-    for (const { file, isDamaged } of found) if (isDamaged) ignored.push(damagedJournal(`${path}/${file}`))
-    this.journal = new Journal(disk, path, found, () => ballast.withRoom(() => this.#onJournal(true)))
-    const load = (name: keyof typeof WITHOUT): Map<string, OffsetEntry> => {
+    const found = ballast.withReserve(() => (this.cleanStart ? removeJournal(disk, path) : replayJournal(disk, path)))
+    for (const { file, isCorrupt } of found) if (isCorrupt) ignored.push(corruptJournal(`${path}/${file}`))
+    this.journal = new Journal(disk, path, found, () => ballast.withReserve(() => this.#onJournal(true)))
+    const load = (name: keyof typeof CONSEQUENCE_IF_IGNORED): Map<string, OffsetEntry> => {
       const { entries, problem } = readOffsetCheckpoint(disk, `${path}/${name}`)
-      if (problem !== null) ignored.push({ path: `${path}/${name}`, problem, consequence: WITHOUT[name] })
+      if (problem !== null)
+        ignored.push({ path: `${path}/${name}`, problem, consequence: CONSEQUENCE_IF_IGNORED[name] })
       return byPartition(entries)
     }
     this.#recoveryPoints = load(RECOVERY_POINT_CHECKPOINT)
@@ -121,7 +122,7 @@ export class LogDirectory {
   }
 
   /** `listener` is called before the directory has a journal, and after a clean shutdown has removed it. */
-  onJournal(listener: (isThere: boolean) => void): void {
+  onJournal(listener: (exists: boolean) => void): void {
     this.#onJournal = listener
   }
 
@@ -146,9 +147,9 @@ export class LogDirectory {
     const logStartOffset = this.#logStarts.get(key)?.offset
     const firstDirtyOffset = this.#firstDirty.get(key)?.offset
     return {
-      ...(firstDirtyOffset === undefined ? NOWHERE : { firstDirtyOffset }),
-      ...(recoveryPoint === undefined ? NOWHERE : { recoveryPoint }),
-      ...(logStartOffset === undefined ? NOWHERE : { logStartOffset })
+      ...(firstDirtyOffset === undefined ? NO_OFFSETS : { firstDirtyOffset }),
+      ...(recoveryPoint === undefined ? NO_OFFSETS : { recoveryPoint }),
+      ...(logStartOffset === undefined ? NO_OFFSETS : { logStartOffset })
     }
   }
 
@@ -179,7 +180,7 @@ export class LogDirectory {
     const logStarts = new Map(this.#logStarts)
     const highWatermarks = new Map(this.#highWatermarks)
     const keys = Array.from(partitions, ({ topic, partition }) => partitionDirectoryName(topic, partition))
-    this.ballast.withRoom(() => this.journal.forget(keys))
+    this.ballast.withReserve(() => this.journal.invalidate(keys))
     for (const key of keys) {
       highWatermarks.delete(key)
       recoveryPoints.delete(key)
@@ -265,8 +266,8 @@ export class LogDirectory {
   markClean(brokerEpoch: number): void {
     if (!this.journal.close()) return
     removeJournal(this.#disk, this.path)
-    this.ballast.withRoom(() => this.#onJournal(false))
-    this.ballast.withRoom(() => new CleanShutdownMarker(this.#disk, this.path).write(brokerEpoch))
+    this.ballast.withReserve(() => this.#onJournal(false))
+    this.ballast.withReserve(() => new CleanShutdownMarker(this.#disk, this.path).write(brokerEpoch))
   }
 
   release(): void {
@@ -292,16 +293,16 @@ export class LogDirectory {
   }
 
   #write(checkpoint: string, entries: readonly OffsetEntry[]): void {
-    this.ballast.withRoom(() => writeOffsetCheckpoint(this.#disk, `${this.path}/${checkpoint}`, entries))
+    this.ballast.withReserve(() => writeOffsetCheckpoint(this.#disk, `${this.path}/${checkpoint}`, entries))
   }
 }
 
-function damagedJournal(path: string): IgnoredFile {
+function corruptJournal(path: string): IgnoredFile {
   const consequence = 'partitions may lack the last records that were acknowledged before the crash'
   return { path, problem: 'a part of it is corrupt', consequence }
 }
 
-function damagedMarker(path: string): IgnoredFile {
+function corruptMarker(path: string): IgnoredFile {
   const problem = 'it is not a clean shutdown marker, or its CRC-32C is wrong'
   return { path, problem, consequence: 'the shutdown is treated as unclean: all partitions are recovered' }
 }

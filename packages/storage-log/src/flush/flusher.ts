@@ -42,7 +42,7 @@ export class Flusher implements JournaledLog {
   readonly #listeners: ((durableEndOffset: number) => void)[] = []
   readonly #fileSynced = (error: DiskError | null): void => {
     this.synced(error)
-    this.tell()
+    this.notifyListeners()
   }
   #durable: number
   #notified: number
@@ -72,7 +72,7 @@ export class Flusher implements JournaledLog {
     this.segment = options.source.activeSegment()
     if (options.durableEndOffset === options.source.logEndOffset()) this.#allDurable()
     // Bytes replayed from the journal are not fsynced in the segment file yet.
-    if (this.#journal?.join(this) === true) this.segment.wroteAgain()
+    if (this.#journal?.join(this) === true) this.segment.markUnsynced()
   }
 
   /** All records below this offset are covered by a completed fdatasync that began after they were written. */
@@ -103,7 +103,7 @@ export class Flusher implements JournaledLog {
     } else if (this.#isStopped) return
     else if (this.#durable < this.#source.logEndOffset()) this.#start(trigger)
     // A segment roll has already fsynced everything, but the listeners have not been notified yet.
-    else if (this.#notified < this.#durable) void Promise.resolve().then(() => this.tell())
+    else if (this.#notified < this.#durable) void Promise.resolve().then(() => this.notifyListeners())
   }
 
   onDurable(listener: (durableEndOffset: number) => void): void {
@@ -138,9 +138,9 @@ export class Flusher implements JournaledLog {
   }
 
   /** Invalidates the log's journal entries before a truncation, so that a replay cannot undo it. Throws DiskError. */
-  leaveJournal(): void {
+  invalidateJournal(): void {
     if (this.#journal?.has(this.name) === true) this.syncNow()
-    this.#journal?.forget([this.name])
+    this.#journal?.invalidate([this.name])
   }
 
   /** Called after a segment roll, which has made the old segment durable. */
@@ -168,7 +168,7 @@ export class Flusher implements JournaledLog {
     this.segment.sync(this.#fileSynced)
   }
 
-  settle(done: (error: DiskError | null) => void): boolean {
+  flushSegment(done: (error: DiskError | null) => void): boolean {
     const segment = this.#source.activeSegment()
     if (segment.isSynced) return false
     segment.sync(error => {
@@ -197,7 +197,7 @@ export class Flusher implements JournaledLog {
     if (this.#isRequested) this.request(this.#nextTrigger)
   }
 
-  tell(): void {
+  notifyListeners(): void {
     const durable = this.#durable
     if (this.#isStopped || durable <= this.#notified) return
     this.#notified = durable
@@ -223,7 +223,7 @@ export class Flusher implements JournaledLog {
     this.#coverAll()
     this.#isRunning = true
     this.#startedMs = this.#clock.monotonicMs()
-    if (this.#journal?.take(this) !== true) this.syncFile()
+    if (this.#journal?.enqueue(this) !== true) this.syncFile()
   }
 }
 
@@ -231,7 +231,7 @@ export class Flusher implements JournaledLog {
 const FLUSH_BEHIND_BYTES = 64 * 1024 * 1024
 
 /** Counts the writes since the last fsync request, to enforce `flush.messages` and `flush.ms`. */
-export class Unsynced {
+export class UnsyncedWrites {
   #records = 0
   #bytes = 0
   #sinceMs = -1

@@ -1,15 +1,15 @@
 // One of the journal's two files: a generation of consecutive frames, which the next generation overwrites.
 import type { Disk, DiskError, DiskFile } from '@streambus/base'
 import type { Segment } from '../segment/segment.ts'
-import type { FillingEnd, FrameBuilder } from './journal-frame.ts'
-import type { FoundFile } from './replay-journal.ts'
+import type { FrameBuilder, GenerationEnd } from './journal-frame.ts'
+import type { RecoveredJournalFile } from './replay-journal.ts'
 
 /** The file is preallocated in steps that double up to this size, so that most fsyncs need not update the file size. */
-const ROOM_BYTES_MAX = 256 * 1024
-const ROOM_BYTES_MIN = 2 * 1024
+const PREALLOCATE_BYTES_MAX = 256 * 1024
+const PREALLOCATE_BYTES_MIN = 2 * 1024
 /** Limits the concurrent background fsyncs of segments, because they share the thread pool with producers' fsyncs. */
-const SETTLED_AT_ONCE = 4
-const ZEROS = Buffer.alloc(ROOM_BYTES_MAX)
+const CONCURRENT_FSYNCS_MAX = 4
+const ZEROS = Buffer.alloc(PREALLOCATE_BYTES_MAX)
 
 /** The journal's view of a log with unsynced writes. */
 export interface JournaledLog {
@@ -24,19 +24,19 @@ export interface JournaledLog {
   /** Called when the range is durable or the fsync has failed. The log may queue its next range immediately. */
   synced(error: DiskError | null): void
   /** Called after `synced`, to notify the log's listeners. */
-  tell(): void
+  notifyListeners(): void
   /** Called instead of `synced` if the log must fsync its own segment. */
   syncFile(): void
   /**
    * Fsyncs the segment, so that its journal entries are no longer needed, and then calls `done`. Returns false without
    * calling `done` if the segment is already fsynced.
    */
-  settle(done: (error: DiskError | null) => void): boolean
+  flushSegment(done: (error: DiskError | null) => void): boolean
 }
 
 export class JournalFile {
   /** The logs that have entries in this file and whose segments may not be fsynced yet. */
-  readonly unsettled = new Set<JournaledLog>()
+  readonly unflushed = new Set<JournaledLog>()
   /** The names of the logs that have entries in this file but have not been opened since startup. */
   readonly unopened: Set<string>
   readonly #disk: Disk
@@ -44,22 +44,22 @@ export class JournalFile {
   readonly #name: string
   #handle: DiskFile | null = null
   /** Whether the file's directory entry is durable. */
-  #isNamed: boolean
-  #end: FillingEnd
-  #roomBytes: number
+  #isNameDurable: boolean
+  #end: GenerationEnd
+  #allocatedBytes: number
   /** The logs with entries in this generation, and those in the previous one, which counts until it is overwritten. */
   #names: Set<string>
   #formerNames: ReadonlySet<string> = new Set()
   #isReplaced: boolean
-  #settlingCount = 0
+  #flushingCount = 0
 
-  constructor(disk: Disk, directory: string, found: FoundFile) {
+  constructor(disk: Disk, directory: string, found: RecoveredJournalFile) {
     this.#disk = disk
     this.#directory = directory
     this.#name = found.file
-    this.#isNamed = found.endBytes > 0
+    this.#isNameDurable = found.endBytes > 0
     this.#end = found
-    this.#roomBytes = found.endBytes
+    this.#allocatedBytes = found.endBytes
     this.#names = new Set(found.names)
     this.unopened = new Set(found.names)
     this.#isReplaced = found.endBytes > 0
@@ -69,29 +69,29 @@ export class JournalFile {
    * Fsyncs the segments of the logs with entries in this file, a few at a time. Does nothing while an earlier pass is
    * running; a later call picks up the logs added meanwhile.
    */
-  settle(): void {
-    if (this.#settlingCount > 0) return
-    const logs = [...this.unsettled].values()
-    for (let i = 0; i < SETTLED_AT_ONCE; i++) this.#settleNext(logs)
+  flushLogs(): void {
+    if (this.#flushingCount > 0) return
+    const logs = [...this.unflushed].values()
+    for (let i = 0; i < CONCURRENT_FSYNCS_MAX; i++) this.#flushNext(logs)
   }
 
-  #settleNext(logs: Iterator<JournaledLog>): void {
+  #flushNext(logs: Iterator<JournaledLog>): void {
     for (let next = logs.next(); next.done !== true; next = logs.next()) {
       const log = next.value
       // The log was closed meanwhile, and its file may be deleted.
-      if (!this.unsettled.has(log)) continue
+      if (!this.unflushed.has(log)) continue
       const done = (error: DiskError | null): void => {
         // Keep the journal entries forever: a retried fsync would succeed although the segment has lost the data.
         if (error !== null) return
-        this.#settlingCount--
-        this.unsettled.delete(log)
-        this.#settleNext(logs)
+        this.#flushingCount--
+        this.unflushed.delete(log)
+        this.#flushNext(logs)
       }
-      if (log.settle(done)) {
-        this.#settlingCount++
+      if (log.flushSegment(done)) {
+        this.#flushingCount++
         return
       }
-      this.unsettled.delete(log)
+      this.unflushed.delete(log)
     }
   }
 
@@ -109,7 +109,7 @@ export class JournalFile {
   }
 
   /** Whether the current generation has entries of the log. */
-  hasInFilling(name: string): boolean {
+  hasInGeneration(name: string): boolean {
     return this.#names.has(name)
   }
 
@@ -118,12 +118,12 @@ export class JournalFile {
   }
 
   /** Stops tracking these logs, whose entries were invalidated. */
-  forget(names: readonly string[]): void {
+  invalidate(names: readonly string[]): void {
     for (const name of names) {
       this.#names.delete(name)
       this.unopened.delete(name)
     }
-    for (const log of this.unsettled) if (names.includes(log.name)) this.unsettled.delete(log)
+    for (const log of this.unflushed) if (names.includes(log.name)) this.unflushed.delete(log)
   }
 
   /** Starts a new generation, which overwrites the file from its beginning. */
@@ -140,37 +140,37 @@ export class JournalFile {
     const { generation, endBytes } = this.#end
     const { bytes, crc } = frame.finish(this.#end)
     const until = endBytes + bytes.length
-    while (this.#roomBytes < until) {
-      const room = Math.min(Math.max(this.#roomBytes, ROOM_BYTES_MIN), ROOM_BYTES_MAX)
-      handle.write([ZEROS.subarray(0, room)], this.#roomBytes)
-      this.#roomBytes += room
+    while (this.#allocatedBytes < until) {
+      const stepBytes = Math.min(Math.max(this.#allocatedBytes, PREALLOCATE_BYTES_MIN), PREALLOCATE_BYTES_MAX)
+      handle.write([ZEROS.subarray(0, stepBytes)], this.#allocatedBytes)
+      this.#allocatedBytes += stepBytes
     }
     handle.write([bytes], endBytes)
     this.#end = { generation, endBytes: until, lastCrc: crc }
     for (const log of logs) {
       this.#names.add(log.name)
-      this.unsettled.add(log)
+      this.unflushed.add(log)
     }
   }
 
   sync(done: (error: DiskError | null) => void): void {
-    const isNamed = this.#isNamed
-    let [left, failed] = [isNamed ? 1 : 2, null as DiskError | null]
+    const isNameDurable = this.#isNameDurable
+    let [left, failed] = [isNameDurable ? 1 : 2, null as DiskError | null]
     const ended = (error: DiskError | null): void => {
       failed ??= error
       if (--left > 0) return
-      this.#isNamed = true
+      this.#isNameDurable = true
       this.#isReplaced = failed === null
       done(failed)
     }
     this.#open().sync(ended)
-    if (!isNamed) this.#disk.syncDirectorySoon(this.#directory, ended)
+    if (!isNameDurable) this.#disk.syncDirectorySoon(this.#directory, ended)
   }
 
   syncNow(): void {
     this.#open().syncNow()
-    if (!this.#isNamed) this.#disk.syncDirectory(this.#directory)
-    this.#isNamed = true
+    if (!this.#isNameDurable) this.#disk.syncDirectory(this.#directory)
+    this.#isNameDurable = true
     this.#isReplaced = true
   }
 

@@ -3,7 +3,7 @@ import { type Disk, DiskError } from '@streambus/base'
 import { isShortage } from '../errors.ts'
 import { type JournaledLog, JournalFile } from './journal-file.ts'
 import { entryBytes, FrameBuilder } from './journal-frame.ts'
-import { type FoundFiles, syncLastSegment } from './replay-journal.ts'
+import { type RecoveredJournalFiles, syncLastSegment } from './replay-journal.ts'
 import { readIdentity } from './stale-entries.ts'
 
 /** Size at which the journal switches to its other file. */
@@ -30,12 +30,12 @@ export class Journal {
   #defer = (write: () => void): void => write()
   /** A frame is scheduled or being fsynced. */
   #isBusy = false
-  #isTurnDue = false
+  #isRotationDue = false
   #logsMax = Number.POSITIVE_INFINITY
   #isBegun = false
 
   /** `onBegin` is called before the first frame is written. */
-  constructor(disk: Disk, directory: string, [older, newer]: FoundFiles, onBegin: () => void) {
+  constructor(disk: Disk, directory: string, [older, newer]: RecoveredJournalFiles, onBegin: () => void) {
     this.#disk = disk
     this.#directory = directory
     this.#onBegin = onBegin
@@ -57,7 +57,7 @@ export class Journal {
   /** Registers an opened log. Returns true if startup replayed entries for it, so that its segment needs an fsync. */
   join(log: JournaledLog): boolean {
     const files = [this.#current, this.#other].filter(file => file.unopened.delete(log.name))
-    for (const file of files) file.unsettled.add(log)
+    for (const file of files) file.unflushed.add(log)
     return files.length > 0
   }
 
@@ -65,10 +65,10 @@ export class Journal {
    * Queues a log for the next frame; its `synced` or `syncFile` is called later. Returns false if the log must fsync
    * its own segment instead.
    */
-  take(log: JournaledLog): boolean {
+  enqueue(log: JournaledLog): boolean {
     if (!fitsEntry(log)) return false
-    const isNew = !this.#current.unsettled.has(log)
-    const heldCount = this.#current.unsettled.size + this.#other.unsettled.size + this.#waiting.length
+    const isNew = !this.#current.unflushed.has(log)
+    const heldCount = this.#current.unflushed.size + this.#other.unflushed.size + this.#waiting.length
     if (isNew && heldCount >= this.#logsMax) {
       this.turn()
       return false
@@ -83,8 +83,8 @@ export class Journal {
   /** Unregisters a closed log, and cancels its queued flush. */
   leave(log: JournaledLog): void {
     this.#waiting = this.#waiting.filter(each => each !== log)
-    this.#current.unsettled.delete(log)
-    this.#other.unsettled.delete(log)
+    this.#current.unflushed.delete(log)
+    this.#other.unflushed.delete(log)
   }
 
   /** Whether crash recovery would replay any entry of the log with this directory name. */
@@ -96,60 +96,63 @@ export class Journal {
    * Durably invalidates the entries of the logs with these directory names, so that the logs can be truncated or reset.
    * Throws DiskError.
    */
-  forget(names: readonly string[]): void {
+  invalidate(names: readonly string[]): void {
     const held = this.#waiting.filter(({ name }) => names.includes(name))
     this.#waiting = this.#waiting.filter(log => !held.includes(log))
     for (const log of held) log.syncFile()
     const known = names.filter(name => this.has(name))
     if (known.length === 0) return
     this.#frame.begin(known.reduce((sum, name) => sum + entryBytes(name, 0), 0))
-    for (const name of known) this.#frame.addVoid(name)
+    for (const name of known) this.#frame.addInvalidation(name)
     this.#current.write(this.#frame, [])
     this.#current.syncNow()
-    for (const file of [this.#current, this.#other]) file.forget(known)
+    for (const file of [this.#current, this.#other]) file.invalidate(known)
   }
 
   /** Switches to the other journal file. Call it about once a minute, so that crash recovery has little to replay. */
   turn(): void {
-    this.#isTurnDue = this.#isBusy
-    if (!this.#isBusy) this.#turn()
+    this.#isRotationDue = this.#isBusy
+    if (!this.#isBusy) this.#rotate()
   }
 
   /**
    * Fsyncs the segments of all journaled logs concurrently. Call it before closing them, which would fsync serially.
    */
   async settle(): Promise<void> {
-    const logs = new Set([...this.#current.unsettled, ...this.#other.unsettled])
-    const settled = Array.from(logs, log => new Promise<void>(resolve => log.settle(() => resolve()) || resolve()))
-    await Promise.all(settled)
+    const logs = new Set([...this.#current.unflushed, ...this.#other.unflushed])
+    const flushed = Array.from(
+      logs,
+      log => new Promise<void>(resolve => log.flushSegment(() => resolve()) || resolve())
+    )
+    await Promise.all(flushed)
   }
 
   /**
    * Call after all logs are closed. Returns false if the journal must be kept, because an unopened log's fsync failed.
    */
   close(): boolean {
-    this.#isTurnDue = false
-    const isSettled = this.#settleUnopened(this.#current) && this.#settleUnopened(this.#other)
+    this.#isRotationDue = false
+    const isFlushed = this.#flushUnopened(this.#current) && this.#flushUnopened(this.#other)
     this.#current.close()
     this.#other.close()
-    return isSettled
+    return isFlushed
   }
 
   /** Rotates, unless the other file still has unflushed logs. No frame may be in flight. */
-  #turn(): void {
-    this.#isTurnDue = false
-    this.#other.settle()
+  #rotate(): void {
+    this.#isRotationDue = false
+    this.#other.flushLogs()
     // The other file may invalidate entries of this file's old generation, so it must stay until that is overwritten.
-    if (!this.#current.isReplaced || this.#other.unsettled.size > 0 || !this.#settleUnopened(this.#other)) return
+    if (!this.#current.isReplaced || this.#other.unflushed.size > 0 || !this.#flushUnopened(this.#other)) return
     const full = this.#current
     this.#current = this.#other
     this.#other = full
     this.#current.begin(full.generation + 1)
-    full.settle()
+    full.flushLogs()
   }
 
   /** Fsyncs the last segment of each unopened log. Returns false on a disk error. */
-  #settleUnopened({ unopened }: JournalFile): boolean {
+  #flushUnopened({ unopened }: JournalFile): boolean {
     try {
       for (const name of unopened) {
         syncLastSegment(this.#disk, `${this.#directory}/${name}`)
@@ -163,16 +166,16 @@ export class Journal {
   }
 
   #write(): void {
-    if (this.#isTurnDue) this.#turn()
+    if (this.#isRotationDue) this.#rotate()
     this.#extendWaiting()
     const logs = this.#waiting.splice(0, this.#countForFrame())
     this.#isBusy = logs.length > 0
     if (logs.length === 0) return
     try {
-      if (!this.#put(logs)) return this.#giveBack(logs)
+      if (!this.#writeFrame(logs)) return this.#fallBackToSegmentSync(logs)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      if (isShortage(error)) return this.#giveBack(logs)
+      if (isShortage(error)) return this.#fallBackToSegmentSync(logs)
       for (const log of logs) log.synced(error)
       return
     }
@@ -182,7 +185,7 @@ export class Journal {
       if (error !== null) return
       // Write the next frame first, so that its fsync runs while the logs' listeners send their responses.
       this.#write()
-      for (const log of logs) log.tell()
+      for (const log of logs) log.notifyListeners()
     })
   }
 
@@ -202,10 +205,10 @@ export class Journal {
   }
 
   /** Writes a frame. Returns false if this file is full and the other cannot be reused yet. Throws DiskError. */
-  #put(logs: readonly JournaledLog[]): boolean {
+  #writeFrame(logs: readonly JournaledLog[]): boolean {
     this.#build(logs)
     if (this.#current.endBytes + this.#frame.sizeBytes > FILE_BYTES) {
-      this.#turn()
+      this.#rotate()
       if (this.#current.endBytes > 0) return false
       this.#build(logs)
     }
@@ -221,7 +224,7 @@ export class Journal {
     let bytes = 0
     for (const log of logs) {
       const { name } = log
-      const identity = this.#current.hasInFilling(name) ? null : this.#identityOf(log)
+      const identity = this.#current.hasInGeneration(name) ? null : this.#identityOf(log)
       if (identity !== null) identities.set(name, identity)
       bytes += bytesOf(log) + (identity === null ? 0 : entryBytes(name, identity.length))
     }
@@ -239,7 +242,7 @@ export class Journal {
     return identity
   }
 
-  #giveBack(logs: readonly JournaledLog[]): void {
+  #fallBackToSegmentSync(logs: readonly JournaledLog[]): void {
     for (const log of logs) log.syncFile()
     this.#write()
   }

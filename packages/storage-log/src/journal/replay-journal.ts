@@ -2,7 +2,7 @@
 import { type Disk, DiskError, type DiskFile, readWhole } from '@streambus/base'
 import { isShortage } from '../errors.ts'
 import { parseLogFileName } from '../file-names.ts'
-import { type Filling, type FillingEnd, IDENTITY, type JournalEntry, readFilling } from './journal-frame.ts'
+import { type Generation, type GenerationEnd, IDENTITY, type JournalEntry, readGeneration } from './journal-frame.ts'
 import { isOtherTopic, withoutStale } from './stale-entries.ts'
 
 /** The names of the journal files in the log directory. */
@@ -13,31 +13,31 @@ export function hasJournal(disk: Disk, directory: string): boolean {
 }
 
 /** A journal file as the last process left it. */
-export interface FoundFile extends FillingEnd {
+export interface RecoveredJournalFile extends GenerationEnd {
   /** The file name. */
   readonly file: string
   /** The names of the logs with valid entries in this file. */
   readonly names: Set<string>
-  readonly isDamaged: boolean
+  readonly isCorrupt: boolean
 }
 
 /** Both journal files, the older first. Either may be absent from the disk. */
-export type FoundFiles = readonly [FoundFile, FoundFile]
+export type RecoveredJournalFiles = readonly [RecoveredJournalFile, RecoveredJournalFile]
 
 /**
  * Writes the journaled bytes back into the segments, without fsyncing them. The journal must therefore be kept until
  * the segments are fsynced. Throws DiskError.
  */
-export function replayJournal(disk: Disk, directory: string): FoundFiles {
+export function replayJournal(disk: Disk, directory: string): RecoveredJournalFiles {
   const { files, parts } = readJournal(disk, directory)
   for (const [name, entries] of parts) restore(disk, `${directory}/${name}`, entries)
   const [, newer] = files
   // After a failed fsync, frames may exist only in the page cache. Rewrite them before new frames are appended.
-  if (newer.endBytes > 0) writeAgain(disk, `${directory}/${newer.file}`, newer.endBytes)
+  if (newer.endBytes > 0) rewriteAndSync(disk, `${directory}/${newer.file}`, newer.endBytes)
   return files
 }
 
-function writeAgain(disk: Disk, path: string, untilBytes: number): void {
+function rewriteAndSync(disk: Disk, path: string, untilBytes: number): void {
   const file = disk.open(path)
   try {
     const bytes = Buffer.alloc(untilBytes)
@@ -56,11 +56,11 @@ function writeAgain(disk: Disk, path: string, untilBytes: number): void {
 export function readJournal(
   disk: Disk,
   directory: string
-): { readonly files: FoundFiles; readonly parts: ReadonlyMap<string, readonly JournalEntry[]> } {
+): { readonly files: RecoveredJournalFiles; readonly parts: ReadonlyMap<string, readonly JournalEntry[]> } {
   const [first, second] = JOURNAL_FILES.map(file => {
     const path = `${directory}/${file}`
-    return { file, names: new Set<string>(), ...readFilling(disk.exists(path) ? readWhole(disk, path) : EMPTY) }
-  }) as [FoundFile & Filling, FoundFile & Filling]
+    return { file, names: new Set<string>(), ...readGeneration(disk.exists(path) ? readWhole(disk, path) : EMPTY) }
+  }) as [RecoveredJournalFile & Generation, RecoveredJournalFile & Generation]
   const files = first.generation <= second.generation ? ([first, second] as const) : ([second, first] as const)
   const parts = new Map<string, JournalEntry[]>()
   /** Logs whose entries at this point of the journal belong to another topic than their directory. */
@@ -92,9 +92,9 @@ export function readJournal(
 const EMPTY = Buffer.alloc(0)
 
 /** Deletes the journal files once no log needs them. Durable when it returns. Throws DiskError. */
-export function removeJournal(disk: Disk, directory: string): FoundFiles {
+export function removeJournal(disk: Disk, directory: string): RecoveredJournalFiles {
   const found = JOURNAL_FILES.map(file => `${directory}/${file}`).filter(path => disk.exists(path))
-  const generationOf = (path: string): number => readFilling(readWhole(disk, path)).generation
+  const generationOf = (path: string): number => readGeneration(readWhole(disk, path)).generation
   // Delete the newer file last, because it may invalidate entries in the older one.
   if (found.length > 1) found.sort((a, b) => generationOf(a) - generationOf(b))
   for (const path of found) {
@@ -102,7 +102,7 @@ export function removeJournal(disk: Disk, directory: string): FoundFiles {
     disk.syncDirectory(directory)
   }
   const [first, second] = JOURNAL_FILES
-  const nothing = { generation: 0, endBytes: 0, lastCrc: 0, isDamaged: false }
+  const nothing = { generation: 0, endBytes: 0, lastCrc: 0, isCorrupt: false }
   return [
     { ...nothing, file: first, names: new Set() },
     { ...nothing, file: second, names: new Set() }

@@ -53,7 +53,7 @@ function firstConflict(file: DiskFile, { position, bytes }: JournalEntry): numbe
   return at < 0 ? -1 : position + at
 }
 
-/** Those of `positions` that lie in a batch with a valid CRC. */
+/** Returns the positions that are inside a batch with a valid CRC. */
 function inValidBatches(file: DiskFile, positions: readonly number[]): ReadonlySet<number> {
   const valid = new Set<number>()
   const left = positions.filter(position => position >= 0).sort((a, b) => b - a)

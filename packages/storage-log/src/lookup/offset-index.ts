@@ -7,7 +7,7 @@ const FIRST_CAPACITY = 16
  *
  * File `<base offset>.index`, Kafka's format, big-endian: int32 (last offset of a batch − base offset), int32 position
  * where that batch begins. Both increase strictly. There is no checksum: the file is a cache, every entry that is used
- * is compared with the batch it points to, and on a mismatch the segment is scanned and the index built again.
+ * is compared with the batch it points to, and on a mismatch the segment is scanned and the index rebuilt.
  */
 export class OffsetIndex {
   #count = 0
@@ -75,8 +75,9 @@ export class OffsetIndex {
     for (; used < pairs.length; used += 2) {
       const offset = bytes.readInt32BE(used * 4)
       const position = bytes.readInt32BE(used * 4 + 4)
-      const rises = used === 0 || (offset > (pairs[used - 2] as number) && position > (pairs[used - 1] as number))
-      if (!rises || offset < 0 || position < 0 || position >= segmentBytes) break
+      const isIncreasing =
+        used === 0 || (offset > (pairs[used - 2] as number) && position > (pairs[used - 1] as number))
+      if (!isIncreasing || offset < 0 || position < 0 || position >= segmentBytes) break
       pairs[used] = offset
       pairs[used + 1] = position
     }

@@ -52,20 +52,24 @@ export interface Unread {
  * SegmentOffline.
  */
 export function findUnread(log: SearchedLog, search: UnreadSearch, earlier: Unread | null = null): Unread {
-  const known = earlier !== null && isAbout(earlier, search) ? earlier : null
+  const known = earlier !== null && coversStart(earlier, search) ? earlier : null
   const from = Math.max(search.fromOffset, known?.nextOffset ?? 0, log.logStartOffset)
   return log.lookUp(segments => {
-    if (known !== null && holds(known, search, { segments, logStartOffset: log.logStartOffset })) return known
-    return new UnreadWalk(log, segments, search).run(from)
+    if (known !== null && isStillValid(known, search, { segments, logStartOffset: log.logStartOffset })) return known
+    return new UnreadScan(log, segments, search).run(from)
   })
 }
 
 /** Whether the earlier search covers the new start offset. If the high watermark fell, the records may differ. */
-function isAbout(earlier: Unread, { fromOffset, untilOffset }: UnreadSearch): boolean {
+function coversStart(earlier: Unread, { fromOffset, untilOffset }: UnreadSearch): boolean {
   return fromOffset >= earlier.fromOffset && fromOffset <= earlier.nextOffset && untilOffset >= earlier.untilOffset
 }
 
-function holds(known: Unread, search: UnreadSearch, now: { segments: SegmentView; logStartOffset: number }): boolean {
+function isStillValid(
+  known: Unread,
+  search: UnreadSearch,
+  now: { segments: SegmentView; logStartOffset: number }
+): boolean {
   const { record, untilOffset } = known
   if (record === null) return known.nextOffset === search.untilOffset
   if (record.offset < now.logStartOffset) return false
@@ -73,7 +77,7 @@ function holds(known: Unread, search: UnreadSearch, now: { segments: SegmentView
   return known.isDecided || untilOffset === search.untilOffset
 }
 
-class UnreadWalk {
+class UnreadScan {
   readonly #log: SearchedLog
   readonly #segments: SegmentView
   readonly #search: UnreadSearch
@@ -92,24 +96,24 @@ class UnreadWalk {
     const { untilOffset } = this.#search
     for (let i = this.#segments.floorIndex(from); from < untilOffset && i < this.#segments.count; i++) {
       if ((this.#segments.all[i] as Segment).baseOffset >= untilOffset) break
-      const found = this.#walk(this.#segments.use(i), from)
+      const found = this.#scanSegment(this.#segments.use(i), from)
       if (found !== null) return found
     }
-    return this.#nothingBelow(untilOffset)
+    return this.#notFoundBelow(untilOffset)
   }
 
   /** Searches one segment. Returns null if the search must continue in the next. */
-  #walk(segment: Segment, from: number): Unread | null {
+  #scanSegment(segment: Segment, from: number): Unread | null {
     const { untilOffset, lastStableOffset, fromOffset } = this.#search
     const scanner = segment.scanBefore(from)
     while (segment.advance(scanner)) {
       const { batch } = scanner
       if (batch.lastOffset < from) continue
-      if (batch.baseOffset >= untilOffset) return this.#nothingBelow(untilOffset)
-      if (this.#batchesLeft-- <= 0) return this.#nothingBelow(Math.max(from, batch.baseOffset))
+      if (batch.baseOffset >= untilOffset) return this.#notFoundBelow(untilOffset)
+      if (this.#batchesLeft-- <= 0) return this.#notFoundBelow(Math.max(from, batch.baseOffset))
       const record = this.#isReadable(batch) ? firstSince(segment, scanner, from) : null
       if (record === null) continue
-      if (record.offset >= untilOffset) return this.#nothingBelow(untilOffset)
+      if (record.offset >= untilOffset) return this.#notFoundBelow(untilOffset)
       const isDecided = !batch.isTransactional || batch.lastOffset < lastStableOffset
       const sawTransactions = this.#sawTransactions
       return { fromOffset, nextOffset: record.offset, untilOffset, record, isDecided, sawTransactions, segment }
@@ -126,7 +130,7 @@ class UnreadWalk {
     return !this.#aborted.has(batch)
   }
 
-  #nothingBelow(nextOffset: number): Unread {
+  #notFoundBelow(nextOffset: number): Unread {
     const { fromOffset, untilOffset } = this.#search
     const next = Math.max(fromOffset, nextOffset)
     const sawTransactions = this.#sawTransactions

@@ -26,17 +26,17 @@ export interface RecordCount {
  * header is read once.
  */
 export class RecordCounts {
-  readonly #known = new Known()
+  readonly #cache = new CountCache()
 
   /** Records in [fromOffset, untilOffset). Throws LogCorrupt, DiskError, SegmentOffline. */
   count(log: SearchedLog, search: CountSearch): RecordCount {
-    const count = log.lookUp(segments => new CountWalk(this.#known, { log, segments, search }).run())
-    if (count.isDone) this.#known.dropAborted()
+    const count = log.lookUp(segments => new CountScan(this.#cache, { log, segments, search }).run())
+    if (count.isDone) this.#cache.dropAborted()
     return count
   }
 }
 
-class Known {
+class CountCache {
   readonly #runs = new WeakMap<Segment, CountedRun[]>()
   /** Counts above the last stable offset, by start offset. They are valid while the next two fields are unchanged. */
   readonly #undecided = new Map<number, number>()
@@ -78,7 +78,7 @@ class Known {
   }
 }
 
-interface Counted {
+interface SegmentCount {
   readonly records: number
   /**
    * Why counting stopped: at the segment's end (`decided`), the last stable offset (`open`) or the batch limit
@@ -90,15 +90,15 @@ interface Counted {
   readonly endOffset: number
 }
 
-class CountWalk {
-  readonly #known: Known
+class CountScan {
+  readonly #cache: CountCache
   readonly #log: SearchedLog
   readonly #segments: SegmentView
   readonly #search: CountSearch
   #batchesLeft: number
 
-  constructor(known: Known, of: { log: SearchedLog; segments: SegmentView; search: CountSearch }) {
-    this.#known = known
+  constructor(known: CountCache, of: { log: SearchedLog; segments: SegmentView; search: CountSearch }) {
+    this.#cache = known
     this.#log = of.log
     this.#segments = of.segments
     this.#search = of.search
@@ -123,14 +123,14 @@ class CountWalk {
   }
 
   /** Counts the final records of the segment at `index`, starting at `offset`. */
-  #countIn(index: number, offset: number): Counted {
+  #countIn(index: number, offset: number): SegmentCount {
     const segment = this.#segments.use(index)
     const nothing = { records: 0, end: 'decided', position: segment.sizeBytes, endOffset: offset } as const
     if (segment.endOffset >= 0 && offset >= segment.endOffset) return nothing
-    const runs = this.#known.runsOf(segment)
+    const runs = this.#cache.runsOf(segment)
     const run = runs.find(each => each.has(offset)) ?? this.#begin(segment, runs, offset)
     if (run === null) return nothing
-    this.#known.use(run)
+    this.#cache.use(run)
     let end = this.#extend(index, runs, run)
     while (end === 'joined') end = this.#extend(index, runs, run)
     // An earlier caller with a higher `untilOffset` may have extended the run beyond this search.
@@ -156,7 +156,7 @@ class CountWalk {
   }
 
   /** Adds the batches that follow a run: up to one that is not final, or to the next run, which becomes part of it. */
-  #extend(index: number, runs: CountedRun[], run: CountedRun): Counted['end'] | 'joined' {
+  #extend(index: number, runs: CountedRun[], run: CountedRun): SegmentCount['end'] | 'joined' {
     const segment = this.#segments.use(index)
     const { lastStableOffset } = this.#search
     const next = runs[runs.indexOf(run) + 1]
@@ -186,7 +186,7 @@ class CountWalk {
   /** Counts the records of a run that precede `offset`. */
   #recordsBefore(segment: Segment, run: CountedRun, offset: number): number {
     if (offset >= run.endOffset) return run.records
-    const known = run.asked.get(offset)
+    const known = run.countsByOffset.get(offset)
     if (known !== undefined) return known
     const mark = offset <= run.fromOffset ? null : run.markBefore(offset)
     if (mark === null) return 0
@@ -205,7 +205,7 @@ class CountWalk {
   /** Counts the records above the last stable offset, starting at byte `position` of the segment with index `first`. */
   #undecided(first: number, position: number, fromOffset: number): number {
     const { untilOffset } = this.#search
-    const known = this.#known.undecidedFor(this.#search)
+    const known = this.#cache.undecidedFor(this.#search)
     const before = known.get(fromOffset)
     if (before !== undefined) return before
     const readable = readableBy(at => new AbortedRanges(this.#log.abortedTransactions(at, untilOffset), untilOffset))
@@ -230,7 +230,7 @@ class CountWalk {
 
   /** Returns a function that counts a batch's visible records. `untilOffset` is at most the last stable offset. */
   #readableBelow(untilOffset: number): (batch: StoredBatch) => number {
-    return readableBy(from => this.#known.abortedBetween(this.#log, from, untilOffset))
+    return readableBy(from => this.#cache.abortedBetween(this.#log, from, untilOffset))
   }
 }
 
@@ -248,7 +248,7 @@ function readableBy(abortedFrom: (offset: number) => AbortedRanges): (batch: Sto
 /** The number of batches between two marks, which bounds the headers that a lookup scans. */
 const MARK_BATCHES = 128
 /** The maximum number of offsets whose record count is cached. */
-const ASKED_MAX = 1_000
+const CACHED_OFFSETS_MAX = 1_000
 
 /** A sparse index entry: `records` is the count before the batch at `position`. */
 interface Mark {
@@ -271,7 +271,7 @@ class CountedRun {
   /** A sequence number of the last use, for LRU eviction. */
   used = 0
   /** Caches the number of records before each requested offset. */
-  readonly asked = new Map<number, number>()
+  readonly countsByOffset = new Map<number, number>()
   #marks: Mark[] = []
   #batchesSinceMark = MARK_BATCHES
 
@@ -323,7 +323,7 @@ class CountedRun {
   }
 
   remember(offset: number, records: number): void {
-    if (this.asked.size >= ASKED_MAX) this.asked.clear()
-    this.asked.set(offset, records)
+    if (this.countsByOffset.size >= CACHED_OFFSETS_MAX) this.countsByOffset.clear()
+    this.countsByOffset.set(offset, records)
   }
 }

@@ -89,9 +89,9 @@ export class TimeIndex {
       const at = used * ENTRY_BYTES
       const timestamp = bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
       const offset = bytes.readInt32BE(used * ENTRY_BYTES + 8)
-      const rises =
+      const isIncreasing =
         used === 0 || (timestamp > (timestamps[used - 1] as number) && offset > (relativeOffsets[used - 1] as number))
-      if (!rises || timestamp < 0 || offset < 0 || !Number.isSafeInteger(timestamp)) break
+      if (!isIncreasing || timestamp < 0 || offset < 0 || !Number.isSafeInteger(timestamp)) break
       timestamps[used] = timestamp
       relativeOffsets[used] = offset
     }

@@ -72,19 +72,19 @@ function findInSegment(segment: Segment, logStartOffset: number, timestamp: numb
 /** Scans a segment that contains the log start offset, because its maximum timestamp may be a deleted record's. */
 function maxTimestampSince(segment: Segment, logStartOffset: number, untilOffset: number): number {
   const position = segment.positionOf(logStartOffset)
-  return position < 0 ? -1 : walkedMax(segment, position, { logStartOffset, untilOffset })
+  return position < 0 ? -1 : scanMaxTimestamp(segment, position, { logStartOffset, untilOffset })
 }
 
 /** Scans a segment that extends past `untilOffset`, starting at the largest indexed timestamp below that offset. */
 function maxTimestampBelow(segment: Segment, untilOffset: number): number {
   const bounds = { logStartOffset: segment.baseOffset, untilOffset }
   const known = segment.indexedMaximum(untilOffset)
-  const max = walkedMax(segment, segment.positionForTimestamp(known), bounds)
+  const max = scanMaxTimestamp(segment, segment.positionForTimestamp(known), bounds)
   // If the indexed timestamp was too high, the scan began too late, so scan the whole segment.
-  return max >= known ? max : walkedMax(segment, 0, bounds)
+  return max >= known ? max : scanMaxTimestamp(segment, 0, bounds)
 }
 
-function walkedMax(
+function scanMaxTimestamp(
   segment: Segment,
   position: number,
   { logStartOffset, untilOffset }: { readonly logStartOffset: number; readonly untilOffset: number }

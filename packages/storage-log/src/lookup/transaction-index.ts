@@ -3,7 +3,7 @@ import { crc32c } from '@streambus/base'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 
 const ENTRY_BYTES = 34
-const SEAL_BYTES = 32
+const FOOTER_BYTES = 32
 const VERSION = 0
 
 /** One aborted transaction of a partition (KIP-98): consumers with read_committed drop its records. */
@@ -17,7 +17,7 @@ export interface AbortedTransaction {
 }
 
 /** The footer of `.txnindex`, also called its seal. It summarizes the segment below `endOffset`, which saves a scan. */
-export interface IndexSeal {
+export interface IndexFooter {
   readonly endOffset: number
   /** The largest timestamp of the summarized batches, or −1 if none has one. */
   readonly maxTimestampMs: number
@@ -28,9 +28,9 @@ export interface IndexSeal {
 }
 
 export interface TransactionIndexFile {
-  /** The transactions that were aborted by markers below `seal.endOffset`, by marker offset. */
+  /** The transactions that were aborted by markers below `footer.endOffset`, by marker offset. */
   readonly aborted: readonly AbortedTransaction[]
-  readonly seal: IndexSeal
+  readonly footer: IndexFooter
 }
 
 /**
@@ -40,8 +40,8 @@ export interface TransactionIndexFile {
  * records to consumers, so the file is trusted only with a valid footer. The footer is shorter than an entry, and
  * Kafka's readers ignore it.
  */
-export function encodeTransactionIndex({ aborted, seal }: TransactionIndexFile): Buffer {
-  const bytes = Buffer.allocUnsafe(aborted.length * ENTRY_BYTES + SEAL_BYTES)
+export function encodeTransactionIndex({ aborted, footer }: TransactionIndexFile): Buffer {
+  const bytes = Buffer.allocUnsafe(aborted.length * ENTRY_BYTES + FOOTER_BYTES)
   let at = 0
   for (const entry of aborted) {
     at = bytes.writeInt16BE(VERSION, at)
@@ -50,22 +50,22 @@ export function encodeTransactionIndex({ aborted, seal }: TransactionIndexFile):
     at = bytes.writeBigInt64BE(BigInt(entry.lastOffset), at)
     at = bytes.writeBigInt64BE(BigInt(entry.lastStableOffset), at)
   }
-  at = bytes.writeBigInt64BE(BigInt(seal.endOffset), at)
-  at = bytes.writeBigInt64BE(BigInt(seal.maxTimestampMs), at)
-  at = bytes.writeBigInt64BE(BigInt(seal.maxTimestampOffset), at)
-  at = bytes.writeInt32BE(seal.logBytes, at)
+  at = bytes.writeBigInt64BE(BigInt(footer.endOffset), at)
+  at = bytes.writeBigInt64BE(BigInt(footer.maxTimestampMs), at)
+  at = bytes.writeBigInt64BE(BigInt(footer.maxTimestampOffset), at)
+  at = bytes.writeInt32BE(footer.logBytes, at)
   bytes.writeUInt32BE(crc32c(bytes.subarray(0, at)), at)
   return bytes
 }
 
-/** Null when the bytes are not a whole file with a valid index footer. */
+/** Decodes a `.txnindex` file. Returns null if it is incomplete or fails its checksum. */
 export function decodeTransactionIndex(bytes: Buffer): TransactionIndexFile | null {
-  const sealAt = bytes.length - SEAL_BYTES
-  if (sealAt < 0 || sealAt % ENTRY_BYTES !== 0) return null
+  const footerAt = bytes.length - FOOTER_BYTES
+  if (footerAt < 0 || footerAt % ENTRY_BYTES !== 0) return null
   const crcAt = bytes.length - 4
   if (bytes.readUInt32BE(crcAt) !== crc32c(bytes.subarray(0, crcAt))) return null
   const aborted: AbortedTransaction[] = []
-  for (let at = 0; at < sealAt; at += ENTRY_BYTES) {
+  for (let at = 0; at < footerAt; at += ENTRY_BYTES) {
     aborted.push({
       producerId: Number(bytes.readBigInt64BE(at + 2)),
       firstOffset: Number(bytes.readBigInt64BE(at + 10)),
@@ -73,13 +73,13 @@ export function decodeTransactionIndex(bytes: Buffer): TransactionIndexFile | nu
       lastStableOffset: Number(bytes.readBigInt64BE(at + 26))
     })
   }
-  const seal = {
-    endOffset: Number(bytes.readBigInt64BE(sealAt)),
-    maxTimestampMs: Number(bytes.readBigInt64BE(sealAt + 8)),
-    maxTimestampOffset: Number(bytes.readBigInt64BE(sealAt + 16)),
-    logBytes: bytes.readInt32BE(sealAt + 24)
+  const footer = {
+    endOffset: Number(bytes.readBigInt64BE(footerAt)),
+    maxTimestampMs: Number(bytes.readBigInt64BE(footerAt + 8)),
+    maxTimestampOffset: Number(bytes.readBigInt64BE(footerAt + 16)),
+    logBytes: bytes.readInt32BE(footerAt + 24)
   }
-  return { aborted, seal }
+  return { aborted, footer }
 }
 
 /** Aborted transactions by producer. */
@@ -91,22 +91,22 @@ export class AbortedRanges {
   constructor(transactions: readonly AbortedTransaction[], untilOffset: number) {
     for (const transaction of transactions) {
       if (transaction.lastOffset >= untilOffset) continue
-      const mine = this.#byProducer.get(transaction.producerId)
-      if (mine === undefined) this.#byProducer.set(transaction.producerId, [transaction])
-      else mine.push(transaction)
+      const ofProducer = this.#byProducer.get(transaction.producerId)
+      if (ofProducer === undefined) this.#byProducer.set(transaction.producerId, [transaction])
+      else ofProducer.push(transaction)
     }
   }
 
   has({ producerId, baseOffset }: StoredBatch): boolean {
-    const mine = this.#byProducer.get(producerId)
-    if (mine === undefined) return false
+    const ofProducer = this.#byProducer.get(producerId)
+    if (ofProducer === undefined) return false
     let low = 0
-    let high = mine.length
+    let high = ofProducer.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if ((mine[middle] as AbortedTransaction).lastOffset < baseOffset) low = middle + 1
+      if ((ofProducer[middle] as AbortedTransaction).lastOffset < baseOffset) low = middle + 1
       else high = middle
     }
-    return (mine[low]?.firstOffset ?? Number.POSITIVE_INFINITY) <= baseOffset
+    return (ofProducer[low]?.firstOffset ?? Number.POSITIVE_INFINITY) <= baseOffset
   }
 }

@@ -8,7 +8,7 @@ const BATCHES_KEPT = 5
 const FIELDS = 4
 const SEQUENCES = 2 ** 31
 /** Sequences wrap around, so one further back than this cannot be distinguished from a future one. */
-const UNBROKEN_MAX = SEQUENCES / 2
+const CONSECUTIVE_SEQUENCES_MAX = SEQUENCES / 2
 
 /** The state of one producer id in a log (KIP-98). */
 export class ProducerEntry {
@@ -27,7 +27,7 @@ export class ProducerEntry {
   readonly #batches: number[] = []
   #first = 0
   /** How many sequences up to the last one are in the log without a gap. */
-  #unbroken = 0
+  #consecutiveSequences = 0
 
   constructor(producerId: number, epoch: number, nowMs: number) {
     this.producerId = producerId
@@ -39,7 +39,7 @@ export class ProducerEntry {
     return this.#batches.length / FIELDS
   }
 
-  /** −1 when the producer has written nothing in its epoch. */
+  /** The producer's last sequence, or −1 if it has written nothing in its epoch. */
   get lastSequence(): number {
     return this.batchCount === 0 ? -1 : this.lastSequenceOf(this.batchCount - 1)
   }
@@ -79,20 +79,23 @@ export class ProducerEntry {
     const [first, last] = [this.#sequencesSince(firstSequence), this.#sequencesSince(lastSequence)]
     const isOlder = last > this.#sequencesSince(this.firstSequenceOf(0))
     // A range that extends past the last sequence has new records, and is not a duplicate.
-    return isOlder && first >= last && first < this.#unbroken
+    return isOlder && first >= last && first < this.#consecutiveSequences
   }
 
   forgetBatches(): void {
     this.#batches.length = 0
     this.#first = 0
-    this.#unbroken = 0
+    this.#consecutiveSequences = 0
   }
 
   // Four numbers instead of an object: this runs once per append.
   addBatch(lastSequence: number, lastOffset: number, offsetDelta: number, timestampMs: number): void {
     this.lastTimestampMs = timestampMs
     const isNext = this.batchCount > 0 && this.#sequencesSince(lastSequence) === SEQUENCES - offsetDelta - 1
-    this.#unbroken = Math.min((isNext ? this.#unbroken : 0) + offsetDelta + 1, UNBROKEN_MAX)
+    this.#consecutiveSequences = Math.min(
+      (isNext ? this.#consecutiveSequences : 0) + offsetDelta + 1,
+      CONSECUTIVE_SEQUENCES_MAX
+    )
     if (this.#batches.length < BATCHES_KEPT * FIELDS) {
       this.#batches.push(lastSequence, lastOffset, offsetDelta, timestampMs)
       return
@@ -200,7 +203,7 @@ export class ProducerState {
   }
 
   /** Whether a duplicate is among the producer's cached batches, so that its original offsets are known. */
-  isLocated(batch: SequencedBatch): boolean {
+  isCached(batch: SequencedBatch): boolean {
     const entry = this.#producers.get(batch.producerId)
     return entry !== undefined && entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch)) >= 0
   }
@@ -219,7 +222,7 @@ export class ProducerState {
    * Throws AppendError if a batch would start a transaction unknown to its coordinator, which would hang. `admission`
    * is the offset of the producer's last marker at the time of the verification request.
    */
-  checkAdmission(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, admission: number): void {
+  checkVerificationGuard(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, admission: number): void {
     const { producerId, producerEpoch } = batch
     const entry = this.#producers.get(producerId)
     if (entry !== undefined && producerEpoch < entry.epoch) throw oldEpoch(batch, entry)

@@ -36,17 +36,17 @@ export function findHoles(search: HoleSearch): FoundHoles {
     const { baseOffset, sizeBytes, endOffset, path } = segment
     const recorded = gaps.of(baseOffset)
     if (recorded.some(extent => extent.sizeBytes === sizeBytes && extent.endOffset === endOffset)) continue
-    const sealed = segment.sealedExtent()
+    const sealed = segment.footerExtent()
     const known = sealed === null ? recorded : [...recorded, sealed]
-    const vouchedEnd = Math.max(baseOffset, ...known.filter(each => each.sizeBytes === sizeBytes).map(endOf))
+    const recordedEnd = Math.max(baseOffset, ...known.filter(each => each.sizeBytes === sizeBytes).map(endOf))
     const wasCompacted = baseOffset < firstDirtyOffset
     // Earlier releases kept the extent in the index footer alone. Without it, only the cleaner checkpoint is left to go
     // by.
     const isPresumedGap = wasCompacted && !gaps.hadFile && sealed === null
-    if (vouchedEnd >= endOffset || isPresumedGap) {
+    if (recordedEnd >= endOffset || isPresumedGap) {
       if (wasCompacted && !reachesItsEnd(segment)) unrecorded.push(segment)
     } else if (sealed?.endOffset === endOffset || !reachesItsEnd(segment)) {
-      holes.push({ path, fromOffset: Math.max(vouchedEnd, endOfBatches(segment)), untilOffset: endOffset })
+      holes.push({ path, fromOffset: Math.max(recordedEnd, endOfBatches(segment)), untilOffset: endOffset })
     }
   }
   return { holes, unrecorded }

@@ -60,8 +60,8 @@ function lastBatchIn(file: DiskFile, baseOffset: number): LastBatch | null {
       const isPossible = batch.baseOffset >= endOffset && batch.lastOffset - baseOffset <= MAX_RELATIVE_OFFSET
       // A jump is real if the next batch continues above it.
       if (claimedEnd > endOffset && batch.baseOffset >= claimedEnd) isCompacted = true
-      const isBelieved = isPossible && (isCompacted || !isAdjacent)
-      endOffset = (isBelieved ? batch.baseOffset : endOffset) + batch.lastOffsetDelta + 1
+      const isTrusted = isPossible && (isCompacted || !isAdjacent)
+      endOffset = (isTrusted ? batch.baseOffset : endOffset) + batch.lastOffsetDelta + 1
       claimedEnd = batch.lastOffset + 1
       last = { leaderEpoch: Math.max(batch.leaderEpoch, confirmedEpoch), endOffset }
       confirmedEpoch = Math.min(batch.leaderEpoch, previousEpoch)

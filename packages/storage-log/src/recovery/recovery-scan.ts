@@ -36,7 +36,7 @@ export function scanSegment(file: DiskFile, options: ScanOptions, visit: (batch:
     const step = scanner.next()
     const isUnsynced = step !== 'batch' || batch.lastOffset >= options.verifyFrom
     if (isUnsynced && unsyncedPosition < 0) unsyncedPosition = scanner.position
-    const reason = step === 'end' ? null : refusal(step, scanner, { endOffset, leaderEpoch, isUnsynced })
+    const reason = step === 'end' ? null : rejectionReason(step, scanner, { endOffset, leaderEpoch, isUnsynced })
     if (step === 'end' || reason !== null) {
       // A rejected batch may claim to lie below `verifyFrom`.
       if (unsyncedPosition < 0) unsyncedPosition = scanner.position
@@ -48,7 +48,7 @@ export function scanSegment(file: DiskFile, options: ScanOptions, visit: (batch:
   }
 }
 
-function refusal(
+function rejectionReason(
   step: 'batch' | 'bad',
   scanner: BatchScanner,
   expected: { endOffset: number; leaderEpoch: number; isUnsynced: boolean }

@@ -89,11 +89,11 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const files = { epochs, snapshots, lost, gaps: new CompactionGaps(disk, directory, names) }
   const active = segments.at(-1)
   if (active === undefined) {
-    if (recoveryPoint > start.offset) loseTail({ ...options, lost }, start.offset, recoveryPoint)
+    if (recoveryPoint > start.offset) recordLostTail({ ...options, lost }, start.offset, recoveryPoint)
     segments.push(createSegment(context, start.offset, nowMs))
   } else active.isActive = true
   const isTailUntouched =
-    active !== undefined && plan.activeMode === 'trust' && looksWhole(active, plan, options.recoveryPoint)
+    active !== undefined && plan.activeMode === 'trust' && endsAtCheckpoint(active, plan, options.recoveryPoint)
   const isSynced = active === undefined || isTailUntouched || recoverActive(active, plan, { ...options, ...files })
 
   const endOffset = (segments.at(-1) as Segment).endOffset
@@ -101,7 +101,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   // The checkpoint of the log directory may hold a log start that a lost first segment has raised.
   if (start.isOwn) lost.truncateFromStart(floor)
   if (lost.problem !== null) assumeAllLost({ ...options, lost }, floor, endOffset)
-  if (endOffset < floor) return startOver(options, files, segments, floor)
+  if (endOffset < floor) return resetToLogStart(options, files, segments, floor)
   if (epochs.problem !== null) reportEpochs(options, epochs.problem)
   if (epochs.wasIntact) epochs.truncateFromEnd(endOffset + 1)
   else epochs.rebuild(epochStartsOf(context, names, segments))
@@ -184,7 +184,7 @@ function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segm
 }
 
 /** The log will end at `fromOffset`. The loss is durable before the checkpoint, its only evidence, is lowered. */
-function loseTail(options: RecoverOptions & { lost: LostRanges }, fromOffset: number, untilOffset: number): void {
+function recordLostTail(options: RecoverOptions & { lost: LostRanges }, fromOffset: number, untilOffset: number): void {
   options.lost.add({ fromOffset, untilOffset })
   options.lost.save()
   options.lowerRecoveryPoint(fromOffset)
@@ -206,30 +206,30 @@ function reportEpochs({ context, probe }: RecoverOptions, problem: string): void
 function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOptions & LogFiles): boolean {
   const fileBytes = active.sizeBytes
   const { recoveryPoint } = plan
-  const halfChecked = (bytes: number): void => options.onChecked?.(bytes / 2)
+  const reportHalfProgress = (bytes: number): void => options.onChecked?.(bytes / 2)
   const from = active.beginReplay(recoveryPoint)
   const scan = { from, fileBytes, endOffset: active.endOffset, verifyFrom: recoveryPoint }
   const result = scanSegment(active.handle, scan, batch => {
-    options.epochs.follow(batch.leaderEpoch, batch.baseOffset)
+    options.epochs.recordBatch(batch.leaderEpoch, batch.baseOffset)
     active.publish(batch.lastOffset, batch.maxTimestamp, batch.sizeBytes, !batch.isControl)
-    halfChecked(batch.sizeBytes)
+    reportHalfProgress(batch.sizeBytes)
   })
-  const isOver = result.reason === null && result.endOffset >= recoveryPoint
-  const hasTail = !isOver && judgeTail(active, result, { ...options, recoveryPoint }, fileBytes)
+  const isIntact = result.reason === null && result.endOffset >= recoveryPoint
+  const hasTail = !isIntact && handleInvalidTail(active, result, { ...options, recoveryPoint }, fileBytes)
   // Most logs have nothing above the recovery point. Skipping them saves thousands of fsyncs.
   const isChanged = result.unsyncedPosition < fileBytes
   // A truncation is fsynced at once, so that the removed bytes cannot reappear after newer writes.
   const isSynced = !isChanged || hasTail || options.syncsLater !== true
   if (isChanged) {
     if (result.validBytes < fileBytes) active.handle.truncate(result.validBytes)
-    rewrite(active.handle, result.unsyncedPosition, result.validBytes, halfChecked)
+    rewrite(active.handle, result.unsyncedPosition, result.validBytes, reportHalfProgress)
     if (isSynced) active.syncNow()
-    else active.wroteAgain()
+    else active.markUnsynced()
   }
   active.endReplay()
   // An empty segment had nothing to recover, and is not reported.
-  const cutBytes = hasTail ? fileBytes - result.validBytes : 0
-  if (fileBytes > 0) options.probe.recovered(fileBytes - result.unsyncedPosition, cutBytes)
+  const truncatedBytes = hasTail ? fileBytes - result.validBytes : 0
+  if (fileBytes > 0) options.probe.recovered(fileBytes - result.unsyncedPosition, truncatedBytes)
   return isSynced
 }
 
@@ -237,7 +237,7 @@ function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOpti
  * Whether, after a clean shutdown, the segment's indexes load and it ends at the checkpoint (0 if unknown). No CRC
  * covers base offsets, so a higher end is suspect too. A mismatch is handled like an unclean shutdown.
  */
-function looksWhole(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
+function endsAtCheckpoint(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
   try {
     active.load()
     if (checkpoint === 0) return active.endOffset >= plan.recoveryPoint
@@ -253,7 +253,7 @@ function looksWhole(active: Segment, plan: RecoveryPlan, checkpoint: number): bo
  * Examines the bytes after the valid batches before they are truncated. Returns true for a torn tail, and false for
  * preallocated zeros. If durable data is corrupt, quarantines the segment and throws LogCorrupt.
  */
-function judgeTail(
+function handleInvalidTail(
   active: Segment,
   result: ScanResult,
   options: RecoverOptions & LogFiles,
@@ -266,7 +266,7 @@ function judgeTail(
   if (kind === 'torn' || kind === 'lost-sectors') {
     // Corruption since the last checkpoint can look like a torn write, so save the tail unless it is all zeros.
     if (isZeroUntil(active.handle, position, fileBytes)) return false
-    const path = setAside(active, position, fileBytes)
+    const path = saveTornTail(active, position, fileBytes)
     const bytes = fileBytes - position
     if (path !== null) probe.tailSetAside({ path, bytes, fromOffset: endOffset, hasBatches: kind === 'lost-sectors' })
     return true
@@ -278,7 +278,7 @@ function judgeTail(
 }
 
 /** Copies a torn tail to a `.torn` file for inspection. Returns its path, or null if the disk is full. */
-function setAside(active: Segment, position: number, fileBytes: number): string | null {
+function saveTornTail(active: Segment, position: number, fileBytes: number): string | null {
   const { disk } = active
   const path = `${parentOf(active.path)}/${tornFileName(active.baseOffset, position)}`
   let copy: DiskFile | null = null
@@ -311,7 +311,7 @@ function quarantine(
   const { disk, directory } = options.context
   const quarantined = `${segment.path}${CORRUPT_SUFFIX}`
   segment.closeFile()
-  loseTail(options, segment.baseOffset, Math.max(options.recoveryPoint, endOffset + 1))
+  recordLostTail(options, segment.baseOffset, Math.max(options.recoveryPoint, endOffset + 1))
   disk.rename(segment.path, quarantined)
   disk.syncDirectory(directory)
   return new LogCorrupt({ path: segment.path, ...at, quarantined })
@@ -328,7 +328,12 @@ function stillQuarantined(directory: string, name: string): LogCorrupt {
 }
 
 /** Resets a log that lies entirely below its log start offset. The next record gets the offset `floor`. */
-function startOver(options: RecoverOptions, files: LogFiles, found: readonly Segment[], floor: number): RecoveredLog {
+function resetToLogStart(
+  options: RecoverOptions,
+  files: LogFiles,
+  found: readonly Segment[],
+  floor: number
+): RecoveredLog {
   const { context, nowMs } = options
   const { epochs, snapshots } = files
   for (const segment of found) deleteSegment(context, segment)

@@ -58,7 +58,7 @@ export class OpenFiles {
 
   #evict(opened: OpenFile | null, max: number): void {
     let candidate = this.#oldest
-    for (let asked = 0; asked < CANDIDATES_MAX && this.#count > max; asked++) {
+    for (let tried = 0; tried < CANDIDATES_MAX && this.#count > max; tried++) {
       if (candidate === null || candidate === opened) return
       const next: OpenFile | null = candidate.newer
       candidate.tryEvict()

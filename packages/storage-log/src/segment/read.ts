@@ -5,10 +5,10 @@ import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@
 import { LogCorrupt } from '../errors.ts'
 import type { ReadBufferPool, ReadOptions, ReadResult } from '../log-options.ts'
 import type { Segment } from './segment.ts'
-import type { LentFile } from './segment-file.ts'
+import type { BorrowedFile } from './segment-file.ts'
 
 /** How far a read scans batch headers to find its end when no index is usable. */
-const WALKED_BYTES = 1024 * 1024
+const UNINDEXED_SCAN_BYTES = 1024 * 1024
 
 export const FRESH_BUFFERS: ReadBufferPool = { take: bytes => Buffer.allocUnsafe(bytes), give() {} }
 
@@ -18,62 +18,62 @@ class PooledRead implements ReadResult {
   readonly bytes: number
   readonly nextOffset: number
   readonly #pool: ReadBufferPool
-  #whole: Buffer | null
+  #pooled: Buffer | null
 
-  constructor(pool: ReadBufferPool, whole: Buffer, bytes: number, nextOffset: number) {
+  constructor(pool: ReadBufferPool, pooled: Buffer, bytes: number, nextOffset: number) {
     this.#pool = pool
-    this.#whole = whole
-    this.buffer = whole.subarray(0, bytes)
+    this.#pooled = pooled
+    this.buffer = pooled.subarray(0, bytes)
     this.bytes = bytes
     this.nextOffset = nextOffset
   }
 
   release(): void {
-    if (this.#whole === null) return
-    this.#pool.give(this.#whole)
-    this.#whole = null
+    if (this.#pooled === null) return
+    this.#pool.give(this.#pooled)
+    this.#pooled = null
   }
 }
 
 /** The chunk size of a deferred read that has no initial chunk. */
-export const PIECE_BYTES = 64 * 1024
+export const CHUNK_BYTES = 64 * 1024
 
 export interface ReadHost {
   readonly pool: ReadBufferPool
   /** Runs and times one deferred read, and handles its errors. `read` returns the number of bytes read. */
-  readLater(read: () => number): void
+  runDeferredRead(read: () => number): void
 }
 
-interface LateReadOptions {
+interface DeferredReadOptions {
   /** The segment file, borrowed until this read is released. */
-  readonly file: LentFile
+  readonly file: BorrowedFile
   readonly position: number
   readonly bytes: number
   readonly nextOffset: number
   readonly host: ReadHost
   /** The bytes already read at `position`: the first chunk, or only the first batch header. */
-  readonly begun: Buffer
+  readonly head: Buffer
   /** The pooled buffer that holds `head`, or null if `head` is only a header. */
-  readonly whole: Buffer | null
+  readonly pooled: Buffer | null
 }
 
 /** A read result of known length that streams its batches from the file, one chunk at a time, through one buffer. */
-class LateRead implements ReadResult, ByteSource {
+class DeferredRead implements ReadResult, ByteSource {
   readonly buffer: Buffer
   readonly bytes: number
   readonly nextOffset: number
   readonly late = this
-  readonly #options: LateReadOptions
-  #whole: Buffer | null
-  #given = 0
+  readonly #options: DeferredReadOptions
+  #pooled: Buffer | null
+  #deliveredBytes = 0
   #isReleased = false
 
-  constructor(options: LateReadOptions) {
+  constructor(options: DeferredReadOptions) {
     this.#options = options
-    this.buffer = options.begun
+    this.buffer = options.head
     this.bytes = options.bytes
     this.nextOffset = options.nextOffset
-    this.#whole = options.whole
+    this.#pooled = options.pooled
   }
 
   get length(): number {
@@ -81,33 +81,33 @@ class LateRead implements ReadResult, ByteSource {
   }
 
   get isLastUser(): boolean {
-    return !this.#isReleased && this.#options.file.isKept
+    return !this.#isReleased && this.#options.file.isHeldByBorrowers
   }
 
   next(): Buffer {
-    const { whole, begun } = this.#options
-    const piece = this.#given === 0 && whole !== null ? begun : this.#read()
-    this.#given += piece.length
-    return piece
+    const { pooled, head } = this.#options
+    const chunk = this.#deliveredBytes === 0 && pooled !== null ? head : this.#read()
+    this.#deliveredBytes += chunk.length
+    return chunk
   }
 
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
-    if (this.#whole !== null) this.#options.host.pool.give(this.#whole)
-    this.#whole = null
-    this.#options.file.giveBack()
+    if (this.#pooled !== null) this.#options.host.pool.give(this.#pooled)
+    this.#pooled = null
+    this.#options.file.endBorrow()
   }
 
   #read(): Buffer {
     const { file, position, host } = this.#options
-    this.#whole ??= host.pool.take(PIECE_BYTES)
-    const piece = this.#whole.subarray(0, Math.min(this.#whole.length, this.bytes - this.#given))
-    host.readLater(() => {
-      file.readLent(piece, position + this.#given)
-      return piece.length
+    this.#pooled ??= host.pool.take(CHUNK_BYTES)
+    const chunk = this.#pooled.subarray(0, Math.min(this.#pooled.length, this.bytes - this.#deliveredBytes))
+    host.runDeferredRead(() => {
+      file.readBorrowed(chunk, position + this.#deliveredBytes)
+      return chunk.length
     })
-    return piece
+    return chunk
   }
 }
 
@@ -124,57 +124,57 @@ export function readBatches(segment: Segment, position: number, host: ReadHost, 
   const { bytesMax, bytesAtOnce = Number.POSITIVE_INFINITY, pool = host.pool } = options
   const available = segment.sizeBytes - position
   const wanted = Math.min(available, Math.max(bytesMax, HEADER_BYTES))
-  if (wanted > bytesAtOnce) return readLate(segment, position, host, options)
-  let whole = fill(segment, position, pool, wanted)
-  const firstBytes = readSizeInBytes(whole, 0)
+  if (wanted > bytesAtOnce) return readDeferred(segment, position, host, options)
+  let pooled = fill(segment, position, pool, wanted)
+  const firstBytes = readSizeInBytes(pooled, 0)
   if (firstBytes < HEADER_BYTES || firstBytes > available) {
-    pool.give(whole)
-    throw noBatch(segment, position, firstBytes)
+    pool.give(pooled)
+    throw invalidSizeError(segment, position, firstBytes)
   }
   let limit = Math.min(wanted, bytesMax)
   if (firstBytes > limit) limit = options.minOneBatch ? firstBytes : 0
   if (limit > wanted) {
-    pool.give(whole)
-    if (limit > bytesAtOnce) return readLate(segment, position, host, options)
-    whole = fill(segment, position, pool, limit)
+    pool.give(pooled)
+    if (limit > bytesAtOnce) return readDeferred(segment, position, host, options)
+    pooled = fill(segment, position, pool, limit)
   }
-  const { endBytes, nextOffset } = new WholeBatches(segment, position, whole.subarray(0, limit), options.untilOffset)
+  const { endBytes, nextOffset } = new WholeBatches(segment, position, pooled.subarray(0, limit), options.untilOffset)
   if (endBytes === 0) {
-    const lastOffset = readLastOffset(whole, 0)
-    pool.give(whole)
-    return nothingBefore(segment, position, lastOffset, options)
+    const lastOffset = readLastOffset(pooled, 0)
+    pool.give(pooled)
+    return emptyReadOrThrow(segment, position, lastOffset, options)
   }
   segment.cursors.remember(nextOffset, position + endBytes)
-  return new PooledRead(pool, whole, endBytes, nextOffset)
+  return new PooledRead(pool, pooled, endBytes, nextOffset)
 }
 
 /** Prepares a deferred read: finds the end of the batches through the index, and reads only the first chunk. */
-function readLate(segment: Segment, position: number, host: ReadHost, options: ReadOptions): ReadResult {
+function readDeferred(segment: Segment, position: number, host: ReadHost, options: ReadOptions): ReadResult {
   const { fromOffset, untilOffset, bytesMax, minOneBatch, bytesAtOnce = 0 } = options
   const scanner = segment.scanNear(position)
   if (!segment.advance(scanner)) return emptyRead(fromOffset)
   const first = scanner.batch
   const isLarge = first.sizeBytes > bytesMax
   if (first.lastOffset >= untilOffset || (isLarge && !minOneBatch))
-    return nothingBefore(segment, position, first.lastOffset, options)
+    return emptyReadOrThrow(segment, position, first.lastOffset, options)
   const end = isLarge
     ? { position: position + first.sizeBytes, offset: first.lastOffset + 1 }
-    : (segment.wholeEnd(position, position + bytesMax, untilOffset) ??
-      segment.walkedEnd(position, position + Math.min(bytesMax, first.sizeBytes + WALKED_BYTES), untilOffset))
+    : (segment.findEnd(position, position + bytesMax, untilOffset) ??
+      segment.scanToEnd(position, position + Math.min(bytesMax, first.sizeBytes + UNINDEXED_SCAN_BYTES), untilOffset))
   const bytes = end.position - position
   segment.cursors.remember(end.offset, end.position)
-  const isBegun = bytesAtOnce >= PIECE_BYTES || bytes <= bytesAtOnce
-  const pieceBytes = Math.min(bytes, isBegun ? bytesAtOnce : HEADER_BYTES)
-  const whole = fill(segment, position, isBegun ? host.pool : FRESH_BUFFERS, pieceBytes)
-  if (bytes <= bytesAtOnce) return new PooledRead(host.pool, whole, bytes, end.offset)
-  return new LateRead({
-    file: segment.lend(),
+  const hasFirstChunk = bytesAtOnce >= CHUNK_BYTES || bytes <= bytesAtOnce
+  const chunkBytes = Math.min(bytes, hasFirstChunk ? bytesAtOnce : HEADER_BYTES)
+  const pooled = fill(segment, position, hasFirstChunk ? host.pool : FRESH_BUFFERS, chunkBytes)
+  if (bytes <= bytesAtOnce) return new PooledRead(host.pool, pooled, bytes, end.offset)
+  return new DeferredRead({
+    file: segment.borrow(),
     position,
     bytes,
     nextOffset: end.offset,
     host,
-    begun: whole.subarray(0, pieceBytes),
-    whole: isBegun ? whole : null
+    head: pooled.subarray(0, chunkBytes),
+    pooled: hasFirstChunk ? pooled : null
   })
 }
 
@@ -182,14 +182,14 @@ function readLate(segment: Segment, position: number, host: ReadHost, options: R
  * Returns an empty result, because the first batch exceeds the read's limits. Throws LogCorrupt if its offset is
  * outside the segment, because the consumer would otherwise wait forever.
  */
-function nothingBefore(segment: Segment, position: number, lastOffset: number, options: ReadOptions): ReadResult {
+function emptyReadOrThrow(segment: Segment, position: number, lastOffset: number, options: ReadOptions): ReadResult {
   const { path, endOffset } = segment
   if (lastOffset < endOffset) return emptyRead(options.fromOffset)
   const reason = `a batch cannot have offset ${lastOffset} in a segment that ends at ${endOffset}`
   throw new LogCorrupt({ path, position, reason, quarantined: null })
 }
 
-function noBatch({ path }: Segment, position: number, firstBytes: number): LogCorrupt {
+function invalidSizeError({ path }: Segment, position: number, firstBytes: number): LogCorrupt {
   const reason = `a batch cannot have ${firstBytes} bytes here`
   return new LogCorrupt({ path, position, reason, quarantined: null })
 }
@@ -221,17 +221,17 @@ class WholeBatches {
 }
 
 function fill(segment: Segment, position: number, pool: ReadBufferPool, bytes: number): Buffer {
-  const whole = pool.take(bytes)
-  const view = whole.length === bytes ? whole : whole.subarray(0, bytes)
+  const pooled = pool.take(bytes)
+  const view = pooled.length === bytes ? pooled : pooled.subarray(0, bytes)
   let count = 0
   try {
     count = segment.handle.read(view, position)
   } catch (error) {
-    pool.give(whole)
+    pool.give(pooled)
     throw error
   }
-  if (count === bytes) return whole
-  pool.give(whole)
+  if (count === bytes) return pooled
+  pool.give(pooled)
   const reason = `the file ends ${bytes - count} bytes too early`
   throw new LogCorrupt({ path: segment.path, position: position + count, reason, quarantined: null })
 }

@@ -34,13 +34,13 @@ export class SealedLookup {
     const relative = offset - this.#segment.baseOffset
     const isBelow = (bytes: Buffer, at: number): boolean =>
       bytes.readInt32BE(at) <= relative && bytes.readInt32BE(at + 4) <= positionMax
-    return this.#within('index', file => {
+    return this.#withIndexFile('index', file => {
       const entry = lastEntry(file, INDEX_ENTRY_BYTES, isBelow)
       if (entry === null) return 0
       const position = entry.readInt32BE(4)
       const scanner = this.#scannerAt(position, HEADER_BYTES)
-      const isTrue = scanner?.next() === 'batch' && scanner.batch.lastOffset === this.#absolute(entry.readInt32BE(0))
-      return isTrue ? position : UNKNOWN
+      const isValid = scanner?.next() === 'batch' && scanner.batch.lastOffset === this.#absolute(entry.readInt32BE(0))
+      return isValid ? position : UNKNOWN
     })
   }
 
@@ -49,7 +49,7 @@ export class SealedLookup {
    * entry is used too, because an entry with a corrupt offset may still point to a batch with the same timestamp.
    */
   positionForTimestamp(timestamp: number): number {
-    const entries = this.#within('timeindex', file => lastEntries(file, timestamp))
+    const entries = this.#withIndexFile('timeindex', file => lastEntries(file, timestamp))
     if (entries === UNKNOWN) return UNKNOWN
     let position = entries.length < 2 ? 0 : Number.POSITIVE_INFINITY
     for (const entry of entries) {
@@ -82,7 +82,7 @@ export class SealedLookup {
     return new BatchScanner(handle, { from: position, until: sizeBytes, chunkBytes })
   }
 
-  #within<T>(kind: LogFileKind, run: (file: DiskFile) => T): T | typeof UNKNOWN {
+  #withIndexFile<T>(kind: LogFileKind, run: (file: DiskFile) => T): T | typeof UNKNOWN {
     let file: DiskFile
     try {
       file = this.#segment.disk.open(this.#segment.pathOf(kind), { readOnly: true })

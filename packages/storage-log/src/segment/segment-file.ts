@@ -10,21 +10,21 @@ export interface SegmentFileOptions {
   /** Called after the handle was evicted, so that the owner can free its caches too. */
   readonly onEvicted: () => void
   /** Called when the handle cannot be evicted until the file is fsynced. */
-  readonly onSyncWanted: () => void
+  readonly onSyncNeeded: () => void
 }
 
 /** A data file borrowed by a deferred read. It stays readable even if the segment is deleted or replaced. */
-export interface LentFile {
+export interface BorrowedFile {
   /** Whether only borrowers keep the file open, as after the segment was deleted or replaced. */
-  readonly isKept: boolean
+  readonly isHeldByBorrowers: boolean
   /** Fills `target`. Throws LogCorrupt, DiskError, or RecordsGone when these bytes were truncated. */
-  readLent(target: Buffer, position: number): void
+  readBorrowed(target: Buffer, position: number): void
   /** Ends the borrow. Call it exactly once. */
-  giveBack(): void
+  endBorrow(): void
 }
 
 /** The handle of one data file. It is opened on demand, and closed when `OpenFiles` evicts it. */
-export class SegmentFile implements OpenFile, LentFile {
+export class SegmentFile implements OpenFile, BorrowedFile {
   newer: OpenFile | null = null
   older: OpenFile | null = null
   readonly path: string
@@ -33,12 +33,12 @@ export class SegmentFile implements OpenFile, LentFile {
   /** Writes since creation, and how many of them a completed fsync covers. */
   #writes = 0
   #syncedWrites = 0
-  #syncsUnderWay = 0
-  #isCloseWanted = false
+  #syncsInFlight = 0
+  #isClosePending = false
   #borrowers = 0
-  #isKept = false
+  #isHeldByBorrowers = false
   /** The lowest truncation point while the file was borrowed. Borrowers must not read past it. */
-  #lentBytes = Number.POSITIVE_INFINITY
+  #borrowLimitBytes = Number.POSITIVE_INFINITY
 
   constructor(options: SegmentFileOptions) {
     this.path = options.path
@@ -75,28 +75,28 @@ export class SegmentFile implements OpenFile, LentFile {
     return this.#syncedWrites === this.#writes
   }
 
-  get isKept(): boolean {
-    return this.#isKept
+  get isHeldByBorrowers(): boolean {
+    return this.#isHeldByBorrowers
   }
 
-  lend(): LentFile {
+  borrow(): BorrowedFile {
     this.#borrowers++
     return this
   }
 
-  readLent(target: Buffer, position: number): void {
-    if (position + target.length > this.#lentBytes) throw new RecordsGone(this.path, position)
+  readBorrowed(target: Buffer, position: number): void {
+    if (position + target.length > this.#borrowLimitBytes) throw new RecordsGone(this.path, position)
     const count = this.handle.read(target, position)
     if (count === target.length) return
     const reason = `the file ends ${target.length - count} bytes too early`
     throw new LogCorrupt({ path: this.path, position: position + count, reason, quarantined: null })
   }
 
-  giveBack(): void {
+  endBorrow(): void {
     this.#borrowers--
     if (this.#borrowers > 0) return
-    this.#lentBytes = Number.POSITIVE_INFINITY
-    if (this.#isKept) this.close()
+    this.#borrowLimitBytes = Number.POSITIVE_INFINITY
+    if (this.#isHeldByBorrowers) this.close()
   }
 
   create(): void {
@@ -115,23 +115,23 @@ export class SegmentFile implements OpenFile, LentFile {
   truncate(sizeBytes: number): void {
     const { handle } = this
     this.#writes++
-    if (this.#borrowers > 0) this.#lentBytes = Math.min(this.#lentBytes, sizeBytes)
+    if (this.#borrowers > 0) this.#borrowLimitBytes = Math.min(this.#borrowLimitBytes, sizeBytes)
     handle.truncate(sizeBytes)
   }
 
   /** Records a write that bypassed `write`, so that the file counts as unsynced. */
-  wroteAgain(): void {
+  markUnsynced(): void {
     this.#writes++
   }
 
   sync(done: (error: DiskError | null) => void): void {
     const { handle } = this
     const covered = this.#writes
-    this.#syncsUnderWay++
+    this.#syncsInFlight++
     handle.sync(error => {
-      this.#syncsUnderWay--
+      this.#syncsInFlight--
       if (error === null) this.#syncedWrites = Math.max(this.#syncedWrites, covered)
-      if (this.#isCloseWanted) this.close()
+      if (this.#isClosePending) this.close()
       done(error)
     })
   }
@@ -142,9 +142,9 @@ export class SegmentFile implements OpenFile, LentFile {
   }
 
   tryEvict(): boolean {
-    if (this.#syncsUnderWay > 0 || this.#isKept) return false
+    if (this.#syncsInFlight > 0 || this.#isHeldByBorrowers) return false
     if (!this.isSynced) {
-      this.#options.onSyncWanted()
+      this.#options.onSyncNeeded()
       return false
     }
     this.#close()
@@ -156,22 +156,22 @@ export class SegmentFile implements OpenFile, LentFile {
    * Closes the file. A borrowed file stays open until it is released, because its path may be reused for another file.
    */
   close(): void {
-    this.#isKept = this.#borrowers > 0
-    if (!this.#isKept) return this.#close()
+    this.#isHeldByBorrowers = this.#borrowers > 0
+    if (!this.#isHeldByBorrowers) return this.#close()
     try {
       void this.handle
     } catch (error) {
       // If the file cannot be opened, only its deferred reads fail.
       if (!(error instanceof DiskError)) throw error
-      this.#isKept = false
-      this.#lentBytes = 0
+      this.#isHeldByBorrowers = false
+      this.#borrowLimitBytes = 0
     }
   }
 
   /** A descriptor must not be closed under a running fsync: the number could be another file's by then. */
   #close(): void {
-    this.#isCloseWanted = this.#syncsUnderWay > 0
-    if (this.#handle === null || this.#isCloseWanted) return
+    this.#isClosePending = this.#syncsInFlight > 0
+    if (this.#handle === null || this.#isClosePending) return
     this.#handle.close()
     this.#handle = null
     this.#options.openFiles.closed(this)

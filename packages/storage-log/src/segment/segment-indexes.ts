@@ -10,7 +10,7 @@ import {
   type AbortedTransaction,
   decodeTransactionIndex,
   encodeTransactionIndex,
-  type IndexSeal
+  type IndexFooter
 } from '../lookup/transaction-index.ts'
 import { BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
 import { StoredBatch } from './stored-batch.ts'
@@ -57,7 +57,7 @@ export class SegmentIndexes {
   #isLoaded = false
   /** Size of the index files when they were last measured. */
   #fileBytes = 0
-  #isFileBytesOld = true
+  #isFileBytesStale = true
 
   constructor(segment: IndexedSegment, { indexIntervalBytes, onIndexRebuilt }: IndexContext) {
     this.#segment = segment
@@ -81,18 +81,18 @@ export class SegmentIndexes {
 
   /** False if the index files have changed since the last `measureFiles`. */
   get areFilesMeasured(): boolean {
-    return !this.#isFileBytesOld
+    return !this.#isFileBytesStale
   }
 
   /** Updates `fileBytes` with three stat calls. Throws DiskError. */
   measureFiles(): void {
     const { disk } = this.#segment
-    this.#isFileBytesOld = false
+    this.#isFileBytesStale = false
     this.#fileBytes = INDEX_KINDS.reduce((sum, kind) => sum + (disk.sizeOf(this.#segment.pathOf(kind)) ?? 0), 0)
   }
 
   filesChanged(): void {
-    this.#isFileBytesOld = true
+    this.#isFileBytesStale = true
   }
 
   /** The largest record timestamp, or −1 if there is none. It stays available after `unload`. */
@@ -105,7 +105,7 @@ export class SegmentIndexes {
   }
 
   /** The end offset in the `.txnindex` footer when that was last read, or −1 if there was none. */
-  get sealedUntil(): number {
+  get footerEndOffset(): number {
     return this.#sealedUntil
   }
 
@@ -139,7 +139,7 @@ export class SegmentIndexes {
   }
 
   /** Frees the indexes' memory. Unsaved entries are rebuilt at the next load. */
-  forget(): void {
+  unload(): void {
     this.#offsets = new OffsetIndex()
     this.#times = new TimeIndex()
     this.#aborted = []
@@ -169,7 +169,7 @@ export class SegmentIndexes {
    * knows it, otherwise −1.
    */
   load(knownEnd: number): number {
-    const endOffset = this.#adoptFiles(knownEnd)
+    const endOffset = this.#loadFiles(knownEnd)
     this.#isLoaded = true
     if (endOffset >= 0) return endOffset
     this.#onRebuilt(this.#segment.path, this.#isComplete() ? 'wrong' : 'missing')
@@ -179,30 +179,30 @@ export class SegmentIndexes {
   /**
    * Loads only the maximum timestamp, from the `.txnindex` footer. Returns false unless that covers the whole segment.
    */
-  adoptMaximum(knownEnd: number): boolean {
-    const seal = this.#readSeal()?.seal
-    if (seal?.endOffset !== knownEnd) return false
-    this.#maxTimestampMs = seal.maxTimestampMs
-    this.#maxTimestampOffset = seal.maxTimestampOffset
+  loadMaxTimestamp(knownEnd: number): boolean {
+    const footer = this.#readFooter()?.footer
+    if (footer?.endOffset !== knownEnd) return false
+    this.#maxTimestampMs = footer.maxTimestampMs
+    this.#maxTimestampOffset = footer.maxTimestampOffset
     return true
   }
 
-  sealedExtent(): SegmentExtent | null {
-    const seal = this.#readSeal()?.seal
+  footerExtent(): SegmentExtent | null {
+    const footer = this.#readFooter()?.footer
     const { baseOffset } = this.#segment
-    return seal === undefined ? null : { baseOffset, sizeBytes: seal.logBytes, endOffset: seal.endOffset }
+    return footer === undefined ? null : { baseOffset, sizeBytes: footer.logBytes, endOffset: footer.endOffset }
   }
 
   /** Reads the aborted transactions from `.txnindex` alone. Returns null unless it covers the whole segment. */
-  sealedAborted(endOffset: number): readonly AbortedTransaction[] | null {
-    const file = this.#readSeal()
-    return file?.seal.endOffset === endOffset ? file.aborted : null
+  readSavedAborted(endOffset: number): readonly AbortedTransaction[] | null {
+    const file = this.#readFooter()
+    return file?.footer.endOffset === endOffset ? file.aborted : null
   }
 
   /** Rebuilds the indexes by scanning the whole segment, and returns its end offset. */
   rebuild(): number {
     this.reset()
-    return this.#walk(0)
+    return this.#indexFrom(0)
   }
 
   /**
@@ -212,23 +212,23 @@ export class SegmentIndexes {
    */
   resume(offset: number): { position: number; baseOffset: number } {
     this.reset()
-    const file = this.#readSeal()
+    const file = this.#readFooter()
     // A segment this small has no index entries. Skipping its files speeds up startup with thousands of logs.
     const isShort = this.#segment.sizeBytes <= this.#intervalBytes
     if (file === null || isShort || !this.#readEntries()) return this.#resumeAtStart()
-    const { aborted, seal } = file
-    const known = Math.min(offset, seal.endOffset) - this.#segment.baseOffset - 1
+    const { aborted, footer } = file
+    const known = Math.min(offset, footer.endOffset) - this.#segment.baseOffset - 1
     const entry = this.#offsets.floorByOffset(known)
     const position = entry < 0 ? 0 : this.#offsets.position(entry)
     const header = entry < 0 ? null : this.#headerAt(position)
-    if (header === null || !this.#isEntryTrue(entry)) return this.#resumeAtStart()
+    if (header === null || !this.#isEntryValid(entry)) return this.#resumeAtStart()
     this.#offsets.truncateToPosition(position)
     this.#times.truncateToOffset(header.baseOffset - this.#segment.baseOffset)
     this.#savedOffsets = this.#offsets.count
     this.#savedTimes = this.#times.count
     // Make the next `add` recreate the index entry of the batch at `position`.
     this.#bytesSinceEntry = Number.POSITIVE_INFINITY
-    this.#adoptSeal(aborted, seal)
+    this.#applyFooter(aborted, footer)
     return { position, baseOffset: header.baseOffset }
   }
 
@@ -237,16 +237,16 @@ export class SegmentIndexes {
     return { position: 0, baseOffset: this.#segment.baseOffset }
   }
 
-  #adoptSeal(aborted: readonly AbortedTransaction[], seal: IndexSeal): void {
-    this.#maxTimestampMs = seal.maxTimestampMs
-    this.#maxTimestampOffset = seal.maxTimestampOffset
+  #applyFooter(aborted: readonly AbortedTransaction[], footer: IndexFooter): void {
+    this.#maxTimestampMs = footer.maxTimestampMs
+    this.#maxTimestampOffset = footer.maxTimestampOffset
     this.#aborted = [...aborted]
-    this.#abortedUntil = seal.endOffset
+    this.#abortedUntil = footer.endOffset
   }
 
   /** The verified position of the last indexed batch at or before `offset`, or 0 if there is none. */
   floorPosition(offset: number): number {
-    const entry = this.#trueFloor(offset)
+    const entry = this.#verifiedFloor(offset)
     return entry < 0 ? 0 : this.#offsets.position(entry)
   }
 
@@ -290,36 +290,36 @@ export class SegmentIndexes {
     this.#savedOffsets = this.#offsets.count
     this.#savedTimes = this.#times.count
     if (this.#abortedUntil !== endOffset) return
-    const seal = {
+    const footer = {
       endOffset,
       maxTimestampMs: this.#maxTimestampMs,
       maxTimestampOffset: this.#maxTimestampOffset,
       logBytes: this.#segment.sizeBytes
     }
-    const bytes = encodeTransactionIndex({ aborted: this.#aborted, seal })
+    const bytes = encodeTransactionIndex({ aborted: this.#aborted, footer })
     this.#append('txnindex', bytes, bytes.length)
     this.#savedEnd = endOffset
   }
 
   /** Loads the index files. Returns the segment's end offset, or −1 if they are missing or invalid. */
-  #adoptFiles(knownEnd: number): number {
-    const file = this.#readSeal()
+  #loadFiles(knownEnd: number): number {
+    const file = this.#readFooter()
     if (file === null || !this.#readEntries()) return -1
-    const { aborted, seal } = file
+    const { aborted, footer } = file
     // The offset index may be newer than the footer. Batches past the footer's end offset must be scanned again.
-    const entry = this.#offsets.floorByOffset(seal.endOffset - 1 - this.#segment.baseOffset)
-    if (entry >= 0 && !this.#isEntryTrue(entry)) return -1
+    const entry = this.#offsets.floorByOffset(footer.endOffset - 1 - this.#segment.baseOffset)
+    if (entry >= 0 && !this.#isEntryValid(entry)) return -1
     const position = entry < 0 ? 0 : this.#offsets.position(entry)
     this.#dropEntriesAfter(entry)
-    this.#adoptSeal(aborted, seal)
+    this.#applyFooter(aborted, footer)
     this.#bytesSinceEntry = 0
-    if (seal.endOffset === knownEnd) {
+    if (footer.endOffset === knownEnd) {
       this.#savedEnd = knownEnd
       return knownEnd
     }
-    const endOffset = Math.max(knownEnd, this.#walk(position))
-    if (seal.endOffset > endOffset) return -1
-    if (seal.endOffset === endOffset) this.#savedEnd = endOffset
+    const endOffset = Math.max(knownEnd, this.#indexFrom(position))
+    if (footer.endOffset > endOffset) return -1
+    if (footer.endOffset === endOffset) this.#savedEnd = endOffset
     return endOffset
   }
 
@@ -335,7 +335,7 @@ export class SegmentIndexes {
    * Indexes the batches from `position` on, and returns the end offset. `abortedUntil` advances only if the scan finds
    * no new transaction marker.
    */
-  #walk(position: number): number {
+  #indexFrom(position: number): number {
     const scanner = this.#scannerAt(position, SCAN_CHUNK_BYTES)
     const { batch } = scanner
     let endOffset = this.#segment.baseOffset
@@ -360,28 +360,28 @@ export class SegmentIndexes {
     const relativeOffset = this.#times.relativeOffset(timeEntry)
     const lastOffset = this.#segment.baseOffset + relativeOffset
     const entry = this.#offsets.floorByOffset(relativeOffset)
-    if (entry >= 0 && !this.#isEntryTrue(entry)) return -1
+    if (entry >= 0 && !this.#isEntryValid(entry)) return -1
     const scanner = this.#scannerAt(entry < 0 ? 0 : this.#offsets.position(entry), LOOKUP_CHUNK_BYTES)
     const { batch } = scanner
     while (this.#segment.advance(scanner)) {
       if (batch.lastOffset < lastOffset) continue
-      const isIt = batch.lastOffset === lastOffset && batch.maxTimestamp === this.#times.timestamp(timeEntry)
-      return isIt ? scanner.position : -1
+      const isMatch = batch.lastOffset === lastOffset && batch.maxTimestamp === this.#times.timestamp(timeEntry)
+      return isMatch ? scanner.position : -1
     }
     return -1
   }
 
   /** The last index entry at or before `offset`, or −1. Rebuilds the index if that entry does not match its batch. */
-  #trueFloor(offset: number): number {
+  #verifiedFloor(offset: number): number {
     const { baseOffset } = this.#segment
     const entry = this.#offsets.floorByOffset(offset - baseOffset)
-    if (entry < 0 || this.#isEntryTrue(entry)) return entry
+    if (entry < 0 || this.#isEntryValid(entry)) return entry
     this.#onRebuilt(this.#segment.path, 'wrong')
     this.rebuild()
     return this.#offsets.floorByOffset(offset - baseOffset)
   }
 
-  #isEntryTrue(entry: number): boolean {
+  #isEntryValid(entry: number): boolean {
     const batch = this.#headerAt(this.#offsets.position(entry))
     return batch !== null && batch.lastOffset === this.#segment.baseOffset + this.#offsets.relativeOffset(entry)
   }
@@ -400,10 +400,10 @@ export class SegmentIndexes {
     return new BatchScanner(handle, { from: position, until: sizeBytes, chunkBytes })
   }
 
-  #readSeal(): ReturnType<typeof decodeTransactionIndex> {
+  #readFooter(): ReturnType<typeof decodeTransactionIndex> {
     const bytes = this.#readFile('txnindex')
     const file = bytes === null ? null : decodeTransactionIndex(bytes)
-    this.#sealedUntil = file?.seal.endOffset ?? -1
+    this.#sealedUntil = file?.footer.endOffset ?? -1
     return file
   }
 

@@ -105,7 +105,7 @@ export class SegmentList implements IndexFiles {
     let keep = this.#segments.length
     while (keep > 0 && (this.#segments[keep - 1] as Segment).baseOffset >= offset) keep--
     const removed = this.#segments.splice(keep)
-    this.#forget(removed)
+    this.#handleRemoved(removed)
     return removed
   }
 
@@ -114,12 +114,12 @@ export class SegmentList implements IndexFiles {
     const at = this.#segments.indexOf(replaced[0] as Segment)
     assert(at >= 0 && at + replaced.length < this.#segments.length, 'inactive neighbours are replaced')
     this.#segments.splice(at, replaced.length, segment)
-    this.#forget(replaced)
+    this.#handleRemoved(replaced)
   }
 
   /** Replaces all segments. */
   reset(segment: Segment): void {
-    this.#forget(this.#segments.splice(0, this.count, segment))
+    this.#handleRemoved(this.#segments.splice(0, this.count, segment))
   }
 
   #checkOnline(segment: Segment): void {
@@ -129,7 +129,7 @@ export class SegmentList implements IndexFiles {
     this.#offline.delete(segment)
   }
 
-  #forget(removed: readonly Segment[]): void {
+  #handleRemoved(removed: readonly Segment[]): void {
     for (const segment of removed) this.#offline.delete(segment)
     this.#countInactive()
   }

@@ -8,7 +8,7 @@ import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import { BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
 import type { OpenFiles } from './open-files.ts'
 import { SealedLookup, UNKNOWN } from './sealed-lookup.ts'
-import { type LentFile, SegmentFile } from './segment-file.ts'
+import { type BorrowedFile, SegmentFile } from './segment-file.ts'
 import { type IndexContext, SegmentIndexes } from './segment-indexes.ts'
 
 const RESERVE_STEP_BYTES = 128 * 1024
@@ -20,7 +20,7 @@ export interface SegmentContext extends IndexContext {
   readonly directory: string
   readonly openFiles: OpenFiles
   /** Called when a segment's handle cannot be evicted until the file is fsynced. */
-  readonly onSyncWanted: () => void
+  readonly onSyncNeeded: () => void
 }
 
 export interface SegmentOptions {
@@ -70,7 +70,7 @@ export class Segment {
   #hasNoAborted = false
 
   constructor(context: SegmentContext, options: SegmentOptions) {
-    const { disk, openFiles, onSyncWanted } = context
+    const { disk, openFiles, onSyncNeeded } = context
     this.disk = disk
     this.#context = context
     this.baseOffset = options.baseOffset
@@ -80,7 +80,7 @@ export class Segment {
     this.writtenMs = options.createdMs
     this.#isMaxTimestampKnown = options.sizeBytes === 0
     const path = this.pathOf('log')
-    this.#file = new SegmentFile({ disk, path, openFiles, onSyncWanted, onEvicted: () => this.#forget() })
+    this.#file = new SegmentFile({ disk, path, openFiles, onSyncNeeded, onEvicted: () => this.#unloadIndexes() })
     this.#indexes = new SegmentIndexes(this, context)
     if (options.sizeBytes === 0) this.#indexes.reset()
   }
@@ -112,7 +112,7 @@ export class Segment {
   /** The largest record timestamp, or −1 if no record has one. */
   get maxTimestampMs(): number {
     if (!this.#isMaxTimestampKnown) {
-      this.#isMaxTimestampKnown = !this.isActive && this.#indexes.adoptMaximum(this.endOffset)
+      this.#isMaxTimestampKnown = !this.isActive && this.#indexes.loadMaxTimestamp(this.endOffset)
     }
     if (!this.#isMaxTimestampKnown) this.load()
     return this.#indexes.maxTimestampMs
@@ -169,7 +169,7 @@ export class Segment {
   }
 
   /** Durably truncates the bytes of a failed write, so that they cannot mix with later writes after a crash. */
-  cutBack(): void {
+  discardFailedWrite(): void {
     this.#file.truncate(this.sizeBytes)
     this.#reservedBytes = 0
     this.#file.syncNow()
@@ -189,8 +189,8 @@ export class Segment {
   }
 
   /** Records a write that bypassed `write`, so that the segment counts as unsynced. */
-  wroteAgain(): void {
-    this.#file.wroteAgain()
+  markUnsynced(): void {
+    this.#file.markUnsynced()
   }
 
   sync(done: (error: DiskError | null) => void): void {
@@ -236,24 +236,24 @@ export class Segment {
   }
 
   /** Borrows the data file for a deferred read. The caller must release it. */
-  lend(): LentFile {
-    return this.#file.lend()
+  borrow(): BorrowedFile {
+    return this.#file.borrow()
   }
 
   /**
    * The end of the last whole batch below `untilOffset` that ends at or before `limit`, and one past its last offset;
    * `position` itself when there is none. `position` is where a batch begins. Null when the indexes are unusable.
    */
-  wholeEnd(position: number, limit: number, untilOffset: number): BatchEnd | null {
+  findEnd(position: number, limit: number, untilOffset: number): BatchEnd | null {
     if (limit >= this.sizeBytes && this.endOffset >= 0 && this.endOffset <= untilOffset) {
       return { position: this.sizeBytes, offset: this.endOffset }
     }
     const known = this.#floorWithin(limit - HEADER_BYTES, untilOffset - 1)
-    return known === UNKNOWN ? null : this.walkedEnd(Math.max(position, known), limit, untilOffset)
+    return known === UNKNOWN ? null : this.scanToEnd(Math.max(position, known), limit, untilOffset)
   }
 
   /** Like `findEnd`, but scans the batch headers from `position` instead of using the index. */
-  walkedEnd(position: number, limit: number, untilOffset: number): BatchEnd {
+  scanToEnd(position: number, limit: number, untilOffset: number): BatchEnd {
     const scanner = this.scanNear(position)
     let end: BatchEnd = { position, offset: -1 }
     while (this.advance(scanner)) {
@@ -316,14 +316,14 @@ export class Segment {
   /**
    * The size and end offset that the segment had when its index footer was written; null without a valid index footer.
    */
-  sealedExtent(): SegmentExtent | null {
-    return this.#indexes.sealedExtent()
+  footerExtent(): SegmentExtent | null {
+    return this.#indexes.footerExtent()
   }
 
   /** The aborted transactions whose markers are in this segment; null when the log must be replayed to find them. */
   get aborted(): readonly AbortedTransaction[] | null {
     if (this.#hasNoAborted) return []
-    const sealed = this.#isSealed ? this.#indexes.sealedAborted(this.endOffset) : null
+    const sealed = this.#isSealed ? this.#indexes.readSavedAborted(this.endOffset) : null
     if (sealed !== null) {
       this.#hasNoAborted = sealed.length === 0
       return sealed
@@ -357,7 +357,7 @@ export class Segment {
   /** Completes a recovery scan. Call it after the file was truncated to its valid batches. */
   endReplay(): void {
     // Delete an index footer that covers truncated batches, or it would look valid once the log has grown again.
-    if (this.#indexes.sealedUntil > this.endOffset) this.#dropSeal()
+    if (this.#indexes.footerEndOffset > this.endOffset) this.#deleteTransactionIndex()
     if (this.#indexes.abortedUntil > this.endOffset) this.#indexes.rebuild()
   }
 
@@ -365,7 +365,7 @@ export class Segment {
   truncateTo(position: number): void {
     this.truncationCount++
     this.#hasNoAborted = false
-    this.#dropSeal()
+    this.#deleteTransactionIndex()
     this.#file.truncate(position)
     this.#reservedBytes = 0
     this.cursors.clear()
@@ -382,13 +382,13 @@ export class Segment {
   /** Makes the segment inactive and unloads its indexes, which must already be saved. */
   seal(): void {
     this.isActive = false
-    this.#forget()
+    this.#unloadIndexes()
   }
 
   /** Closes the file and unloads the indexes. Both are reopened on demand. */
   release(): void {
     this.#file.close()
-    this.#forget()
+    this.#unloadIndexes()
   }
 
   closeFile(): void {
@@ -417,11 +417,11 @@ export class Segment {
     return !this.isActive && !this.#indexes.isLoaded
   }
 
-  #forget(): void {
-    if (!this.isActive && this.sizeBytes > 0) this.#indexes.forget()
+  #unloadIndexes(): void {
+    if (!this.isActive && this.sizeBytes > 0) this.#indexes.unload()
   }
 
-  #dropSeal(): void {
+  #deleteTransactionIndex(): void {
     const path = this.pathOf('txnindex')
     if (!this.disk.exists(path)) return
     this.#indexes.filesChanged()

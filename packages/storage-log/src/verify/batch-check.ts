@@ -15,7 +15,7 @@ import {
 } from '@streambus/protocol/records'
 import { readMarker } from '../producer/producer-replay.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import type { Say } from './finding.ts'
+import type { AddFinding } from './finding.ts'
 import { RecordCheck } from './record-check.ts'
 
 /** The defined attribute bits: codec, timestamp type, transactional, control, delete horizon (KIP-534). */
@@ -48,46 +48,47 @@ export class BatchCheck {
   }
 
   /** `bytes` is the whole batch that begins at `position`. Returns the number of its records. */
-  run(bytes: Buffer, batch: StoredBatch, position: number, say: Say): number {
+  run(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): number {
     const count = readRecordCount(bytes, 0)
     const problem = headerProblem(batch, count)
     if (problem !== null) {
-      say('damage', 'bad-header', position, `batch at offset ${batch.baseOffset}: ${problem}`)
+      addFinding('damage', 'bad-header', position, `batch at offset ${batch.baseOffset}: ${problem}`)
       return Math.max(0, count)
     }
     const unknownBits = batch.attributes & ~KNOWN_ATTRIBUTES
     if (unknownBits !== 0) {
       const bits = `0x${(unknownBits & 0xffff).toString(16)}`
-      say(
+      addFinding(
         'info',
         'bad-header',
         position + ATTRIBUTES_AT,
         `batch at offset ${batch.baseOffset}: attribute bits ${bits} are undefined`
       )
     }
-    const records = this.#decompressed(bytes, batch, position, say)
+    const records = this.#decompressed(bytes, batch, position, addFinding)
     if (records === null) return count
     const maxTimestamp = batch.isLogAppendTime ? Number.POSITIVE_INFINITY : batch.maxTimestamp
     const { lastOffsetDelta } = batch
     this.#records.run(records, { count, lastOffsetDelta, baseTimestamp: readBaseTimestamp(bytes, 0), maxTimestamp })
     const recordProblem = this.#records.problem ?? markerProblem(bytes, batch)
     if (recordProblem !== null) {
-      say('damage', 'bad-records', position, `batch at offset ${batch.baseOffset}: ${recordProblem}`)
+      addFinding('damage', 'bad-records', position, `batch at offset ${batch.baseOffset}: ${recordProblem}`)
     }
     return count
   }
 
-  #decompressed(bytes: Buffer, batch: StoredBatch, position: number, say: Say): Buffer | null {
+  #decompressed(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): Buffer | null {
     const codec = codecName(batch.attributes & CODEC_BITS)
-    const packed = bytes.subarray(HEADER_BYTES)
+    const compressed = bytes.subarray(HEADER_BYTES)
     // Compaction may keep the header of a batch without records (KIP-98), with its codec bits still set.
-    if (codec === undefined || packed.length === 0) return packed
+    if (codec === undefined || compressed.length === 0) return compressed
     try {
-      return decompress(codec, packed, this.#decompressedBytesMax)
+      return decompress(codec, compressed, this.#decompressedBytesMax)
     } catch (error) {
       const what = `batch at offset ${batch.baseOffset}: `
-      if (error instanceof DecompressedTooLarge) say('info', 'unchecked-records', position, what + error.message)
-      else if (error instanceof CorruptCompressedData) say('damage', 'bad-records', position, what + error.message)
+      if (error instanceof DecompressedTooLarge) addFinding('info', 'unchecked-records', position, what + error.message)
+      else if (error instanceof CorruptCompressedData)
+        addFinding('damage', 'bad-records', position, what + error.message)
       else throw error
       return null
     }

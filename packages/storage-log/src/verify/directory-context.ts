@@ -4,8 +4,8 @@ import { CLEANER_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } f
 import { parseCleanMarker } from '../directory/clean-shutdown.ts'
 import { METADATA_DIRECTORY } from '../file-names.ts'
 import { readJournal } from '../journal/replay-journal.ts'
-import { type Say, sayAbout, type VerifyReport } from './finding.ts'
-import { type CheckpointText, readCheckpointText, readIfThere } from './small-file.ts'
+import { type AddFinding, reporterFor, type VerifyReport } from './finding.ts'
+import { type CheckpointText, readCheckpointText, readIfExists } from './small-file.ts'
 
 const CLEAN_MARKER = '.kafka_cleanshutdown'
 
@@ -36,9 +36,9 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
   const hasCleaned = disk.exists(`${logDirectory}/${CLEANER_CHECKPOINT}`)
   const cleaned = readOffsets(disk, `${logDirectory}/${CLEANER_CHECKPOINT}`, report, isKafka)
   const { files, parts } = readJournal(disk, logDirectory)
-  for (const { file, isDamaged } of files) {
-    if (isDamaged)
-      sayAbout(report, `${logDirectory}/${file}`)('damage', 'bad-crc', -1, 'a part of the journal is corrupt')
+  for (const { file, isCorrupt } of files) {
+    if (isCorrupt)
+      reporterFor(report, `${logDirectory}/${file}`)('damage', 'bad-crc', -1, 'a part of the journal is corrupt')
   }
   // These logs may end below their recovery point until the next startup replays the journal.
   for (const name of parts.keys()) recoveryPoints?.delete(name)
@@ -52,37 +52,37 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
 }
 
 function readOffsets(disk: Disk, path: string, report: VerifyReport, isKafka: boolean): Map<string, number> | null {
-  const say = sayAbout(report, path)
-  const bytes = readIfThere(disk, path, say)
+  const addFinding = reporterFor(report, path)
+  const bytes = readIfExists(disk, path, addFinding)
   if (bytes === null) return null
   const text = readCheckpointText(bytes, { numbers: 2, isNamed: true, needsChecksum: !isKafka })
-  if (text.problem !== null) say('damage', 'bad-checkpoint', text.problem.at, text.problem.message)
-  checkRows(text, say)
+  if (text.problem !== null) addFinding('damage', 'bad-checkpoint', text.problem.at, text.problem.message)
+  checkRows(text, addFinding)
   report.file({ path, kind: 'offset-checkpoint', bytes: bytes.length, counts: { partitions: text.rows.length } })
   const entries = text.rows.map((row, i): [string, number] => [`${text.names[i]}-${row[0]}`, row[1] as number])
   // The broker treats a corrupt checkpoint as missing.
   return text.problem === null ? new Map(entries) : null
 }
 
-function checkRows(text: CheckpointText, say: Say): void {
+function checkRows(text: CheckpointText, addFinding: AddFinding): void {
   const seen = new Set<string>()
   for (const [i, [partition = 0, offset = 0]] of text.rows.entries()) {
     const key = `${text.names[i]}-${partition}`
-    if (seen.has(key)) say('damage', 'bad-checkpoint', -1, `${key} appears twice`)
-    if (partition < 0 || offset < 0) say('damage', 'bad-checkpoint', -1, `${key} with offset ${offset}`)
+    if (seen.has(key)) addFinding('damage', 'bad-checkpoint', -1, `${key} appears twice`)
+    if (partition < 0 || offset < 0) addFinding('damage', 'bad-checkpoint', -1, `${key} with offset ${offset}`)
     seen.add(key)
   }
 }
 
 function readMarker(disk: Disk, path: string, report: VerifyReport, isKafka: boolean): boolean {
-  const say = sayAbout(report, path)
-  const bytes = readIfThere(disk, path, say)
+  const addFinding = reporterFor(report, path)
+  const bytes = readIfExists(disk, path, addFinding)
   if (bytes === null) return false
   const isOurs = parseCleanMarker(bytes.toString('utf8')) !== null
   // Before 3.7, Kafka's marker is an empty file.
   const isEmptyOfKafka = isKafka && bytes.length === 0
   const problem = isEmptyOfKafka ? null : (markerProblem(bytes) ?? (isOurs || isKafka ? null : 'it has no CRC-32C'))
-  if (problem !== null) say('damage', 'bad-checkpoint', 0, problem)
+  if (problem !== null) addFinding('damage', 'bad-checkpoint', 0, problem)
   report.file({ path, kind: 'clean-marker', bytes: bytes.length, counts: {} })
   return problem === null
 }
@@ -96,8 +96,8 @@ export function markerProblem(bytes: Buffer): string | null {
     const value: unknown = JSON.parse(bytes.toString('utf8'))
     const isMarker = typeof value === 'object' && value !== null && 'version' in value
     if (!isMarker) return 'it is not {"version":…,"brokerEpoch":…}'
-    const isDamaged = 'crc32c' in value && parseCleanMarker(bytes.toString('utf8')) === null
-    return isDamaged ? 'its CRC-32C is wrong' : null
+    const isCorrupt = 'crc32c' in value && parseCleanMarker(bytes.toString('utf8')) === null
+    return isCorrupt ? 'its CRC-32C is wrong' : null
   } catch {
     return 'it is not JSON'
   }

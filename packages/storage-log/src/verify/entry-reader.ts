@@ -1,7 +1,7 @@
 // Reads an index file entry by entry, and stops at the zeros that preallocation leaves at its end.
 import type { Disk, DiskFile } from '@streambus/base'
 import { FileWindow } from './file-window.ts'
-import type { Say } from './finding.ts'
+import type { AddFinding } from './finding.ts'
 
 export interface EntryFile {
   readonly path: string
@@ -26,14 +26,14 @@ export class EntryReader {
   readonly #window: FileWindow
   readonly #entryBytes: number
   readonly #endPosition: number
-  readonly #say: Say
+  readonly #addFinding: AddFinding
   #next = 0
 
   /** Throws DiskError. */
-  constructor(disk: Disk, { path, entryBytes, footerBytes = 0 }: EntryFile, say: Say) {
+  constructor(disk: Disk, { path, entryBytes, footerBytes = 0 }: EntryFile, addFinding: AddFinding) {
     this.path = path
     this.#entryBytes = entryBytes
-    this.#say = say
+    this.#addFinding = addFinding
     this.#file = disk.open(path, { readOnly: true })
     this.fileBytes = this.#file.sizeBytes()
     this.#endPosition = this.fileBytes - footerBytes
@@ -49,7 +49,12 @@ export class EntryReader {
     if (bytes === null || (bytes.every(byte => byte === 0) && this.#window.isZeroFrom(this.position)))
       return this.#end()
     if (bytes.length < this.#entryBytes) {
-      this.#say('damage', 'bad-index', this.position, `the last entry has ${bytes.length} of ${this.#entryBytes} bytes`)
+      this.#addFinding(
+        'damage',
+        'bad-index',
+        this.position,
+        `the last entry has ${bytes.length} of ${this.#entryBytes} bytes`
+      )
       return this.#end()
     }
     this.bytes = bytes

@@ -3,14 +3,14 @@ import type { Disk } from '@streambus/base'
 import { isBlank } from '../epoch-cache.ts'
 import { EPOCH_CHECKPOINT } from '../file-names.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { type Say, sayAbout, type VerifyReport } from './finding.ts'
-import { type CheckpointText, readCheckpointText, readIfThere } from './small-file.ts'
+import { type AddFinding, reporterFor, type VerifyReport } from './finding.ts'
+import { type CheckpointText, readCheckpointText, readIfExists } from './small-file.ts'
 
 /** Compares a partition's leader epoch checkpoint (KIP-101) with its batches, in offset order. */
 export class EpochsCheck {
   readonly #report: VerifyReport
   readonly #path: string
-  readonly #say: Say
+  readonly #addFinding: AddFinding
   readonly #logStartOffset: number
   readonly #fileBytes: number
   readonly #epochs: readonly number[]
@@ -18,7 +18,7 @@ export class EpochsCheck {
   /** The index of the entry that covers the current batch; −1 before the first entry. */
   #current = -1
   /** The last epoch reported, so that each epoch has only one finding. */
-  #blamedEpoch = -2
+  #reportedEpoch = -2
   /** A finding that applies only after a clean shutdown. Before that, the file may lack the latest epochs. */
   #unsaved: string | null = null
 
@@ -32,18 +32,18 @@ export class EpochsCheck {
   }) {
     this.#report = options.report
     this.#path = `${options.directory}/${EPOCH_CHECKPOINT}`
-    this.#say = sayAbout(options.report, this.#path)
-    const found = readIfThere(options.disk, this.#path, this.#say)
+    this.#addFinding = reporterFor(options.report, this.#path)
+    const found = readIfExists(options.disk, this.#path, this.#addFinding)
     const bytes = found === null || isBlank(found) ? null : found
     this.#fileBytes = bytes?.length ?? -1
     const shape = { numbers: 2, isNamed: false, needsChecksum: !options.isKafka }
-    const { rows, problem } = bytes === null ? NOTHING : readCheckpointText(bytes, shape)
-    if (problem !== null) this.#say('damage', 'bad-epochs', problem.at, problem.message)
+    const { rows, problem } = bytes === null ? EMPTY_CHECKPOINT : readCheckpointText(bytes, shape)
+    if (problem !== null) this.#addFinding('damage', 'bad-epochs', problem.at, problem.message)
     this.#epochs = rows.map(row => row[0] as number)
     this.#starts = rows.map(row => row[1] as number)
     // Kafka trims this file when the log start moves, and checkpoints the log start up to a minute later.
     this.#logStartOffset = Math.max(options.logStartOffset, options.isKafka ? (this.#starts[0] ?? 0) : 0)
-    for (let i = 1; i < rows.length; i++) this.#checkRises(i)
+    for (let i = 1; i < rows.length; i++) this.#checkIncreasing(i)
   }
 
   batch(batch: StoredBatch): void {
@@ -52,8 +52,8 @@ export class EpochsCheck {
     while (this.#current + 1 < this.#starts.length && (this.#starts[this.#current + 1] as number) <= offset)
       this.#current++
     const epoch = this.#epochs[this.#current] ?? -1
-    if (epoch !== batch.leaderEpoch && this.#blamedEpoch !== batch.leaderEpoch) {
-      this.#blamedEpoch = batch.leaderEpoch
+    if (epoch !== batch.leaderEpoch && this.#reportedEpoch !== batch.leaderEpoch) {
+      this.#reportedEpoch = batch.leaderEpoch
       const what = epoch < 0 ? 'no epoch' : `epoch ${epoch}`
       const problem = `${what} at offset ${offset}, but the batch has ${batch.leaderEpoch}`
       const isLater = this.#current === this.#epochs.length - 1 && batch.leaderEpoch > epoch
@@ -72,7 +72,7 @@ export class EpochsCheck {
     const beyond = this.#starts.find(start => start > endOffset)
     if (beyond !== undefined) {
       const severity = isClean ? 'damage' : 'warning'
-      this.#say(severity, 'bad-epochs', -1, `an epoch begins at offset ${beyond}, the log ends at ${endOffset}`)
+      this.#addFinding(severity, 'bad-epochs', -1, `an epoch begins at offset ${beyond}, the log ends at ${endOffset}`)
     }
     this.#report.file({
       path: this.#path,
@@ -83,17 +83,17 @@ export class EpochsCheck {
   }
 
   #reportMismatch(message: string): void {
-    this.#say('damage', 'bad-epochs', -1, message)
+    this.#addFinding('damage', 'bad-epochs', -1, message)
   }
 
-  #checkRises(i: number): void {
-    const rises =
+  #checkIncreasing(i: number): void {
+    const isIncreasing =
       (this.#epochs[i] as number) > (this.#epochs[i - 1] as number) &&
       (this.#starts[i] as number) > (this.#starts[i - 1] as number)
-    if (!rises) {
+    if (!isIncreasing) {
       this.#reportMismatch(`row ${i + 1} (${this.#epochs[i]} ${this.#starts[i]}) is not greater than the previous row`)
     }
   }
 }
 
-const NOTHING: CheckpointText = { rows: [], names: [], problem: null }
+const EMPTY_CHECKPOINT: CheckpointText = { rows: [], names: [], problem: null }

@@ -74,8 +74,8 @@ export interface VerifyOptions {
 }
 
 /** Reports a finding about one file. */
-export type Say = (severity: Severity, code: FindingCode, position: number, message: string) => void
+export type AddFinding = (severity: Severity, code: FindingCode, position: number, message: string) => void
 
-export function sayAbout(report: VerifyReport, path: string): Say {
+export function reporterFor(report: VerifyReport, path: string): AddFinding {
   return (severity, code, position, message) => report.finding({ severity, code, path, position, message })
 }

@@ -2,7 +2,7 @@
 import { readInt64Rounded } from '@streambus/protocol/records'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import type { EntryReader } from './entry-reader.ts'
-import type { Say } from './finding.ts'
+import type { AddFinding } from './finding.ts'
 
 export const OFFSET_ENTRY_BYTES = 8
 export const TIME_ENTRY_BYTES = 12
@@ -24,55 +24,60 @@ export interface IndexCheck {
 export class OffsetIndexCheck implements IndexCheck {
   readonly #reader: EntryReader
   readonly #baseOffset: number
-  readonly #say: Say
+  readonly #addFinding: AddFinding
   #offset = -1
   #position = -1
   /** The offset of an index entry that no batch has ended with yet, or −1 if none is pending. */
-  #promised = -1
-  #promisedAt = 0
+  #pendingOffset = -1
+  #pendingEntryAt = 0
 
-  constructor(reader: EntryReader, baseOffset: number, say: Say) {
+  constructor(reader: EntryReader, baseOffset: number, addFinding: AddFinding) {
     this.#reader = reader
     this.#baseOffset = baseOffset
-    this.#say = say
+    this.#addFinding = addFinding
     this.#advance()
   }
 
   batch(batch: StoredBatch, position: number): void {
     while (!this.#reader.isAtEnd && this.#position <= position) {
-      if (this.#position < position) this.#blame(`no batch begins at position ${this.#position}`)
+      if (this.#position < position) this.#reportMismatch(`no batch begins at position ${this.#position}`)
       else this.#open()
       this.#advance()
     }
-    if (this.#promised < 0 || batch.lastOffset < this.#promised) return
-    if (batch.lastOffset !== this.#promised) this.#breakPromise()
-    this.#promised = -1
+    if (this.#pendingOffset < 0 || batch.lastOffset < this.#pendingOffset) return
+    if (batch.lastOffset !== this.#pendingOffset) this.#reportUnmatchedOffset()
+    this.#pendingOffset = -1
   }
 
   skipTo(position: number): void {
-    this.#promised = -1
+    this.#pendingOffset = -1
     while (!this.#reader.isAtEnd && this.#position < position) this.#advance()
   }
 
   end(): void {
-    if (this.#promised >= 0) this.#breakPromise()
-    if (!this.#reader.isAtEnd) this.#blame(`position ${this.#position} is beyond the last batch`)
+    if (this.#pendingOffset >= 0) this.#reportUnmatchedOffset()
+    if (!this.#reader.isAtEnd) this.#reportMismatch(`position ${this.#position} is beyond the last batch`)
     while (!this.#reader.isAtEnd) this.#advance()
   }
 
   #open(): void {
-    if (this.#promised >= 0) this.#breakPromise()
-    this.#promised = this.#offset
-    this.#promisedAt = this.#reader.position
+    if (this.#pendingOffset >= 0) this.#reportUnmatchedOffset()
+    this.#pendingOffset = this.#offset
+    this.#pendingEntryAt = this.#reader.position
   }
 
-  #breakPromise(): void {
-    this.#say('damage', 'bad-index', this.#promisedAt, `no batch there ends in offset ${this.#promised}`)
-    this.#promised = -1
+  #reportUnmatchedOffset(): void {
+    this.#addFinding(
+      'damage',
+      'bad-index',
+      this.#pendingEntryAt,
+      `no batch there ends in offset ${this.#pendingOffset}`
+    )
+    this.#pendingOffset = -1
   }
 
-  #blame(message: string): void {
-    this.#say('damage', 'bad-index', this.#reader.position, message)
+  #reportMismatch(message: string): void {
+    this.#addFinding('damage', 'bad-index', this.#reader.position, message)
   }
 
   #advance(): void {
@@ -82,7 +87,7 @@ export class OffsetIndexCheck implements IndexCheck {
     this.#offset = this.#baseOffset + this.#reader.bytes.readInt32BE(0)
     this.#position = this.#reader.bytes.readInt32BE(4)
     if (this.#offset <= lastOffset || this.#position <= lastPosition)
-      this.#blame('the entry is not greater than the previous entry')
+      this.#reportMismatch('the entry is not greater than the previous entry')
   }
 }
 
@@ -93,26 +98,28 @@ export class OffsetIndexCheck implements IndexCheck {
 export class TimeIndexCheck implements IndexCheck {
   readonly #reader: EntryReader
   readonly #baseOffset: number
-  readonly #say: Say
+  readonly #addFinding: AddFinding
   #timestamp = -1
   #offset = -1
   #maxTimestamp = -1
 
-  constructor(reader: EntryReader, baseOffset: number, say: Say) {
+  constructor(reader: EntryReader, baseOffset: number, addFinding: AddFinding) {
     this.#reader = reader
     this.#baseOffset = baseOffset
-    this.#say = say
+    this.#addFinding = addFinding
     this.#advance()
   }
 
   batch(batch: StoredBatch): void {
     this.#maxTimestamp = Math.max(this.#maxTimestamp, batch.maxTimestamp)
     while (!this.#reader.isAtEnd && this.#offset <= batch.lastOffset) {
-      if (this.#offset < batch.baseOffset) this.#blame(`no batch has offset ${this.#offset}`)
+      if (this.#offset < batch.baseOffset) this.#reportMismatch(`no batch has offset ${this.#offset}`)
       else if (this.#timestamp !== batch.maxTimestamp) {
-        this.#blame(`timestamp ${this.#timestamp}, the batch with offset ${this.#offset} has ${batch.maxTimestamp}`)
+        this.#reportMismatch(
+          `timestamp ${this.#timestamp}, the batch with offset ${this.#offset} has ${batch.maxTimestamp}`
+        )
       } else if (this.#timestamp < this.#maxTimestamp) {
-        this.#blame(`a batch before offset ${this.#offset} has the later timestamp ${this.#maxTimestamp}`)
+        this.#reportMismatch(`a batch before offset ${this.#offset} has the later timestamp ${this.#maxTimestamp}`)
       }
       this.#advance()
     }
@@ -123,12 +130,12 @@ export class TimeIndexCheck implements IndexCheck {
   }
 
   end(): void {
-    if (!this.#reader.isAtEnd) this.#blame(`offset ${this.#offset} is beyond the last batch`)
+    if (!this.#reader.isAtEnd) this.#reportMismatch(`offset ${this.#offset} is beyond the last batch`)
     while (!this.#reader.isAtEnd) this.#advance()
   }
 
-  #blame(message: string): void {
-    this.#say('damage', 'bad-index', this.#reader.position, message)
+  #reportMismatch(message: string): void {
+    this.#addFinding('damage', 'bad-index', this.#reader.position, message)
   }
 
   #advance(): void {
@@ -137,7 +144,8 @@ export class TimeIndexCheck implements IndexCheck {
     if (!this.#reader.next()) return
     this.#timestamp = readInt64Rounded(this.#reader.bytes, 0)
     this.#offset = this.#baseOffset + this.#reader.bytes.readInt32BE(8)
-    const rises = this.#timestamp > lastTimestamp && this.#offset > lastOffset
-    if (!rises && this.#reader.count > 1) this.#blame('the entry is not greater than the previous entry')
+    const isIncreasing = this.#timestamp > lastTimestamp && this.#offset > lastOffset
+    if (!isIncreasing && this.#reader.count > 1)
+      this.#reportMismatch('the entry is not greater than the previous entry')
   }
 }

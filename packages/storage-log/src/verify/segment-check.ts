@@ -8,7 +8,7 @@ import { StoredBatch } from '../segment/stored-batch.ts'
 import { BatchCheck, frameProblem } from './batch-check.ts'
 import type { EpochsCheck } from './epoch-check.ts'
 import { FileWindow } from './file-window.ts'
-import { type FindingCode, type Say, type Severity, sayAbout } from './finding.ts'
+import { type AddFinding, type FindingCode, reporterFor, type Severity } from './finding.ts'
 import { type IndexesJob, SegmentIndexesCheck } from './segment-indexes-check.ts'
 import type { SnapshotsCheck } from './snapshot-check.ts'
 import { readTransactionSeal } from './transaction-check.ts'
@@ -20,7 +20,7 @@ const PROGRESS_BYTES = 4 * 1024 * 1024
 const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 
 /** The verification state that is carried from one segment to the next. */
-export interface LogWalk {
+export interface LogScanState {
   /** One past the last offset; −1 before the first segment. */
   endOffset: number
   leaderEpoch: number
@@ -29,7 +29,7 @@ export interface LogWalk {
    */
   sealed: { readonly endOffset: number; readonly logBytes: number; readonly fileBytes: number } | null
   /** Whether the preceding bytes were corrupt, so that an offset gap needs no finding of its own. */
-  isAfterDamage: boolean
+  isAfterCorruption: boolean
   batches: number
   records: number
   bytes: number
@@ -45,12 +45,12 @@ export interface SegmentJob extends IndexesJob {
 }
 
 /** Checks one segment and its indexes, in one pass over the file. Throws DiskError. */
-export async function checkSegment(job: SegmentJob, walk: LogWalk): Promise<void> {
+export async function checkSegment(job: SegmentJob, scan: LogScanState): Promise<void> {
   const path = `${job.directory}/${logFileName(job.baseOffset, 'log')}`
   const file = job.disk.open(path, { readOnly: true })
   const indexes = new SegmentIndexesCheck(job)
   try {
-    await new SegmentCheck(job, { walk, file, path, indexes }).run()
+    await new SegmentCheck(job, { scan, file, path, indexes }).run()
   } finally {
     indexes.close()
     file.close()
@@ -58,7 +58,7 @@ export async function checkSegment(job: SegmentJob, walk: LogWalk): Promise<void
 }
 
 interface SegmentParts {
-  readonly walk: LogWalk
+  readonly scan: LogScanState
   readonly file: DiskFile
   readonly path: string
   readonly indexes: SegmentIndexesCheck
@@ -66,13 +66,13 @@ interface SegmentParts {
 
 class SegmentCheck {
   readonly #job: SegmentJob
-  readonly #walk: LogWalk
+  readonly #scan: LogScanState
   readonly #file: DiskFile
   readonly #path: string
   readonly #indexes: SegmentIndexesCheck
   readonly #window: FileWindow
   readonly #batchCheck: BatchCheck
-  readonly #say: Say
+  readonly #addFinding: AddFinding
   readonly #batch = new StoredBatch()
   readonly #fileBytes: number
   /** Whether this is the last segment after an unclean shutdown, to which the rules of log recovery apply. */
@@ -83,17 +83,17 @@ class SegmentCheck {
   #records = 0
   #maxTimestamp = -1
   /** The cached position of the next valid batch, or Infinity if there is none. */
-  #wholeAt = -1
+  #nextValidAt = -1
   /** Whether the scan has reached a torn or zero-filled tail. */
   #isEnded = false
 
-  constructor(job: SegmentJob, { walk, file, path, indexes }: SegmentParts) {
+  constructor(job: SegmentJob, { scan, file, path, indexes }: SegmentParts) {
     this.#job = job
-    this.#walk = walk
+    this.#scan = scan
     this.#file = file
     this.#path = path
     this.#indexes = indexes
-    this.#say = sayAbout(job.report, path)
+    this.#addFinding = reporterFor(job.report, path)
     this.#fileBytes = file.sizeBytes()
     this.#window = new FileWindow(file, this.#fileBytes, job.options.batchBytesMax ?? BATCH_BYTES_MAX)
     this.#batchCheck = new BatchCheck(job.options.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX)
@@ -119,9 +119,9 @@ class SegmentCheck {
   /** Checks that the segment begins where the previous one ends, without overlap or gap. */
   #begin(): void {
     const { baseOffset } = this.#job
-    const { endOffset } = this.#walk
+    const { endOffset } = this.#scan
     if (endOffset > baseOffset) {
-      this.#say(
+      this.#addFinding(
         'damage',
         'offset-order',
         -1,
@@ -130,8 +130,8 @@ class SegmentCheck {
     } else if (endOffset >= 0 && endOffset < baseOffset) {
       this.#gap({ from: endOffset, to: baseOffset, position: -1 }, this.#boundarySeverity(endOffset))
     }
-    this.#walk.endOffset = baseOffset
-    this.#walk.isAfterDamage = false
+    this.#scan.endOffset = baseOffset
+    this.#scan.isAfterCorruption = false
   }
 
   /** Checks the batch at `position`, and returns the next position to check. */
@@ -139,57 +139,67 @@ class SegmentCheck {
     const header = this.#window.view(position, HEADER_BYTES) as Buffer
     const left = this.#fileBytes - position
     if (header.length < HEADER_BYTES) {
-      return this.#bad(position, position, `${left} bytes are too few for a batch header`)
+      return this.#reportInvalidBatch(position, position, `${left} bytes are too few for a batch header`)
     }
     this.#batch.read(header, 0)
     const problem = frameProblem(this.#batch, left)
-    if (problem !== null) return this.#bad(position, position + problem.at, problem.message)
-    const refusal = this.#refusal()
-    if (refusal !== null && this.#endsTail(position, refusal)) return this.#fileBytes
+    if (problem !== null) return this.#reportInvalidBatch(position, position + problem.at, problem.message)
+    const rejection = this.#rejectionReason()
+    if (rejection !== null && this.#reportIfTornTail(position, rejection)) return this.#fileBytes
     const end = position + this.#batch.sizeBytes
     const bytes = this.#window.view(position, this.#batch.sizeBytes)
     const crc = bytes === null ? this.#crcInParts(position, end) : crc32c(bytes.subarray(CRC_START))
     if (crc !== this.#batch.crc) return this.#badCrc(position, crc)
-    this.#order(position)
+    this.#checkOrder(position)
     this.#count(position, bytes)
     return end
   }
 
   /** Why log recovery would reject this batch, or null. Batches below the recovery point are not considered. */
-  #refusal(): string | null {
+  #rejectionReason(): string | null {
     const { baseOffset, lastOffset, leaderEpoch } = this.#batch
-    const { endOffset } = this.#walk
+    const { endOffset } = this.#scan
     const isUnsynced = lastOffset >= this.#unsyncedFrom
-    if (!this.#isTail || this.#walk.isAfterDamage || !isUnsynced) return null
+    if (!this.#isTail || this.#scan.isAfterCorruption || !isUnsynced) return null
     const isCopiedGap = this.#job.isKafka && baseOffset > endOffset && this.#job.replay.hasHoles
     if (baseOffset !== endOffset && !isCopiedGap) return `base offset ${baseOffset}, expected ${endOffset}`
-    const isEpochOlder = this.#batches > 0 && leaderEpoch < this.#walk.leaderEpoch
-    return isEpochOlder ? `leader epoch ${leaderEpoch} after ${this.#walk.leaderEpoch}` : null
+    const isEpochOlder = this.#batches > 0 && leaderEpoch < this.#scan.leaderEpoch
+    return isEpochOlder ? `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}` : null
   }
 
-  #order(position: number): void {
+  #checkOrder(position: number): void {
     const { baseOffset, lastOffset, leaderEpoch } = this.#batch
-    const { endOffset } = this.#walk
+    const { endOffset } = this.#scan
     const isFirst = this.#batches === 0
     if (baseOffset < endOffset) {
       const before = isFirst ? `${endOffset}, the file's name` : `${endOffset}, where the batch before ends`
-      this.#say('damage', 'offset-order', position, `base offset ${baseOffset} is below ${before}`)
-      this.#job.replay.loseTrack()
+      this.#addFinding('damage', 'offset-order', position, `base offset ${baseOffset} is below ${before}`)
+      this.#job.replay.markInexact()
     } else if (baseOffset > endOffset && this.#overlapsNext(position)) {
       const message = `base offset ${baseOffset}, expected ${endOffset}: the batch overlaps the next one`
-      this.#say('damage', 'offset-order', position, message)
-      this.#job.replay.loseTrack()
+      this.#addFinding('damage', 'offset-order', position, message)
+      this.#job.replay.markInexact()
     } else if (baseOffset > endOffset) {
       const gap = { from: endOffset, to: baseOffset, position }
       this.#gap(gap, this.#gapSeverity(endOffset))
     }
     if (lastOffset - this.#job.baseOffset > RELATIVE_OFFSET_MAX) {
-      this.#say('damage', 'offset-order', position, `offset ${lastOffset} is too far from the file's name for an index`)
+      this.#addFinding(
+        'damage',
+        'offset-order',
+        position,
+        `offset ${lastOffset} is too far from the file's name for an index`
+      )
     }
-    if (leaderEpoch < this.#walk.leaderEpoch) {
-      this.#say('damage', 'epoch-order', position + 12, `leader epoch ${leaderEpoch} after ${this.#walk.leaderEpoch}`)
+    if (leaderEpoch < this.#scan.leaderEpoch) {
+      this.#addFinding(
+        'damage',
+        'epoch-order',
+        position + 12,
+        `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}`
+      )
     }
-    this.#walk.isAfterDamage = false
+    this.#scan.isAfterCorruption = false
   }
 
   /** Reads the file directly, because the window must keep the current batch. */
@@ -204,17 +214,17 @@ class SegmentCheck {
 
   #gap(gap: { from: number; to: number; position: number }, severity: Severity): void {
     const { from, to, position } = gap
-    if (!this.#walk.isAfterDamage) {
-      this.#say(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
+    if (!this.#scan.isAfterCorruption) {
+      this.#addFinding(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
     }
-    this.#job.replay.loseTrack()
+    this.#job.replay.markInexact()
   }
 
   /**
    * Rates a gap between segments. The previous index footer distinguishes compaction from a shortened or missing file.
    */
   #boundarySeverity(from: number): Severity {
-    const { sealed } = this.#walk
+    const { sealed } = this.#scan
     const { baseOffset, cleanedBelow } = this.#job
     if (this.#job.options.noGaps === true) return 'damage'
     if (sealed?.endOffset === baseOffset) return sealed.logBytes === sealed.fileBytes ? 'info' : 'damage'
@@ -236,77 +246,77 @@ class SegmentCheck {
     epochs?.batch(batch)
     this.#indexes.batch(batch, position)
     if (bytes === null) {
-      replay.loseTrack()
+      replay.markInexact()
       const message = `batch at offset ${batch.baseOffset}: ${batch.sizeBytes} bytes are above the limit; its records were not checked`
-      this.#say('info', 'unchecked-records', position, message)
-    } else this.#look(position, bytes)
+      this.#addFinding('info', 'unchecked-records', position, message)
+    } else this.#checkRecords(position, bytes)
     this.#batches++
     this.#maxTimestamp = Math.max(this.#maxTimestamp, batch.maxTimestamp)
-    this.#walk.endOffset = batch.lastOffset + 1
-    this.#walk.leaderEpoch = batch.leaderEpoch
+    this.#scan.endOffset = batch.lastOffset + 1
+    this.#scan.leaderEpoch = batch.leaderEpoch
   }
 
-  #look(position: number, bytes: Buffer): void {
+  #checkRecords(position: number, bytes: Buffer): void {
     const { replay, options } = this.#job
     const batch = this.#batch
     const records = this.#batchCheck.run(bytes, batch, position, (severity, code, at, text) => {
-      if (severity === 'damage') this.#sayUnreadable(code, at, text, position + batch.sizeBytes)
-      else this.#say(severity, code, at, text)
+      if (severity === 'damage') this.#reportUnreadable(code, at, text, position + batch.sizeBytes)
+      else this.#addFinding(severity, code, at, text)
     })
     this.#records += records
-    const isThinned = readRecordCount(bytes, 0) <= batch.lastOffsetDelta
-    if (isThinned && options.noGaps === true) {
+    const isCompacted = readRecordCount(bytes, 0) <= batch.lastOffsetDelta
+    if (isCompacted && options.noGaps === true) {
       const message = `batch at offset ${batch.baseOffset}: ${records} records in ${batch.lastOffsetDelta + 1} offsets`
-      this.#say('damage', 'offset-gap', position, message)
+      this.#addFinding('damage', 'offset-gap', position, message)
     }
-    if (isThinned || (batch.attributes & DELETE_HORIZON_BIT) !== 0) replay.loseTrack()
+    if (isCompacted || (batch.attributes & DELETE_HORIZON_BIT) !== 0) replay.markInexact()
     const aborted: AbortedTransaction | null = replay.apply(batch, bytes)
     if (aborted !== null) this.#indexes.aborted(aborted, replay.isExact && !replay.hasHoles)
   }
 
   /** Reports that the bytes at `position` are not a batch. Returns the position of the next valid batch. */
-  #bad(position: number, at: number, message: string): number {
+  #reportInvalidBatch(position: number, at: number, message: string): number {
     if (this.#isZeroTail(position)) return this.#fileBytes
-    if (this.#endsTail(position, message)) return this.#fileBytes
+    if (this.#reportIfTornTail(position, message)) return this.#fileBytes
     const next = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
     const end = next < 0 ? this.#fileBytes : next
     const rest = next < 0 ? 'no whole batch follows' : `the next whole batch begins at byte ${next}`
-    this.#sayUnreadable('bad-batch', at, `${message}; ${rest}`, end)
-    this.#passDamage(end)
+    this.#reportUnreadable('bad-batch', at, `${message}; ${rest}`, end)
+    this.#skipCorruption(end)
     return end
   }
 
   #badCrc(position: number, crc: number): number {
     const message = `CRC is ${this.#batch.crc}, but the computed CRC is ${crc}`
     const isUnsynced = this.#batch.lastOffset >= this.#unsyncedFrom
-    if (isUnsynced && this.#endsTail(position, message)) return this.#fileBytes
+    if (isUnsynced && this.#reportIfTornTail(position, message)) return this.#fileBytes
     let end = position + this.#batch.sizeBytes
     // The length field may be the corrupt part, so trust it only if another batch follows at `end`.
     if (end < this.#fileBytes && !this.#isBatchAt(end)) {
       const next = findValidBatch(this.#file, { from: position + 1, until: this.#fileBytes }, 0)
       end = next < 0 ? this.#fileBytes : next
     }
-    this.#sayUnreadable('bad-crc', position, `batch at offset ${this.#batch.baseOffset}: ${message}`, end)
-    this.#passDamage(end)
+    this.#reportUnreadable('bad-crc', position, `batch at offset ${this.#batch.baseOffset}: ${message}`, end)
+    this.#skipCorruption(end)
     return end
   }
 
   /** Reports corruption up to byte `end` that blocks consumers, with the next readable offset. */
   // oxlint-disable-next-line max-params -- each parameter is a field of the finding
-  #sayUnreadable(code: FindingCode, position: number, message: string, end: number): void {
+  #reportUnreadable(code: FindingCode, position: number, message: string, end: number): void {
     const nextOffset = this.#readableFrom(end)
     this.#job.report.finding({ severity: 'damage', code, path: this.#path, position, message, nextOffset })
   }
 
   #readableFrom(position: number): number | null {
-    if (position > this.#wholeAt) {
+    if (position > this.#nextValidAt) {
       const found = findValidBatch(this.#file, { from: position, until: this.#fileBytes }, 0)
-      this.#wholeAt = found < 0 ? Number.POSITIVE_INFINITY : found
+      this.#nextValidAt = found < 0 ? Number.POSITIVE_INFINITY : found
     }
     const { nextBaseOffset } = this.#job
-    if (this.#wholeAt === Number.POSITIVE_INFINITY) return nextBaseOffset < 0 ? null : nextBaseOffset
+    if (this.#nextValidAt === Number.POSITIVE_INFINITY) return nextBaseOffset < 0 ? null : nextBaseOffset
     const next = new StoredBatch()
-    next.read(this.#window.view(this.#wholeAt, HEADER_BYTES) as Buffer, 0)
+    next.read(this.#window.view(this.#nextValidAt, HEADER_BYTES) as Buffer, 0)
     return next.baseOffset
   }
 
@@ -318,9 +328,9 @@ class SegmentCheck {
     return frameProblem(next, this.#fileBytes - position) === null
   }
 
-  #passDamage(end: number): void {
-    this.#walk.isAfterDamage = true
-    this.#job.replay.loseTrack()
+  #skipCorruption(end: number): void {
+    this.#scan.isAfterCorruption = true
+    this.#job.replay.markInexact()
     const header = this.#window.view(end, HEADER_BYTES) as Buffer
     if (header.length < HEADER_BYTES) return this.#indexes.skipTo(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY)
     const next = new StoredBatch()
@@ -331,26 +341,26 @@ class SegmentCheck {
   #isZeroTail(position: number): boolean {
     if (!this.#window.isZeroFrom(position)) return false
     const { nextBaseOffset, isClean } = this.#job
-    const { endOffset } = this.#walk
+    const { endOffset } = this.#scan
     const zeros = `${this.#fileBytes - position} zero bytes at the end`
     const isWhole =
       nextBaseOffset < 0 ? !isClean || this.#job.recoveryPoint === endOffset : nextBaseOffset === endOffset
     if (isWhole && (!this.#isTail || endOffset >= this.#job.recoveryPoint)) {
       // A frequently fsynced log preallocates space, and truncates it at a clean shutdown.
       const severity = this.#isTail ? 'info' : 'warning'
-      this.#say(severity, 'zero-tail', position, `${zeros}; no records are missing`)
+      this.#addFinding(severity, 'zero-tail', position, `${zeros}; no records are missing`)
     } else {
-      this.#sayUnreadable('zero-tail', position, `${zeros}, where records should be`, this.#fileBytes)
-      this.#walk.isAfterDamage = true
+      this.#reportUnreadable('zero-tail', position, `${zeros}, where records should be`, this.#fileBytes)
+      this.#scan.isAfterCorruption = true
     }
     this.#isEnded = true
     return true
   }
 
   /** Returns whether the bytes from `position` on are a torn tail, and reports it if so. */
-  #endsTail(position: number, message: string): boolean {
-    if (!this.#isTail || this.#walk.isAfterDamage) return false
-    const { endOffset } = this.#walk
+  #reportIfTornTail(position: number, message: string): boolean {
+    if (!this.#isTail || this.#scan.isAfterCorruption) return false
+    const { endOffset } = this.#scan
     const tail = { position, fileBytes: this.#fileBytes, endOffset, recoveryPoint: this.#unsyncedFrom }
     const kind = classifyBadTail(this.#file, tail)
     if (kind === 'corrupt' || kind === 'foreign') return false
@@ -358,10 +368,15 @@ class SegmentCheck {
     const isLive = this.#job.options.isLive === true
     if (kind === 'lost-sectors') {
       const why = 'whole batches follow bytes that never reached the disk'
-      this.#say('warning', 'lost-sectors', position, `${bytes}: ${why}; the next start truncates them and keeps a copy`)
-    } else if (isLive) this.#say('info', 'torn-tail', position, `${bytes}: a running broker may be writing them`)
+      this.#addFinding(
+        'warning',
+        'lost-sectors',
+        position,
+        `${bytes}: ${why}; the next start truncates them and keeps a copy`
+      )
+    } else if (isLive) this.#addFinding('info', 'torn-tail', position, `${bytes}: a running broker may be writing them`)
     else
-      this.#say(
+      this.#addFinding(
         'warning',
         'torn-tail',
         position,
@@ -381,28 +396,28 @@ class SegmentCheck {
 
   #end(): void {
     const { replay, report } = this.#job
-    const { endOffset } = this.#walk
+    const { endOffset } = this.#scan
     const isExact = replay.isExact && !replay.hasHoles
     this.#indexes.end({ endOffset, maxTimestampMs: this.#maxTimestamp, isExact, hasBatches: this.#batches > 0 })
-    this.#walk.sealed = this.#readSealed()
-    this.#walk.batches += this.#batches
-    this.#walk.records += this.#records
-    this.#walk.bytes += this.#fileBytes
+    this.#scan.sealed = this.#readFooter()
+    this.#scan.batches += this.#batches
+    this.#scan.records += this.#records
+    this.#scan.bytes += this.#fileBytes
     const counts = { batches: this.#batches, records: this.#records }
     report.file({ path: this.#path, kind: 'log', bytes: this.#fileBytes, counts })
   }
 
-  #readSealed(): LogWalk['sealed'] {
+  #readFooter(): LogScanState['sealed'] {
     const { disk, directory, baseOffset } = this.#job
     const path = `${directory}/${logFileName(baseOffset, 'txnindex')}`
     if (!disk.exists(path)) return null
-    const seal = readTransactionSeal(disk, path)
-    if (seal === null || seal.crc !== seal.computedCrc) return null
-    return { endOffset: seal.endOffset, logBytes: seal.logBytes, fileBytes: this.#fileBytes }
+    const footer = readTransactionSeal(disk, path)
+    if (footer === null || footer.crc !== footer.computedCrc) return null
+    return { endOffset: footer.endOffset, logBytes: footer.logBytes, fileBytes: this.#fileBytes }
   }
 }
 
 /** Whether a file is missing, as when retention or compaction deletes it during verification. */
-export function isGone(error: unknown): boolean {
+export function isFileMissing(error: unknown): boolean {
   return error instanceof DiskError && error.code === 'ENOENT'
 }

@@ -4,7 +4,7 @@ import { type LogFileKind, logFileName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import { EntryReader } from './entry-reader.ts'
-import type { CheckedFile, Say, VerifyOptions, VerifyReport } from './finding.ts'
+import type { AddFinding, CheckedFile, VerifyOptions, VerifyReport } from './finding.ts'
 import { OFFSET_ENTRY_BYTES, OffsetIndexCheck, TIME_ENTRY_BYTES, TimeIndexCheck } from './index-check.ts'
 import type { ProducerReplay } from './snapshot-check.ts'
 import { TransactionIndexCheck } from './transaction-check.ts'
@@ -30,7 +30,7 @@ export interface IndexesJob {
  */
 export class SegmentIndexesCheck {
   readonly #job: IndexesJob
-  readonly #isSettled: boolean
+  readonly #isFlushed: boolean
   readonly #offsets: { readonly reader: EntryReader; readonly check: OffsetIndexCheck } | null
   readonly #times: { readonly reader: EntryReader; readonly check: TimeIndexCheck } | null
   readonly #transactions: TransactionIndexCheck | null
@@ -39,19 +39,20 @@ export class SegmentIndexesCheck {
   constructor(job: IndexesJob) {
     const { baseOffset, nextBaseOffset, recoveryPoint, isClean } = job
     this.#job = job
-    this.#isSettled = isClean || (nextBaseOffset >= 0 && (recoveryPoint < 0 || nextBaseOffset <= recoveryPoint))
-    this.#offsets = this.#open('index', (path, say) => {
-      const reader = new EntryReader(job.disk, { path, entryBytes: OFFSET_ENTRY_BYTES }, say)
-      return { reader, check: new OffsetIndexCheck(reader, baseOffset, say) }
+    this.#isFlushed = isClean || (nextBaseOffset >= 0 && (recoveryPoint < 0 || nextBaseOffset <= recoveryPoint))
+    this.#offsets = this.#open('index', (path, addFinding) => {
+      const reader = new EntryReader(job.disk, { path, entryBytes: OFFSET_ENTRY_BYTES }, addFinding)
+      return { reader, check: new OffsetIndexCheck(reader, baseOffset, addFinding) }
     })
-    this.#times = this.#open('timeindex', (path, say) => {
-      const reader = new EntryReader(job.disk, { path, entryBytes: TIME_ENTRY_BYTES }, say)
-      return { reader, check: new TimeIndexCheck(reader, baseOffset, say) }
+    this.#times = this.#open('timeindex', (path, addFinding) => {
+      const reader = new EntryReader(job.disk, { path, entryBytes: TIME_ENTRY_BYTES }, addFinding)
+      return { reader, check: new TimeIndexCheck(reader, baseOffset, addFinding) }
     })
     const { knownFrom } = job.replay
     this.#transactions = this.#open(
       'txnindex',
-      (path, say) => new TransactionIndexCheck({ disk: job.disk, path, say, knownFrom, isSettled: this.#isSettled })
+      (path, addFinding) =>
+        new TransactionIndexCheck({ disk: job.disk, path, addFinding, knownFrom, isFlushed: this.#isFlushed })
     )
   }
 
@@ -62,7 +63,7 @@ export class SegmentIndexesCheck {
 
   aborted(found: AbortedTransaction, isExact: boolean): void {
     this.#transactions?.aborted(found, isExact)
-    if (this.#transactions === null && isExact && this.#isSettled) {
+    if (this.#transactions === null && isExact && this.#isFlushed) {
       const message = `missing; a transaction was aborted at offset ${found.lastOffset}, which Apache Kafka would miss`
       this.#job.report.finding({
         severity: 'warning',
@@ -114,14 +115,14 @@ export class SegmentIndexesCheck {
     return `${this.#job.directory}/${logFileName(this.#job.baseOffset, kind)}`
   }
 
-  #open<T>(kind: LogFileKind, open: (path: string, say: Say) => T): T | null {
+  #open<T>(kind: LogFileKind, open: (path: string, addFinding: AddFinding) => T): T | null {
     const path = this.#path(kind)
     if (!this.#job.disk.exists(path)) return null
-    const say: Say = (severity, code, position, message) => {
-      const isSoft = severity === 'damage' && !this.#isSettled
-      const text = isSoft ? `${message}; it is rebuilt at the next start` : message
-      this.#job.report.finding({ severity: isSoft ? 'warning' : severity, code, path, position, message: text })
+    const addFinding: AddFinding = (severity, code, position, message) => {
+      const isDowngraded = severity === 'damage' && !this.#isFlushed
+      const text = isDowngraded ? `${message}; it is rebuilt at the next start` : message
+      this.#job.report.finding({ severity: isDowngraded ? 'warning' : severity, code, path, position, message: text })
     }
-    return open(path, say)
+    return open(path, addFinding)
   }
 }

@@ -1,13 +1,13 @@
 // Reads small files such as checkpoints for `verify-log`, up to the first corruption.
 import { type Disk, DiskError, readWhole } from '@streambus/base'
 import { splitChecksumLine } from '../directory/checkpoints.ts'
-import type { Say } from './finding.ts'
+import type { AddFinding } from './finding.ts'
 
 /** The read limit. Valid snapshots and checkpoints are far smaller. */
 const BYTES_MAX = 256 * 1024 * 1024
 
 /** Reads a whole file. If it exceeds the limit, reports a finding and returns null. Throws DiskError. */
-export function readLimited(disk: Disk, path: string, say: Say): Buffer | null {
+export function readLimited(disk: Disk, path: string, addFinding: AddFinding): Buffer | null {
   const file = disk.open(path, { readOnly: true })
   let fileBytes: number
   try {
@@ -16,7 +16,12 @@ export function readLimited(disk: Disk, path: string, say: Say): Buffer | null {
     file.close()
   }
   if (fileBytes <= BYTES_MAX) return readWhole(disk, path)
-  say('damage', 'unreadable', -1, `the file has ${fileBytes} bytes; the limit for this file type is ${BYTES_MAX}`)
+  addFinding(
+    'damage',
+    'unreadable',
+    -1,
+    `the file has ${fileBytes} bytes; the limit for this file type is ${BYTES_MAX}`
+  )
   return null
 }
 
@@ -71,9 +76,9 @@ export function readCheckpointText(bytes: Buffer, row: CheckpointShape): Checkpo
 }
 
 /** Like `readLimited`, but also returns null if the file is missing. */
-export function readIfThere(disk: Disk, path: string, say: Say): Buffer | null {
+export function readIfExists(disk: Disk, path: string, addFinding: AddFinding): Buffer | null {
   try {
-    return readLimited(disk, path, say)
+    return readLimited(disk, path, addFinding)
   } catch (error) {
     if (error instanceof DiskError && error.code === 'ENOENT') return null
     throw error

@@ -7,7 +7,7 @@ import { readMarker } from '../producer/producer-replay.ts'
 import { decodeSnapshot } from '../producer/producer-snapshot.ts'
 import { type ProducerEntry, ProducerState } from '../producer/producer-state.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { type Say, sayAbout, type VerifyReport } from './finding.ts'
+import { type AddFinding, reporterFor, type VerifyReport } from './finding.ts'
 import { readLimited } from './small-file.ts'
 
 const VERSION = 1
@@ -64,39 +64,39 @@ export class SnapshotsCheck {
     for (; this.#next < this.#offsets.length; this.#next++) {
       const at = this.#offsets[this.#next] as number
       const severity = isClean ? 'damage' : 'warning'
-      const say = this.#check(at, null)
-      say(severity, 'bad-snapshot', -1, `it was taken at offset ${at}, the log ends at ${endOffset}`)
+      const addFinding = this.#check(at, null)
+      addFinding(severity, 'bad-snapshot', -1, `it was taken at offset ${at}, the log ends at ${endOffset}`)
     }
   }
 
-  #check(at: number, replay: ProducerReplay | null): Say {
+  #check(at: number, replay: ProducerReplay | null): AddFinding {
     const path = `${this.#directory}/${logFileName(at, 'snapshot')}`
-    const say = sayAbout(this.#report, path)
-    const bytes = this.#read(path, say)
-    if (bytes === null) return say
+    const addFinding = reporterFor(this.#report, path)
+    const bytes = this.#read(path, addFinding)
+    if (bytes === null) return addFinding
     const problem = snapshotProblem(bytes)
-    if (problem !== null) say('damage', 'bad-snapshot', problem.at, problem.message)
-    else if (replay !== null) this.#compare(bytes, at, replay, say)
+    if (problem !== null) addFinding('damage', 'bad-snapshot', problem.at, problem.message)
+    else if (replay !== null) this.#compare(bytes, at, replay, addFinding)
     const producers = Math.max(0, Math.floor((bytes.length - SNAPSHOT_HEADER_BYTES) / ENTRY_BYTES))
     this.#report.file({ path, kind: 'snapshot', bytes: bytes.length, counts: { producers } })
-    return say
+    return addFinding
   }
 
   // oxlint-disable-next-line max-params -- one call, in the method above
-  #compare(bytes: Buffer, at: number, replay: ProducerReplay, say: Say): void {
+  #compare(bytes: Buffer, at: number, replay: ProducerReplay, addFinding: AddFinding): void {
     const state = new ProducerState()
     decodeSnapshot(bytes, state, { nowMs: 0, expirationMs: 0 })
-    if (replay.isExact) return replay.compare(state, say)
-    say('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
+    if (replay.isExact) return replay.compare(state, addFinding)
+    addFinding('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
     replay.adopt(state, at)
   }
 
-  #read(path: string, say: Say): Buffer | null {
+  #read(path: string, addFinding: AddFinding): Buffer | null {
     try {
-      return readLimited(this.#disk, path, say)
+      return readLimited(this.#disk, path, addFinding)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-      say('info', 'unreadable', -1, 'it was deleted during verification')
+      addFinding('info', 'unreadable', -1, 'it was deleted during verification')
       return null
     }
   }
@@ -128,7 +128,7 @@ export class ProducerReplay {
     if (batch.producerId < 0) return null
     if (!batch.isControl) {
       this.#state.apply(batch, batch.lastOffset, 0)
-      if (this.#state.size > this.#producersMax) this.#giveUp()
+      if (this.#state.size > this.#producersMax) this.#discardState()
       return null
     }
     const marker = readMarker(bytes, HEADER_BYTES)
@@ -138,7 +138,7 @@ export class ProducerReplay {
   }
 
   /** Marks the state as inexact, because batches are missing. */
-  loseTrack(): void {
+  markInexact(): void {
     this.isExact = false
     this.hasHoles = true
   }
@@ -151,21 +151,22 @@ export class ProducerReplay {
   }
 
   /** Compares the replayed state with the snapshot taken at the same offset. */
-  compare(snapshot: ProducerState, say: Say): void {
+  compare(snapshot: ProducerState, addFinding: AddFinding): void {
     let problems = 0
     for (const entry of snapshot.values()) {
-      const mine = this.#state.get(entry.producerId)
-      const problem = mine === undefined ? 'the log has no batch from it' : difference(entry, mine)
+      const replayedEntry = this.#state.get(entry.producerId)
+      const problem = replayedEntry === undefined ? 'the log has no batch from it' : difference(entry, replayedEntry)
       if (problem !== null && problems++ < PROBLEMS_MAX) {
-        say('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
+        addFinding('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
       }
     }
     const missing = this.#state.size - snapshot.size + problems
     // Idle producers expire (producer.id.expiration.ms) by wall-clock time, which the log does not record.
-    if (problems === 0 && missing > 0) say('info', 'bad-snapshot', -1, `${missing} idle producers are no longer in it`)
+    if (problems === 0 && missing > 0)
+      addFinding('info', 'bad-snapshot', -1, `${missing} idle producers are no longer in it`)
   }
 
-  #giveUp(): void {
+  #discardState(): void {
     this.#state = new ProducerState()
     this.isExact = false
   }

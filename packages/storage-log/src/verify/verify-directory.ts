@@ -3,7 +3,7 @@ import type { Disk } from '@streambus/base'
 import { HISTORY_DIRECTORY, METADATA_DIRECTORY, METADATA_LOG, parsePartitionDirectoryName } from '../file-names.ts'
 import { type DirectoryContext, readDirectoryContext } from './directory-context.ts'
 import { classifyFileName } from './file-kind.ts'
-import { sayAbout, type VerifyOptions, type VerifyReport } from './finding.ts'
+import { reporterFor, type VerifyOptions, type VerifyReport } from './finding.ts'
 import { type PartitionFacts, verifyPartition } from './verify-partition.ts'
 
 export interface VerifyDirectoryOptions extends VerifyOptions {
@@ -21,23 +21,23 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
   const context = readDirectoryContext(disk, directory, report)
   const partitions: string[] = []
   for (const { name, isDirectory } of disk.list(directory)) {
-    const say = sayAbout(report, `${directory}/${name}`)
+    const addFinding = reporterFor(report, `${directory}/${name}`)
     const isPartition = isDirectory && parsePartitionDirectoryName(name) !== null
     if (isPartition) partitions.push(name)
     else if (isDirectory && /-(future|moved)$/.test(name))
-      say('info', 'leftover', -1, 'part of an unfinished move between log directories')
+      addFinding('info', 'leftover', -1, 'part of an unfinished move between log directories')
     else if (isDirectory && /-(delete|stray)$/.test(name))
-      say('info', 'leftover', -1, 'a stray or deleted partition directory')
+      addFinding('info', 'leftover', -1, 'a stray or deleted partition directory')
     else if (isDirectory && (name === METADATA_DIRECTORY || name === HISTORY_DIRECTORY)) continue
-    else if (isDirectory) say('info', 'unknown-file', -1, 'not a partition directory')
-    else reportFile(name, say)
+    else if (isDirectory) addFinding('info', 'unknown-file', -1, 'not a partition directory')
+    else reportFile(name, addFinding)
   }
   for (const name of partitions) {
     const facts = await verifyPartition({ ...options, directory: `${directory}/${name}`, context })
     options.onPartition?.(facts)
   }
   if (disk.exists(`${directory}/${METADATA_LOG}`)) {
-    const metadata = { ...options, directory: `${directory}/${METADATA_LOG}`, report: ofMetadata(report) }
+    const metadata = { ...options, directory: `${directory}/${METADATA_LOG}`, report: metadataLogReport(report) }
     options.onPartition?.(await verifyPartition(metadata))
   }
   reportMissing(context, partitions, options)
@@ -47,7 +47,7 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
  * Filters out the findings that are normal for the metadata log. It has preallocated zeros at its end, starts after a
  * Raft snapshot, and has no producers.
  */
-function ofMetadata(report: VerifyReport): VerifyReport {
+function metadataLogReport(report: VerifyReport): VerifyReport {
   return {
     ...report,
     finding(finding) {
@@ -57,11 +57,11 @@ function ofMetadata(report: VerifyReport): VerifyReport {
   }
 }
 
-function reportFile(name: string, say: ReturnType<typeof sayAbout>): void {
+function reportFile(name: string, addFinding: ReturnType<typeof reporterFor>): void {
   const file = classifyFileName(name)
-  if (file === null) say('info', 'unknown-file', -1, 'unknown file in a log directory')
+  if (file === null) addFinding('info', 'unknown-file', -1, 'unknown file in a log directory')
   else if (file.suffixes.length > 0)
-    say('info', 'leftover', -1, 'temporary file from an interrupted write; the next start replaces it')
+    addFinding('info', 'leftover', -1, 'temporary file from an interrupted write; the next start replaces it')
 }
 
 /** Reports checkpointed partitions without a directory, which were deleted or lost. */
@@ -72,7 +72,7 @@ function reportMissing(
 ): void {
   const missing = [...context.recoveryPoints.keys()].filter(name => !partitions.includes(name))
   for (const name of missing) {
-    const say = sayAbout(options.report, `${options.directory}/${name}`)
-    say('info', 'lost-records', -1, 'a checkpoint lists this partition, but its directory is missing (deleted?)')
+    const addFinding = reporterFor(options.report, `${options.directory}/${name}`)
+    addFinding('info', 'lost-records', -1, 'a checkpoint lists this partition, but its directory is missing (deleted?)')
   }
 }

@@ -5,8 +5,8 @@ import { LOG_START_FILE, logFileName } from '../file-names.ts'
 import { type DirectoryContext, NO_CONTEXT } from './directory-context.ts'
 import { EpochsCheck } from './epoch-check.ts'
 import { classifyFileName, type StoredFileKind } from './file-kind.ts'
-import { type FindingCode, type Severity, sayAbout, type VerifyOptions, type VerifyReport } from './finding.ts'
-import { checkSegment, isGone, type LogWalk } from './segment-check.ts'
+import { type FindingCode, reporterFor, type Severity, type VerifyOptions, type VerifyReport } from './finding.ts'
+import { checkSegment, isFileMissing, type LogScanState } from './segment-check.ts'
 import { readCheckpointText, readLimited } from './small-file.ts'
 import { ProducerReplay, SnapshotsCheck } from './snapshot-check.ts'
 
@@ -49,11 +49,11 @@ class PartitionCheck {
   #segments: number[] = []
   #snapshotOffsets: number[] = []
   #logStartOffset = 0
-  readonly #walk: LogWalk = {
+  readonly #scan: LogScanState = {
     endOffset: -1,
     leaderEpoch: -1,
     sealed: null,
-    isAfterDamage: false,
+    isAfterCorruption: false,
     batches: 0,
     records: 0,
     bytes: 0
@@ -73,12 +73,12 @@ class PartitionCheck {
     const epochs = this.#guarded(this.#options.directory, () => this.#openEpochs())
     const { disk, directory, report } = this.#options
     const snapshots = new SnapshotsCheck({ disk, directory, report, offsets: this.#snapshotOffsets })
-    await this.#walkSegments(epochs, snapshots)
-    const endOffset = Math.max(0, this.#walk.endOffset)
+    await this.#checkSegments(epochs, snapshots)
+    const endOffset = Math.max(0, this.#scan.endOffset)
     if (this.#segments.length > 0) this.#checkEnd(endOffset)
     this.#guarded(directory, () => snapshots.end(endOffset, this.#isClean))
     epochs?.end(endOffset, this.#isClean)
-    const { batches, records, bytes } = this.#walk
+    const { batches, records, bytes } = this.#scan
     const logStartOffset = Math.max(this.#logStartOffset, this.#segments[0] ?? 0)
     return {
       directory,
@@ -106,19 +106,19 @@ class PartitionCheck {
     for (const [name, file] of known) {
       const isIndex = file !== null && file.suffixes.length === 0 && file.kind.endsWith('index')
       if (isIndex && !this.#segments.includes(file.baseOffset))
-        this.#say(name, 'info', 'leftover', 'its segment is missing')
+        this.#addFinding(name, 'info', 'leftover', 'its segment is missing')
     }
   }
 
   #reportLeftover(name: string, kind: StoredFileKind | null): void {
     const file = classifyFileName(name)
     if (kind === null || file === null)
-      return this.#say(name, 'info', 'unknown-file', 'unknown file in a partition directory')
+      return this.#addFinding(name, 'info', 'unknown-file', 'unknown file in a partition directory')
     const suffix = file.suffixes[0]
     if (suffix === 'corrupt') {
       const message =
         'a quarantined corrupt segment; the partition stays offline until an operator restores or removes it'
-      return this.#say(name, 'damage', 'quarantined', message)
+      return this.#addFinding(name, 'damage', 'quarantined', message)
     }
     const what =
       kind === 'manifest' || suffix === 'swap' || suffix === 'cleaned'
@@ -126,7 +126,7 @@ class PartitionCheck {
         : suffix === 'torn'
           ? `bytes that log recovery truncated from the segment at byte ${file.tornPosition}; they are not served`
           : 'left by an interrupted deletion or replacement; the next start removes it'
-    this.#say(name, 'info', 'leftover', what)
+    this.#addFinding(name, 'info', 'leftover', what)
   }
 
   /** Returns null if the log start file is missing or corrupt. The log directory's checkpoint then applies. */
@@ -134,13 +134,13 @@ class PartitionCheck {
     const { disk, directory, report } = this.#options
     const path = `${directory}/${LOG_START_FILE}`
     const bytes = this.#guarded(path, () =>
-      disk.exists(path) ? readLimited(disk, path, sayAbout(report, path)) : null
+      disk.exists(path) ? readLimited(disk, path, reporterFor(report, path)) : null
     )
     if (bytes === null) return null
     const { rows, problem } = readCheckpointText(bytes, { numbers: 1, isNamed: false, needsChecksum: true })
     const offset = rows[0]?.[0] ?? -1
-    if (problem !== null) this.#say(LOG_START_FILE, 'damage', 'bad-checkpoint', problem.message, problem.at)
-    else if (offset < 0) this.#say(LOG_START_FILE, 'damage', 'bad-checkpoint', 'it holds no offset')
+    if (problem !== null) this.#addFinding(LOG_START_FILE, 'damage', 'bad-checkpoint', problem.message, problem.at)
+    else if (offset < 0) this.#addFinding(LOG_START_FILE, 'damage', 'bad-checkpoint', 'it holds no offset')
     report.file({ path, kind: 'log-start', bytes: bytes.length, counts: { offset } })
     return problem === null && offset >= 0 ? offset : null
   }
@@ -151,20 +151,20 @@ class PartitionCheck {
     return new EpochsCheck({ disk, directory, report, logStartOffset: this.#logStartOffset, isKafka })
   }
 
-  async #walkSegments(epochs: EpochsCheck | null, snapshots: SnapshotsCheck): Promise<void> {
+  async #checkSegments(epochs: EpochsCheck | null, snapshots: SnapshotsCheck): Promise<void> {
     const { producersMax = PRODUCERS_MAX } = this.#options
     const replay = new ProducerReplay({ baseOffset: this.#segments[0] ?? 0, producersMax })
     // A replay cannot begin at a snapshot below the first segment, because the batches between them are deleted.
     snapshots.reach((this.#segments[0] ?? 0) - 1, null)
     for (const [i, baseOffset] of this.#segments.entries()) {
       // A snapshot at the segment's base offset has the transactions that are open there.
-      if (i === 0 || this.#walk.endOffset === baseOffset) snapshots.reach(baseOffset, replay)
-      await this.#walkSegment(i, { epochs, snapshots, replay })
+      if (i === 0 || this.#scan.endOffset === baseOffset) snapshots.reach(baseOffset, replay)
+      await this.#checkSegment(i, { epochs, snapshots, replay })
     }
-    snapshots.reach(Math.max(0, this.#walk.endOffset), replay)
+    snapshots.reach(Math.max(0, this.#scan.endOffset), replay)
   }
 
-  async #walkSegment(
+  async #checkSegment(
     i: number,
     checks: { epochs: EpochsCheck | null; snapshots: SnapshotsCheck; replay: ProducerReplay }
   ): Promise<void> {
@@ -184,11 +184,11 @@ class PartitionCheck {
       options: this.#options
     }
     try {
-      await checkSegment(job, this.#walk)
+      await checkSegment(job, this.#scan)
     } catch (error) {
       this.#unreadable(`${directory}/${logFileName(baseOffset, 'log')}`, error, this.#segments[i + 1] ?? null)
-      this.#walk.isAfterDamage = true
-      checks.replay.loseTrack()
+      this.#scan.isAfterCorruption = true
+      checks.replay.markInexact()
     }
   }
 
@@ -201,27 +201,27 @@ class PartitionCheck {
     const last = logFileName(this.#segments.at(-1) as number, 'log')
     const { isLive = false } = this.#options
     const recoveryPoint = this.#recoveryPoint
-    if (!this.#walk.isAfterDamage && !isLive && endOffset < recoveryPoint) {
+    if (!this.#scan.isAfterCorruption && !isLive && endOffset < recoveryPoint) {
       const message = `the log ends at offset ${endOffset}, below the checkpointed recovery point ${recoveryPoint}`
-      this.#say(last, 'damage', 'lost-records', message)
-    } else if (this.#isClean && recoveryPoint >= 0 && endOffset > recoveryPoint && !this.#walk.isAfterDamage) {
+      this.#addFinding(last, 'damage', 'lost-records', message)
+    } else if (this.#isClean && recoveryPoint >= 0 && endOffset > recoveryPoint && !this.#scan.isAfterCorruption) {
       const message = `the log ends at offset ${endOffset}; at the clean shutdown it ended at ${recoveryPoint}`
-      this.#say(last, 'damage', 'offset-order', message)
+      this.#addFinding(last, 'damage', 'offset-order', message)
     }
     if (endOffset < this.#logStartOffset && !isLive) {
       const message = `the log starts at offset ${this.#logStartOffset} and ends at ${endOffset}`
-      this.#say(last, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
+      this.#addFinding(last, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
     }
     const cleaned = this.#context.cleaned?.get(this.#name) ?? 0
     if (cleaned > endOffset && !isLive) {
       const message = `compaction was at offset ${cleaned}, the log ends at ${endOffset}`
-      this.#say(last, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
+      this.#addFinding(last, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
     }
   }
 
   // oxlint-disable-next-line max-params -- each parameter is a field of the finding
-  #say(name: string, severity: Severity, code: FindingCode, message: string, position = -1): void {
-    sayAbout(this.#options.report, `${this.#options.directory}/${name}`)(severity, code, position, message)
+  #addFinding(name: string, severity: Severity, code: FindingCode, message: string, position = -1): void {
+    reporterFor(this.#options.report, `${this.#options.directory}/${name}`)(severity, code, position, message)
   }
 
   #guarded<T>(path: string, run: () => T): T | null {
@@ -236,10 +236,10 @@ class PartitionCheck {
   /** `nextOffset`: where readable records begin again, if `path` has records. */
   #unreadable(path: string, error: unknown, nextOffset?: number | null): void {
     if (!(error instanceof DiskError)) throw error
-    const isTaken = isGone(error) && this.#options.isLive === true
-    const message = isTaken ? 'it was deleted during verification' : error.message
-    const severity = isTaken ? 'info' : 'damage'
-    const behind = isTaken || nextOffset === undefined ? {} : { nextOffset }
-    this.#options.report.finding({ severity, code: 'unreadable', path, position: -1, message, ...behind })
+    const wasDeleted = isFileMissing(error) && this.#options.isLive === true
+    const message = wasDeleted ? 'it was deleted during verification' : error.message
+    const severity = wasDeleted ? 'info' : 'damage'
+    const resumeAt = wasDeleted || nextOffset === undefined ? {} : { nextOffset }
+    this.#options.report.finding({ severity, code: 'unreadable', path, position: -1, message, ...resumeAt })
   }
 }

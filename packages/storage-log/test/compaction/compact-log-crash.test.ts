@@ -8,7 +8,7 @@ import { DIRECTORY, LogFiles } from './log-files.ts'
 import { CLOCK, expectedTable, offsets, put, round, sorted, table } from './round.ts'
 
 /** Throws at the nth change of the disk, as a process that dies there would end. */
-function dyingAt(disk: Disk, nth: number): { disk: Disk; count: () => number } {
+function crashingAt(disk: Disk, nth: number): { disk: Disk; count: () => number } {
   const changes = new Set(['open', 'write', 'truncate', 'syncNow', 'rename', 'unlink', 'syncDirectory'])
   let count = 0
   const wrap = <T extends object>(target: T): T =>
@@ -42,7 +42,7 @@ describe('a crash at any step of a round or its swaps', () => {
     for (let nth = 0; !isThrough; nth++) {
       const disk = newDisk()
       const log = dirtyLog(disk)
-      const dying = dyingAt(disk, nth)
+      const dying = crashingAt(disk, nth)
       try {
         const input = log.input({ nowMs: 1, firstDirtyOffset: 0, upToOffset: log.activeBase })
         for (const group of compactLog(input, { disk: dying.disk, clock: CLOCK }).groups) {

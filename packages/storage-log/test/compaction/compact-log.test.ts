@@ -64,7 +64,7 @@ describe('a round', () => {
     for (let i = 0; i < index.count; i++) {
       expect(decode(bytes.subarray(index.position(i)))[0]?.lastOffset).toBe(index.relativeOffset(i))
     }
-    const seal = decodeTransactionIndex(readWhole(log.disk, `${DIRECTORY}/${logFileName(0, 'txnindex')}`))?.seal
+    const seal = decodeTransactionIndex(readWhole(log.disk, `${DIRECTORY}/${logFileName(0, 'txnindex')}`))?.footer
     expect(seal).toEqual({ endOffset: 40, maxTimestampMs: 139, maxTimestampOffset: 39, logBytes: bytes.length })
   })
 

@@ -25,7 +25,7 @@ import {
   walkBatches
 } from '@streambus/protocol/records'
 import type { CompactionInput } from '../../src/compaction/compact-log.ts'
-import { type CompactionConfig, type SegmentFacts } from '../../src/compaction/plan.ts'
+import { type CompactionConfig, type SegmentMetadata } from '../../src/compaction/plan.ts'
 import { LOG_CONFIG_DEFAULTS } from '../../src/config.ts'
 import { logFileName, parseLogFileName } from '../../src/file-names.ts'
 
@@ -190,8 +190,8 @@ export class LogFiles {
     return Math.min(this.logEndOffset, ...this.open.values())
   }
 
-  facts(): SegmentFacts[] {
-    return factsOf(this.disk, this.logEndOffset)
+  facts(): SegmentMetadata[] {
+    return metadataOf(this.disk, this.logEndOffset)
   }
 
   batches(): Batch[] {
@@ -234,7 +234,7 @@ export class LogFiles {
 }
 
 /** The segment metadata that an open log would report. */
-export function factsOf(disk: Disk, logEndOffset: number): SegmentFacts[] {
+export function metadataOf(disk: Disk, logEndOffset: number): SegmentMetadata[] {
   const bases = segmentBases(disk)
   return bases.map((baseOffset, i) => {
     const bytes = readWhole(disk, `${DIRECTORY}/${logFileName(baseOffset, 'log')}`)

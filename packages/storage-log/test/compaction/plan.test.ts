@@ -5,8 +5,8 @@ import {
   groupSegments,
   type PlanInput,
   planCompaction,
-  type SegmentFacts,
-  segmentFacts
+  type SegmentMetadata,
+  segmentMetadata
 } from '../../src/compaction/plan.ts'
 import { LOG_CONFIG_DEFAULTS } from '../../src/config.ts'
 
@@ -18,7 +18,7 @@ const CONFIG: CompactionConfig = {
   maxMessageBytes: 1000
 }
 
-function segment(baseOffset: number, facts: Partial<SegmentFacts> = {}): SegmentFacts {
+function segment(baseOffset: number, facts: Partial<SegmentMetadata> = {}): SegmentMetadata {
   return {
     baseOffset,
     endOffset: baseOffset + 10,
@@ -106,9 +106,9 @@ describe('segment metadata', () => {
     }
     const log = { firstDirtyOffset: 20, indexIntervalBytes: 100 }
     const known = { baseOffset: 10, endOffset: 20, sizeBytes: 250, indexBytes: 36, lastModifiedMs: 7 }
-    expect(segmentFacts(sealed, log)).toEqual({ ...known, firstTimestampMs: -1, maxTimestampMs: -1 })
+    expect(segmentMetadata(sealed, log)).toEqual({ ...known, firstTimestampMs: -1, maxTimestampMs: -1 })
     expect(asked).toEqual([])
-    const dirty = segmentFacts(sealed, { ...log, firstDirtyOffset: 19 })
+    const dirty = segmentMetadata(sealed, { ...log, firstDirtyOffset: 19 })
     expect(dirty).toEqual({ ...known, firstTimestampMs: 1, maxTimestampMs: 2 })
   })
 })
@@ -140,7 +140,7 @@ describe('the first dirty offset', () => {
 })
 
 describe('groups', () => {
-  function bases(segments: readonly SegmentFacts[], limits: Partial<CompactionConfig> = {}): number[][] {
+  function bases(segments: readonly SegmentMetadata[], limits: Partial<CompactionConfig> = {}): number[][] {
     return groupSegments(segments, { ...CONFIG, ...limits }).map(group => group.map(each => each.baseOffset))
   }
 

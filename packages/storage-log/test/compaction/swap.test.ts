@@ -108,9 +108,9 @@ function crashImages(operations: readonly Operation[], make: () => MemoryDisk): 
   return images
 }
 
-function isOneOf(disk: MemoryDisk, ...pictures: Record<string, string>[]): boolean {
+function isOneOf(disk: MemoryDisk, ...diskImages: Record<string, string>[]): boolean {
   const found = JSON.stringify(contents(disk))
-  return pictures.some(picture => JSON.stringify(sorted(picture)) === found)
+  return diskImages.some(picture => JSON.stringify(sorted(picture)) === found)
 }
 
 function sorted(picture: Record<string, string>): Record<string, string> {
@@ -258,6 +258,6 @@ describe('the manifest', () => {
 
   test('that names a missing file fails recovery', () => {
     const manifests = new Map([[name(0, 'swap'), printManifest([0])]])
-    expect(planSwapRecovery({ names: [name(0, 'swap')], manifests }).damaged?.name).toBe(name(0, 'log'))
+    expect(planSwapRecovery({ names: [name(0, 'swap')], manifests }).corrupt?.name).toBe(name(0, 'log'))
   })
 })

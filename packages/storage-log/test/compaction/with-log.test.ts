@@ -6,7 +6,7 @@ import { lastRecordsOf } from '../../src/compaction/plan-round.ts'
 import { recoverSwaps, swapIn } from '../../src/compaction/swap.ts'
 import type { AppendResult, Log } from '../../src/index.ts'
 import { append as appendBatch, CLIENT, newDisk, openLog, readAll, SMALL, TestClock } from '../helpers.ts'
-import { CONFIG, DIRECTORY, decode, factsOf, type RecordSpec } from './log-files.ts'
+import { CONFIG, DIRECTORY, decode, metadataOf, type RecordSpec } from './log-files.ts'
 
 function append(log: Log, producer: { id: number; sequence: number }, records: readonly RecordSpec[]): AppendResult {
   const builder = new RecordBatchBuilder()
@@ -43,7 +43,7 @@ function filled(disk: MemoryDisk): Log {
 }
 
 function clean(disk: MemoryDisk, log: Log, nowMs: number): void {
-  const segments = factsOf(disk, log.logEndOffset)
+  const segments = metadataOf(disk, log.logEndOffset)
   const upToOffset = segments.at(-1)?.baseOffset ?? 0
   const lastRecords = lastRecordsOf(log.activeProducers())
   log.closeClean()

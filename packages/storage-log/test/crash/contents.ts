@@ -4,12 +4,12 @@ import { readAll } from '../helpers.ts'
 import type { Expectation, LedgerState, WrittenBatch } from './ledger.ts'
 
 /** A violated invariant. */
-export class Broken extends Error {
+export class InvariantViolation extends Error {
   override readonly name = 'Broken'
 }
 
 export function must(isTrue: boolean, message: () => string): asserts isTrue {
-  if (!isTrue) throw new Broken(message())
+  if (!isTrue) throw new InvariantViolation(message())
 }
 
 /**

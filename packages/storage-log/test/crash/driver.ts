@@ -4,7 +4,7 @@ import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import type { DiskTrace } from '../../../testkit/src/sim-disk/trace.ts'
 import { compactLog } from '../../src/compaction/compact-log.ts'
 import { AppendRefused, type CompactionResult, LOG_CONFIG_DEFAULTS, type Log, type LogConfig } from '../../src/index.ts'
-import { type BatchSpec, type Made, makeBatch, makeMarker } from '../batches.ts'
+import { type BatchSpec, makeBatch, makeMarker, type TestBatch } from '../batches.ts'
 import { must } from './contents.ts'
 import { type Expectation, emptyLedger, type LedgerState, recordsOf, startingAt, type WrittenBatch } from './ledger.ts'
 import { type OpenedDisk, openDisk, TOPIC } from './open-disk.ts'
@@ -133,7 +133,7 @@ export class Driver {
       this.#disk.failNext('write', { code: 'ENOSPC', path: '.log', shortBytes: Math.min(shortBytes, bytes.length - 1) })
       const options = { leaderEpoch: this.leaderEpoch, origin: 'client' } as const
       must(
-        isRefused(() => this.log.append(bytes, 0, bytes.length, summary, options)),
+        isRejected(() => this.log.append(bytes, 0, bytes.length, summary, options)),
         () => 'a full disk takes nothing'
       )
     })
@@ -182,7 +182,7 @@ export class Driver {
   newEpoch(): void {
     this.leaderEpoch++
     // As in the broker, the epoch becomes durable with its first batch.
-    if (this.leaderEpoch % 2 === 0) return this.log.announceEpoch(this.leaderEpoch)
+    if (this.leaderEpoch % 2 === 0) return this.log.assignEpochStartOffset(this.leaderEpoch)
     const assigned = { epoch: this.leaderEpoch, startOffset: this.#state.endOffset }
     this.#step(`epoch ${this.leaderEpoch}`, () => {
       this.log.assignEpoch(this.leaderEpoch)
@@ -247,7 +247,7 @@ export class Driver {
     write?.()
   }
 
-  #append(made: Made, timestamps: readonly number[], marker: WrittenBatch['marker']): void {
+  #append(made: TestBatch, timestamps: readonly number[], marker: WrittenBatch['marker']): void {
     const { bytes, summary } = made
     this.#step(`append ${timestamps.length} records`, () => {
       const origin = marker === null ? 'client' : 'coordinator'
@@ -287,7 +287,7 @@ export class Driver {
   }
 }
 
-function isRefused(append: () => unknown): boolean {
+function isRejected(append: () => unknown): boolean {
   try {
     append()
     return false

@@ -39,9 +39,9 @@ if (
 ) {
   exitWithUsage(USAGE)
 }
-process.exitCode = values.cut === undefined ? sweepAll() : lookAgain(names[0] as string, values.cut)
+process.exitCode = values.cut === undefined ? sweepAll() : replayImage(names[0] as string, values.cut)
 
-function lookAgain(name: string, cuts: string): number {
+function replayImage(name: string, cuts: string): number {
   const failure = replayCuts(record(WORKLOADS[name] as Workload, seed), parseCuts(cuts))
   printLine(failure === null ? 'nothing is wrong with it' : `${failure.step}: ${failure.message}`)
   return failure === null ? 0 : 1

@@ -15,7 +15,7 @@ export function checkProducers(log: Log, batches: readonly WrittenBatch[]): void
       )
     }
     const gap = nextOf(producerId, { ...producer, nextSequence: producer.nextSequence + 1 })
-    must(isRefused(log, gap), () => `producer ${producerId}: sequence ${gap.baseSequence} leaves a gap and is taken`)
+    must(isRejected(log, gap), () => `producer ${producerId}: sequence ${gap.baseSequence} leaves a gap and is taken`)
   }
 }
 
@@ -34,7 +34,7 @@ function nextOf(
   return { timestamps: [7], producerId, producerEpoch, baseSequence, isTransactional }
 }
 
-function isRefused(log: Log, spec: BatchSpec): boolean {
+function isRejected(log: Log, spec: BatchSpec): boolean {
   const { bytes, summary } = makeBatch(spec)
   try {
     appendBytes(log, bytes, summary)

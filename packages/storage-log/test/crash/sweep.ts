@@ -20,16 +20,16 @@ import { openDisk } from './open-disk.ts'
 const SECOND_CUTS_PER_OPERATION = 4
 
 /** One power loss: after how many operations, and what it leaves. As text: `123/without:4`. */
-export interface Cut {
+export interface CrashPoint {
   readonly at: number
   readonly choice: CrashChoice
 }
 
-export function printCuts(cuts: readonly Cut[]): string {
+export function printCuts(cuts: readonly CrashPoint[]): string {
   return cuts.map(({ at, choice }) => `${at}/${printChoice(choice)}`).join('+')
 }
 
-export function parseCuts(text: string): Cut[] {
+export function parseCuts(text: string): CrashPoint[] {
   return text.split('+').map(each => {
     const [at = '', choice = ''] = each.split('/')
     if (!/^\d+$/.test(at)) throw new Error(`a cut is <operations>/<choice>, as in 12/random:3, got '${each}'`)
@@ -39,7 +39,7 @@ export function parseCuts(text: string): Cut[] {
 
 export interface Failure {
   /** One power loss, and optionally a second during its recovery. */
-  readonly cuts: readonly Cut[]
+  readonly cuts: readonly CrashPoint[]
   readonly step: string
   readonly message: string
   /** Names were lost in an order that a journalling filesystem does not allow. */
@@ -104,8 +104,8 @@ export function sweep(recording: Recording, options: SweepOptions): number {
 }
 
 /** Reproduces one image of a sweep. Returns null if it passes. */
-export function replayCuts(recording: Recording, cuts: readonly Cut[]): Failure | null {
-  const [first, second] = cuts as [Cut, Cut | undefined]
+export function replayCuts(recording: Recording, cuts: readonly CrashPoint[]): Failure | null {
+  const [first, second] = cuts as [CrashPoint, CrashPoint | undefined]
   const expectation = expectationAt(recording.trace, first.at)
   if (expectation === null) throw new Error(`nothing had been promised after ${first.at} operations`)
   let image = crashImage(recording.trace, first.at, first.choice, { syncs: 'manual' })
@@ -125,7 +125,7 @@ function expectationAt(trace: DiskTrace<Expectation>, at: number): Expectation |
 
 function sweepRecovery(
   image: MemoryDisk,
-  from: { recording: Recording; expectation: Expectation; cut: Cut },
+  from: { recording: Recording; expectation: Expectation; cut: CrashPoint },
   onFailure: (failure: Failure) => void
 ): number {
   const { recording, expectation, cut } = from
@@ -158,7 +158,7 @@ function attempt(
   image: MemoryDisk,
   expectation: Expectation,
   { config, hasJournal }: Recording,
-  cuts: readonly Cut[]
+  cuts: readonly CrashPoint[]
 ): Omit<Failure, 'isBeyondJournal'> | null {
   try {
     examine(image, expectation, { config, hasJournal, seed: seedOf(cuts) })
@@ -170,7 +170,7 @@ function attempt(
 }
 
 /** Derives the seed from the crash points, so that an image can be reproduced. */
-function seedOf(cuts: readonly Cut[]): number {
+function seedOf(cuts: readonly CrashPoint[]): number {
   let hash = 17
   for (const char of printCuts(cuts)) hash = (Math.imul(hash, 31) + char.charCodeAt(0)) >>> 0
   return hash

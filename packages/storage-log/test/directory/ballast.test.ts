@@ -8,17 +8,17 @@ test('allocates and deletes 1 MiB, and tolerates a full disk', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/data')
   const ballast = new Ballast(disk, '/data')
-  expect(ballast.takeOn()).toBe(true)
+  expect(ballast.allocate()).toBe(true)
   expect(disk.open('/data/.ballast').sizeBytes()).toBe(1024 * 1024)
   expect(deflateRawSync(readWhole(disk, '/data/.ballast')).length).toBeGreaterThan(1024 * 1024)
   ballast.drop()
   ballast.drop()
   expect(disk.exists('/data/.ballast')).toBe(false)
   disk.failNext('write', { code: 'ENOSPC', path: '.ballast' })
-  expect(ballast.takeOn()).toBe(false)
+  expect(ballast.allocate()).toBe(false)
   expect(disk.exists('/data/.ballast')).toBe(false)
   disk.failNext('write', { code: 'EIO', path: '.ballast' })
-  expect(() => ballast.takeOn()).toThrow(/EIO/)
+  expect(() => ballast.allocate()).toThrow(/EIO/)
 })
 
 test('is released once and durably for an essential write, after which the listener is called first', () => {
@@ -27,8 +27,8 @@ test('is released once and durably for an essential write, after which the liste
   disk.syncDirectory('/')
   const ballast = new Ballast(disk, '/data')
   const told: string[] = []
-  ballast.onGiven(() => told.push('given'))
-  ballast.takeOn()
+  ballast.onReleased(() => told.push('given'))
+  ballast.allocate()
   disk.syncDirectory('/data')
   const file = disk.open('/data/full', { create: true })
   file.write([Buffer.alloc(BALLAST_BYTES)], 0)
@@ -36,10 +36,10 @@ test('is released once and durably for an essential write, after which the liste
     told.push(name)
     disk.open(`/data/${name}`, { create: true }).write([Buffer.alloc(BALLAST_BYTES / 2 + 1)], 0)
   }
-  ballast.withRoom(write('a'))
-  expect([told, ballast.isThere]).toEqual([['a', 'given', 'a'], false])
-  expect(() => ballast.withRoom(write('b'))).toThrow(/ENOSPC/)
-  expect([told.slice(3), ballast.give()]).toEqual([['b'], false])
+  ballast.withReserve(write('a'))
+  expect([told, ballast.isAllocated]).toEqual([['a', 'given', 'a'], false])
+  expect(() => ballast.withReserve(write('b'))).toThrow(/ENOSPC/)
+  expect([told.slice(3), ballast.release()]).toEqual([['b'], false])
   disk.crash()
   expect(new Ballast(disk, '/data').isThere).toBe(false)
 })
@@ -48,23 +48,23 @@ test('is not released for errors other than a full disk', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/data')
   const ballast = new Ballast(disk, '/data')
-  ballast.takeOn()
+  ballast.allocate()
   for (const [operation, code] of [
     ['sync', 'ENOSPC'],
     ['write', 'EIO'],
     ['open', 'EMFILE']
   ] as const) {
     disk.failNext(operation, { code, path: 'x' })
-    expect(() => ballast.withRoom(() => replaceWhole(disk, '/data/x', Buffer.from('x')))).toThrow(code)
+    expect(() => ballast.withReserve(() => replaceWhole(disk, '/data/x', Buffer.from('x')))).toThrow(code)
   }
-  expect([ballast.isThere, new Ballast(disk, '/data').isThere]).toEqual([true, true])
+  expect([ballast.isAllocated, new Ballast(disk, '/data').isThere]).toEqual([true, true])
 })
 
 test('is recreated after an external deletion', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/data')
   const ballast = new Ballast(disk, '/data')
-  ballast.takeOn()
+  ballast.allocate()
   disk.unlink('/data/.ballast')
-  expect([ballast.takeOn(), disk.exists('/data/.ballast')]).toEqual([true, true])
+  expect([ballast.allocate(), disk.exists('/data/.ballast')]).toEqual([true, true])
 })

@@ -122,15 +122,15 @@ test('checkpoints, the marker and the lock use the ballast on a full disk, and a
   for (const [file, run, content] of steps) {
     disk.failNext('write', { code: 'ENOSPC', path: file })
     expect(run, file).toThrow('ENOSPC')
-    directory.ballast.takeOn()
+    directory.ballast.allocate()
     disk.failNext('write', { code: 'ENOSPC', path: file })
     run()
-    expect([file, text(file), directory.ballast.isThere]).toEqual([file, content, false])
+    expect([file, text(file), directory.ballast.isAllocated]).toEqual([file, content, false])
   }
-  directory.ballast.takeOn()
+  directory.ballast.allocate()
   directory.release()
   const full = new FullForLocks(disk)
-  expect(LogDirectory.open(full, '/data').ballast.isThere).toBe(false)
+  expect(LogDirectory.open(full, '/data').ballast.isAllocated).toBe(false)
 })
 
 test('a log that is registered with alsoCheckpoint is saved with the others, as it is then', () => {

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
-import { entryBytes, type FillingEnd, FrameBuilder, readFilling } from '../../src/journal/journal-frame.ts'
+import { entryBytes, FrameBuilder, type GenerationEnd, readGeneration } from '../../src/journal/journal-frame.ts'
 import { append, newDisk, openLog, readAll, SMALL } from '../helpers.ts'
 
 const NAMES = ['a', 'b', 'c', 'd'] as const
@@ -16,7 +16,7 @@ class Logs {
   readonly #logs = new Map<string, Log>()
   /** Timestamps of the records that are in each log, and how many of them were reported as durable. */
   readonly #written = new Map<string, number[]>(NAMES.map(name => [name, []]))
-  readonly #promised = new Map<string, number>()
+  readonly #acknowledged = new Map<string, number>()
   #nextMs = 1
   /** The journal's write that waits for the end of the event loop turn. */
   #deferred: (() => void)[] = []
@@ -46,7 +46,7 @@ class Logs {
     const left = Math.max(0, written.length - count)
     this.#log(name).truncateTo(left)
     written.splice(left)
-    this.#promised.set(name, Math.min(left, this.#promised.get(name) ?? 0))
+    this.#acknowledged.set(name, Math.min(left, this.#acknowledged.get(name) ?? 0))
   }
 
   /** The topic is deleted, and one of the same name created. */
@@ -57,7 +57,7 @@ class Logs {
     this.disk.syncDirectory('/data')
     this.directory.forgetCheckpoints([{ topic: name, partition: 0 }])
     this.#written.set(name, [])
-    this.#promised.set(name, 0)
+    this.#acknowledged.set(name, 0)
     this.#open(name)
   }
 
@@ -72,7 +72,7 @@ class Logs {
 
   /** After the restart, durable records must be present and truncated records absent. */
   restart(end: () => void): void {
-    for (const name of NAMES) this.#promised.set(name, this.#log(name).durableEndOffset)
+    for (const name of NAMES) this.#acknowledged.set(name, this.#log(name).durableEndOffset)
     end()
     this.directory = LogDirectory.open(this.disk, '/data')
     this.#openAll()
@@ -80,7 +80,7 @@ class Logs {
       const found = this.contents(name)
       const written = this.#written.get(name) as number[]
       expect(found).toEqual(written.slice(0, found.length))
-      expect(found.length).toBeGreaterThanOrEqual(this.#promised.get(name) as number)
+      expect(found.length).toBeGreaterThanOrEqual(this.#acknowledged.get(name) as number)
       written.splice(found.length)
     }
   }
@@ -372,9 +372,9 @@ test('planted: what a start has put back counts as synced', () => {
 
 test('a frame is valid only after its original predecessor', () => {
   const builder = new FrameBuilder()
-  const build = (name: string, end: FillingEnd) => {
+  const build = (name: string, end: GenerationEnd) => {
     builder.begin(entryBytes(name, 0))
-    builder.addVoid(name)
+    builder.addInvalidation(name)
     const { bytes, crc } = builder.finish(end)
     return { bytes: Buffer.from(bytes), end: { ...end, endBytes: end.endBytes + bytes.length, lastCrc: crc } }
   }
@@ -382,7 +382,7 @@ test('a frame is valid only after its original predecessor', () => {
   const [lost, instead] = [build('a', start), build('b', start)]
   const survivor = build('c', lost.end)
   const namesIn = (...frames: readonly { readonly bytes: Buffer }[]): string[] =>
-    readFilling(Buffer.concat(frames.map(({ bytes }) => bytes))).entries.map(({ name }) => name)
+    readGeneration(Buffer.concat(frames.map(({ bytes }) => bytes))).entries.map(({ name }) => name)
   expect([namesIn(lost, survivor), namesIn(instead, survivor)]).toEqual([['a', 'c'], ['b']])
 })
 

@@ -2,7 +2,7 @@
 import type { CodecName } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { makeMarker } from '../batches.ts'
-import { batchOf, type Made, NO_PRODUCER } from '../model/batch-of.ts'
+import { batchOf, NO_PRODUCER, type TestBatch } from '../model/batch-of.ts'
 import { outcomesOf } from '../model/oracle.ts'
 import { KEYS, planRound, swapGroups } from '../model/rounds.ts'
 import { World } from '../model/world.ts'
@@ -109,7 +109,7 @@ export class LogRun {
     return count
   }
 
-  #append({ bytes, summary }: Made, origin: 'client' | 'coordinator' = 'client'): void {
+  #append({ bytes, summary }: TestBatch, origin: 'client' | 'coordinator' = 'client'): void {
     const { world } = this
     world.leaderEpoch = Math.max(0, world.epoch, world.leaderEpoch)
     if (bytes.length > world.config.segmentBytes) return

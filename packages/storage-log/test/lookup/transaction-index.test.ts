@@ -170,9 +170,9 @@ test('the file survives a round trip, and no corrupt one is trusted', () => {
     { producerId: 7, firstOffset: 3, lastOffset: 9, lastStableOffset: 5 },
     { producerId: 2 ** 40, firstOffset: 5, lastOffset: 12, lastStableOffset: 13 }
   ]
-  const seal = { endOffset: 20, maxTimestampMs: 1_700_000_000_000, maxTimestampOffset: 8, logBytes: 4321 }
-  const bytes = encodeTransactionIndex({ aborted, seal })
-  expect(decodeTransactionIndex(bytes)).toEqual({ aborted, seal })
+  const footer = { endOffset: 20, maxTimestampMs: 1_700_000_000_000, maxTimestampOffset: 8, logBytes: 4321 }
+  const bytes = encodeTransactionIndex({ aborted, footer })
+  expect(decodeTransactionIndex(bytes)).toEqual({ aborted, footer })
   for (let at = 0; at < bytes.length; at++) {
     const flipped = Buffer.from(bytes)
     flipped[at] = (flipped[at] as number) ^ 1

@@ -28,12 +28,12 @@ export interface BatchSpec {
 
 export const NO_PRODUCER = { producerId: -1, producerEpoch: -1, baseSequence: -1, isTransactional: false }
 
-export interface Made {
+export interface TestBatch {
   readonly bytes: Buffer
   readonly summary: BatchSummary
 }
 
-export function batchOf(spec: BatchSpec): Made {
+export function batchOf(spec: BatchSpec): TestBatch {
   const builder = new RecordBatchBuilder()
   for (const { key, value, timestamp } of spec.records) {
     builder.append({ key: toBuffer(key), value: toBuffer(value), timestamp })

@@ -4,7 +4,7 @@ import { must } from '../crash/contents.ts'
 import { type OracleBatch, type Outcome, outcomesOf } from './oracle.ts'
 
 /** The input and result of a compaction round. */
-export interface RoundFacts {
+export interface RoundSummary {
   /** The log when the round began, with what was below the log start in its first segment. */
   readonly batches: readonly OracleBatch[]
   readonly firstDirtyOffset: number
@@ -18,13 +18,13 @@ export interface RoundFacts {
 
 /** Decides what a round must keep of each batch: the last value per key, in order and at its offset. */
 export class CompactionRule {
-  readonly #facts: RoundFacts
+  readonly #facts: RoundSummary
   readonly #latest = new Map<string, number>()
   /** Includes the keys beyond `endOffset`, of which a full key map may have some. */
   readonly #latestOfAll = new Map<string, number>()
   readonly #outcomes: Map<number, Outcome>
 
-  constructor(facts: RoundFacts) {
+  constructor(facts: RoundSummary) {
     this.#facts = facts
     this.#outcomes = outcomesOf(facts.batches, facts.decidedOffset)
     for (const batch of facts.batches) {
@@ -44,7 +44,7 @@ export class CompactionRule {
     const visible = before.records.filter(({ offset }) => offset >= startOffset)
     const found = new Set(records.map(({ offset }) => offset))
     const kept = visible.filter(
-      record => this.#isKept(before, record) && (found.has(record.offset) || !this.#mayGo(record))
+      record => this.#isKept(before, record) && (found.has(record.offset) || !this.#isRemovable(record))
     )
     const what = `the batch ${before.baseOffset} … ${before.lastOffset}`
     must(print(records) === print(kept), () => {
@@ -74,7 +74,7 @@ export class CompactionRule {
     return !isForgotten
   }
 
-  #mayGo({ offset, key }: BatchRecord): boolean {
+  #isRemovable({ offset, key }: BatchRecord): boolean {
     const { endOffset } = this.#facts
     return offset < endOffset && key !== null && (this.#latestOfAll.get(key.toString()) ?? -1) >= endOffset
   }

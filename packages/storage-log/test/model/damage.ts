@@ -2,10 +2,10 @@
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { EPOCH_CHECKPOINT, parseLogFileName } from '../../src/file-names.ts'
 import { DIRECTORY } from '../helpers.ts'
-import type { Damage } from './step.ts'
+import type { Corruption } from './step.ts'
 
 /** Durably corrupts files that the log can rebuild. Returns true if the epoch checkpoint is among them. */
-export function damage(disk: MemoryDisk, damages: readonly Damage[]): boolean {
+export function damage(disk: MemoryDisk, damages: readonly Corruption[]): boolean {
   let isEpochLost = false
   for (const each of damages) {
     const names = disk.list(DIRECTORY).map(({ name }) => name)
@@ -15,13 +15,13 @@ export function damage(disk: MemoryDisk, damages: readonly Damage[]): boolean {
     const name = wanted[each.which % Math.max(1, wanted.length)]
     if (name === undefined) continue
     if (each.kind === 'epochs') isEpochLost = true
-    spoil(disk, `${DIRECTORY}/${name}`, each)
+    corruptFile(disk, `${DIRECTORY}/${name}`, each)
   }
   disk.syncDirectory(DIRECTORY)
   return isEpochLost
 }
 
-function spoil(disk: MemoryDisk, path: string, { how, at, kind }: Damage): void {
+function corruptFile(disk: MemoryDisk, path: string, { how, at, kind }: Corruption): void {
   if (how === 'delete') disk.unlink(path)
   else {
     const file = disk.open(path)

@@ -4,7 +4,7 @@ import { AppendRefused, type AppendResult } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
 import { must } from '../crash/contents.ts'
 import { DIRECTORY } from '../helpers.ts'
-import { type BatchSpec, batchOf, type Made, NO_PRODUCER } from './batch-of.ts'
+import { type BatchSpec, batchOf, NO_PRODUCER, type TestBatch } from './batch-of.ts'
 import { damage } from './damage.ts'
 import { checkBytesBetween, checkConsumer, checkEpochs, checkRead, checkTimes } from './look-ups.ts'
 import { type OracleProducer, SEQUENCES } from './oracle.ts'
@@ -132,7 +132,11 @@ function recordsOf(world: World, steps: readonly RecordStep[]): BatchSpec['recor
   }))
 }
 
-function append(world: World, { bytes, summary }: Made, origin: 'client' | 'coordinator' = 'client'): AppendResult {
+function append(
+  world: World,
+  { bytes, summary }: TestBatch,
+  origin: 'client' | 'coordinator' = 'client'
+): AppendResult {
   world.leaderEpoch = Math.max(0, world.epoch, world.leaderEpoch)
   const result = world.log.append(bytes, 0, bytes.length, summary, { leaderEpoch: world.leaderEpoch, origin })
   // A roll fsyncs the old segment.
@@ -140,7 +144,7 @@ function append(world: World, { bytes, summary }: Made, origin: 'client' | 'coor
   return result
 }
 
-function appendNew(world: World, made: Made, origin: 'client' | 'coordinator' = 'client'): void {
+function appendNew(world: World, made: TestBatch, origin: 'client' | 'coordinator' = 'client'): void {
   if (made.bytes.length > world.config.segmentBytes) return
   const { kind } = append(world, made, origin)
   must(kind === 'appended', () => `a new batch is a ${kind}`)
@@ -207,7 +211,7 @@ function retry(world: World, producer: OracleProducer, { which, slot }: { which:
   })
 }
 
-function refused(world: World, made: Made, errorName: AppendRefused['errorName']): void {
+function refused(world: World, made: TestBatch, errorName: AppendRefused['errorName']): void {
   let found: string = 'nothing'
   try {
     append(world, made)

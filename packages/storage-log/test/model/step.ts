@@ -12,10 +12,10 @@ export interface RecordStep {
   readonly time: number | null
 }
 
-export type DamageKind = 'index' | 'timeindex' | 'txnindex' | 'snapshot' | 'epochs'
+export type CorruptionKind = 'index' | 'timeindex' | 'txnindex' | 'snapshot' | 'epochs'
 
-export interface Damage {
-  readonly kind: DamageKind
+export interface Corruption {
+  readonly kind: CorruptionKind
   /** Selects the file; `at` selects the position in it. */
   readonly which: number
   readonly at: number
@@ -64,7 +64,7 @@ export type Step =
       readonly do: 'stop'
       readonly how: 'clean' | 'kill' | 'cut'
       readonly seed: number
-      readonly damage: readonly Damage[]
+      readonly damage: readonly Corruption[]
     }
   | { readonly do: BareStep }
 
@@ -106,8 +106,8 @@ const record: fc.Arbitrary<RecordStep> = fc.record({
 })
 const records = fc.array(record, { minLength: 1, maxLength: 4 })
 
-const damage: fc.Arbitrary<Damage> = fc.record({
-  kind: fc.constantFrom<DamageKind[]>('index', 'timeindex', 'txnindex', 'snapshot', 'epochs'),
+const damage: fc.Arbitrary<Corruption> = fc.record({
+  kind: fc.constantFrom<CorruptionKind[]>('index', 'timeindex', 'txnindex', 'snapshot', 'epochs'),
   which: ANY,
   at: ANY,
   how: fc.constantFrom('delete', 'cut', 'zero', 'flip')

@@ -2,7 +2,7 @@
 import { assert } from '@streambus/base'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import type { CompactionResult } from '../../src/compaction/compact-log.ts'
-import type { SegmentFacts } from '../../src/compaction/plan.ts'
+import type { SegmentMetadata } from '../../src/compaction/plan.ts'
 import { type LogFileKind, parseLogFileName } from '../../src/file-names.ts'
 import { type CleanedGroup, LOG_CONFIG_DEFAULTS, type Log, type LogConfig, OpenFiles } from '../../src/index.ts'
 import { must } from '../crash/contents.ts'
@@ -19,7 +19,7 @@ export interface PendingRound {
   readonly groups: CleanedGroup[]
   readonly generation: number
   readonly result: CompactionResult
-  readonly segments: readonly SegmentFacts[]
+  readonly segments: readonly SegmentMetadata[]
   readonly rule: CompactionRule
   /** Whether the log was truncated since the round began, so that its swaps must fail. */
   isStale: boolean

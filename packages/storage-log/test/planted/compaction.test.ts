@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { type CompactionInput, compactLog } from '../../src/compaction/compact-log.ts'
-import { type PlanInput, planCompaction, type SegmentFacts } from '../../src/compaction/plan.ts'
+import { type PlanInput, planCompaction, type SegmentMetadata } from '../../src/compaction/plan.ts'
 import { swapIn } from '../../src/compaction/swap.ts'
 import { CONFIG, DIRECTORY, LogFiles, type RecordSpec } from '../compaction/log-files.ts'
 import { newDisk } from '../helpers.ts'
@@ -8,7 +8,7 @@ import { newDisk } from '../helpers.ts'
 // Each test detects the planted bug of the same name in tests/planted.
 
 /** Segments 0, 10, 20 and the active 30. */
-const SEGMENTS: readonly SegmentFacts[] = [0, 10, 20, 30].map(baseOffset => ({
+const SEGMENTS: readonly SegmentMetadata[] = [0, 10, 20, 30].map(baseOffset => ({
   baseOffset,
   endOffset: baseOffset + 10,
   sizeBytes: 1000,

@@ -34,7 +34,7 @@ function contents(disk: MemoryDisk): Record<number, string> {
 }
 
 /** The files before and after an uninterrupted swap. */
-function pictures(): { old: Record<number, string>; new: Record<number, string> } {
+function diskImages(): { old: Record<number, string>; new: Record<number, string> } {
   const { disk, group } = waiting()
   const old = contents(disk)
   swapIn(disk, DIRECTORY, group)
@@ -43,7 +43,7 @@ function pictures(): { old: Record<number, string>; new: Record<number, string> 
 
 function expectOldOrNew(disk: MemoryDisk): void {
   recoverSwaps(disk, DIRECTORY)
-  expect(Object.values(pictures())).toContainEqual(contents(disk))
+  expect(Object.values(diskImages())).toContainEqual(contents(disk))
 }
 
 /** Kills the process midway through deleting the old segments, and makes that state durable. */

@@ -61,10 +61,10 @@ test('duplicates of the last five batches have exact offsets, and older ones are
   const state = new ProducerState()
   for (let i = 0; i < 9; i++) state.apply(batch({ baseSequence: i }), 100 + i, 0)
   for (let i = 4; i < 9; i++) expect(outcome(state, { baseSequence: i })).toBe(100 + i)
-  expect(state.isLocated(batch({ baseSequence: 4 }))).toBe(true)
+  expect(state.isCached(batch({ baseSequence: 4 }))).toBe(true)
   for (let i = 0; i < 4; i++) {
     expect(outcome(state, { baseSequence: i })).toBe(104)
-    expect(state.isLocated(batch({ baseSequence: i }))).toBe(false)
+    expect(state.isCached(batch({ baseSequence: i }))).toBe(false)
   }
   expect(outcome(state, { baseSequence: 3, lastOffsetDelta: 1 })).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
 })

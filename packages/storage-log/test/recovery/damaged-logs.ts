@@ -4,7 +4,7 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { compactLog, type Log, logFileName } from '../../src/index.ts'
 import { makeBatch } from '../batches.ts'
-import { CONFIG, factsOf } from '../compaction/log-files.ts'
+import { CONFIG, metadataOf } from '../compaction/log-files.ts'
 import { DIRECTORY, newDisk, openLog } from '../helpers.ts'
 
 export const RECORDS = 40
@@ -28,7 +28,7 @@ export function storedLog(then?: (disk: MemoryDisk, log: Log) => void): MemoryDi
 export function compact(disk: MemoryDisk, log: Log): void {
   const upToOffset = log.activeSegment.baseOffset
   const bounds = { firstDirtyOffset: 0, upToOffset, decidedOffset: log.logEndOffset }
-  const input = { ...bounds, directory: DIRECTORY, segments: factsOf(disk, log.logEndOffset), lastRecords: [] }
+  const input = { ...bounds, directory: DIRECTORY, segments: metadataOf(disk, log.logEndOffset), lastRecords: [] }
   const config = { ...CONFIG, segmentBytes: 4000 }
   const { groups } = compactLog(
     { ...input, config, nowMs: 2000, keyMapBytes: 24_000, hashSeed: [1, 2, 3, 4] },

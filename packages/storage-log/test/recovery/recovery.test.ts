@@ -244,7 +244,7 @@ test('deleted or corrupt index files change no result', () => {
       const disk = newDisk()
       const { log } = openLog(disk)
       times.forEach((timestamp, tag) => append(log, { timestamps: [timestamp, timestamp + (tag % 3)], tag }))
-      const answers = answersOf(log)
+      const answers = resultsOf(log)
       log.closeClean()
       const names = disk.list(DIRECTORY).filter(entry => entry.name.endsWith('index'))
       for (const { file, kind, at } of damages) {
@@ -253,7 +253,7 @@ test('deleted or corrupt index files change no result', () => {
         if (kind === 'delete') disk.unlink(path)
         else overwrite(disk, path, bytes => damaged(bytes, kind, at))
       }
-      expect(answersOf(openLog(disk, { cleanStart: true, recoveryPoint: log.recoveryPoint }).log)).toEqual(answers)
+      expect(resultsOf(openLog(disk, { cleanStart: true, recoveryPoint: log.recoveryPoint }).log)).toEqual(answers)
     }),
     { numRuns: 150 }
   )
@@ -267,7 +267,7 @@ function damaged(bytes: Buffer, kind: string, at: number): Buffer {
   return bytes
 }
 
-function answersOf(log: ReturnType<typeof openLog>['log']): unknown {
+function resultsOf(log: ReturnType<typeof openLog>['log']): unknown {
   const offsets = Array.from({ length: log.logEndOffset }, (_, offset) => {
     const read = log.read({ fromOffset: offset, untilOffset: log.logEndOffset, bytesMax: 300, minOneBatch: true })
     return [read.nextOffset, read.buffer?.toString('latin1')]

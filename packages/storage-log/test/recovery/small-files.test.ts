@@ -24,7 +24,7 @@ function stopped(isClean: boolean): { disk: MemoryDisk; expected: unknown } {
   }
   log.deleteRecordsBefore(6)
   log.applyRetention(0)
-  const expected = answersOf(log)
+  const expected = resultsOf(log)
   log.closeClean()
   home.saveCheckpoints([{ topic: 'orders', partition: 0, recoveryPoint: RECORDS, logStartOffset: 6 }])
   if (isClean) home.markClean(1)
@@ -32,7 +32,7 @@ function stopped(isClean: boolean): { disk: MemoryDisk; expected: unknown } {
   return { disk, expected }
 }
 
-function answersOf(log: Log): unknown {
+function resultsOf(log: Log): unknown {
   const offsets = Array.from({ length: RECORDS - 6 }, (_, i) => 6 + i)
   return {
     range: [log.logStartOffset, log.logEndOffset],
@@ -46,7 +46,7 @@ function answersOf(log: Log): unknown {
   }
 }
 
-function damagesOf(sizeBytes: number): ((disk: MemoryDisk, path: string) => void)[] {
+function corruptionsOf(sizeBytes: number): ((disk: MemoryDisk, path: string) => void)[] {
   const positions = sizeBytes === 0 ? [] : [0, 0.3, 0.6, 0.99].map(share => Math.floor(share * sizeBytes))
   return [
     (disk, path) => disk.unlink(path),
@@ -67,12 +67,12 @@ describe.for([true, false])('after a stop (clean: %s)', isClean => {
 
   test('no corruption of one index, snapshot or checkpoint changes a result, also after another restart', () => {
     for (const path of paths.filter(each => !each.endsWith('.log'))) {
-      for (const [kind, damage] of damagesOf(listed.sizeOf(path) ?? 0).entries()) {
+      for (const [kind, damage] of corruptionsOf(listed.sizeOf(path) ?? 0).entries()) {
         const { disk, expected } = stopped(isClean)
         damage(disk, path)
-        expect(answersOf(open(disk).log), `${path}, damage ${kind}`).toEqual(expected)
+        expect(resultsOf(open(disk).log), `${path}, damage ${kind}`).toEqual(expected)
         disk.kill()
-        expect(answersOf(open(disk).log), `${path}, damage ${kind}, restarted`).toEqual(expected)
+        expect(resultsOf(open(disk).log), `${path}, damage ${kind}, restarted`).toEqual(expected)
       }
     }
   })

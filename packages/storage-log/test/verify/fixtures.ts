@@ -6,7 +6,7 @@ import { SILENT_LOG_PROBE } from '../../src/log-probe.ts'
 import type { CheckedFile, Finding } from '../../src/verify/finding.ts'
 import { verifyLogDirectory } from '../../src/verify/verify-directory.ts'
 import type { PartitionFacts } from '../../src/verify/verify-partition.ts'
-import { type Made, makeBatch, makeMarker, recompressed } from '../batches.ts'
+import { makeBatch, makeMarker, recompressed, type TestBatch } from '../batches.ts'
 import { CLIENT, DIRECTORY, newDisk, SMALL, TestClock } from '../helpers.ts'
 
 export interface Verified {
@@ -32,7 +32,7 @@ export function damage(verified: Verified): Finding[] {
   return verified.findings.filter(each => each.severity === 'damage')
 }
 
-function put(log: Log, made: Made, options = CLIENT): void {
+function put(log: Log, made: TestBatch, options = CLIENT): void {
   log.append(made.bytes, 0, made.bytes.length, made.summary, options)
 }
 

@@ -131,7 +131,7 @@ function swap(kind: string): Change {
 }
 
 /** Changes a snapshot field and fixes the checksum, so that only a replay can detect it. */
-function lieInSnapshot(field: number): Change {
+function falsifySnapshot(field: number): Change {
   return edit('snapshot', -1, bytes => {
     // The last entry: of several for one producer only the last one is the producer's state.
     const at = bytes.length - LAST_ENTRY_BYTES + field
@@ -204,8 +204,8 @@ const cases: readonly (readonly [string, Change, string])[] = [
     edit('snapshot', -1, bytes => bytes.subarray(0, bytes.length - LAST_ENTRY_BYTES)),
     'bad-snapshot'
   ],
-  ['a snapshot with another sequence', lieInSnapshot(13), 'bad-snapshot'],
-  ['a snapshot with another producer', lieInSnapshot(7), 'bad-snapshot'],
+  ['a snapshot with another sequence', falsifySnapshot(13), 'bad-snapshot'],
+  ['a snapshot with another producer', falsifySnapshot(7), 'bad-snapshot'],
   ['a snapshot of another offset', swap('snapshot'), 'bad-snapshot'],
   [
     'a snapshot above the log',

@@ -9,7 +9,7 @@ import type { Rates } from './swarm.ts'
 
 const PROCESSES_MAX = 9
 
-export class Trouble {
+export class FaultInjector {
   readonly #sim: Cluster
   readonly #random: Random
   #isStopped = false
@@ -67,8 +67,8 @@ export class Trouble {
         return this.#changeMembership()
       case 'transfer':
         return this.#sim.leader?.run(driver => {
-          this.#sim.say(() => `${driver.raft.id} is told to hand over`)
-          driver.raft.handOver(this.#random.chance(0.5) ? null : process.id)
+          this.#sim.print(() => `${driver.raft.id} is told to hand over`)
+          driver.raft.transferLeadership(this.#random.chance(0.5) ? null : process.id)
           driver.work()
         })
       case 'snapshot':
@@ -100,7 +100,7 @@ export class Trouble {
 
   #cutFor(links: readonly (readonly [NodeId, NodeId])[]): void {
     const ms = this.#random.between(20, 1_000)
-    this.#sim.say(() => `for ${ms} ms nothing passes ${links.map(([from, to]) => `${from} → ${to}`).join(', ')}`)
+    this.#sim.print(() => `for ${ms} ms nothing passes ${links.map(([from, to]) => `${from} → ${to}`).join(', ')}`)
     for (const [from, to] of links) this.#sim.network.cut(from, to)
     this.#sim.events.after(ms, () => {
       for (const [from, to] of links) this.#sim.network.restore(from, to)
@@ -109,20 +109,20 @@ export class Trouble {
 
   /** Only a minority of the voters may lose data, because no algorithm survives more. */
   #mayLose(process: SimProcess): boolean {
-    if (process.isDamaged || process.driver === null) return false
+    if (process.hasLostData || process.driver === null) return false
     for (const other of this.#sim.processes.values()) {
       // A stopped node may have a membership that no other node knows.
       if (other.isLost) continue
       if (other.driver === null) return false
       const { voters } = other.driver.raft.membership
-      const damaged = voters.filter(({ id }) => id === process.id || this.#isDamaged(id)).length
+      const damaged = voters.filter(({ id }) => id === process.id || this.#hasLostData(id)).length
       if (damaged * 2 >= voters.length && voters.length > 0) return false
     }
     return true
   }
 
-  #isDamaged(id: NodeId): boolean {
-    return this.#sim.processes.get(id)?.isDamaged ?? false
+  #hasLostData(id: NodeId): boolean {
+    return this.#sim.processes.get(id)?.hasLostData ?? false
   }
 
   #changeMembership(): void {
@@ -133,14 +133,14 @@ export class Trouble {
       const outcome = driver.raft.changeMembership(change)
       const who = 'member' in change ? change.member.id : change.id
       const what = typeof outcome === 'string' ? outcome : 'begun'
-      this.#sim.say(() => `${driver.raft.id} is to ${change.kind} ${who}: ${what}`)
+      this.#sim.print(() => `${driver.raft.id} is to ${change.kind} ${who}: ${what}`)
       driver.work()
     })
   }
 
   #chooseChange({ voters, learners }: Membership): MembershipChange | null {
-    const damaged = voters.find(({ id }) => this.#isDamaged(id))
-    const learner = learners.find(({ id }) => !this.#isDamaged(id))
+    const damaged = voters.find(({ id }) => this.#hasLostData(id))
+    const learner = learners.find(({ id }) => !this.#hasLostData(id))
     if (learner !== undefined && this.#random.chance(0.7)) return { kind: 'promote', id: learner.id }
     if (damaged !== undefined) return { kind: 'remove', id: damaged.id }
     if (voters.length > 1 && this.#random.chance(0.5)) {

@@ -6,7 +6,7 @@ import { append, DIRECTORY, newDisk, openLog, readAll } from './helpers.ts'
 const FIRST = `${DIRECTORY}/00000000000000000000.log`
 
 /** A cleanly closed log of several segments, which was corrupted afterwards. */
-function damagedLog(position: number, bit = 0) {
+function corruptLog(position: number, bit = 0) {
   const disk = newDisk()
   const { log } = openLog(disk)
   while (log.segmentCount < 3) append(log, { valueBytes: 100 })
@@ -19,7 +19,7 @@ function damagedLog(position: number, bit = 0) {
 }
 
 function watch(log: Log, heard: [string, number][], isWithheld: boolean): void {
-  log.watchDamage((error, endOffset) => {
+  log.onCorruption((error, endOffset) => {
     heard.push([error.message, endOffset])
     return isWithheld
   })
@@ -43,12 +43,12 @@ function read(log: Log, fromOffset: number, bytesAtOnce = Number.POSITIVE_INFINI
 
 describe('corruption in the middle of a log', () => {
   test('is served without a listener, because consumers verify CRCs', () => {
-    const { log, whole } = damagedLog(HEADER_BYTES + 20)
+    const { log, whole } = corruptLog(HEADER_BYTES + 20)
     expect([readAll(log).length, readAll(log).equals(whole)]).toEqual([whole.length, false])
   })
 
   test.each([Number.POSITIVE_INFINITY, 0])('is withheld, with its neighbours only (%d bytes read at once)', atOnce => {
-    const { log, heard, listen } = damagedLog(HEADER_BYTES + 20)
+    const { log, heard, listen } = corruptLog(HEADER_BYTES + 20)
     listen(true)
     expect([read(log, 0, atOnce), read(log, 5, atOnce), read(log, 0, atOnce)]).toEqual([
       'LogCorrupt',
@@ -60,7 +60,7 @@ describe('corruption in the middle of a log', () => {
   })
 
   test('is served if the listener allows it', () => {
-    const { log, heard, listen, whole } = damagedLog(HEADER_BYTES + 20)
+    const { log, heard, listen, whole } = corruptLog(HEADER_BYTES + 20)
     listen(false)
     expect([readAll(log).length, heard.length > 0]).toEqual([whole.length, true])
   })
@@ -75,7 +75,7 @@ describe('corruption in the middle of a log', () => {
     ['count', 60]
   ])('is found in the %s', (_field, position) => {
     for (let bit = 0; bit < 8; bit++) {
-      const { log, heard, listen } = damagedLog(position, bit)
+      const { log, heard, listen } = corruptLog(position, bit)
       listen(true)
       for (const _bytes of log.checkAll(1)) void _bytes
       expect([bit, heard.length]).toEqual([bit, 1])
@@ -84,7 +84,7 @@ describe('corruption in the middle of a log', () => {
 })
 
 test('batches are verified once, until a full check', () => {
-  const { disk, log, heard, listen } = damagedLog(HEADER_BYTES + 20)
+  const { disk, log, heard, listen } = corruptLog(HEADER_BYTES + 20)
   disk.flipBit(FIRST, HEADER_BYTES + 20, 0)
   listen(true)
   expect(read(log, 0)).toBe('read')
@@ -95,7 +95,7 @@ test('batches are verified once, until a full check', () => {
 })
 
 test('a valid log is verified completely, in steps', () => {
-  const { disk, log, heard, listen, whole } = damagedLog(HEADER_BYTES + 20)
+  const { disk, log, heard, listen, whole } = corruptLog(HEADER_BYTES + 20)
   disk.flipBit(FIRST, HEADER_BYTES + 20, 0)
   listen(true)
   append(log, { valueBytes: 100 })
@@ -119,7 +119,7 @@ test('a log that is truncated and grows during a check is not reported as corrup
 test.each([Number.POSITIVE_INFINITY, 0])(
   'a base offset beyond its segment fails the read (%d bytes at once)',
   atOnce => {
-    const { log, heard, listen } = damagedLog(4)
+    const { log, heard, listen } = corruptLog(4)
     listen(true)
     expect([read(log, 0, atOnce), heard.length]).toEqual(['LogCorrupt', 1])
   }
@@ -129,7 +129,7 @@ test.each([
   [0, 3],
   [7, 2]
 ])('a truncation does not cut at a batch whose base offset is corrupt (byte %d, bit %d)', (position, bit) => {
-  const { log, heard, listen } = damagedLog(position, bit)
+  const { log, heard, listen } = corruptLog(position, bit)
   const { sizeBytes } = log
   listen(true)
   expect(() => log.truncateTo(1)).toThrow('overlap')

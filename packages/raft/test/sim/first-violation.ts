@@ -9,7 +9,7 @@ export interface Found {
 }
 
 /** Returns null if none of the seeds 1 … `seedsMax` has a violation. */
-export function firstFound(seedsMax: number): Found | null {
+export function firstViolation(seedsMax: number): Found | null {
   for (let seed = 1; seed <= seedsMax; seed++) {
     const { violation } = simulate({ seed })
     if (violation !== null) return { seed, violation }

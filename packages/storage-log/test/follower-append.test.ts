@@ -93,7 +93,7 @@ test('a follower has the records, producers and transactions of its leader, afte
       for (let at = 0, turn = 0; at < batches.length; turn++) {
         const count = sizes[turn % sizes.length] ?? 1
         const bytes = Buffer.concat(batches.slice(at, at + count))
-        follower.appendFollowed(bytes, LEADER_EPOCH, (_first, marker) => ended.push(marker))
+        follower.appendAsFollower(bytes, LEADER_EPOCH, (_first, marker) => ended.push(marker))
         at += count
       }
       expect(batchesIn(readAll(follower))).toEqual(batches.map(batch => batch.toString('hex')))
@@ -124,7 +124,7 @@ test('a follower rejects batches that no valid leader log can contain', () => {
   const { log } = openLog(newDisk())
   const follow = (...batches: Buffer[]): string => {
     try {
-      log.appendFollowed(Buffer.concat(batches), 3, () => {})
+      log.appendAsFollower(Buffer.concat(batches), 3, () => {})
       return 'taken'
     } catch (error) {
       if (!(error instanceof AppendRefused)) throw error
@@ -153,7 +153,7 @@ test('a gap of any length is filled, and a segment holds no more offsets than it
   const { log } = openLog(disk)
   append(log)
   const far = 2 ** 33
-  log.appendFollowed(fromLeader(far, 0), 0, () => {})
+  log.appendAsFollower(fromLeader(far, 0), 0, () => {})
   expect(log.logEndOffset).toBe(far + 1)
   expect(batchesIn(readAll(log))).toHaveLength(2)
   disk.kill()
@@ -163,9 +163,9 @@ test('a gap of any length is filled, and a segment holds no more offsets than it
 test('an epoch without records does not claim the batches of an older epoch', () => {
   const { log } = openLog(newDisk())
   append(log, {}, { leaderEpoch: 5, origin: 'client' })
-  log.announceEpoch(7)
-  log.retractEpoch()
-  log.appendFollowed(fromLeader(1, 6), 8, () => {})
+  log.assignEpochStartOffset(7)
+  log.removeEmptyEpochs()
+  log.appendAsFollower(fromLeader(1, 6), 8, () => {})
   expect([log.epochOf(0), log.epochOf(1), log.latestEpoch]).toEqual([5, 6, 6])
 })
 
