@@ -1,7 +1,6 @@
 // The package's API for a server that provides a `SchemaLog`.
 export { RegistryApi } from './http/api.ts'
-export type { RegistryRequest, RegistryResponse } from './http/exchange.ts'
-export type { RegistryProbe } from './http/routes.ts'
+export type { RegistryProbe, RegistryRequest, RegistryResponse } from './http/exchange.ts'
 export type { Catalogue } from './registry/catalogue.ts'
 export { type IdConflict, idReservations } from './registry/ids.ts'
 export type { RecordCheck } from './registry/record-check.ts'

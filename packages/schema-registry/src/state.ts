@@ -1,6 +1,5 @@
 // The state that the records of `_schemas` produce, with the indexes that requests need. Only `apply` changes it.
-import { guidOf } from './log/guid.ts'
-import type { Mode, RegistryRecord, StoredSchema } from './log/records.ts'
+import { guidOf, type Mode, type RegistryRecord, type StoredSchema } from './log/records.ts'
 import type { JsonObject } from './schema/json-text.ts'
 import { contextOf, contextPrefix, DEFAULT_CONTEXT, GLOBAL_CONTEXT, parseSubject, relativeTo } from './subject-name.ts'
 
@@ -67,6 +66,11 @@ export class RegistryState {
 
   latest(subject: string): SchemaVersion | undefined {
     return this.versions(subject).findLast(({ isDeleted }) => !isDeleted)
+  }
+
+  /** Like `version`, but −1 selects the latest live version. */
+  resolveVersion(subject: string, version: number): SchemaVersion | undefined {
+    return version === -1 ? this.latest(subject) : this.version(subject, version)
   }
 
   /** If `text` names only a context, true if that context has any subject. */

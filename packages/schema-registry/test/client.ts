@@ -1,7 +1,6 @@
 // A registry without a socket, and what a client does with it.
-
 import { RegistryApi } from '../src/http/api.ts'
-import type { RegistryProbe } from '../src/http/routes.ts'
+import type { RegistryProbe } from '../src/http/exchange.ts'
 import { Registry } from '../src/registry/registry.ts'
 import type { Json } from '../src/schema/json-text.ts'
 import { MemorySchemaLog } from './memory-log.ts'

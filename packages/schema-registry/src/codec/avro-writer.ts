@@ -1,19 +1,20 @@
 // Encodes one JSON value as Avro. Logical types may be in their text form; missing fields get their defaults.
 import { isDefaultOf } from '../schema/avro/defaults.ts'
-import { type DecimalType, logicalOf, looksLikeNumber } from '../schema/avro/logical.ts'
 import {
   type AvroFixed,
   type AvroPrimitive,
   type AvroRecord,
   type AvroType,
   type AvroUnion,
-  branchName
+  branchName,
+  type DecimalType,
+  logicalOf,
+  looksLikeNumber
 } from '../schema/avro/types.ts'
 import { decimalOf, decimalText, fromTwosComplement, scaledInteger, twosComplement } from '../schema/decimal.ts'
 import { digitsOf, isArray, isObject, type Json, member, parseJson, writeJson } from '../schema/json-text.ts'
 import { parseTime } from '../schema/time-text.ts'
-import { wellFormed } from './json-input.ts'
-import { floatingNumber, invalid, wholeNumber } from './numbers.ts'
+import { floatingNumber, invalid, wellFormed, wholeNumber } from './json-input.ts'
 
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i
 

@@ -1,12 +1,8 @@
 // The interface of a codec, which converts the records of one schema to and from JSON.
-import type { SchemaType } from '../schema/parsed-schema.ts'
+import type { SchemaSource } from '../schema/parsed-schema.ts'
 
-export interface WrittenSchema {
-  readonly schemaType: SchemaType
-  readonly schema: string
-  /** The texts of all referenced schemas by name, dependencies first. */
-  readonly references: ReadonlyMap<string, string>
-}
+/** The writer schema of a record. */
+export type WrittenSchema = SchemaSource
 
 export interface CodecOptions {
   /** Called when a conversion is not exact, such as for a rounded float or an unknown field. */

@@ -9,7 +9,7 @@ import {
 } from '@bufbuild/protobuf'
 import { isReflectList, isReflectMap, isReflectMessage, type ReflectMessage, reflect } from '@bufbuild/protobuf/reflect'
 import { type Any, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
-import { floatText, shortestFloat } from '../schema/float-text.ts'
+import { floatText, shortestFloat } from '../schema/decimal.ts'
 import type { CodecOptions } from './codec.ts'
 import { unknownFieldsWarning, warnOfLosses } from './protobuf-losses.ts'
 import { namesOf } from './protobuf-registry.ts'

@@ -6,8 +6,7 @@ import {
   FileDescriptorSetSchema,
   FieldDescriptorProto_Type as Type
 } from '@bufbuild/protobuf/wkt'
-import { foldEntries } from '../schema/protobuf/map-entries.ts'
-import { jsonNameOf, type ProtoFile, type ProtoMessage } from '../schema/protobuf/model.ts'
+import { foldEntries, jsonNameOf, type ProtoFile, type ProtoMessage } from '../schema/protobuf/model.ts'
 import { OptionCodec } from '../schema/protobuf/options.ts'
 import { toDescriptor } from '../schema/protobuf/to-descriptor.ts'
 import { joined, type ProtoTypes } from '../schema/protobuf/types.ts'

@@ -1,12 +1,19 @@
 // The registry's REST API: routes a request and builds its response.
-import { RegistryError } from '../errors.ts'
+import { errors, RegistryError } from '../errors.ts'
+import { deleteContext } from '../registry/delete.ts'
 import { writeJson } from '../schema/json-text.ts'
 import { contextNamed, contextPrefix } from '../subject-name.ts'
 import { authorize } from './authorization.ts'
-import { Call, contentTypeFor, type RegistryRequest, type RegistryResponse } from './exchange.ts'
-import type { RegistryRoute, ResponseBody, RouteContext } from './routes.ts'
+import {
+  Call,
+  contentTypeFor,
+  type RegistryRequest,
+  type RegistryResponse,
+  type RegistryRoute,
+  type ResponseBody,
+  type RouteContext
+} from './exchange.ts'
 import { schemaRoutes } from './schemas.ts'
-import { serverRoutes } from './server.ts'
 import { settingsRoutes } from './settings.ts'
 import { subjectRoutes } from './subjects.ts'
 
@@ -113,4 +120,39 @@ function withoutContext({ path, query }: RegistryRequest): {
     changed.set('subjectPrefix', qualified(query.get('subjectPrefix') ?? ''))
   }
   return { path: rest.filter(segment => segment !== ''), query: changed }
+}
+
+/** The routes that describe the registry itself: `/`, `/contexts` and `/v1/metadata`. */
+function serverRoutes({ registry, clusterId, version }: RouteContext): readonly RegistryRoute[] {
+  return [
+    { method: 'GET', path: '/', handle: async () => ({}) },
+    { method: 'POST', path: '/', handle: async () => ({}) },
+    {
+      method: 'GET',
+      path: '/contexts',
+      handle: async call => {
+        const { contexts } = await registry.state()
+        const prefix = call.query.get('contextPrefix') ?? ''
+        return call.page(contexts.filter(context => context.startsWith(prefix)))
+      }
+    },
+    {
+      method: 'DELETE',
+      path: '/contexts/:context',
+      handle: async call => {
+        const context = contextNamed(call.param(0))
+        if (context === null) throw errors.invalidSubject(call.param(0))
+        return registry.write(state => deleteContext(state, context))
+      }
+    },
+    {
+      method: 'GET',
+      path: '/v1/metadata/id',
+      handle: async () => {
+        const clusters = { 'kafka-cluster': clusterId(), 'schema-registry-cluster': 'schema-registry' }
+        return { id: '', scope: { path: [], clusters } }
+      }
+    },
+    { method: 'GET', path: '/v1/metadata/version', handle: async () => ({ version, commitId: '' }) }
+  ]
 }

@@ -1,13 +1,9 @@
 // Maps each route to an ACL operation, and checks it against the permissions that come with the request.
-
 import { RegistryError } from '../errors.ts'
 import { referencesOf } from '../log/records.ts'
-import type { RegistryState } from '../state.ts'
-import { normalizeSubject, parseSubject } from '../subject-name.ts'
-import type { Call } from './exchange.ts'
-import { authorizeReferences } from './reference-rights.ts'
-import type { RegistryRoute } from './routes.ts'
-import { subjectOf } from './subjects.ts'
+import type { RegistryState, SchemaVersion } from '../state.ts'
+import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
+import { type Call, type RegistryRoute, subjectOf } from './exchange.ts'
 
 /** Throws RegistryError. Routes that list subjects or find schemas by id filter their results instead. */
 export function authorize({ method, path }: RegistryRoute, call: Call, state: RegistryState): void {
@@ -32,4 +28,25 @@ export function authorize({ method, path }: RegistryRoute, call: Call, state: Re
     if (method === 'POST')
       authorizeReferences({ subject: target, references: referencesOf(call.body()['references']) }, call, state)
   }
+}
+
+type Referrer = Pick<SchemaVersion, 'subject' | 'references'>
+
+/** Requires READ on all direct and indirect references, because a response can expose them. Throws RegistryError. */
+function authorizeReferences(referrer: Referrer, call: Call, state: RegistryState): void {
+  // Iterating a Set also visits what is added meanwhile, each entry once.
+  const referrers = new Set([referrer])
+  for (const { subject: parent, references } of referrers) {
+    for (const reference of references) {
+      const subject = relativeTo(parent, reference.subject)
+      if (!call.may('READ', subject)) throw new RegistryError(40301, `the ACLs do not allow READ on subject ${subject}`)
+      const found = state.resolveVersion(subject, reference.version)
+      if (found !== undefined) referrers.add(found)
+    }
+  }
+}
+
+/** `format=resolved` inlines the referenced types. Throws RegistryError. */
+export function authorizeFormat(referrer: Referrer, call: Call, state: RegistryState): void {
+  if (call.query.get('format') === 'resolved') authorizeReferences(referrer, call, state)
 }

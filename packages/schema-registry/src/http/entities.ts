@@ -1,15 +1,13 @@
 // The JSON bodies of schema requests and responses.
-
 import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
-import { referencesOf } from '../log/records.ts'
-import type { SchemaRequest } from '../registry/parsed-schemas.ts'
-import { SCHEMA_TYPES } from '../registry/parsed-schemas.ts'
+import { referencesOf, schemaFields } from '../log/records.ts'
+import { SCHEMA_TYPES, type SchemaRequest } from '../registry/parsed-schemas.ts'
 import type { Registered } from '../registry/register.ts'
-import type { JsonObject } from '../schema/json-text.ts'
+import { type JsonObject, stringMember } from '../schema/json-text.ts'
 import type { SchemaVersion } from '../state.ts'
 import { contextOf, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
-import { integerIn, textIn } from './exchange.ts'
+import { integerIn } from './exchange.ts'
 
 /** Request fields that are rejected, so that they are not silently ignored. */
 const NOT_SUPPORTED = ['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']
@@ -18,12 +16,12 @@ const NOT_SUPPORTED = ['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchema
 export function schemaRequest(body: JsonObject): SchemaRequest {
   const unsupported = NOT_SUPPORTED.find(key => body[key] !== undefined && body[key] !== null)
   if (unsupported !== undefined) throw new RegistryError(422, `${unsupported} is not supported`)
-  const named = textIn(body, 'schemaType') ?? 'AVRO'
+  const named = stringMember(body, 'schemaType') ?? 'AVRO'
   const schemaType = SCHEMA_TYPES.find(type => type === named)
   if (schemaType === undefined) throw errors.invalidSchema(`schemaType must be AVRO, JSON or PROTOBUF, not ${named}`)
   return {
     schemaType,
-    schema: textIn(body, 'schema') ?? '',
+    schema: stringMember(body, 'schema') ?? '',
     references: referencesOf(body['references']),
     metadata: metadataOf(body['metadata']),
     ruleSet: ruleSetOf(body['ruleSet']),
@@ -32,17 +30,8 @@ export function schemaRequest(body: JsonObject): SchemaRequest {
   }
 }
 
-type Content = Pick<SchemaVersion, 'guid' | 'schemaType' | 'references' | 'metadata' | 'ruleSet' | 'schema'>
-
-function contentOf({ guid, schemaType, references, metadata, ruleSet, schema }: Content): JsonObject {
-  return {
-    guid,
-    schemaType,
-    ...(references.length === 0 ? {} : { references: references.map(reference => ({ ...reference })) }),
-    ...(metadata === null ? {} : { metadata }),
-    ...(ruleSet === null ? {} : { ruleSet }),
-    schema
-  }
+function contentOf(schema: SchemaVersion | Registered): JsonObject {
+  return { guid: schema.guid, ...schemaFields(schema) }
 }
 
 export function versionEntity(version: SchemaVersion): JsonObject {

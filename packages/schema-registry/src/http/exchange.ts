@@ -1,8 +1,9 @@
-// Registry requests and responses, independent of the HTTP server.
-
+// Registry requests, responses and the route interface, independent of the HTTP server.
 import { errors, RegistryError } from '../errors.ts'
+import type { Registry } from '../registry/registry.ts'
 import { isObject, type Json, type JsonObject, member, numberOf, parseJson } from '../schema/json-text.ts'
-import { parseSubject } from '../subject-name.ts'
+import type { RegistryState } from '../state.ts'
+import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
 
 type Grant = readonly [name: string, operations: readonly string[]]
 
@@ -115,11 +116,6 @@ export function integerIn(body: JsonObject, key: string): number | null {
   return value !== null && Number.isInteger(value) ? value : null
 }
 
-export function textIn(body: JsonObject, key: string): string | null {
-  const value = member(body, key)
-  return typeof value === 'string' ? value : null
-}
-
 const CONTENT_TYPES = [
   'application/vnd.schemaregistry.v1+json',
   'application/vnd.schemaregistry+json',
@@ -129,4 +125,35 @@ const CONTENT_TYPES = [
 /** The first supported type that `Accept` lists; the registry's own type by default. */
 export function contentTypeFor(accept: string | undefined): string {
   return CONTENT_TYPES.find(type => accept?.includes(type) === true) ?? (CONTENT_TYPES[0] as string)
+}
+
+/** A subject may be an alias of another one. */
+export function subjectOf(call: Call, state: RegistryState): string {
+  const subject = normalizeSubject(call.param(0))
+  const alias = state.config(subject)?.['alias']
+  return typeof alias === 'string' && alias !== '' ? relativeTo(subject, alias) : subject
+}
+
+/** Request events, for metrics. */
+export interface RegistryProbe {
+  schemaRegistered(): void
+  compatibilityChecked(level: string, isCompatible: boolean): void
+  schemaLookedUp(isFound: boolean): void
+}
+
+export interface RouteContext {
+  readonly registry: Registry
+  readonly probe: RegistryProbe
+  readonly clusterId: () => string
+  readonly version: string
+}
+
+/** `plain` is sent verbatim; null means no body. */
+export type ResponseBody = Json | { readonly plain: string }
+
+export interface RegistryRoute {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+  /** `:name` stands for one segment. */
+  readonly path: string
+  readonly handle: (call: Call) => Promise<ResponseBody>
 }

@@ -4,10 +4,9 @@ import { SCHEMA_TYPES } from '../registry/parsed-schemas.ts'
 import type { Json } from '../schema/json-text.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { ALL_CONTEXTS, contextOf, contextPrefix, DEFAULT_CONTEXT, parseSubject } from '../subject-name.ts'
+import { authorizeFormat } from './authorization.ts'
 import { schemaEntity, versionEntity, withQualifiedReferences } from './entities.ts'
-import type { Call } from './exchange.ts'
-import { authorizeFormat } from './reference-rights.ts'
-import type { RegistryRoute, RouteContext } from './routes.ts'
+import type { Call, RegistryRoute, RouteContext } from './exchange.ts'
 
 const SCHEMAS_MAX = 1000
 

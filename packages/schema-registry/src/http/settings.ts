@@ -1,5 +1,4 @@
 // The `/config` and `/mode` routes, for the registry, a context or a subject.
-
 import { errors } from '../errors.ts'
 import { updateMode } from '../registry/delete.ts'
 import {
@@ -14,8 +13,7 @@ import {
 } from '../registry/settings.ts'
 import type { Json } from '../schema/json-text.ts'
 import { isValidSubject, normalizeSubject } from '../subject-name.ts'
-import type { Call } from './exchange.ts'
-import type { RegistryRoute, RouteContext } from './routes.ts'
+import type { Call, RegistryRoute, RouteContext } from './exchange.ts'
 
 export function settingsRoutes({ registry }: RouteContext): readonly RegistryRoute[] {
   const both = (path: string, routes: Pick<RegistryRoute, 'method' | 'handle'>[]): RegistryRoute[] =>

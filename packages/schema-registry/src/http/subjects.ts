@@ -1,18 +1,16 @@
 // `/subjects` and `/compatibility`: the versions of a subject.
 import { errors, RegistryError } from '../errors.ts'
 import { deleteSubject, deleteVersion } from '../registry/delete.ts'
-import { inheritContract } from '../registry/inheritance.ts'
-import { Lookup } from '../registry/lookup.ts'
+import { inheritContract, Lookup } from '../registry/lookup.ts'
 import { Registration } from '../registry/register.ts'
 import { rulesFor } from '../registry/settings.ts'
 import type { Json, JsonObject } from '../schema/json-text.ts'
 import { isSerialized } from '../schema/protobuf/format.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
-import { ALL_CONTEXTS, isValidSubject, normalizeSubject, relativeTo } from '../subject-name.ts'
+import { ALL_CONTEXTS, isValidSubject } from '../subject-name.ts'
+import { authorizeFormat } from './authorization.ts'
 import { registeredEntity, schemaRequest, versionEntity, withQualifiedReferences } from './entities.ts'
-import type { Call } from './exchange.ts'
-import { authorizeFormat } from './reference-rights.ts'
-import type { RegistryRoute, RouteContext } from './routes.ts'
+import { type Call, type RegistryRoute, type RouteContext, subjectOf } from './exchange.ts'
 import { subjectsWithPrefix } from './schemas.ts'
 
 export function subjectRoutes(context: RouteContext): readonly RegistryRoute[] {
@@ -130,7 +128,7 @@ class SubjectRoutes {
     const lookup = new Lookup(this.#context.registry.schemas, state)
     const withDeleted = call.flag('deleted')
     const found = lookup.inAnyContext(subject, name => {
-      const one = version === -1 ? state.latest(name) : state.version(name, version)
+      const one = state.resolveVersion(name, version)
       return one !== undefined && (!one.isDeleted || withDeleted) ? one : null
     })
     if (found !== null) {
@@ -144,7 +142,7 @@ class SubjectRoutes {
   async referrers(call: Call): Promise<Json> {
     const { state, subject } = await this.#subject(call)
     const version = call.version(1)
-    const found = version === -1 ? state.latest(subject) : state.version(subject, version)
+    const found = state.resolveVersion(subject, version)
     if (found === undefined) {
       throw state.hasSubject(subject, true) ? errors.versionNotFound(version) : errors.subjectNotFound(subject)
     }
@@ -210,11 +208,4 @@ class SubjectRoutes {
     authorizeFormat(version, call, state)
     return { ...version, schema: this.#context.registry.schemas.of(version, state).formatted(format) }
   }
-}
-
-/** A subject may be an alias of another one. */
-export function subjectOf(call: Call, state: RegistryState): string {
-  const subject = normalizeSubject(call.param(0))
-  const alias = state.config(subject)?.['alias']
-  return typeof alias === 'string' && alias !== '' ? relativeTo(subject, alias) : subject
 }

@@ -1,5 +1,7 @@
 // The records of `_schemas`, byte for byte in the format of Confluent's registry, so that each registry can read the
 // other's topic. A key must always serialize to the same text, because compaction keeps the last record of each key.
+
+import { createHash } from 'node:crypto'
 import {
   isArray,
   isObject,
@@ -8,10 +10,11 @@ import {
   member,
   numberOf,
   parseJson,
+  stringMember,
   writeJson
 } from '../schema/json-text.ts'
 import type { SchemaType } from '../schema/parsed-schema.ts'
-import { type Metadata, metadataOf, type RuleSet } from './contract.ts'
+import { hashedTexts, type Metadata, metadataOf, type RuleSet } from './contract.ts'
 import type { NewRecord, StoredRecord } from './schema-log.ts'
 
 export interface SchemaReference {
@@ -66,7 +69,8 @@ function textsOf(record: RegistryRecord): { readonly key: JsonObject; readonly v
     case 'schema': {
       const { version, value } = record
       const key = { keytype: 'SCHEMA', ...subject, version, magic: 1 }
-      return { key, value: value === null ? null : { ...subject, version, ...schemaValue(value) } }
+      if (value === null) return { key, value }
+      return { key, value: { ...subject, version, id: value.id, ...schemaFields(value), deleted: value.isDeleted } }
     }
     case 'config':
       return {
@@ -94,16 +98,14 @@ function textsOf(record: RegistryRecord): { readonly key: JsonObject; readonly v
   }
 }
 
-function schemaValue(value: StoredSchema & { readonly isDeleted: boolean }): JsonObject {
-  const { id, schemaType, references, metadata, ruleSet, schema, isDeleted } = value
+/** The fields that stored records and REST responses have in common. */
+export function schemaFields({ schemaType, references, metadata, ruleSet, schema }: StoredSchema): JsonObject {
   return {
-    id,
     schemaType,
     ...(references.length === 0 ? {} : { references: references.map(reference => ({ ...reference })) }),
     ...(metadata === null ? {} : { metadata }),
     ...(ruleSet === null ? {} : { ruleSet }),
-    schema,
-    deleted: isDeleted
+    schema
   }
 }
 
@@ -112,8 +114,8 @@ export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord)
   const key = objectOf(keyBytes)
   if (key === null) return null
   const value = objectOf(valueBytes)
-  const subject = textOf(key, 'subject')
-  switch (textOf(key, 'keytype') ?? '') {
+  const subject = stringMember(key, 'subject')
+  switch (stringMember(key, 'keytype') ?? '') {
     case 'SCHEMA':
       return subject === null
         ? null
@@ -131,7 +133,7 @@ export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord)
     case 'CLEAR_SUBJECT':
       return value === null ? null : { kind: 'clear-subject', subject }
     case 'CONTEXT':
-      return { kind: 'context', context: textOf(key, 'context') ?? '', isThere: value !== null }
+      return { kind: 'context', context: stringMember(key, 'context') ?? '', isThere: value !== null }
     case 'NOOP':
       return value !== null && subject?.startsWith(MAX_ID_PREFIX) === true
         ? { kind: 'max-id', context: subject.slice(MAX_ID_PREFIX.length), id: integerOf(value, 'id') }
@@ -146,11 +148,11 @@ function schemaOf(value: JsonObject | null): (StoredSchema & { isDeleted: boolea
   const references = member(value, 'references')
   return {
     id: integerOf(value, 'id'),
-    schemaType: (textOf(value, 'schemaType') ?? 'AVRO') as SchemaType,
+    schemaType: (stringMember(value, 'schemaType') ?? 'AVRO') as SchemaType,
     references: referencesOf(references),
     metadata: metadataOf(value['metadata']),
     ruleSet: isObject(value['ruleSet']) ? value['ruleSet'] : null,
-    schema: textOf(value, 'schema') ?? '',
+    schema: stringMember(value, 'schema') ?? '',
     isDeleted: value['deleted'] === true
   }
 }
@@ -158,8 +160,8 @@ function schemaOf(value: JsonObject | null): (StoredSchema & { isDeleted: boolea
 export function referencesOf(json: Json | undefined): SchemaReference[] {
   if (!isArray(json)) return []
   return json.filter(isObject).map(item => ({
-    name: textOf(item, 'name') ?? '',
-    subject: textOf(item, 'subject') ?? '',
+    name: stringMember(item, 'name') ?? '',
+    subject: stringMember(item, 'subject') ?? '',
     version: numberOf(item['version']) ?? -1
   }))
 }
@@ -174,13 +176,36 @@ function objectOf(bytes: Uint8Array | null): JsonObject | null {
   return isPlain ? json : (parseJson(text) as JsonObject)
 }
 
-function textOf(object: JsonObject, key: string): string | null {
-  const value = member(object, key)
-  return typeof value === 'string' ? value : null
-}
-
 function integerOf(object: JsonObject, key: string): number {
   const value = numberOf(member(object, key))
   if (value === null || !Number.isInteger(value)) throw new Error(`"${key}" is not an integer`)
   return value
+}
+
+/** The GUID of a schema: the MD5 hash of its text, references, metadata and rules, formatted as a UUID. */
+export function guidOf({ schema, references, metadata, ruleSet }: Omit<StoredSchema, 'id' | 'schemaType'>): string {
+  const hash = createHash('md5').update(schema)
+  for (const { name, subject, version } of references) {
+    const number = Buffer.alloc(4)
+    number.writeInt32BE(version)
+    hash.update(name).update(subject).update(number)
+  }
+  for (const text of hashedTexts(metadata, ruleSet)) hash.update(text)
+  return hash.digest('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}
+
+/** The records to append in one batch, and the result to return once they are committed. */
+export interface Decision<T> {
+  readonly records: readonly RegistryRecord[]
+  readonly answer: T
+}
+
+export function tombstoneOf({
+  subject,
+  version
+}: {
+  readonly subject: string
+  readonly version: number
+}): RegistryRecord {
+  return { kind: 'schema', subject, version, value: null }
 }

@@ -1,9 +1,8 @@
 // Removes versions: soft deletes, after which ids still resolve, hard deletes, and the purge before an import.
 import { errors, type RegistryError } from '../errors.ts'
-import type { Mode, RegistryRecord } from '../log/records.ts'
+import { type Decision, type Mode, type RegistryRecord, tombstoneOf } from '../log/records.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subject-name.ts'
-import { type Decision, tombstoneOf } from './decision.ts'
 import { modeInScope, readOnly } from './settings.ts'
 
 type Removal = 'soft-version' | 'soft-subject' | 'hard-version' | 'hard-subject' | 'purge'
@@ -84,7 +83,7 @@ export function deleteVersion(
   subject: string,
   { version: wanted, isPermanent }: { readonly version: number; readonly isPermanent: boolean }
 ): Decision<number> {
-  const found = wanted === -1 ? state.latest(subject) : state.version(subject, wanted)
+  const found = state.resolveVersion(subject, wanted)
   if (found === undefined)
     throw state.hasSubject(subject, true) ? errors.versionNotFound(wanted) : errors.subjectNotFound(subject)
   checkRemoval(state, isPermanent ? 'hard-version' : 'soft-version', [found])

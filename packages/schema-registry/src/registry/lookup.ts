@@ -1,14 +1,11 @@
-// Finds a registered schema, also if the request spells it differently.
-
+// Finds a registered schema, even if the request formats it differently or omits inherited metadata and rules.
 import { RegistryError } from '../errors.ts'
-import { sameContract, withoutVersion } from '../log/contract.ts'
-import { guidOf } from '../log/guid.ts'
-import type { SchemaReference } from '../log/records.ts'
-import { type Json, writeJson } from '../schema/json-text.ts'
+import { mergeMetadata, mergeRuleSets, sameContract, withoutVersion } from '../log/contract.ts'
+import { guidOf, type SchemaReference } from '../log/records.ts'
+import { type Json, type JsonObject, writeJson } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf, contextPrefix, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
-import { inheritContract } from './inheritance.ts'
 import type { ParsedSchemas, SchemaRequest, SchemaText } from './parsed-schemas.ts'
 import { configInScope } from './settings.ts'
 
@@ -149,4 +146,21 @@ function orderedReferences(references: readonly SchemaReference[]): SchemaRefere
   return [...distinct.values()].toSorted(
     (left, right) => left.subject.localeCompare(right.subject) || left.version - right.version
   )
+}
+
+/** Each part of the data contract is merged from three layers, of which later ones win. */
+const CONTRACT = {
+  metadata: { below: 'defaultMetadata', above: 'overrideMetadata', merge: mergeMetadata },
+  ruleSet: { below: 'defaultRuleSet', above: 'overrideRuleSet', merge: mergeRuleSets }
+} as const
+
+/** The request with the metadata and rules that a registration would store. */
+export function inheritContract(state: RegistryState, subject: string, request: SchemaRequest): SchemaRequest {
+  const config = configInScope(state, subject) as Partial<Record<string, JsonObject>>
+  const layered = (part: keyof typeof CONTRACT): JsonObject | null => {
+    const { below, above, merge } = CONTRACT[part]
+    const layers = [config[below], request[part] ?? state.latest(subject)?.[part], config[above]]
+    return layers.reduce<JsonObject | null>((merged, layer = null) => merge(merged, layer), null)
+  }
+  return { ...request, metadata: layered('metadata'), ruleSet: layered('ruleSet') }
 }

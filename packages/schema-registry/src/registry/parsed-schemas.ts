@@ -1,5 +1,4 @@
 // Parses schemas with their references, and keeps the results in an LRU cache.
-
 import { errors } from '../errors.ts'
 import type { Metadata, RuleSet } from '../log/contract.ts'
 import type { SchemaReference } from '../log/records.ts'
@@ -7,9 +6,9 @@ import { avroFormat } from '../schema/avro/format.ts'
 import { jsonFormat } from '../schema/json/format.ts'
 import {
   type ParsedSchema,
-  type ReferencedTexts,
   type SchemaFormat,
   SchemaInvalid,
+  type SchemaSource,
   type SchemaType
 } from '../schema/parsed-schema.ts'
 import { protobufFormat } from '../schema/protobuf/format.ts'
@@ -41,13 +40,6 @@ export interface SchemaRequest extends SchemaText {
   readonly id: number
   readonly metadata: Metadata | null
   readonly ruleSet: RuleSet | null
-}
-
-/** A schema with the texts of its references. */
-export interface SchemaSource {
-  readonly schemaType: SchemaType
-  readonly schema: string
-  readonly references: ReferencedTexts
 }
 
 const FORMATS: ReadonlyMap<SchemaType, SchemaFormat> = new Map(
@@ -105,7 +97,7 @@ export class ParsedSchemas {
       for (const { name, subject: target, version } of list) {
         if (texts.has(name)) continue
         const full = relativeTo(parent, target)
-        const found = version === -1 ? state.latest(full) : state.version(full, version)
+        const found = state.resolveVersion(full, version)
         if (found === undefined) {
           throw errors.invalidSchema(`reference ${name}: '${target}' has no version ${version}`)
         }

@@ -4,17 +4,15 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import type { ParsedSchemas } from './parsed-schemas.ts'
 
+type CodecFactory = (schema: WrittenSchema, options?: CodecOptions) => RecordCodec
+
 export class RecordReader {
   readonly #schemas: ParsedSchemas
   readonly #state: RegistryState
-  readonly #protobuf: (schema: WrittenSchema, options?: CodecOptions) => Pick<RecordCodec, 'decode'>
-  readonly #codecs = new Map<SchemaVersion, Pick<RecordCodec, 'decode'>>()
+  readonly #protobuf: CodecFactory
+  readonly #codecs = new Map<SchemaVersion, RecordCodec>()
 
-  constructor(
-    schemas: ParsedSchemas,
-    state: RegistryState,
-    protobuf: (schema: WrittenSchema, options?: CodecOptions) => RecordCodec
-  ) {
+  constructor(schemas: ParsedSchemas, state: RegistryState, protobuf: CodecFactory) {
     this.#schemas = schemas
     this.#state = state
     this.#protobuf = protobuf
@@ -32,16 +30,15 @@ export class RecordReader {
     }
   }
 
-  #codecOf(version: SchemaVersion): Pick<RecordCodec, 'decode'> {
+  #codecOf(version: SchemaVersion): RecordCodec {
     const known = this.#codecs.get(version)
     if (known !== undefined) return known
-    const { schema, subject } = version
-    const references = this.#schemas.referenced(version, subject, this.#state)
+    const source = this.#schemas.source(version, version.subject, this.#state)
     // The console has no place for a warning: it shows the bytes instead of a value that may be incomplete.
     const warn = (text: string): never => {
       throw new Error(text)
     }
-    const codec = this.#protobuf({ schemaType: 'PROTOBUF', schema, references }, { warn })
+    const codec = this.#protobuf(source, { warn })
     this.#codecs.set(version, codec)
     return codec
   }

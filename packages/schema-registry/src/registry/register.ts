@@ -1,18 +1,16 @@
 // Registers a schema as the next version of a subject, unless it is already registered or is rejected.
 
-import { guidOf } from '../log/guid.ts'
-import type { RegistryRecord } from '../log/records.ts'
+import { errors, type RegistryError } from '../errors.ts'
+import { versionIn, withVersion } from '../log/contract.ts'
+import { type Decision, guidOf, type Mode, type RegistryRecord, tombstoneOf } from '../log/records.ts'
 import { compatibilityProblems } from '../schema/compatibility.ts'
 import { type JsonObject, member } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
-import { admit, type Proposal } from './admission.ts'
-import { type Decision, tombstoneOf } from './decision.ts'
-import { inheritContract, inheritText, numbered } from './inheritance.ts'
-import { type Candidate, Lookup } from './lookup.ts'
+import { type Candidate, inheritContract, Lookup } from './lookup.ts'
 import { type ParsedSchemas, rejectingInvalid, type SchemaRequest } from './parsed-schemas.ts'
-import { configInScope, modeInScope, rulesFor } from './settings.ts'
+import { configInScope, modeInScope, readOnly, rulesFor } from './settings.ts'
 
 export interface RegisterOptions {
   readonly isNormalized: boolean
@@ -146,15 +144,68 @@ export class Registration {
   }
 }
 
-function registered({
-  id,
-  version,
-  guid,
-  schemaType,
-  references,
-  metadata,
-  ruleSet,
-  schema
-}: SchemaVersion): Registered {
+function registered(existing: SchemaVersion): Registered {
+  const { id, version, guid, schemaType, references, metadata, ruleSet, schema } = existing
   return { id, version, guid, schemaType, references, metadata, ruleSet, schema, isNew: false, isChecked: false }
+}
+
+/** A request without a schema changes only the contract. Throws RegistryError. */
+function inheritText(state: RegistryState, subject: string, request: SchemaRequest): SchemaRequest {
+  const source = request.schema.trim() === '' ? state.latest(subject) : request
+  if (source === undefined) throw errors.invalidSchema('the request has no schema')
+  return { ...request, schemaType: source.schemaType, schema: source.schema, references: source.references }
+}
+
+/** A subject that has once asked for numbered metadata keeps the number current. */
+function numbered(request: SchemaRequest, version: number): SchemaRequest {
+  const isNumbered = request.version !== 0 || versionIn(request.metadata) !== undefined
+  return isNumbered ? { ...request, metadata: withVersion(request.metadata, version) } : request
+}
+
+/** Records carry the id as a signed 32-bit integer. */
+const ID_MAX = 2 ** 31 - 1
+
+/** The version that a registration would store. */
+interface Proposal {
+  readonly subject: string
+  readonly mode: Mode
+  readonly id: number
+  readonly isIdExplicit: boolean
+  /** A version that has the id and a different schema. */
+  readonly idOwner: SchemaVersion | undefined
+  readonly version: number
+  readonly nextVersion: number
+  /** Runs the compatibility check, which is costly. */
+  readonly problems: () => readonly string[]
+}
+
+/** The first objection is the response. */
+const OBJECTIONS: readonly ((proposal: Proposal) => RegistryError | false)[] = [
+  ({ subject, mode }) => mode.startsWith('READONLY') && readOnly(subject),
+  ({ subject, mode, isIdExplicit }) =>
+    isIdExplicit && mode !== 'IMPORT' && errors.notPermitted(`an explicit id requires IMPORT mode on '${subject}'`),
+  ({ subject, mode, isIdExplicit }) =>
+    !isIdExplicit &&
+    mode === 'IMPORT' &&
+    errors.notPermitted(`'${subject}' is in IMPORT mode, which requires an explicit id`),
+  ({ subject, problems }) => {
+    const found = problems()
+    return found.length > 0 && errors.incompatible(subject, found)
+  },
+  ({ subject, mode, version, nextVersion }) =>
+    version !== nextVersion &&
+    mode !== 'IMPORT' &&
+    errors.invalidSchema(`the next version of '${subject}' is ${nextVersion}, not ${version}`),
+  ({ id }) => id > ID_MAX && errors.notPermitted(`a schema id must be at most ${ID_MAX}`),
+  ({ id, idOwner }) =>
+    idOwner !== undefined &&
+    errors.notPermitted(`id ${id} belongs to another schema, version ${idOwner.version} of '${idOwner.subject}'`)
+]
+
+/** Throws RegistryError. */
+function admit(proposal: Proposal): void {
+  for (const objectionTo of OBJECTIONS) {
+    const error = objectionTo(proposal)
+    if (error !== false) throw error
+  }
 }

@@ -1,12 +1,10 @@
 // The registry as a state machine over its topic. Every request first catches up with the log, and a write takes
 // effect only when it is read back, so that all records are applied the same way.
-
 import { errors } from '../errors.ts'
-import { decodeRecord, encodeRecord } from '../log/records.ts'
+import { type Decision, decodeRecord, encodeRecord } from '../log/records.ts'
 import { type SchemaLog, SchemaLogError, type StoredRecord, WriterFenced } from '../log/schema-log.ts'
 import { RegistryState } from '../state.ts'
 import { Catalogue } from './catalogue.ts'
-import type { Decision } from './decision.ts'
 import { conflictOf, type IdConflict, maxIdRecords } from './ids.ts'
 import { ParsedSchemas } from './parsed-schemas.ts'
 import { RecordCheck } from './record-check.ts'

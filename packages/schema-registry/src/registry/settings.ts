@@ -1,14 +1,11 @@
 // Compatibility, modes and the other settings of subjects, contexts and the whole registry.
-
 import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
-import { MODES, type Mode } from '../log/records.ts'
+import { type Decision, MODES, type Mode } from '../log/records.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel, type CompatibilityRules } from '../schema/compatibility.ts'
-import type { Json, JsonObject } from '../schema/json-text.ts'
-import { member } from '../schema/json-text.ts'
+import { type Json, type JsonObject, member } from '../schema/json-text.ts'
 import { type RegistryState, scopesOf } from '../state.ts'
 import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subject-name.ts'
-import type { Decision } from './decision.ts'
 
 const DEFAULT_LEVEL: CompatibilityLevel = 'BACKWARD'
 /** The settings that are stored, in their stored order. Other keys are dropped. */

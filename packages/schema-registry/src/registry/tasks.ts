@@ -1,8 +1,8 @@
 // Costly work on schemas as plain data, so that a thread without the registry state can run it.
 import { createHash } from 'node:crypto'
-import type { CompatibilityPolicy, ParsedSchema } from '../schema/parsed-schema.ts'
+import type { CompatibilityPolicy, ParsedSchema, SchemaSource } from '../schema/parsed-schema.ts'
 import { PayloadProblem } from '../schema/payload-reader.ts'
-import { parseSource, type SchemaSource } from './parsed-schemas.ts'
+import { parseSource } from './parsed-schemas.ts'
 
 /** The cache is small, because each schema may have megabytes of text. */
 const KEPT_MAX = 8

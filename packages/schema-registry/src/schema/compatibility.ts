@@ -1,6 +1,5 @@
 // Checks a new schema against the earlier versions of its subject, at a compatibility level.
-import { findingText } from './finding.ts'
-import type { CompatibilityPolicy, ParsedSchema } from './parsed-schema.ts'
+import { type CompatibilityPolicy, findingText, type ParsedSchema } from './parsed-schema.ts'
 
 export const COMPATIBILITY_LEVELS = [
   'NONE',

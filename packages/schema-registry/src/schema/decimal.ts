@@ -1,4 +1,4 @@
-// Exact arithmetic on JSON numbers. In binary floating point, 19.99 is not a multiple of 0.01.
+// Exact arithmetic on JSON numbers, and their decimal text. In binary floating point, 19.99 is not a multiple of 0.01.
 
 /** The size limit for exact arithmetic. BigInt conversion is quadratic beyond it. */
 const DIGITS_MAX = 2_000
@@ -73,4 +73,19 @@ export function twosComplement(value: bigint, size?: number): Buffer | null {
 
 export function fromTwosComplement(bytes: Buffer): bigint {
   return BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString('hex')}`))
+}
+
+/** A float as JSON, which has no NaN and no infinity, and whose printers drop the sign of zero. */
+export function floatText(value: number): string {
+  if (!Number.isFinite(value)) return `"${value}"`
+  return Object.is(value, -0) ? '-0.0' : String(value)
+}
+
+/** The number with the fewest digits that is stored as the same 32-bit float. */
+export function shortestFloat(value: number): number {
+  for (let digits = 1; digits <= 9 && value !== 0; digits++) {
+    const short = Number(value.toPrecision(digits))
+    if (Math.fround(short) === value) return short
+  }
+  return value
 }

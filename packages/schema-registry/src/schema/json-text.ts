@@ -118,3 +118,9 @@ export function comparable(value: Json): string {
 function isRaw(value: Json): value is RawNumber {
   return exactJson.isRawJSON(value)
 }
+
+/** Null if the property is absent or is not a string. */
+export function stringMember(object: JsonObject, key: string): string | null {
+  const value = member(object, key)
+  return typeof value === 'string' ? value : null
+}

@@ -1,5 +1,5 @@
-// The interface that every schema format implements.
-import type { Finding } from './finding.ts'
+// The interface that every schema format implements, and the findings that its compatibility check returns.
+import { type Json, parseJson } from './json-text.ts'
 
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF'
 
@@ -44,4 +44,45 @@ export interface SchemaFormat {
 /** An error in a schema. The message is shown to its author. */
 export class SchemaInvalid extends Error {
   override readonly name = 'SchemaInvalid'
+}
+
+/** One incompatibility between a reader schema and a writer schema. */
+export interface Finding {
+  /** The error code of the broken rule. The codes are those of Confluent's registry, because programs match on them. */
+  readonly rule: string
+  /** A JSON pointer into the schema. */
+  readonly path: string
+  /** A description. `reader` and `writer` are the labels of the two schemas: 'new' and 'old', in either order. */
+  readonly describe: (reader: string, writer: string) => string
+}
+
+/** The most findings for one pair of schemas. */
+export const FINDINGS_MAX = 100
+
+/** The most names that a description lists. */
+const LISTED_MAX = 20
+
+export function listText<T>(items: readonly T[], nameOf: (item: T) => string = String): string {
+  const listed = items.slice(0, LISTED_MAX).map(nameOf).join(', ')
+  return items.length > LISTED_MAX ? `${listed} and ${items.length - LISTED_MAX} more` : listed
+}
+
+export function findingText({ rule, path, describe }: Finding, reader: string, writer: string): string {
+  return `{errorType:"${rule}", path:"${path}", description:"${describe(reader, writer)}"}`
+}
+
+/** Throws SchemaInvalid. */
+export function parseSchemaJson(text: string): Json {
+  try {
+    return parseJson(text)
+  } catch (error) {
+    throw new SchemaInvalid(`not valid JSON: ${(error as Error).message}`)
+  }
+}
+
+/** A schema with the texts of its references. */
+export interface SchemaSource {
+  readonly schemaType: SchemaType
+  readonly schema: string
+  readonly references: ReferencedTexts
 }

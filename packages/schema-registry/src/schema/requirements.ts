@@ -1,6 +1,5 @@
 // Evaluates compatibility rules over a graph of (reader, writer) pairs, each pair once even in recursive schemas.
-import { FINDINGS_MAX, type Finding } from './finding.ts'
-import { SchemaInvalid } from './parsed-schema.ts'
+import { FINDINGS_MAX, type Finding, SchemaInvalid } from './parsed-schema.ts'
 
 /** Two schemas at the size limit fit, if each type is compared with one other. */
 const STEPS_MAX = 500_000

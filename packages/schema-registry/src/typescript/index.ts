@@ -1,20 +1,15 @@
 // Generates TypeScript types from a schema.
 import { ParsedAvro } from '../schema/avro/format.ts'
 import { jsonFormat, type ParsedJsonSchema } from '../schema/json/format.ts'
-import type { SchemaType } from '../schema/parsed-schema.ts'
+import type { SchemaSource } from '../schema/parsed-schema.ts'
 import { avroTypeScript } from './avro.ts'
 import { Declarations } from './declarations.ts'
 import { jsonTypeScript } from './json.ts'
 
-export interface DescribedSchema {
-  readonly schemaType: SchemaType
-  readonly schema: string
-  /** The texts of all referenced schemas by name, dependencies first. */
-  readonly references: ReadonlyMap<string, string>
-}
+export type DescribedSchema = SchemaSource
 
 /**
- * Declarations; the root type has `name` or the schema's own name. Null for Protobuf, whose own compiler
+ * Returns declarations; the root type has `name` or the schema's own name. Null for Protobuf, whose own compiler
  * generates types. Throws SchemaInvalid.
  */
 export function typeScriptOf({ schemaType, schema, references }: DescribedSchema, name: string): string | null {

@@ -1,7 +1,6 @@
 // A JSON Schema as TypeScript types. Constraints that types cannot express, such as patterns, are omitted.
-
 import type { Combined, JsonArrayNode, JsonNode, JsonObjectNode, Rest } from '../schema/json/node.ts'
-import { isObject, type Json, type JsonObject, member, writeJson } from '../schema/json-text.ts'
+import { isObject, type Json, member, stringMember, writeJson } from '../schema/json-text.ts'
 import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
 
 export function jsonTypeScript(node: JsonNode, wanted: string, declared: Declarations): string {
@@ -47,7 +46,7 @@ function literal(value: Json): string {
 function objectType(node: JsonObjectNode, wanted: string, declared: Declarations): string {
   const rest = (): string | null => restType(node.additional, `${wanted} value`, declared)
   if (node.properties.size === 0) return declared.within(node, () => `Record<string, ${rest() ?? 'never'}>`)
-  const title = textOf(node.keywords, 'title') ?? wanted
+  const title = stringMember(node.keywords, 'title') ?? wanted
   return declared.of(node.keywords, title, name => {
     const properties = [...node.properties].map(([property, schema]) => {
       const type = jsonTypeScript(schema(), `${name} ${property}`, declared)
@@ -55,7 +54,7 @@ function objectType(node: JsonObjectNode, wanted: string, declared: Declarations
       return `${comment(descriptionOf(node, property), '  ')}  ${propertyName(property)}${mark}: ${type}\n`
     })
     const open = node.additional === 'closed' ? '' : '  [name: string]: unknown\n'
-    const doc = comment(textOf(node.keywords, 'description'))
+    const doc = comment(stringMember(node.keywords, 'description'))
     return `${doc}export interface ${name} {\n${properties.join('')}${open}}\n`
   })
 }
@@ -63,7 +62,7 @@ function objectType(node: JsonObjectNode, wanted: string, declared: Declarations
 function descriptionOf({ keywords }: JsonObjectNode, property: string): string | null {
   const properties = member(keywords, 'properties')
   const schema = isObject(properties) ? member(properties, property) : undefined
-  return isObject(schema) ? textOf(schema, 'description') : null
+  return isObject(schema) ? stringMember(schema, 'description') : null
 }
 
 function arrayType(node: JsonArrayNode, wanted: string, declared: Declarations): string {
@@ -79,9 +78,4 @@ function arrayType(node: JsonArrayNode, wanted: string, declared: Declarations):
 function restType(rest: Rest, wanted: string, declared: Declarations): string | null {
   if (rest === 'closed') return null
   return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), wanted, declared)
-}
-
-function textOf(schema: JsonObject, keyword: string): string | null {
-  const text = member(schema, keyword)
-  return typeof text === 'string' ? text : null
 }

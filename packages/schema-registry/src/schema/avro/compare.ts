@@ -1,6 +1,6 @@
 // Compatibility of two Avro schemas: the rules of "Schema Resolution" in the Avro specification, as a table.
 // Documentation, sort order and logical types do not affect the encoding and are not compared.
-import { type Finding, listText } from '../finding.ts'
+import { type Finding, listText } from '../parsed-schema.ts'
 import { type Pair, type Requirement, unmetRequirements, violation } from '../requirements.ts'
 import {
   type AvroField,

@@ -1,6 +1,11 @@
 // The registry's Avro format.
-import { type Json, parseJson } from '../json-text.ts'
-import { type ParsedSchema, type ReferencedTexts, type SchemaFormat, SchemaInvalid } from '../parsed-schema.ts'
+import {
+  type ParsedSchema,
+  parseSchemaJson,
+  type ReferencedTexts,
+  type SchemaFormat,
+  SchemaInvalid
+} from '../parsed-schema.ts'
 import { PayloadReader } from '../payload-reader.ts'
 import { compareAvro } from './compare.ts'
 import { avroJson } from './json-of.ts'
@@ -25,14 +30,14 @@ export class ParsedAvro implements ParsedSchema {
     const names = new Map<string, AvroNamed>()
     for (const [name, referenced] of references) {
       try {
-        parseAvro(json(referenced), { names, isStrict: false })
+        parseAvro(parseSchemaJson(referenced), { names, isStrict: false })
       } catch (error) {
         if (error instanceof SchemaInvalid) throw new SchemaInvalid(`reference ${name}: ${error.message}`)
         throw error
       }
     }
     this.#known = [...names.keys()]
-    this.root = parseAvro(json(text), { names, isStrict: isNew })
+    this.root = parseAvro(parseSchemaJson(text), { names, isStrict: isNew })
     this.canonical = printAvro(this.root, { known: this.#known, isNormalized: false })
   }
 
@@ -54,13 +59,5 @@ export class ParsedAvro implements ParsedSchema {
 
   jsonOf(bytes: Uint8Array): string {
     return avroJson(this.root, bytes, 'plain')
-  }
-}
-
-function json(text: string): Json {
-  try {
-    return parseJson(text)
-  } catch (error) {
-    throw new SchemaInvalid(`not valid JSON: ${(error as Error).message}`)
   }
 }

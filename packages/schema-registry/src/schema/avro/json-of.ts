@@ -1,11 +1,9 @@
 // Decodes Avro binary data to JSON. A `long` keeps all its digits.
-import { decimalText, fromTwosComplement } from '../decimal.ts'
-import { floatText, shortestFloat } from '../float-text.ts'
+import { decimalText, floatText, fromTwosComplement, shortestFloat } from '../decimal.ts'
 import { PayloadReader } from '../payload-reader.ts'
 import { timeText } from '../time-text.ts'
-import { logicalOf, looksLikeNumber } from './logical.ts'
 import { checkAvro } from './payload.ts'
-import { type AvroType, branchName } from './types.ts'
+import { type AvroType, branchName, logicalOf, looksLikeNumber } from './types.ts'
 
 /**
  * `avro` is the JSON encoding of the specification. `logical` is that with decimals, dates, times and UUIDs in text

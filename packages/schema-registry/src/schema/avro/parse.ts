@@ -1,5 +1,14 @@
 // Parses an Avro schema by the rules of the specification.
-import { isArray, isObject, type Json, type JsonObject, member, numberOf, writeJson } from '../json-text.ts'
+import {
+  isArray,
+  isObject,
+  type Json,
+  type JsonObject,
+  member,
+  numberOf,
+  stringMember,
+  writeJson
+} from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import { isDefaultOf } from './defaults.ts'
 import { printAvro } from './print.ts'
@@ -122,7 +131,7 @@ function parseField(json: Json, context: Context, record: string): AvroField {
   const given = member(json, 'type')
   if (given === undefined) throw new SchemaInvalid(`field ${record}.${name} needs a "type"`)
   const type = parseType(given, context)
-  const order = (textOf(json, 'order') ?? 'ascending').toLowerCase()
+  const order = (stringMember(json, 'order') ?? 'ascending').toLowerCase()
   if (!ORDERS.includes(order))
     throw new SchemaInvalid(`"order" of ${record}.${name} must be one of ${ORDERS.join(', ')}`)
   const fallback = member(json, 'default')
@@ -134,7 +143,7 @@ function parseField(json: Json, context: Context, record: string): AvroField {
   return {
     name,
     type,
-    doc: textOf(json, 'doc'),
+    doc: stringMember(json, 'doc'),
     fallback,
     order,
     aliases: aliasesOf(json),
@@ -154,7 +163,7 @@ function parseEnum(json: JsonObject, context: Context): AvroNamed {
   const seen = new Set<string>()
   const duplicate = symbols.find(symbol => seen.size === seen.add(symbol).size)
   if (duplicate !== undefined) throw new SchemaInvalid(`enum ${fullName(named)} lists '${duplicate}' twice`)
-  const fallback = textOf(json, 'default')
+  const fallback = stringMember(json, 'default')
   if (context.isStrict && fallback !== null && !symbols.includes(fallback)) {
     throw new SchemaInvalid(`the default of enum ${fullName(named)}, ${fallback}, is not one of its symbols`)
   }
@@ -190,13 +199,13 @@ function header(json: JsonObject, context: Context): Pick<AvroNamed, 'name' | 'n
   const given = member(json, 'name')
   if (typeof given !== 'string') throw new SchemaInvalid(`"name" is missing in ${excerpt(json)}`)
   const dot = given.lastIndexOf('.')
-  const namespace = dot === -1 ? (textOf(json, 'namespace') ?? context.namespace) : given.slice(0, dot)
+  const namespace = dot === -1 ? (stringMember(json, 'namespace') ?? context.namespace) : given.slice(0, dot)
   const name = checkedName(given.slice(dot + 1), 'a type', context)
   const aliases = aliasesOf(json).map(alias => {
     if (alias.includes('.')) return alias.replace(/^\./, '')
     return fullName({ name: alias, namespace })
   })
-  return { name, namespace, doc: textOf(json, 'doc'), aliases }
+  return { name, namespace, doc: stringMember(json, 'doc'), aliases }
 }
 
 function checkedName(name: Json | undefined, owner: string, { isStrict }: Context): string {
@@ -221,13 +230,9 @@ function propertiesOf(json: JsonObject, reserved: readonly string[]): Properties
 
 function required(json: JsonObject, key: string): Json {
   const value = member(json, key)
-  if (value === undefined) throw new SchemaInvalid(`${textOf(json, 'type') ?? ''} has no "${key}": ${excerpt(json)}`)
+  if (value === undefined)
+    throw new SchemaInvalid(`${stringMember(json, 'type') ?? ''} has no "${key}": ${excerpt(json)}`)
   return value
-}
-
-function textOf(json: JsonObject, key: string): string | null {
-  const value = member(json, key)
-  return typeof value === 'string' ? value : null
 }
 
 function excerpt(json: Json): string {

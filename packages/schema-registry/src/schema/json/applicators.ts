@@ -1,7 +1,6 @@
 // The JSON Schema keywords that apply subschemas to a value or to its parts.
 import { isArray, isObject, type Json, type JsonObject, member, numberOf } from '../json-text.ts'
-import { requires } from './assertions.ts'
-import { branchesOf } from './branches.ts'
+import { keyOf, requires } from './assertions.ts'
 import {
   below,
   type Check,
@@ -202,4 +201,42 @@ function dynamicReference(uri: Json, { references, place, at }: Site): Check | n
     const base = run.scope.find(each => isDynamic(references.anchor(each, name)?.schema))
     return at(references.anchor(base ?? target.base, name) ?? target)(value, run, covered)
   }
+}
+
+/**
+ * Selects the branches of an `anyOf` or `oneOf` that a value can match, so that a union of constants costs one lookup.
+ * The other branches would fail, and a failed branch has no effect on the verdict.
+ */
+function branchesOf(schemas: Json, site: Site): (value: Json, run: Evaluation) => readonly Check[] {
+  const byConstant = new Map<string, Check[]>()
+  const others: Check[] = []
+  for (const schema of isArray(schemas) ? schemas : []) {
+    const check = site.sub(schema)
+    const constants = constantsOf(schema, site)
+    if (constants === null) others.push(check)
+    for (const key of new Set(constants?.map(constant => keyOf(constant, null)))) {
+      const checks = byConstant.get(key) ?? []
+      checks.push(check)
+      byConstant.set(key, checks)
+    }
+  }
+  return (value, run) => {
+    const selected = byConstant.size > 0 && isScalar(value) ? byConstant.get(keyOf(value, run)) : undefined
+    if (selected === undefined) return others
+    run.spend((selected.length + others.length) / 8)
+    return [...selected, ...others]
+  }
+}
+
+/** Null unless the schema admits only a list of scalars. */
+function constantsOf(schema: Json, { references, place }: Site): readonly Json[] | null {
+  // Up to draft 7, `$ref` hides its siblings.
+  if (!isObject(schema) || Object.hasOwn(schema, '$ref')) return null
+  const constant = references.placeOf(schema, place).draft > 4 ? member(schema, 'const') : undefined
+  const constants = constant === undefined ? member(schema, 'enum') : [constant]
+  return isArray(constants) && constants.every(isScalar) ? constants : null
+}
+
+function isScalar(value: Json): boolean {
+  return !isArray(value) && !isObject(value)
 }

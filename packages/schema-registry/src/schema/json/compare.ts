@@ -1,7 +1,7 @@
 // Compatibility of two JSON Schemas: the rules for each shape of node.
-import type { Finding } from '../finding.ts'
+
 import { comparable } from '../json-text.ts'
-import type { CompatibilityPolicy } from '../parsed-schema.ts'
+import type { CompatibilityPolicy, Finding } from '../parsed-schema.ts'
 import { alternatives, compareCombinations, guarantees } from './combination-rules.ts'
 import { Comparison } from './comparison.ts'
 import { compareArrays, compareObjects } from './containers.ts'

@@ -1,6 +1,5 @@
 // Walks pairs of JSON Schema nodes, also in recursive schemas, and collects the rules that they break.
-import { FINDINGS_MAX, type Finding } from '../finding.ts'
-import { SchemaInvalid } from '../parsed-schema.ts'
+import { FINDINGS_MAX, type Finding, SchemaInvalid } from '../parsed-schema.ts'
 import type { JsonNode, Lazy } from './node.ts'
 
 /** The most pairs of nodes in one comparison: about half a second of CPU time. */

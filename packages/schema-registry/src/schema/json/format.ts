@@ -1,18 +1,19 @@
 // The registry's JSON Schema format.
-import type { Finding } from '../finding.ts'
-import { isObject, type Json, parseJson, parseJsonValue, sortKeys, writeJson } from '../json-text.ts'
+
+import { isObject, type Json, parseJsonValue, sortKeys, writeJson } from '../json-text.ts'
 import {
   type CompatibilityPolicy,
+  type Finding,
   type ParsedSchema,
+  parseSchemaJson,
   type ReferencedTexts,
   type SchemaFormat,
   SchemaInvalid
 } from '../parsed-schema.ts'
 import { PayloadProblem } from '../payload-reader.ts'
 import { compareJsonSchemas } from './compare.ts'
-import { type Draft, draftOf } from './draft.ts'
 import { Loader } from './load.ts'
-import { META_SCHEMAS } from './meta-schemas.ts'
+import { type Draft, draftOf, META_SCHEMAS } from './meta-schemas.ts'
 import type { JsonNode } from './node.ts'
 import { checkPatterns } from './pattern.ts'
 import { References } from './references.ts'
@@ -32,7 +33,7 @@ export function jsonFormat(): SchemaFormat {
   return {
     type: 'JSON',
     parse: (text, references, isNew) => {
-      const json = read(text)
+      const json = parseSchemaJson(text)
       if (isNew) checkAgainstDraft(json, text.length)
       if (!isObject(json) && typeof json !== 'boolean')
         throw new SchemaInvalid('a JSON Schema must be an object, true or false')
@@ -51,7 +52,7 @@ export class ParsedJsonSchema implements ParsedSchema {
 
   constructor(json: Json, texts: ReferencedTexts, isNew: boolean) {
     this.json = json
-    this.#references = new References(json, new Map([...texts].map(([name, text]) => [name, read(text)])))
+    this.#references = new References(json, new Map([...texts].map(([name, text]) => [name, parseSchemaJson(text)])))
     if (isNew) {
       this.#references.check()
       checkPatterns(this.#references.subschemas)
@@ -90,13 +91,5 @@ function payloadOf(bytes: Uint8Array): Json {
     return parseJsonValue(UTF8.decode(bytes))
   } catch (error) {
     throw new PayloadProblem([], `not JSON: ${(error as Error).message}`)
-  }
-}
-
-function read(text: string): Json {
-  try {
-    return parseJson(text)
-  } catch (error) {
-    throw new SchemaInvalid(`not valid JSON: ${(error as Error).message}`)
   }
 }

@@ -1,4 +1,4 @@
-// The meta-schemas of the drafts, from the files that ajv ships.
+// The JSON Schema drafts and their meta-schemas, which come from the files that ajv ships.
 
 import applicator2019 from 'ajv/dist/refs/json-schema-2019-09/meta/applicator.json' with { type: 'json' }
 import content2019 from 'ajv/dist/refs/json-schema-2019-09/meta/content.json' with { type: 'json' }
@@ -18,8 +18,7 @@ import draft2020 from 'ajv/dist/refs/json-schema-2020-12/schema.json' with { typ
 import draft6 from 'ajv/dist/refs/json-schema-draft-06.json' with { type: 'json' }
 import draft7 from 'ajv/dist/refs/json-schema-draft-07.json' with { type: 'json' }
 import draft4 from 'ajv-draft-04/dist/refs/json-schema-draft-04.json' with { type: 'json' }
-import type { Json, JsonObject } from '../json-text.ts'
-import { type Draft, withoutScheme } from './draft.ts'
+import { isObject, type Json, type JsonObject, member } from '../json-text.ts'
 
 export const META_SCHEMAS = {
   4: draft4,
@@ -54,4 +53,33 @@ const BY_URI = new Map(
 
 export function metaSchemaAt(uri: string): Json | undefined {
   return BY_URI.get(withoutScheme(uri))
+}
+
+export type Draft = 4 | 6 | 7 | 2019 | 2020
+
+const DRAFTS: Readonly<Record<string, Draft>> = {
+  'json-schema.org/draft-04/schema': 4,
+  'json-schema.org/schema': 4,
+  'json-schema.org/draft-06/schema': 6,
+  'json-schema.org/draft-07/schema': 7,
+  'json-schema.org/draft/2019-09/schema': 2019,
+  'json-schema.org/draft/2020-12/schema': 2020
+}
+
+/** The draft for a schema without `$schema` or with a custom meta-schema. */
+const DEFAULT_DRAFT: Draft = 7
+
+export function draftOf(schema: Json, fallback: Draft = DEFAULT_DRAFT): Draft {
+  const uri = isObject(schema) ? member(schema, '$schema') : undefined
+  const key = typeof uri === 'string' ? withoutScheme(uri) : ''
+  return Object.hasOwn(DRAFTS, key) ? (DRAFTS[key] as Draft) : fallback
+}
+
+/** Schemas name the drafts with http and https, with and without an empty fragment. */
+function withoutScheme(uri: string): string {
+  return uri.replace(/^https?:\/\//, '').replace(/#$/, '')
+}
+
+export function idKeyword(draft: Draft): 'id' | '$id' {
+  return draft === 4 ? 'id' : '$id'
 }

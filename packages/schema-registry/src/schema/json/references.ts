@@ -1,8 +1,7 @@
 // Resolves `$ref` in the same schema, a registered reference or a meta-schema. Nothing is fetched.
 import { isArray, isObject, type Json, type JsonObject, member } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
-import { type Draft, draftOf, idKeyword } from './draft.ts'
-import { metaSchemaAt } from './meta-schemas.ts'
+import { type Draft, draftOf, idKeyword, metaSchemaAt } from './meta-schemas.ts'
 
 /** Schemas without an id get one, so that relative references have something to be relative to. */
 const NO_ID = 'registry:/'

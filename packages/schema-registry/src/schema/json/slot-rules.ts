@@ -1,6 +1,6 @@
 // Compatibility of one property or one tuple position. Each schema gives it a slot; a table says which pairs of slots
 // let the writer produce a value that the reader rejects.
-import type { Finding } from '../finding.ts'
+import type { Finding } from '../parsed-schema.ts'
 import type { Comparison } from './comparison.ts'
 import type { JsonNode } from './node.ts'
 

@@ -1,5 +1,5 @@
 // Compatibility of two Protobuf schemas: pairs their messages and fields, and applies the tables of rules.ts.
-import type { Finding } from '../finding.ts'
+import type { Finding } from '../parsed-schema.ts'
 import { type Pair, type Requirement, unmetRequirements, violation } from '../requirements.ts'
 import { ONEOF_RULES, type Rule, UNPAIRED_FIELD_RULES, VALUE_RULES } from './rules.ts'
 import { type Field, Scope, type Value } from './scope.ts'

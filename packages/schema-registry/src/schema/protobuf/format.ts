@@ -1,23 +1,25 @@
 // The registry's Protobuf format.
-
 import { toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
-import type { Finding } from '../finding.ts'
-import { type ParsedSchema, type ReferencedTexts, type SchemaFormat, SchemaInvalid } from '../parsed-schema.ts'
+import {
+  type Finding,
+  type ParsedSchema,
+  type ReferencedTexts,
+  type SchemaFormat,
+  SchemaInvalid
+} from '../parsed-schema.ts'
 import { PayloadReader } from '../payload-reader.ts'
 import { checkProto } from './check.ts'
 import { compareProto } from './compare.ts'
-import type { ProtoReference, ProtoReferences } from './files.ts'
 import { decodeDescriptor, fromDescriptor } from './from-descriptor.ts'
-import { foldEntries } from './map-entries.ts'
-import type { ProtoFile } from './model.ts'
+import { foldEntries, type ProtoFile } from './model.ts'
 import { normalizeProto } from './normalize.ts'
 import { OptionCodec } from './options.ts'
 import { parseProto } from './parse.ts'
 import { checkProtobuf } from './payload.ts'
 import { printProto } from './print.ts'
 import { toDescriptor } from './to-descriptor.ts'
-import { ProtoTypes } from './types.ts'
+import { type ProtoReference, type ProtoReferences, ProtoTypes } from './types.ts'
 
 export const protobufFormat: SchemaFormat = {
   type: 'PROTOBUF',

@@ -1,12 +1,13 @@
 // FileDescriptorProto, as protoc makes it and Python's serializer sends it → .proto file.
 import { fromBinary, isFieldSet } from '@bufbuild/protobuf'
 import * as wkt from '@bufbuild/protobuf/wkt'
-import { foldEntries, linkEntries } from './map-entries.ts'
 import {
   ENUM_NUMBER_MAX,
   FIELD_NUMBER_MAX,
+  foldEntries,
   jsonNameOf,
   type Label,
+  linkEntries,
   type NumberRange,
   type ProtoEnum,
   type ProtoExtend,

@@ -1,6 +1,12 @@
 // Normalizes a .proto file: sorts everything whose order is insignificant, and qualifies type names.
-import { foldEntries } from './map-entries.ts'
-import type { ProtoEnum, ProtoField, ProtoFile, ProtoMessage, ProtoOption } from './model.ts'
+import {
+  foldEntries,
+  type ProtoEnum,
+  type ProtoField,
+  type ProtoFile,
+  type ProtoMessage,
+  type ProtoOption
+} from './model.ts'
 import { joined, type ProtoTypes } from './types.ts'
 
 /** Messages and enums keep their order, because message indexes depend on it. `entries`: see `foldEntries`. */
@@ -34,10 +40,7 @@ function normalizeMessage(message: ProtoMessage, scope: string, types: ProtoType
 }
 
 function normalizeField(field: ProtoField, scope: string, types: ProtoTypes): ProtoField {
-  const full = (type: string): string => {
-    const found = types.find(type, scope)
-    return found === undefined ? type : `.${found.fullName}`
-  }
+  const full = (type: string): string => types.qualify(type, scope)
   const type = field.map === null ? full(field.type) : `map<${field.map.key}, ${full(field.map.value)}>`
   const entry = field.entry === undefined ? undefined : full(field.entry)
   return { ...field, entry, type: field.group === null ? type : field.type, options: sorted(field.options) }

@@ -1,10 +1,10 @@
 // Parses a .proto file: proto2, proto3 and editions. No pure JavaScript parser keeps public imports and the
 // difference between `SPEED` and `"SPEED"`, which are needed to print the file again.
 import { SchemaInvalid } from '../parsed-schema.ts'
-import { linkEntries } from './map-entries.ts'
 import {
   FIELD_NUMBER_MAX,
   type Label,
+  linkEntries,
   type NumberRange,
   type OptionValue,
   type ProtoEnum,

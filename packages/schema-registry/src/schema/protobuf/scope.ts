@@ -1,6 +1,5 @@
 // A Protobuf file or message as the compatibility rules see it: fields by number, with their types resolved.
-import { isMapEntry } from './map-entries.ts'
-import { allFields, innerMessages, type Label, type ProtoMessage } from './model.ts'
+import { allFields, innerMessages, isMapEntry, type Label, type ProtoMessage } from './model.ts'
 import { joined, type ProtoType, type ProtoTypes } from './types.ts'
 
 export interface Field {

@@ -1,12 +1,12 @@
 // .proto file → FileDescriptorProto, with full type names, and with reserved numbers and extensions in order.
 import { create, type DescMessage, fromBinary, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf'
 import * as wkt from '@bufbuild/protobuf/wkt'
-import { isMapEntry } from './map-entries.ts'
 import {
   allFields,
   ENUM_NUMBER_MAX,
   FIELD_NUMBER_MAX,
   innerMessages,
+  isMapEntry,
   jsonNameOf,
   type NumberRange,
   type ProtoEnum,
@@ -47,7 +47,7 @@ class Writer {
     const edition = wkt.Edition[`EDITION_${syntax}` as keyof typeof wkt.Edition] as wkt.Edition | undefined
     const importsOf = (wanted: string): number[] =>
       imports.flatMap(({ kind }, index) => (kind === wanted ? [index] : []))
-    const parameter = (text: string): string => this.#fullName(text.replace(/^stream /, ''), scope)
+    const parameter = (text: string): string => this.#types.qualify(text.replace(/^stream /, ''), scope)
     return create(wkt.FileDescriptorProtoSchema, {
       name: 'default',
       ...(scope !== '' && { package: scope }),
@@ -138,14 +138,14 @@ class Writer {
     if (SCALARS.includes(type)) return { ...common, type: Type[type.toUpperCase() as keyof typeof Type] }
     if (map !== null) {
       const typeName =
-        field.entry === undefined ? `.${joined(scope, entryNameOf(field))}` : this.#fullName(field.entry, scope)
+        field.entry === undefined ? `.${joined(scope, entryNameOf(field))}` : this.#types.qualify(field.entry, scope)
       return { ...common, type: Type.MESSAGE, typeName }
     }
     const isEnum = this.#types.find(type, scope)?.kind === 'enum'
     return {
       ...common,
       type: group !== null ? Type.GROUP : isEnum ? Type.ENUM : Type.MESSAGE,
-      typeName: this.#fullName(type, scope)
+      typeName: this.#types.qualify(type, scope)
     }
   }
 
@@ -154,7 +154,7 @@ class Writer {
       fields.map(field => ({
         ...this.#field(field, scope),
         ...(field.label === 'optional' && this.#file.syntax === 'proto3' && { proto3Optional: true }),
-        extendee: this.#fullName(extendee, scope),
+        extendee: this.#types.qualify(extendee, scope),
         number: field.number
       }))
     )
@@ -186,11 +186,6 @@ class Writer {
   ): { options?: MessageShape<Schema> } {
     const bytes = options.length === 0 ? null : this.#codec.encode(schema.typeName, options, scope)
     return bytes === null || bytes.length === 0 ? {} : { options: fromBinary(schema, bytes) }
-  }
-
-  #fullName(type: string, scope: string): string {
-    const found = this.#types.find(type, scope)
-    return found === undefined ? type : `.${found.fullName}`
   }
 }
 

@@ -1,5 +1,6 @@
 // Name resolution for the messages and enums that a schema can use.
-import { type ProtoReferences, SchemaFiles } from './files.ts'
+
+import { SchemaInvalid } from '../parsed-schema.ts'
 import {
   innerMessages,
   type ProtoEnum,
@@ -9,6 +10,7 @@ import {
   type ProtoMessage,
   SCALARS
 } from './model.ts'
+import { isOpaqueFile, wellKnownFile } from './well-known.ts'
 
 export type ProtoType = {
   readonly fullName: string
@@ -47,6 +49,12 @@ export class ProtoTypes {
       if (found !== undefined) return found
     }
     return this.#types.get(name)
+  }
+
+  /** The full name with a leading dot. Scalars and unknown names are returned unchanged. */
+  qualify(name: string, scope: string): string {
+    const found = this.find(name, scope)
+    return found === undefined ? name : `.${found.fullName}`
   }
 
   get(fullName: string): ProtoType | undefined {
@@ -88,4 +96,41 @@ export class ProtoTypes {
 
 export function joined(scope: string, name: string): string {
   return scope === '' ? name : `${scope}.${name}`
+}
+
+export interface ProtoReference {
+  readonly file: ProtoFile
+  /** Identifies the file: its registered text, or the path of a built-in file. */
+  readonly text: string
+}
+
+/** By the path that is imported. */
+export type ProtoReferences = ReadonlyMap<string, ProtoReference>
+
+/** The files that a schema imports, directly or indirectly. */
+class SchemaFiles {
+  readonly imported = new Map<string, ProtoReference>()
+  /** Imports whose definitions are not available. */
+  readonly opaque = new Set<string>()
+
+  constructor(file: ProtoFile, references: ProtoReferences) {
+    this.#follow(file, references)
+  }
+
+  #follow({ imports }: ProtoFile, references: ProtoReferences): void {
+    for (const { path, kind } of imports) {
+      if (this.imported.has(path) || this.opaque.has(path)) continue
+      const known = references.get(path) ?? wellKnown(path)
+      if (known !== undefined) {
+        this.imported.set(path, known)
+        this.#follow(known.file, references)
+      } else if (isOpaqueFile(path) || kind === 'weak') this.opaque.add(path)
+      else throw new SchemaInvalid(`import "${path}": register that file and list it in "references"`)
+    }
+  }
+}
+
+function wellKnown(path: string): ProtoReference | undefined {
+  const file = wellKnownFile(path)
+  return file === undefined ? undefined : { file, text: path }
 }
