@@ -14,9 +14,9 @@ export interface SchemaVersion extends StoredSchema {
 /** The ids of one context. Contexts do not share ids. */
 interface Ids {
   max: number
-  /** From the last `max-id` record. */
+  /** The id in the last `max-id` record. */
   recordedMax: number
-  /** By id, the versions that have it; several subjects may have the same schema. */
+  /** The versions by id and subject; several subjects may have the same schema. */
   readonly versions: Map<number, Map<string, SchemaVersion>>
   readonly byGuid: Map<string, number>
 }
@@ -49,7 +49,7 @@ export class RegistryState {
     return this.#subjects.keys()
   }
 
-  /** Oldest first, soft-deleted ones included. */
+  /** All versions of a subject, oldest first, including soft-deleted versions. */
   versions(subject: string): readonly SchemaVersion[] {
     const known = this.#ordered.get(subject)
     if (known !== undefined) return known
@@ -75,12 +75,12 @@ export class RegistryState {
 
   /** If `text` names only a context, true if that context has any subject. */
   hasSubject(text: string, withDeleted: boolean): boolean {
-    const isThere = (subject: string): boolean =>
+    const exists = (subject: string): boolean =>
       this.versions(subject).some(({ isDeleted }) => withDeleted || !isDeleted)
     const { context, subject } = parseSubject(text)
-    if (subject !== '') return isThere(text)
+    if (subject !== '') return exists(text)
     return [...this.#subjects.keys()].some(
-      name => (context === GLOBAL_CONTEXT || contextOf(name) === context) && isThere(name)
+      name => (context === GLOBAL_CONTEXT || contextOf(name) === context) && exists(name)
     )
   }
 
@@ -106,7 +106,7 @@ export class RegistryState {
     return [...(this.#referrers.get(referenceKey(subject, version)) ?? [])]
   }
 
-  /** Undefined where nothing is set; null is the default context. */
+  /** Undefined if the subject has no config of its own. A null subject is the default context. */
   config(subject: string | null): JsonObject | undefined {
     return this.#configs.get(subject)
   }
@@ -116,15 +116,15 @@ export class RegistryState {
   }
 
   /** Subjects and contexts with a mode of their own. */
-  get withMode(): readonly string[] {
+  get scopesWithMode(): readonly string[] {
     return [...this.#modes.keys()].filter(subject => subject !== null)
   }
 
   count(): SchemaCounts {
     const schemas = new Map<string, number>()
     for (const { versions } of this.#ids.values()) {
-      for (const sharing of versions.values()) {
-        const [first] = sharing.values()
+      for (const versionsWithId of versions.values()) {
+        const [first] = versionsWithId.values()
         if (first !== undefined) schemas.set(first.schemaType, (schemas.get(first.schemaType) ?? 0) + 1)
       }
     }
@@ -161,7 +161,7 @@ export class RegistryState {
         return
       }
       case 'context':
-        if (record.isThere && record.context !== DEFAULT_CONTEXT) this.#contexts.add(record.context)
+        if (record.exists && record.context !== DEFAULT_CONTEXT) this.#contexts.add(record.context)
         else this.#contexts.delete(record.context)
     }
   }
@@ -174,14 +174,14 @@ export class RegistryState {
     if (other !== undefined && other.schema !== schema.schema) return
     this.#remove(subject, version)
     this.#ordered.delete(subject)
-    getOr(this.#subjects, subject, () => new Map<number, SchemaVersion>()).set(version, schema)
-    const sharing = getOr(ids.versions, id, () => new Map<string, SchemaVersion>())
-    if ((sharing.get(subject)?.version ?? 0) <= version) sharing.set(subject, schema)
+    getOrCreate(this.#subjects, subject, () => new Map<number, SchemaVersion>()).set(version, schema)
+    const versionsWithId = getOrCreate(ids.versions, id, () => new Map<string, SchemaVersion>())
+    if ((versionsWithId.get(subject)?.version ?? 0) <= version) versionsWithId.set(subject, schema)
     ids.byGuid.set(guid, id)
     ids.max = Math.max(ids.max, id)
     for (const reference of schema.references) {
       const key = referenceKey(relativeTo(subject, reference.subject), reference.version)
-      getOr(this.#referrers, key, () => new Set<SchemaVersion>()).add(schema)
+      getOrCreate(this.#referrers, key, () => new Set<SchemaVersion>()).add(schema)
     }
   }
 
@@ -193,11 +193,11 @@ export class RegistryState {
     versions.delete(version)
     if (versions.size === 0) this.#subjects.delete(subject)
     const ids = this.#idsOf(contextOf(subject))
-    const sharing = ids.versions.get(schema.id)
-    if (sharing?.get(subject) === schema) {
-      set(sharing, subject, latestWith(schema.id, versions.values()))
+    const versionsWithId = ids.versions.get(schema.id)
+    if (versionsWithId?.get(subject) === schema) {
+      set(versionsWithId, subject, latestWith(schema.id, versions.values()))
     }
-    if (sharing?.size === 0) {
+    if (versionsWithId?.size === 0) {
       ids.versions.delete(schema.id)
       if (ids.byGuid.get(schema.guid) === schema.id) ids.byGuid.delete(schema.guid)
     }
@@ -212,14 +212,14 @@ export class RegistryState {
   #clear(scope: string | null): void {
     const { context, subject: only } = parseSubject(scope ?? '')
     for (const subject of this.#subjects.keys()) {
-      const isMeant = only === '' ? context === GLOBAL_CONTEXT || contextOf(subject) === context : subject === scope
-      if (!isMeant) continue
+      const isInScope = only === '' ? context === GLOBAL_CONTEXT || contextOf(subject) === context : subject === scope
+      if (!isInScope) continue
       for (const { version, isDeleted } of this.versions(subject)) if (isDeleted) this.#remove(subject, version)
     }
   }
 
   #idsOf(context: string): Ids {
-    return getOr(this.#ids, context, () => ({ max: 0, recordedMax: 0, versions: new Map(), byGuid: new Map() }))
+    return getOrCreate(this.#ids, context, () => ({ max: 0, recordedMax: 0, versions: new Map(), byGuid: new Map() }))
   }
 }
 
@@ -240,7 +240,7 @@ function referenceKey(subject: string, version: number): string {
   return `${version} ${subject}`
 }
 
-function getOr<K, V>(map: Map<K, V>, key: K, create: () => V): V {
+function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
   const known = map.get(key)
   if (known !== undefined) return known
   const created = create()

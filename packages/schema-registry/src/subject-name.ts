@@ -45,7 +45,7 @@ export function relativeTo(parent: string, subject: string): string {
 }
 
 /** `staging`, `.staging` and `:.staging:` are the same context. Null for an invalid name. */
-export function contextNamed(text: string): string | null {
+export function parseContext(text: string): string | null {
   const bare = text.replace(/^:/, '').replace(/:$/, '')
   if (bare.includes(':')) return null
   return bare.startsWith('.') ? bare : `.${bare}`

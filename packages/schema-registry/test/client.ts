@@ -1,13 +1,13 @@
-// A registry without a socket, and what a client does with it.
+// A test client that calls an in-memory registry without a socket.
 import { RegistryApi } from '../src/http/api.ts'
 import type { RegistryProbe } from '../src/http/exchange.ts'
 import { Registry } from '../src/registry/registry.ts'
 import type { Json } from '../src/schema/json-text.ts'
 import { MemorySchemaLog } from './memory-log.ts'
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number
-  // What comes back is looked at, not relied on.
+  // The body is loosely typed, because tests assert on its shape.
   readonly body: Record<string, Json> & Json[]
 }
 
@@ -35,24 +35,27 @@ export class TestClient {
     })
   }
 
-  async send(method: string, target: string, body?: unknown): Promise<Answer> {
+  async send(method: string, target: string, body?: unknown): Promise<TestResponse> {
     const [path = '', query] = target.split('?')
     const text = body === undefined ? '' : JSON.stringify(body)
-    const answer = await this.#api.handle({
+    const response = await this.#api.handle({
       method,
       path,
       query: new URLSearchParams(query),
       accept: undefined,
       body: text
     })
-    return { status: answer.status, body: (answer.text === '' ? null : JSON.parse(answer.text)) as Answer['body'] }
+    return {
+      status: response.status,
+      body: (response.text === '' ? null : JSON.parse(response.text)) as TestResponse['body']
+    }
   }
 
-  get(target: string): Promise<Answer> {
+  get(target: string): Promise<TestResponse> {
     return this.send('GET', target)
   }
 
-  register(subject: string, schema: unknown, more: object = {}): Promise<Answer> {
+  register(subject: string, schema: unknown, more: object = {}): Promise<TestResponse> {
     const text = typeof schema === 'string' ? schema : JSON.stringify(schema)
     return this.send('POST', `/subjects/${encodeURIComponent(subject)}/versions`, { schema: text, ...more })
   }

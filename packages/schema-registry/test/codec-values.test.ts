@@ -63,7 +63,7 @@ describe('Avro', () => {
     expect(() => avro(type).encode(`{"a":${value}}`)).toThrow(problem)
   })
 
-  test('what consume prints for a decimal, produce writes as the same bytes', () => {
+  test('a decimal round-trips through consume and produce', () => {
     const codec = avro({ ...DECIMAL, precision: 18 })
     fc.assert(
       fc.property(fc.oneof(fc.integer(), fc.integer({ min: 0x3030, max: 0x3939 })), cents => {
@@ -145,7 +145,7 @@ describe('Protobuf', () => {
     expect(() => proto(`message M { google.protobuf.${type} a = 1; }`).encode(`{"a":${value}}`)).toThrow(problem)
   })
 
-  test('what a message cannot hold is rejected', () => {
+  test('a value that the message cannot represent is rejected', () => {
     const codec = proto(
       'message M { oneof o { string a = 1; string b = 2; } google.protobuf.Any c = 3; int32 d_e = 4; }'
     )

@@ -1,4 +1,4 @@
-// Records as JSON and back, for schemas as people write them.
+// Round-trips records through JSON with typical schemas.
 import { expect, test } from 'vitest'
 import { recordCodec, type WrittenSchema } from '../src/codec/index.ts'
 
@@ -24,7 +24,7 @@ test('missing fields of Avro get their defaults, also bytes, at every depth', ()
   expect(() => roundTrip(lines, '{"lines":[]}')).toThrow()
 })
 
-test('Avro: what does not fit is named with its place', () => {
+test('Avro: an error names the path of the invalid value', () => {
   const line = { type: 'record', name: 'Line', fields: [{ name: 'price', type: 'int' }] }
   const tags = { name: 'tags', type: ['null', { type: 'map', values: 'long' }], default: null }
   const order = avro({ name: 'lines', type: { type: 'array', items: line } }, tags)
@@ -47,7 +47,7 @@ test('64-bit numbers of Avro keep all their digits', () => {
     expect(() => roundTrip(numbers, `{"id":${wrong},"some":null,"at":0}`)).toThrow('long')
 })
 
-test('Protobuf knows the files that come with it', () => {
+test('Protobuf resolves imports of well-known types', () => {
   const schema = `syntax = "proto3"; import "google/protobuf/timestamp.proto"; import "money.proto";
     message Pay { google.protobuf.Timestamp at = 1; Money price = 2; }`
   const money =
@@ -67,7 +67,7 @@ test('JSON that does not fit its schema is not written', () => {
   expect(codec.decode(Buffer.from('{"id": "one"}'))).toBe('{"id":"one"}')
 })
 
-test('what a record cannot hold is refused, not changed or left out', () => {
+test('a value that the record cannot represent is rejected, not changed or dropped', () => {
   const inner = { type: 'record', name: 'In', fields: [{ name: 'x', type: 'int', default: 1 }] }
   const records = avro({ name: 'in', type: ['null', inner], default: null })
   expect(() => roundTrip(records, '{"inn":null}')).toThrow('Order has no field inn')

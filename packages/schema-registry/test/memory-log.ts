@@ -36,7 +36,7 @@ export class MemorySchemaLog implements SchemaLog {
     )
   }
 
-  /** As text, one line for each. */
+  /** The records as text, one line per record. */
   get lines(): string[] {
     return this.records.map(({ key, value }) => `${String(key)} ${value === null ? 'null' : String(value)}`)
   }

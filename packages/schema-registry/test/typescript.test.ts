@@ -10,7 +10,7 @@ import { avroPair } from './schema/avro/pairs.ts'
 
 const NONE = new Map<string, string>()
 
-test('Avro: records, enums, unions, and what contains itself', () => {
+test('Avro: records, enums, unions, and recursive types', () => {
   const address = { type: 'record', name: 'Address', fields: [{ name: 'city', type: 'string' }] }
   const order = {
     type: 'record',
@@ -64,7 +64,7 @@ export type Events = null | { "shop.Paid": Paid } | { "shop.Sent": Sent }
 `)
 })
 
-test('JSON Schema: what is required, closed, one of several, and what contains itself', () => {
+test('JSON Schema: required properties, closed objects, unions, and recursive types', () => {
   const schema = {
     title: 'order',
     type: 'object',
@@ -101,7 +101,7 @@ export interface OrderShipTo {
 `)
 })
 
-test('schemas without a record have the name that was asked for', () => {
+test('schemas without a record have the requested name', () => {
   const ofAvro = (schema: unknown): string | null =>
     typeScriptOf({ schemaType: 'AVRO', schema: JSON.stringify(schema), references: NONE }, 'my-topic key')
   expect(ofAvro('string')).toBe('export type MyTopicKey = string\n')
@@ -109,7 +109,7 @@ test('schemas without a record have the name that was asked for', () => {
   expect(typeScriptOf({ schemaType: 'PROTOBUF', schema: '', references: NONE }, 'x')).toBeNull()
 })
 
-test('whatever the schema, the compiler takes the types', () => {
+test('the generated types compile for every schema', () => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'streambus-types-'))
   try {
     const samples = fc.sample(avroPair, { numRuns: 100, seed: 1 })
@@ -132,7 +132,7 @@ test('whatever the schema, the compiler takes the types', () => {
   }
 })
 
-test('JSON Schema: what is combined has the name of the topic, its parts have others', () => {
+test('JSON Schema: a combination gets the name of the topic, and its parts get other names', () => {
   const part = (name: string): object => ({ type: 'object', properties: { [name]: { type: 'string' } } })
   const ofJson = (schema: object): string | null =>
     typeScriptOf({ schemaType: 'JSON', schema: JSON.stringify(schema), references: NONE }, 'orders')

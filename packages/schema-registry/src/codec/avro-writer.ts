@@ -1,5 +1,13 @@
 // Encodes one JSON value as Avro. Logical types may be in their text form; missing fields get their defaults.
-import { isDefaultOf } from '../schema/avro/defaults.ts'
+//
+// This encoder and the decoder (schema/avro/json-of.ts) do not use avsc, for these reasons (5.7.9, lib/types.js):
+// * Its `fromString` uses JSON.parse, which rounds a 64-bit integer before even a custom long type receives it.
+// * It implements no logical types, so decimals, dates, times and UUIDs would still be converted here.
+// * Its array decoder allocates and loops for whatever item count the payload declares. The broker decodes records
+//   from any producer, so the work must be bounded by the payload size.
+// * It compiles each record schema with `new Function`, and the schemas come from clients.
+// The tests use avsc as an independent implementation.
+import { isValidDefault } from '../schema/avro/defaults.ts'
 import {
   type AvroFixed,
   type AvroPrimitive,
@@ -8,7 +16,7 @@ import {
   type AvroUnion,
   branchName,
   type DecimalType,
-  logicalOf,
+  logicalTypeOf,
   looksLikeNumber
 } from '../schema/avro/types.ts'
 import { decimalOf, decimalText, fromTwosComplement, scaledInteger, twosComplement } from '../schema/decimal.ts'
@@ -28,7 +36,7 @@ export class AvroWriter {
 
   constructor(warn: (text: string) => void, hasBareUnions = false) {
     this.#hasBareUnions = hasBareUnions
-    this.#warn = text => void (this.#isDefault || warn(this.#placed(text)))
+    this.#warn = text => void (this.#isDefault || warn(this.#withPath(text)))
   }
 
   /** Throws an error that names the field. */
@@ -36,12 +44,12 @@ export class AvroWriter {
     try {
       this.#value(type, value)
     } catch (error) {
-      throw new Error(this.#placed((error as Error).message), { cause: error })
+      throw new Error(this.#withPath((error as Error).message), { cause: error })
     }
     return Buffer.concat(this.#chunks)
   }
 
-  #placed(text: string): string {
+  #withPath(text: string): string {
     return this.#path.length === 0 ? text : `${this.#path.slice(0, 50).join('.')}: ${text}`
   }
 
@@ -63,9 +71,11 @@ export class AvroWriter {
           this.#isDefault && typeof value === 'string' && decimalOf(value) ? parseJson(String(Number(value))) : value
         )
       case 'string':
-        return this.#sized(Buffer.from(typeof value === 'string' ? wellFormed(value) : invalid(type.kind, value)))
+        return this.#lengthPrefixed(
+          Buffer.from(typeof value === 'string' ? wellFormed(value) : invalid(type.kind, value))
+        )
       case 'bytes':
-        return this.#sized(this.#bytes(type, value))
+        return this.#lengthPrefixed(this.#bytes(type, value))
       case 'fixed': {
         const bytes = this.#bytes(type, value)
         if (bytes.length !== type.size)
@@ -93,13 +103,13 @@ export class AvroWriter {
     const unknown = this.#isDefault ? undefined : Object.keys(value).find(name => !names.has(name))
     if (unknown !== undefined) throw new Error(`${branchName(type)} has no field ${unknown}`)
     const wasDefault = this.#isDefault
-    for (const { name, type: inner, fallback } of type.fields) {
+    for (const { name, type: inner, defaultValue } of type.fields) {
       const given = member(value, name)
-      if (given === undefined && (fallback === undefined || !isDefaultOf(inner, fallback))) {
+      if (given === undefined && (defaultValue === undefined || !isValidDefault(inner, defaultValue))) {
         throw new Error(`${branchName(type)} needs the field ${name}`)
       }
       this.#isDefault = wasDefault || given === undefined
-      this.#within(name, inner, given === undefined ? (fallback as Json) : given)
+      this.#within(name, inner, given === undefined ? (defaultValue as Json) : given)
     }
     this.#isDefault = wasDefault
   }
@@ -116,7 +126,7 @@ export class AvroWriter {
     }
     if (this.#isDefault || value === null)
       return write(
-        branches.findIndex(branch => isDefaultOf(branch, value)),
+        branches.findIndex(branch => isValidDefault(branch, value)),
         value
       )
     if (this.#hasBareUnions && this.#bareUnion(branches, value)) return
@@ -129,7 +139,10 @@ export class AvroWriter {
     write(only === undefined || others.length > 0 ? -1 : branches.indexOf(only), value)
   }
 
-  /** Writes the first branch that accepts the value. False: none does, but the value may name its branch. */
+  /**
+   * Writes the first branch that accepts the value. Returns false if no branch does; the value may still name its
+   * branch.
+   */
   #bareUnion(branches: readonly AvroType[], value: Json): boolean {
     const [chunkCount, depth] = [this.#chunks.length, this.#path.length]
     const candidates = branches.filter(({ kind }) => kind !== 'null')
@@ -151,7 +164,7 @@ export class AvroWriter {
   }
 
   #bytes(type: AvroPrimitive | AvroFixed, value: Json): Buffer {
-    const logical = this.#isDefault ? null : logicalOf(type)
+    const logical = this.#isDefault ? null : logicalTypeOf(type)
     const isText = typeof value === 'string'
     if (logical?.kind === 'decimal' && (!isText || looksLikeNumber(value))) {
       return decimalBytes(value, logical, type.kind === 'fixed' ? type.size : undefined)
@@ -161,9 +174,10 @@ export class AvroWriter {
     const bytes = Buffer.from(value, 'latin1')
     if (bytes.toString('latin1') !== value)
       throw new Error(`invalid bytes: ${writeJson(value)}; each character is one byte, at most \\u00ff`)
-    const meant =
+    const decimalNote =
       logical?.kind === 'decimal' ? `, which is ${decimalText(fromTwosComplement(bytes), logical.scale)}` : ''
-    if (logical !== null && isReadable(value)) this.#warn(`${writeJson(value)} is written as raw bytes${meant}`)
+    if (logical !== null && isPrintableText(value))
+      this.#warn(`${writeJson(value)} is written as raw bytes${decimalNote}`)
     return bytes
   }
 
@@ -177,7 +191,7 @@ export class AvroWriter {
   #block(type: AvroType, items: readonly (readonly [string | number, Json])[]): void {
     if (items.length > 0) this.#long(items.length)
     for (const [key, item] of items) {
-      if (typeof key === 'string') this.#sized(Buffer.from(wellFormed(key)))
+      if (typeof key === 'string') this.#lengthPrefixed(Buffer.from(wellFormed(key)))
       this.#within(key, type, item)
     }
     this.#long(0)
@@ -189,7 +203,7 @@ export class AvroWriter {
     this.#path.pop()
   }
 
-  #sized(bytes: Buffer): void {
+  #lengthPrefixed(bytes: Buffer): void {
     this.#long(bytes.length)
     this.#chunks.push(bytes)
   }
@@ -203,12 +217,12 @@ export class AvroWriter {
 }
 
 /** Text that a person may have typed or pasted from a spreadsheet, as opposed to binary data. */
-function isReadable(text: string): boolean {
+function isPrintableText(text: string): boolean {
   return /^[ -~]*$/.test(text) || (/\d/.test(text) && /^[ -~\s£¥]*$/.test(text))
 }
 
 function integerOf(type: AvroPrimitive, value: Json): bigint {
-  const logical = typeof value === 'string' ? logicalOf(type) : null
+  const logical = typeof value === 'string' ? logicalTypeOf(type) : null
   const number =
     logical !== null && 'places' in logical ? parseJson(String(parseTime(value as string, logical))) : value
   return wholeNumber(number, { name: type.kind, bits: type.kind === 'int' ? 32 : 64, isUnsigned: false })

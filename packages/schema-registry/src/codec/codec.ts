@@ -17,7 +17,7 @@ export interface CodecOptions {
 
 /** Both methods throw an error that describes the mismatch. */
 export interface RecordCodec {
-  /** One line of JSON. */
+  /** Returns the payload as one line of JSON. */
   decode(payload: Buffer): string
   encode(json: string): Buffer
 }

@@ -55,9 +55,11 @@ export class MessageReader {
     return reflect(type, fromJson(type, wellFormed(value)))
   }
 
-  /** Free-form JSON. An object that has exactly the fields of the type is read as those. */
+  /**
+   * Converts free-form JSON to a Struct, Value or ListValue. An object in the type's field form is read as a message.
+   */
   #dynamic(type: DescMessage, value: Json): ReflectMessage {
-    if (isObject(value) && isSpelledOut(type.name, value)) return this.#object(type, value)
+    if (isObject(value) && isFieldForm(type.name, value)) return this.#object(type, value)
     const fields = valueFields(value)
     const own = type.name === 'Value' ? fields : fields[type.name === 'Struct' ? 'structValue' : 'listValue']
     return isObject(own) ? this.#object(type, own) : invalid(type.name, value)
@@ -82,10 +84,10 @@ export class MessageReader {
       const field = this.#fieldsOf(type).get(key)
       if (field === undefined) throw new Error(`${type.name} has no field ${key}`)
       if (item === null && !(field.fieldKind === 'message' && field.message.typeName === VALUE)) continue
-      const rival = given.get(field.oneof ?? field)
-      if (rival !== undefined) {
+      const other = given.get(field.oneof ?? field)
+      if (other !== undefined) {
         throw new Error(
-          `${type.name} takes ${rival} or ${key}, not both: they are ${field.oneof ? 'in one oneof' : 'one field'}`
+          `${type.name} takes ${other} or ${key}, not both: they are ${field.oneof ? 'in one oneof' : 'one field'}`
         )
       }
       given.set(field.oneof ?? field, key)
@@ -164,12 +166,12 @@ function valueFields(value: Json): JsonObject {
   return typeof value === 'boolean' ? { boolValue: value } : { numberValue: value }
 }
 
-function isSpelledOut(typeName: string, value: Json | undefined): boolean {
+function isFieldForm(typeName: string, value: Json | undefined): boolean {
   if (!isObject(value)) return false
   const [[key, inner] = [], ...more] = Object.entries(value)
   if (key === undefined || more.length > 0) return key === undefined && typeName !== 'Value'
   if (typeName === 'Struct')
-    return key === 'fields' && isObject(inner) && Object.values(inner).every(item => isSpelledOut('Value', item))
+    return key === 'fields' && isObject(inner) && Object.values(inner).every(item => isFieldForm('Value', item))
   return typeName === 'ListValue' ? key === 'values' : /^(null|number|string|bool|struct|list)(Value|_value)$/.test(key)
 }
 

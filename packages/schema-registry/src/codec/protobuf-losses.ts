@@ -40,7 +40,7 @@ function walkMessage(type: DescMessage, reader: BinaryReader, walk: Walk): void 
     const isDelimited = wireType === WireType.LengthDelimited
     if (field?.fieldKind === 'map' && isDelimited) walkEntry(field, new BinaryReader(reader.bytes()), walk)
     else if (field?.message === undefined) reader.skip(wireType, number)
-    else walkMessage(field.message, isDelimited ? new BinaryReader(reader.bytes()) : reader, below(field, walk))
+    else walkMessage(field.message, isDelimited ? new BinaryReader(reader.bytes()) : reader, nestedWalk(field, walk))
   }
   if (unknown.size > 0) walk.warn(unknownFieldsWarning(unknown, type.typeName))
   if (isEmpty && walk.isInStruct && type.typeName === VALUE) walk.warn(NO_KIND)
@@ -54,7 +54,7 @@ function walkEntry(field: DescField, reader: BinaryReader, walk: Walk): void {
     if (number === MAP_VALUE) hasValue = true
     else if (number !== MAP_KEY) unknown.add(number)
     if (number !== MAP_VALUE || field.message === undefined) reader.skip(wireType, number)
-    else walkMessage(field.message, new BinaryReader(reader.bytes()), below(field, walk))
+    else walkMessage(field.message, new BinaryReader(reader.bytes()), nestedWalk(field, walk))
   }
   const owner = `an entry of the map ${namesOf(field)[0]} in ${field.parent.typeName}`
   if (unknown.size > 0) walk.warn(unknownFieldsWarning(unknown, owner))
@@ -62,6 +62,6 @@ function walkEntry(field: DescField, reader: BinaryReader, walk: Walk): void {
 }
 
 /** The library converts a `Struct` to plain JSON in any field but that of a `Value`. */
-function below({ message, parent }: DescField, walk: Walk): Walk {
+function nestedWalk({ message, parent }: DescField, walk: Walk): Walk {
   return message?.typeName === STRUCT && parent.typeName !== VALUE ? { ...walk, isInStruct: true } : walk
 }

@@ -15,13 +15,13 @@ import { unknownFieldsWarning, warnOfLosses } from './protobuf-losses.ts'
 import { namesOf } from './protobuf-registry.ts'
 
 export const ANY = 'google.protobuf.Any'
-/** ProtoJSON writes these as a string. */
+/** ProtoJSON writes these types as a string. */
 export const AS_STRING = /^google\.protobuf\.(Timestamp|Duration|FieldMask)$/
 
 export class MessagePrinter {
   readonly #registry: FileRegistry
   readonly #options: CodecOptions
-  /** State of the record that is being printed. */
+  /** The warnings already reported for the current record. */
   readonly #warned = new Set<string>()
 
   constructor(registry: FileRegistry, options: CodecOptions) {
@@ -52,7 +52,7 @@ export class MessagePrinter {
       try {
         return toJsonString(desc, message.message)
       } catch {
-        // Out of the range of the string form.
+        // The value is out of range for the string form, so its fields are printed.
       }
     }
     return `{${this.#members(message).join()}}`
@@ -61,7 +61,7 @@ export class MessagePrinter {
   #members(message: ReflectMessage): string[] {
     const { typeName } = message.desc
     const unknown = new Set(message.getUnknown()?.map(({ no }) => no))
-    // These include the values that a closed enum does not list.
+    // Unknown fields include the values that a closed enum does not list.
     if (unknown.size > 0) this.#warn(unknownFieldsWarning(unknown, typeName))
     if (typeName === ANY && this.#options.hasLogicalTypes === true) {
       const { typeUrl, value } = message.message as Any
@@ -96,7 +96,7 @@ export function packedType(registry: FileRegistry, typeUrl: string): DescMessage
 
 const KEYS = new WeakMap<DescMessage, ReadonlyMap<DescField, string>>()
 
-/** In camel case, except where two fields would then have the same key. */
+/** The JSON key of each field: its name in camel case, except where two fields would then have the same key. */
 export function keysOf(type: DescMessage): ReadonlyMap<DescField, string> {
   const known = KEYS.get(type)
   if (known !== undefined) return known

@@ -9,7 +9,7 @@ import {
 import { foldEntries, jsonNameOf, type ProtoFile, type ProtoMessage } from '../schema/protobuf/model.ts'
 import { OptionCodec } from '../schema/protobuf/options.ts'
 import { toDescriptor } from '../schema/protobuf/to-descriptor.ts'
-import { joined, type ProtoTypes } from '../schema/protobuf/types.ts'
+import { type ProtoTypes, qualifiedName } from '../schema/protobuf/types.ts'
 
 export function registryOf(types: ProtoTypes): FileRegistry {
   const options = new OptionCodec(types)
@@ -44,7 +44,7 @@ export function namesOf(field: DescField): readonly [name: string, jsonName: str
 
 /** Extensions become fields named `.package.name`, unless the extendee cannot see their type. */
 function withExtensions(message: ProtoMessage, scope: string, types: ProtoTypes): ProtoMessage {
-  const name = joined(scope, message.name)
+  const name = qualifiedName(scope, message.name)
   const { origin } = types.get(name) ?? {}
   const extensions = types.extensionsOf(name).flatMap(({ field, scope: own }) => {
     const found = types.find(field.type, own)
@@ -55,7 +55,11 @@ function withExtensions(message: ProtoMessage, scope: string, types: ProtoTypes)
     )
       return []
     return [
-      { ...field, name: `.${joined(own, field.name)}`, type: found === undefined ? field.type : `.${found.fullName}` }
+      {
+        ...field,
+        name: `.${qualifiedName(own, field.name)}`,
+        type: found === undefined ? field.type : `.${found.fullName}`
+      }
     ]
   })
   const messages = message.messages.map(inner => withExtensions(inner, name, types))
@@ -70,7 +74,7 @@ function prepare(message: DescriptorProto, types: ProtoTypes): void {
       !field.typeName.endsWith('Entry') &&
       types.find(field.typeName, '') === undefined
     ) {
-      // The import that defines it is not registered: its bytes are shown.
+      // The import that defines the type is not registered, so the field is shown as bytes.
       field.type = Type.BYTES
     }
     if (message.options?.mapEntry === true) continue

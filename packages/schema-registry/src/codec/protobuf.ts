@@ -5,7 +5,7 @@ import { PayloadReader } from '../schema/payload-reader.ts'
 import { ParsedProto } from '../schema/protobuf/format.ts'
 import type { ProtoMessage } from '../schema/protobuf/model.ts'
 import { checkMessage, readIndexes } from '../schema/protobuf/payload.ts'
-import { joined, type ProtoTypes } from '../schema/protobuf/types.ts'
+import { type ProtoTypes, qualifiedName } from '../schema/protobuf/types.ts'
 import type { CodecOptions, RecordCodec, WrittenSchema } from './codec.ts'
 import { parseRecordJson } from './json-input.ts'
 import { MessageReader } from './protobuf-input.ts'
@@ -40,14 +40,14 @@ export function protobufCodec({ schema, references }: WrittenSchema, options: Co
 function locate({ file }: ProtoTypes, name = file.messages[0]?.name): { fullName: string; prefix: Uint8Array } {
   if (name === undefined) throw new Error('the schema has no message')
   const local = name.startsWith(`${file.package}.`) ? name.slice(file.package.length + 1) : name
-  let among: readonly ProtoMessage[] = file.messages
+  let candidates: readonly ProtoMessage[] = file.messages
   const indexes = local.split('.').map(part => {
-    const index = among.findIndex(each => each.name === part)
+    const index = candidates.findIndex(each => each.name === part)
     if (index < 0) throw new Error(`the schema has no message ${name}`)
-    among = among[index]?.messages ?? []
+    candidates = candidates[index]?.messages ?? []
     return index
   })
   const writer = new BinaryWriter()
   for (const number of indexes.join() === '0' ? [0] : [indexes.length, ...indexes]) writer.sint32(number)
-  return { fullName: joined(file.package, local), prefix: writer.finish() }
+  return { fullName: qualifiedName(file.package, local), prefix: writer.finish() }
 }

@@ -2,16 +2,16 @@
 import { errors, RegistryError } from '../errors.ts'
 import { deleteContext } from '../registry/delete.ts'
 import { writeJson } from '../schema/json-text.ts'
-import { contextNamed, contextPrefix } from '../subject-name.ts'
+import { contextPrefix, parseContext } from '../subject-name.ts'
 import { authorize } from './authorization.ts'
 import {
-  Call,
   contentTypeFor,
   type RegistryRequest,
   type RegistryResponse,
   type RegistryRoute,
   type ResponseBody,
-  type RouteContext
+  type RouteContext,
+  RouteRequest
 } from './exchange.ts'
 import { schemaRoutes } from './schemas.ts'
 import { settingsRoutes } from './settings.ts'
@@ -38,7 +38,7 @@ export class RegistryApi {
       const { path, query } = withoutContext(request)
       const found = this.#find(request.method, path)
       route = found.route.path
-      const call = new Call(found.params, { ...request, query })
+      const call = new RouteRequest(found.params, { ...request, query })
       if (request.rights !== undefined) authorize(found.route, call, await this.#registry.state())
       const body = await found.route.handle(call)
       return { status: body === null ? 204 : 200, contentType, text: textOf(body), route }
@@ -59,10 +59,10 @@ export class RegistryApi {
     path: readonly string[]
   ): { readonly route: RegistryRoute; readonly params: readonly string[] } {
     const wanted = method === 'HEAD' ? 'GET' : method
-    const fitting = this.#routes.filter(({ segments }) => fits(segments, path))
-    const found = fitting.find(({ route }) => route.method === wanted)
+    const matching = this.#routes.filter(({ segments }) => matches(segments, path))
+    const found = matching.find(({ route }) => route.method === wanted)
     if (found === undefined) {
-      throw fitting.length === 0
+      throw matching.length === 0
         ? new RegistryError(404, 'the schema registry has no such route')
         : new RegistryError(405, `this route does not support ${method}`)
     }
@@ -75,7 +75,7 @@ function textOf(body: ResponseBody): string {
   return typeof body === 'object' && 'plain' in body ? (body.plain as string) : writeJson(body)
 }
 
-function fits(pattern: readonly string[], path: readonly string[]): boolean {
+function matches(pattern: readonly string[], path: readonly string[]): boolean {
   return pattern.length === path.length && pattern.every((part, index) => part.startsWith(':') || part === path[index])
 }
 
@@ -102,7 +102,7 @@ function withoutContext({ path, query }: RegistryRequest): {
 } {
   const segments = segmentsOf(path)
   if (segments[0] !== 'contexts' || segments.length <= 2) return { path: segments, query }
-  const context = contextNamed(segments[1] ?? '')
+  const context = parseContext(segments[1] ?? '')
   if (context === null)
     throw new RegistryError(400, `'${segments[1] ?? ''}' is not a valid context name: it contains a colon`)
   const prefix = contextPrefix(context)
@@ -140,7 +140,7 @@ function serverRoutes({ registry, clusterId, version }: RouteContext): readonly 
       method: 'DELETE',
       path: '/contexts/:context',
       handle: async call => {
-        const context = contextNamed(call.param(0))
+        const context = parseContext(call.param(0))
         if (context === null) throw errors.invalidSubject(call.param(0))
         return registry.write(state => deleteContext(state, context))
       }

@@ -3,27 +3,27 @@ import { RegistryError } from '../errors.ts'
 import { referencesOf } from '../log/records.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
-import { type Call, type RegistryRoute, subjectOf } from './exchange.ts'
+import { type RegistryRoute, type RouteRequest, subjectOf } from './exchange.ts'
 
 /** Throws RegistryError. Routes that list subjects or find schemas by id filter their results instead. */
-export function authorize({ method, path }: RegistryRoute, call: Call, state: RegistryState): void {
-  const demand = (operation: string, subject: string | null): void => {
-    if (subject === null ? call.mayOnCluster(operation) : call.may(operation, subject)) return
+export function authorize({ method, path }: RegistryRoute, call: RouteRequest, state: RegistryState): void {
+  const requirePermission = (operation: string, subject: string | null): void => {
+    if (subject === null ? call.isAllowedOnCluster(operation) : call.isAllowed(operation, subject)) return
     const resource = subject === null ? 'the cluster' : `subject ${subject}`
     throw new RegistryError(40301, `the ACLs do not allow ${operation} on ${resource}`)
   }
   const subject = normalizeSubject(call.param(0))
   if (/^\/(config|mode)/.test(path)) {
-    const isOfSubject = parseSubject(subject).subject !== ''
-    demand(method === 'GET' ? 'DESCRIBE_CONFIGS' : 'ALTER_CONFIGS', isOfSubject ? subject : null)
-  } else if (path.startsWith('/contexts')) demand(method === 'GET' ? 'DESCRIBE' : 'ALTER', null)
+    const isSubjectScope = parseSubject(subject).subject !== ''
+    requirePermission(method === 'GET' ? 'DESCRIBE_CONFIGS' : 'ALTER_CONFIGS', isSubjectScope ? subject : null)
+  } else if (path.startsWith('/contexts')) requirePermission(method === 'GET' ? 'DESCRIBE' : 'ALTER', null)
   else if (path.includes('/:subject')) {
     const isRegistration = method === 'POST' && path === '/subjects/:subject/versions'
     const operation = method === 'DELETE' ? 'DELETE' : isRegistration ? 'WRITE' : 'READ'
-    demand(operation, subject)
+    requirePermission(operation, subject)
     // Aliases and references are checked as the routes resolve them, because resolving can change the bare name.
     const target = subjectOf(call, state)
-    demand(operation, target)
+    requirePermission(operation, target)
     // A response may include a referenced schema.
     if (method === 'POST')
       authorizeReferences({ subject: target, references: referencesOf(call.body()['references']) }, call, state)
@@ -33,13 +33,14 @@ export function authorize({ method, path }: RegistryRoute, call: Call, state: Re
 type Referrer = Pick<SchemaVersion, 'subject' | 'references'>
 
 /** Requires READ on all direct and indirect references, because a response can expose them. Throws RegistryError. */
-function authorizeReferences(referrer: Referrer, call: Call, state: RegistryState): void {
+function authorizeReferences(referrer: Referrer, call: RouteRequest, state: RegistryState): void {
   // Iterating a Set also visits what is added meanwhile, each entry once.
   const referrers = new Set([referrer])
   for (const { subject: parent, references } of referrers) {
     for (const reference of references) {
       const subject = relativeTo(parent, reference.subject)
-      if (!call.may('READ', subject)) throw new RegistryError(40301, `the ACLs do not allow READ on subject ${subject}`)
+      if (!call.isAllowed('READ', subject))
+        throw new RegistryError(40301, `the ACLs do not allow READ on subject ${subject}`)
       const found = state.resolveVersion(subject, reference.version)
       if (found !== undefined) referrers.add(found)
     }
@@ -47,6 +48,6 @@ function authorizeReferences(referrer: Referrer, call: Call, state: RegistryStat
 }
 
 /** `format=resolved` inlines the referenced types. Throws RegistryError. */
-export function authorizeFormat(referrer: Referrer, call: Call, state: RegistryState): void {
+export function authorizeFormat(referrer: Referrer, call: RouteRequest, state: RegistryState): void {
   if (call.query.get('format') === 'resolved') authorizeReferences(referrer, call, state)
 }

@@ -7,7 +7,7 @@ import type { Registered } from '../registry/register.ts'
 import { type JsonObject, stringMember } from '../schema/json-text.ts'
 import type { SchemaVersion } from '../state.ts'
 import { contextOf, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
-import { integerIn } from './exchange.ts'
+import { integerMember } from './exchange.ts'
 
 /** Request fields that are rejected, so that they are not silently ignored. */
 const NOT_SUPPORTED = ['schemaTagsToAdd', 'schemaTagsToRemove', 'propagateSchemaTags']
@@ -25,8 +25,8 @@ export function schemaRequest(body: JsonObject): SchemaRequest {
     references: referencesOf(body['references']),
     metadata: metadataOf(body['metadata']),
     ruleSet: ruleSetOf(body['ruleSet']),
-    version: integerIn(body, 'version') ?? 0,
-    id: integerIn(body, 'id') ?? -1
+    version: integerMember(body, 'version') ?? 0,
+    id: integerMember(body, 'id') ?? -1
   }
 }
 

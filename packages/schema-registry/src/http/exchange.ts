@@ -8,23 +8,23 @@ import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
 type Grant = readonly [name: string, operations: readonly string[]]
 
 /** The operations that a caller may perform. Subjects are named without their context. */
-export interface RegistryRights {
+export interface RegistryPermissions {
   readonly cluster: readonly string[]
   readonly literals: readonly Grant[]
-  /** For subjects that have no literal entry; the first that matches applies. */
+  /** Prefixed grants, for subjects without a literal grant. The first matching prefix applies. */
   readonly prefixes: readonly Grant[]
 }
 
 export interface RegistryRequest {
   readonly method: string
-  /** Still percent-encoded, without the query. */
+  /** The URL path, still percent-encoded and without the query. */
   readonly path: string
   readonly query: URLSearchParams
   readonly accept: string | undefined
-  /** Empty when there is none. */
+  /** Empty if the request has no body. */
   readonly body: string
   /** Default: the caller may do everything. */
-  readonly rights?: RegistryRights | undefined
+  readonly rights?: RegistryPermissions | undefined
 }
 
 export interface RegistryResponse {
@@ -36,11 +36,11 @@ export interface RegistryResponse {
 }
 
 /** A request as a route handler sees it. */
-export class Call {
+export class RouteRequest {
   readonly query: URLSearchParams
   readonly #params: readonly string[]
   readonly #body: string
-  readonly #rights: RegistryRights | undefined
+  readonly #rights: RegistryPermissions | undefined
 
   constructor(params: readonly string[], { query, body, rights }: Pick<RegistryRequest, 'query' | 'body' | 'rights'>) {
     this.#params = params
@@ -49,7 +49,7 @@ export class Call {
     this.#rights = rights
   }
 
-  may(operation: string, qualifiedSubject: string): boolean {
+  isAllowed(operation: string, qualifiedSubject: string): boolean {
     if (this.#rights === undefined) return true
     const { literals, prefixes } = this.#rights
     const { subject } = parseSubject(qualifiedSubject)
@@ -57,7 +57,7 @@ export class Call {
     return grant?.[1].includes(operation) === true
   }
 
-  mayOnCluster(operation: string): boolean {
+  isAllowedOnCluster(operation: string): boolean {
     return this.#rights?.cluster.includes(operation) ?? true
   }
 
@@ -70,13 +70,13 @@ export class Call {
     return this.query.get(name)?.toLowerCase() === 'true'
   }
 
-  /** Null when the query does not have it. */
+  /** Null if the query parameter is absent or is not an integer. */
   integer(name: string): number | null {
     const value = this.query.get(name)
     return value !== null && /^-?\d+$/.test(value) ? Number(value) : null
   }
 
-  /** `latest` is −1. Throws RegistryError. */
+  /** Parses a path parameter as a version; `latest` is −1. Throws RegistryError. */
   version(index: number): number {
     const text = this.param(index).trim()
     if (text.toLowerCase() === 'latest' || text === '-1') return -1
@@ -111,7 +111,7 @@ export class Call {
   }
 }
 
-export function integerIn(body: JsonObject, key: string): number | null {
+export function integerMember(body: JsonObject, key: string): number | null {
   const value = numberOf(member(body, key))
   return value !== null && Number.isInteger(value) ? value : null
 }
@@ -127,8 +127,8 @@ export function contentTypeFor(accept: string | undefined): string {
   return CONTENT_TYPES.find(type => accept?.includes(type) === true) ?? (CONTENT_TYPES[0] as string)
 }
 
-/** A subject may be an alias of another one. */
-export function subjectOf(call: Call, state: RegistryState): string {
+/** The subject in the request path, or its target if the subject is an alias. */
+export function subjectOf(call: RouteRequest, state: RegistryState): string {
   const subject = normalizeSubject(call.param(0))
   const alias = state.config(subject)?.['alias']
   return typeof alias === 'string' && alias !== '' ? relativeTo(subject, alias) : subject
@@ -155,5 +155,5 @@ export interface RegistryRoute {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
   /** `:name` stands for one segment. */
   readonly path: string
-  readonly handle: (call: Call) => Promise<ResponseBody>
+  readonly handle: (call: RouteRequest) => Promise<ResponseBody>
 }

@@ -6,25 +6,25 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { ALL_CONTEXTS, contextOf, contextPrefix, DEFAULT_CONTEXT, parseSubject } from '../subject-name.ts'
 import { authorizeFormat } from './authorization.ts'
 import { schemaEntity, versionEntity, withQualifiedReferences } from './entities.ts'
-import type { Call, RegistryRoute, RouteContext } from './exchange.ts'
+import type { RegistryRoute, RouteContext, RouteRequest } from './exchange.ts'
 
 const SCHEMAS_MAX = 1000
 
 export function schemaRoutes({ registry, probe }: RouteContext): readonly RegistryRoute[] {
   /** The versions that share an id; throws when there is none. */
-  const byId = async (call: Call): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
+  const byId = async (call: RouteRequest): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
     const state = await registry.state()
-    const versions = readable(sharing(state, call.id(0), call.query.get('subject')), call)
+    const versions = readable(versionsWithId(state, call.id(0), call.query.get('subject')), call)
     probe.schemaLookedUp(versions.length > 0)
     if (versions.length === 0) throw errors.schemaNotFound(call.id(0))
     return { state, versions }
   }
-  const textOf = (version: SchemaVersion, call: Call, state: RegistryState): string => {
+  const textOf = (version: SchemaVersion, call: RouteRequest, state: RegistryState): string => {
     const format = call.query.get('format') ?? ''
     authorizeFormat(version, call, state)
     return format === '' ? version.schema : registry.schemas.of(version, state).formatted(format)
   }
-  const alive = (versions: readonly SchemaVersion[], call: Call): readonly SchemaVersion[] =>
+  const visibleVersions = (versions: readonly SchemaVersion[], call: RouteRequest): readonly SchemaVersion[] =>
     versions.filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
   return [
     { method: 'GET', path: '/schemas', handle: async call => listSchemas(await registry.state(), call) },
@@ -54,13 +54,15 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
     {
       method: 'GET',
       path: '/schemas/ids/:id/subjects',
-      handle: async call => call.page(alive((await byId(call)).versions, call).map(({ subject }) => subject))
+      handle: async call => call.page(visibleVersions((await byId(call)).versions, call).map(({ subject }) => subject))
     },
     {
       method: 'GET',
       path: '/schemas/ids/:id/versions',
       handle: async call =>
-        call.page(alive((await byId(call)).versions, call).map(({ subject, version }) => ({ subject, version })))
+        call.page(
+          visibleVersions((await byId(call)).versions, call).map(({ subject, version }) => ({ subject, version }))
+        )
     },
     {
       method: 'GET',
@@ -85,7 +87,7 @@ export function schemaRoutes({ registry, probe }: RouteContext): readonly Regist
  * The versions with an id, in the named subject or its context. An unqualified subject may be in any context.
  * Sorted by subject, because compaction changes which record comes first.
  */
-function sharing(state: RegistryState, id: number, wanted: string | null): readonly SchemaVersion[] {
+function versionsWithId(state: RegistryState, id: number, wanted: string | null): readonly SchemaVersion[] {
   const { context, subject } = parseSubject(wanted ?? '')
   const inOrder = (name: string): readonly SchemaVersion[] =>
     state.byId(name, id).toSorted((left, right) => (left.subject < right.subject ? -1 : 1))
@@ -105,8 +107,8 @@ function sharing(state: RegistryState, id: number, wanted: string | null): reado
 }
 
 /** A schema that is registered under several subjects may be read through any of them. Throws RegistryError. */
-function readable(versions: readonly SchemaVersion[], call: Call): readonly SchemaVersion[] {
-  const allowed = versions.filter(({ subject }) => call.may('READ', subject))
+function readable(versions: readonly SchemaVersion[], call: RouteRequest): readonly SchemaVersion[] {
+  const allowed = versions.filter(({ subject }) => call.isAllowed('READ', subject))
   if (allowed.length === 0 && versions.length > 0) {
     throw new RegistryError(40301, 'the ACLs do not allow READ on any subject of this schema')
   }
@@ -120,10 +122,10 @@ function byGuid(state: RegistryState, guid: string): { readonly context: string;
   })
 }
 
-function listSchemas(state: RegistryState, call: Call): Json {
+function listSchemas(state: RegistryState, call: RouteRequest): Json {
   const subjects = subjectsWithPrefix(state, call.query.get('subjectPrefix') ?? '')
   const versions = subjects
-    .filter(subject => call.may('READ', subject))
+    .filter(subject => call.isAllowed('READ', subject))
     .flatMap(subject => {
       const found = state.versions(subject).filter(({ isDeleted }) => !isDeleted || call.flag('deleted'))
       return call.flag('latestOnly') ? found.slice(-1) : found
@@ -131,12 +133,12 @@ function listSchemas(state: RegistryState, call: Call): Json {
   return call.page(versions, SCHEMAS_MAX).map(versionEntity)
 }
 
-/** Sorted. An unqualified prefix is in the default context; `:*:` matches all contexts. */
+/** The matching subjects, sorted. An unqualified prefix is in the default context; `:*:` matches all contexts. */
 export function subjectsWithPrefix(state: RegistryState, prefix: string): string[] {
   const wanted = prefix === '' ? { context: DEFAULT_CONTEXT, subject: '' } : parseSubject(prefix)
-  const isMeant = (text: string): boolean => {
+  const isInScope = (text: string): boolean => {
     const { context, subject } = parseSubject(text)
     return (prefix.startsWith(ALL_CONTEXTS) || context === wanted.context) && subject.startsWith(wanted.subject)
   }
-  return [...state.subjectNames].filter(isMeant).toSorted()
+  return [...state.subjectNames].filter(isInScope).toSorted()
 }

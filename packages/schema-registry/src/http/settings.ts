@@ -2,51 +2,51 @@
 import { errors } from '../errors.ts'
 import { updateMode } from '../registry/delete.ts'
 import {
-  configInScope,
   deleteConfig,
   deleteMode,
-  modeInScope,
-  modeNamed,
+  effectiveConfig,
+  effectiveMode,
   ownConfig,
   ownMode,
+  parseMode,
   updateConfig
 } from '../registry/settings.ts'
 import type { Json } from '../schema/json-text.ts'
 import { isValidSubject, normalizeSubject } from '../subject-name.ts'
-import type { Call, RegistryRoute, RouteContext } from './exchange.ts'
+import type { RegistryRoute, RouteContext, RouteRequest } from './exchange.ts'
 
 export function settingsRoutes({ registry }: RouteContext): readonly RegistryRoute[] {
-  const both = (path: string, routes: Pick<RegistryRoute, 'method' | 'handle'>[]): RegistryRoute[] =>
+  const withSubjectVariants = (path: string, routes: Pick<RegistryRoute, 'method' | 'handle'>[]): RegistryRoute[] =>
     routes.flatMap(route => [
       { ...route, path },
       { ...route, path: `${path}/:subject` }
     ])
-  const getConfig = async (call: Call): Promise<Json> => {
+  const getConfig = async (call: RouteRequest): Promise<Json> => {
     const state = await registry.state()
     const subject = scopeOf(call)
-    const config = call.flag('defaultToGlobal') ? configInScope(state, subject) : ownConfig(state, subject)
+    const config = call.flag('defaultToGlobal') ? effectiveConfig(state, subject) : ownConfig(state, subject)
     if (config === undefined) throw errors.noConfig(subject ?? '')
     return config
   }
-  const getMode = async (call: Call): Promise<Json> => {
+  const getMode = async (call: RouteRequest): Promise<Json> => {
     const state = await registry.state()
     const subject = scopeOf(call)
-    const mode = call.flag('defaultToGlobal') ? modeInScope(state, subject) : ownMode(state, subject)
+    const mode = call.flag('defaultToGlobal') ? effectiveMode(state, subject) : ownMode(state, subject)
     if (mode === undefined) throw errors.noMode(subject ?? '')
     return { mode }
   }
-  const putMode = async (call: Call): Promise<Json> => {
+  const putMode = async (call: RouteRequest): Promise<Json> => {
     const body = call.body()
-    const change = { mode: modeNamed(body['mode']), isForced: call.flag('force') }
+    const change = { mode: parseMode(body['mode']), isForced: call.flag('force') }
     await registry.write(state => updateMode(state, checkedScopeOf(call), change))
     return body
   }
-  const removeMode = async (call: Call): Promise<Json> => {
+  const removeMode = async (call: RouteRequest): Promise<Json> => {
     const mode = await registry.write(state => deleteMode(state, scopeOf(call), call.flag('recursive')))
     return mode === null ? {} : { mode }
   }
   return [
-    ...both('/config', [
+    ...withSubjectVariants('/config', [
       { method: 'GET', handle: getConfig },
       {
         method: 'PUT',
@@ -54,7 +54,7 @@ export function settingsRoutes({ registry }: RouteContext): readonly RegistryRou
       },
       { method: 'DELETE', handle: call => registry.write(state => deleteConfig(state, scopeOf(call))) }
     ]),
-    ...both('/mode', [
+    ...withSubjectVariants('/mode', [
       { method: 'GET', handle: getMode },
       { method: 'PUT', handle: putMode },
       { method: 'DELETE', handle: removeMode }
@@ -62,13 +62,13 @@ export function settingsRoutes({ registry }: RouteContext): readonly RegistryRou
   ]
 }
 
-/** Null for the whole default context. */
-function scopeOf(call: Call): string | null {
+/** The subject or context in the request path; null for the whole default context. */
+function scopeOf(call: RouteRequest): string | null {
   const subject = normalizeSubject(call.param(0))
   return subject === '' ? null : subject
 }
 
-function checkedScopeOf(call: Call): string | null {
+function checkedScopeOf(call: RouteRequest): string | null {
   if (!isValidSubject(call.param(0), true)) throw errors.invalidSubject(call.param(0))
   return scopeOf(call)
 }

@@ -10,7 +10,7 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { ALL_CONTEXTS, isValidSubject } from '../subject-name.ts'
 import { authorizeFormat } from './authorization.ts'
 import { registeredEntity, schemaRequest, versionEntity, withQualifiedReferences } from './entities.ts'
-import { type Call, type RegistryRoute, type RouteContext, subjectOf } from './exchange.ts'
+import { type RegistryRoute, type RouteContext, type RouteRequest, subjectOf } from './exchange.ts'
 import { subjectsWithPrefix } from './schemas.ts'
 
 export function subjectRoutes(context: RouteContext): readonly RegistryRoute[] {
@@ -50,18 +50,18 @@ class SubjectRoutes {
     this.#context = context
   }
 
-  async list(call: Call): Promise<Json> {
+  async list(call: RouteRequest): Promise<Json> {
     const state = await this.#context.registry.state()
     const subjects = subjectsWithPrefix(state, call.query.get('subjectPrefix') ?? ALL_CONTEXTS)
     return call.page(
       subjects.filter(
-        subject => call.may('DESCRIBE', subject) && this.#isShown(call, !state.hasSubject(subject, false))
+        subject => call.isAllowed('DESCRIBE', subject) && this.#isShown(call, !state.hasSubject(subject, false))
       )
     )
   }
 
   /** Finds the version that has this schema. */
-  async find(call: Call): Promise<Json> {
+  async find(call: RouteRequest): Promise<Json> {
     const { state, subject } = await this.#subject(call)
     const request = schemaRequest(call.body())
     const options = { isNormalized: call.flag('normalize'), withDeleted: call.flag('deleted') }
@@ -71,29 +71,29 @@ class SubjectRoutes {
     throw state.hasSubject(subject, options.withDeleted) ? errors.schemaNotFound() : errors.subjectNotFound(subject)
   }
 
-  async findByMetadata(call: Call): Promise<Json> {
+  async findByMetadata(call: RouteRequest): Promise<Json> {
     const { state, subject } = await this.#subject(call)
     const keys = call.query.getAll('key')
     const values = call.query.getAll('value')
-    const fits = ({ isDeleted, metadata }: SchemaVersion): boolean => {
+    const matches = ({ isDeleted, metadata }: SchemaVersion): boolean => {
       const properties = (metadata?.['properties'] ?? {}) as JsonObject
       return (!isDeleted || call.flag('deleted')) && keys.every((key, index) => properties[key] === values[index])
     }
-    const found = state.versions(subject).findLast(version => version.metadata !== null && fits(version))
+    const found = state.versions(subject).findLast(version => version.metadata !== null && matches(version))
     if (found !== undefined) return versionEntity(this.#formatted(found, call, state))
     throw state.hasSubject(subject, call.flag('deleted')) ? errors.schemaNotFound() : errors.subjectNotFound(subject)
   }
 
-  async listVersions(call: Call): Promise<Json> {
+  async listVersions(call: RouteRequest): Promise<Json> {
     const { state, subject } = await this.#subject(call)
-    const isMarked = call.flag('deletedAsNegative')
+    const negatesDeleted = call.flag('deletedAsNegative')
     const withDeleted = call.flag('deleted') || call.flag('deletedOnly')
     if (!state.hasSubject(subject, withDeleted)) throw errors.subjectNotFound(subject)
-    const versions = state.versions(subject).filter(({ isDeleted }) => isMarked || this.#isShown(call, isDeleted))
-    return call.page(versions.map(({ version, isDeleted }) => (isMarked && isDeleted ? -version : version)))
+    const versions = state.versions(subject).filter(({ isDeleted }) => negatesDeleted || this.#isShown(call, isDeleted))
+    return call.page(versions.map(({ version, isDeleted }) => (negatesDeleted && isDeleted ? -version : version)))
   }
 
-  async register(call: Call): Promise<Json> {
+  async register(call: RouteRequest): Promise<Json> {
     const { registry, probe } = this.#context
     const request = schemaRequest(call.body())
     if (!isValidSubject(call.param(0), false)) throw errors.invalidSubject(call.param(0))
@@ -122,7 +122,7 @@ class SubjectRoutes {
     }
   }
 
-  async version(call: Call): Promise<JsonObject> {
+  async version(call: RouteRequest): Promise<JsonObject> {
     const { state, subject } = await this.#subject(call)
     const version = call.version(1)
     const lookup = new Lookup(this.#context.registry.schemas, state)
@@ -139,7 +139,7 @@ class SubjectRoutes {
     throw state.hasSubject(subject, withDeleted) ? errors.versionNotFound(version) : errors.subjectNotFound(subject)
   }
 
-  async referrers(call: Call): Promise<Json> {
+  async referrers(call: RouteRequest): Promise<Json> {
     const { state, subject } = await this.#subject(call)
     const version = call.version(1)
     const found = state.resolveVersion(subject, version)
@@ -152,17 +152,17 @@ class SubjectRoutes {
     return call.page([...new Set(referrers.map(({ id }) => id))].toSorted((left, right) => left - right))
   }
 
-  async delete(call: Call): Promise<Json> {
+  async delete(call: RouteRequest): Promise<Json> {
     return this.#context.registry.write(state => deleteSubject(state, subjectOf(call, state), call.flag('permanent')))
   }
 
-  async deleteVersion(call: Call): Promise<Json> {
+  async deleteVersion(call: RouteRequest): Promise<Json> {
     const wanted = { version: call.version(1), isPermanent: call.flag('permanent') }
     return this.#context.registry.write(state => deleteVersion(state, subjectOf(call, state), wanted))
   }
 
   /** Checks against one version or, with null, against the versions that the subject's level selects. */
-  async check(call: Call, version: number | null): Promise<Json> {
+  async check(call: RouteRequest, version: number | null): Promise<Json> {
     const { state, subject } = await this.#subject(call)
     const { registry, probe } = this.#context
     const request = schemaRequest(call.body())
@@ -183,7 +183,7 @@ class SubjectRoutes {
   }
 
   /** With `verbose`, an invalid schema is reported in `messages` instead of as an error. */
-  #problems(call: Call, find: () => string[]): string[] {
+  #problems(call: RouteRequest, find: () => string[]): string[] {
     try {
       return find()
     } catch (error) {
@@ -192,17 +192,17 @@ class SubjectRoutes {
     }
   }
 
-  async #subject(call: Call): Promise<{ readonly state: RegistryState; readonly subject: string }> {
+  async #subject(call: RouteRequest): Promise<{ readonly state: RegistryState; readonly subject: string }> {
     const state = await this.#context.registry.state()
     return { state, subject: subjectOf(call, state) }
   }
 
-  #isShown(call: Call, isDeleted: boolean): boolean {
+  #isShown(call: RouteRequest, isDeleted: boolean): boolean {
     if (call.flag('deletedOnly')) return isDeleted
     return !isDeleted || call.flag('deleted')
   }
 
-  #formatted(version: SchemaVersion, call: Call, state: RegistryState): SchemaVersion {
+  #formatted(version: SchemaVersion, call: RouteRequest, state: RegistryState): SchemaVersion {
     const format = call.query.get('format') ?? ''
     if (format === '') return version
     authorizeFormat(version, call, state)

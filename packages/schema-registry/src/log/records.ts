@@ -20,7 +20,7 @@ import type { NewRecord, StoredRecord } from './schema-log.ts'
 export interface SchemaReference {
   readonly name: string
   readonly subject: string
-  /** −1 means the latest one. */
+  /** −1 means the latest version. */
   readonly version: number
 }
 
@@ -46,11 +46,11 @@ export type RegistryRecord =
     }
   | { readonly kind: 'config'; readonly subject: string | null; readonly value: JsonObject | null }
   | { readonly kind: 'mode'; readonly subject: string | null; readonly value: Mode | null }
-  /** Soft-deletes all versions of a subject up to one. */
+  /** Soft-deletes all versions of a subject up to and including `version`. */
   | { readonly kind: 'delete-subject'; readonly subject: string; readonly version: number }
   /** Removes the soft-deleted versions. */
   | { readonly kind: 'clear-subject'; readonly subject: string | null }
-  | { readonly kind: 'context'; readonly context: string; readonly isThere: boolean }
+  | { readonly kind: 'context'; readonly context: string; readonly exists: boolean }
   /** The highest id that a context has assigned. It outlives the hard delete of that schema. */
   | { readonly kind: 'max-id'; readonly context: string; readonly id: number }
 
@@ -91,7 +91,7 @@ function textsOf(record: RegistryRecord): { readonly key: JsonObject; readonly v
       return { key: { keytype: 'CLEAR_SUBJECT', ...subject, magic: 0 }, value: { ...subject } }
     case 'context': {
       const context = { tenant: TENANT, context: record.context }
-      return { key: { keytype: 'CONTEXT', ...context, magic: 0 }, value: record.isThere ? context : null }
+      return { key: { keytype: 'CONTEXT', ...context, magic: 0 }, value: record.exists ? context : null }
     }
     case 'max-id':
       return { key: { keytype: 'NOOP', subject: MAX_ID_PREFIX + record.context, magic: 0 }, value: { id: record.id } }
@@ -133,7 +133,7 @@ export function decodeRecord({ key: keyBytes, value: valueBytes }: StoredRecord)
     case 'CLEAR_SUBJECT':
       return value === null ? null : { kind: 'clear-subject', subject }
     case 'CONTEXT':
-      return { kind: 'context', context: stringMember(key, 'context') ?? '', isThere: value !== null }
+      return { kind: 'context', context: stringMember(key, 'context') ?? '', exists: value !== null }
     case 'NOOP':
       return value !== null && subject?.startsWith(MAX_ID_PREFIX) === true
         ? { kind: 'max-id', context: subject.slice(MAX_ID_PREFIX.length), id: integerOf(value, 'id') }
@@ -195,9 +195,9 @@ export function guidOf({ schema, references, metadata, ruleSet }: Omit<StoredSch
 }
 
 /** The records to append in one batch, and the result to return once they are committed. */
-export interface Decision<T> {
+export interface WritePlan<T> {
   readonly records: readonly RegistryRecord[]
-  readonly answer: T
+  readonly result: T
 }
 
 export function tombstoneOf({

@@ -48,7 +48,7 @@ export class SchemaLogError extends Error {
   }
 }
 
-/** The writer decided without knowing the whole log. It may read the log and decide again. */
+/** The log changed after the writer read it. The writer may catch up and retry. */
 export class WriterFenced extends SchemaLogError {
   constructor() {
     super('the writer was fenced by a concurrent write or a leader change')

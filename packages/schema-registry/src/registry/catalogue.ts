@@ -24,7 +24,7 @@ export class Catalogue {
     return this.#state.subjectNames
   }
 
-  /** Oldest first, without deleted ones. */
+  /** The live versions, oldest first. */
   versions(subject: string): readonly SchemaVersion[] {
     return this.#state.versions(subject).filter(({ isDeleted }) => !isDeleted)
   }
@@ -33,28 +33,35 @@ export class Catalogue {
     return rulesFor(this.#state, subject).level
   }
 
-  /** Versions whose schema uses this one. */
+  /** The live versions that reference this version. */
   referrers({ subject, version }: Pick<SchemaVersion, 'subject' | 'version'>): readonly SchemaVersion[] {
     return this.#state.referrers(subject, version).filter(({ isDeleted }) => !isDeleted)
   }
 
   /** Why the reader version cannot read data written with the writer version, each reason with its path. */
   problems(subject: string, { reader, writer }: VersionPair): string[] {
-    const [now, before] = [this.#state.version(subject, reader), this.#state.version(subject, writer)]
-    if (now === undefined || before === undefined) return []
+    const [readerVersion, writerVersion] = [this.#state.version(subject, reader), this.#state.version(subject, writer)]
+    if (readerVersion === undefined || writerVersion === undefined) return []
     const rules = { isReaderNewer: reader > writer, policy: rulesFor(this.#state, subject).policy }
-    return comparisonProblems(() => [this.#schemas.of(now, this.#state), this.#schemas.of(before, this.#state)], rules)
+    return comparisonProblems(
+      () => [this.#schemas.of(readerVersion, this.#state), this.#schemas.of(writerVersion, this.#state)],
+      rules
+    )
   }
 
   /** The same as `problems`, in a worker thread if there is one. */
   async compare(subject: string, pair: VersionPair): Promise<readonly string[]> {
-    const [now, before] = [this.#state.version(subject, pair.reader), this.#state.version(subject, pair.writer)]
-    if (this.#run === null || now === undefined || before === undefined) return this.problems(subject, pair)
+    const [readerVersion, writerVersion] = [
+      this.#state.version(subject, pair.reader),
+      this.#state.version(subject, pair.writer)
+    ]
+    if (this.#run === null || readerVersion === undefined || writerVersion === undefined)
+      return this.problems(subject, pair)
     try {
       return await this.#run({
         kind: 'compare',
-        reader: this.#schemas.source(now, subject, this.#state),
-        writer: this.#schemas.source(before, subject, this.#state),
+        reader: this.#schemas.source(readerVersion, subject, this.#state),
+        writer: this.#schemas.source(writerVersion, subject, this.#state),
         isReaderNewer: pair.reader > pair.writer,
         policy: rulesFor(this.#state, subject).policy
       })

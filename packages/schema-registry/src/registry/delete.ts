@@ -1,9 +1,9 @@
 // Removes versions: soft deletes, after which ids still resolve, hard deletes, and the purge before an import.
 import { errors, type RegistryError } from '../errors.ts'
-import { type Decision, type Mode, type RegistryRecord, tombstoneOf } from '../log/records.ts'
+import { type Mode, type RegistryRecord, tombstoneOf, type WritePlan } from '../log/records.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf, contextPrefix, GLOBAL_CONTEXT, parseSubject } from '../subject-name.ts'
-import { modeInScope, readOnly } from './settings.ts'
+import { effectiveMode, readOnly } from './settings.ts'
 
 type Removal = 'soft-version' | 'soft-subject' | 'hard-version' | 'hard-subject' | 'purge'
 
@@ -12,7 +12,7 @@ interface Target extends SchemaVersion {
   readonly referrers: readonly SchemaVersion[]
 }
 
-interface Obstacle {
+interface RemovalCheck {
   readonly blocks: readonly Removal[]
   readonly isPresent: (target: Target) => boolean
   readonly error: (target: Target) => RegistryError
@@ -20,14 +20,14 @@ interface Obstacle {
 
 const isLive = ({ isDeleted }: SchemaVersion): boolean => !isDeleted
 const isDeleted = (version: SchemaVersion): boolean => !isLive(version)
-const outside = ({ referrers, subject }: Target) => referrers.filter(other => other.subject !== subject)
+const externalReferrers = ({ referrers, subject }: Target) => referrers.filter(other => other.subject !== subject)
 const referenced = ({ subject, version }: Target): RegistryError => errors.referenceExists(subject, version)
 
 /**
- * What keeps one version from being removed; the first obstacle is the response. A soft-deleted referrer can be
- * restored, so it blocks a hard delete. Referrers within a subject go together with it.
+ * The conditions that block a removal; the client gets the first error. A soft-deleted referrer can be
+ * restored, so it blocks a hard delete. Referrers in the same subject are deleted with that subject.
  */
-const OBSTACLES: readonly Obstacle[] = [
+const REMOVAL_CHECKS: readonly RemovalCheck[] = [
   { blocks: ['soft-version'], isPresent: isDeleted, error: of => errors.versionSoftDeleted(of.subject, of.version) },
   { blocks: ['soft-subject'], isPresent: isDeleted, error: of => errors.subjectSoftDeleted(of.subject) },
   {
@@ -41,21 +41,21 @@ const OBSTACLES: readonly Obstacle[] = [
     error: of => readOnly(of.subject)
   },
   { blocks: ['soft-version'], isPresent: of => of.referrers.some(isLive), error: referenced },
-  { blocks: ['soft-subject'], isPresent: of => outside(of).some(isLive), error: referenced },
+  { blocks: ['soft-subject'], isPresent: of => externalReferrers(of).some(isLive), error: referenced },
   { blocks: ['hard-version', 'purge'], isPresent: of => of.referrers.length > 0, error: referenced },
-  { blocks: ['hard-subject'], isPresent: of => outside(of).length > 0, error: referenced },
+  { blocks: ['hard-subject'], isPresent: of => externalReferrers(of).length > 0, error: referenced },
   { blocks: ['hard-version'], isPresent: isLive, error: of => errors.versionNotSoftDeleted(of.subject, of.version) },
   { blocks: ['hard-subject'], isPresent: isLive, error: of => errors.subjectNotSoftDeleted(of.subject) }
 ]
 
 /** Throws RegistryError. */
 function checkRemoval(state: RegistryState, removal: Removal, versions: readonly SchemaVersion[]): void {
-  const obstacles = OBSTACLES.filter(({ blocks }) => blocks.includes(removal))
+  const checks = REMOVAL_CHECKS.filter(({ blocks }) => blocks.includes(removal))
   for (const each of versions) {
-    const isReadOnly = modeInScope(state, each.subject).startsWith('READONLY')
+    const isReadOnly = effectiveMode(state, each.subject).startsWith('READONLY')
     const target = { ...each, isReadOnly, referrers: state.referrers(each.subject, each.version) }
-    const obstacle = obstacles.find(({ isPresent }) => isPresent(target))
-    if (obstacle !== undefined) throw obstacle.error(target)
+    const failed = checks.find(({ isPresent }) => isPresent(target))
+    if (failed !== undefined) throw failed.error(target)
   }
 }
 
@@ -64,7 +64,7 @@ export function deleteSubject(
   state: RegistryState,
   subject: string,
   isPermanent: boolean
-): Decision<readonly number[]> {
+): WritePlan<readonly number[]> {
   const all = state.versions(subject)
   const versions = isPermanent || !all.some(isLive) ? all : all.filter(isLive)
   const last = versions.at(-1)
@@ -74,7 +74,7 @@ export function deleteSubject(
     records: isPermanent
       ? hardDelete(state, subject, versions)
       : [{ kind: 'delete-subject', subject, version: last.version }],
-    answer: versions.map(({ version }) => version)
+    result: versions.map(({ version }) => version)
   }
 }
 
@@ -82,19 +82,19 @@ export function deleteVersion(
   state: RegistryState,
   subject: string,
   { version: wanted, isPermanent }: { readonly version: number; readonly isPermanent: boolean }
-): Decision<number> {
+): WritePlan<number> {
   const found = state.resolveVersion(subject, wanted)
   if (found === undefined)
     throw state.hasSubject(subject, true) ? errors.versionNotFound(wanted) : errors.subjectNotFound(subject)
   checkRemoval(state, isPermanent ? 'hard-version' : 'soft-version', [found])
   const { version } = found
   const softDelete: RegistryRecord = { kind: 'schema', subject, version, value: { ...found, isDeleted: true } }
-  return { records: isPermanent ? hardDelete(state, subject, [found]) : [softDelete], answer: version }
+  return { records: isPermanent ? hardDelete(state, subject, [found]) : [softDelete], result: version }
 }
 
-export function deleteContext(state: RegistryState, context: string): Decision<null> {
+export function deleteContext(state: RegistryState, context: string): WritePlan<null> {
   if (state.hasSubject(contextPrefix(context), true)) throw errors.contextNotEmpty(contextPrefix(context))
-  return { records: [{ kind: 'context', context, isThere: false }], answer: null }
+  return { records: [{ kind: 'context', context, exists: false }], result: null }
 }
 
 /** Entering IMPORT mode purges the scope unless it is forced, because imported ids and versions could collide. */
@@ -102,10 +102,10 @@ export function updateMode(
   state: RegistryState,
   subject: string | null,
   { mode, isForced }: { readonly mode: Mode | null; readonly isForced: boolean }
-): Decision<null> {
-  const entersImport = mode === 'IMPORT' && modeInScope(state, subject) !== mode
+): WritePlan<null> {
+  const entersImport = mode === 'IMPORT' && effectiveMode(state, subject) !== mode
   const purged = entersImport && !isForced ? purge(state, subject) : []
-  return { records: [...purged, { kind: 'mode', subject, value: mode }], answer: null }
+  return { records: [...purged, { kind: 'mode', subject, value: mode }], result: null }
 }
 
 /** `scope`: a subject, a context, or null for the default context. */
@@ -120,7 +120,7 @@ function purge(state: RegistryState, scope: string | null): RegistryRecord[] {
   return [...versions.map(tombstoneOf), { kind: 'clear-subject', subject: scope }]
 }
 
-/** A subject's mode and config go with its last version. */
+/** A subject's mode and config are deleted with its last version. */
 function hardDelete(state: RegistryState, subject: string, versions: readonly SchemaVersion[]): RegistryRecord[] {
   const isLast = versions.length === state.versions(subject).length
   const settings = (['mode', 'config'] as const).filter(kind => isLast && state[kind](subject) !== undefined)

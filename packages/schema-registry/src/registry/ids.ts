@@ -3,7 +3,7 @@ import { decodeRecord, encodeRecord, type RegistryRecord, type StoredSchema } fr
 import type { NewRecord } from '../log/schema-log.ts'
 import type { RegistryState } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
-import { modeInScope } from './settings.ts'
+import { effectiveMode } from './settings.ts'
 
 /** A stored record that reuses an id or a version number. Two unfenced writers leave such records. */
 export interface IdConflict {
@@ -14,7 +14,7 @@ export interface IdConflict {
   readonly message: string
 }
 
-/** Call it before `record` is applied. */
+/** Detects a reused id or version number. Must be called before `record` is applied. */
 export function conflictOf(state: RegistryState, record: RegistryRecord, offset: number): IdConflict | null {
   if (record.kind !== 'schema' || record.value === null) return null
   const { subject, version, value } = record
@@ -27,14 +27,17 @@ export function conflictOf(state: RegistryState, record: RegistryRecord, offset:
     return { ...place, message }
   }
   const replaced = state.version(subject, version)
-  if (replaced === undefined || replaced.id === value.id || modeInScope(state, subject) === 'IMPORT') return null
+  if (replaced === undefined || replaced.id === value.id || effectiveMode(state, subject) === 'IMPORT') return null
   return {
     ...place,
     message: `version ${version} of ${subject} had schema id ${replaced.id}; id ${value.id} replaces it`
   }
 }
 
-/** Null for the same schema. A version with the same text stays in the state, because clients may depend on it. */
+/**
+ * Describes how `other` reuses the id of `owner`; null if both are the same schema. A version with the same text stays
+ * in the state, because clients may depend on it.
+ */
 function reuseOf(owner: StoredSchema, other: StoredSchema): string | null {
   if (owner.schema !== other.schema) return 'and is ignored'
   if (owner.schemaType !== other.schemaType) return `as ${other.schemaType} instead of ${owner.schemaType}`

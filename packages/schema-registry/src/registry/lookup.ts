@@ -7,7 +7,7 @@ import type { ParsedSchema } from '../schema/parsed-schema.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf, contextPrefix, DEFAULT_CONTEXT, relativeTo } from '../subject-name.ts'
 import type { ParsedSchemas, SchemaRequest, SchemaText } from './parsed-schemas.ts'
-import { configInScope } from './settings.ts'
+import { effectiveConfig } from './settings.ts'
 
 /** A parsed request, with the text that would be stored. */
 export interface Candidate {
@@ -33,16 +33,19 @@ export class Lookup {
   /** Throws RegistryError. */
   candidate(request: SchemaRequest, subject: string, isNormalized: boolean): Candidate {
     const parsed = this.#schemas.parse(request, subject, this.#state)
-    const isOrdered = isNormalized || configInScope(this.#state, subject)['normalize'] === true
+    const isOrdered = isNormalized || effectiveConfig(this.#state, subject)['normalize'] === true
     const references = isOrdered ? orderedReferences(request.references) : request.references
     const schema = isOrdered ? parsed.normalized() : parsed.canonical
     return { parsed, request: { ...request, references, schema }, isNormalized: isOrdered }
   }
 
-  /** Past the size limit and certainly not registered, because no version of the subject has its references. */
+  /**
+   * True if the schema exceeds the size limit and cannot be registered already, because no version of the subject has
+   * its references.
+   */
   isOversizedAndNew(request: SchemaRequest, subject: string): boolean {
     if (!this.#schemas.isTooLarge(request, subject, this.#state)) return false
-    const keyOf = ({ references }: SchemaText): string => this.#exact(orderedReferences(references), subject)
+    const keyOf = ({ references }: SchemaText): string => this.#referencesKey(orderedReferences(references), subject)
     const wanted = keyOf(request)
     return !this.#state.versions(subject).some(version => keyOf(version) === wanted)
   }
@@ -53,7 +56,7 @@ export class Lookup {
     subject: string,
     { isNormalized }: Pick<LookupOptions, 'isNormalized'>
   ): SchemaVersion | null {
-    if (isNormalized || configInScope(this.#state, subject)['normalize'] === true) return null
+    if (isNormalized || effectiveConfig(this.#state, subject)['normalize'] === true) return null
     const found = this.#byGuid(request, subject)
     return found === undefined || found.isDeleted ? null : found
   }
@@ -61,8 +64,8 @@ export class Lookup {
   #byGuid(request: SchemaRequest, subject: string): SchemaVersion | undefined {
     const context = contextOf(subject)
     const id = this.#state.idOfGuid(context, guidOf(request))
-    const sharing = id === undefined ? [] : this.#state.byId(context, id)
-    return sharing.find(version => version.subject === subject && version.schemaType === request.schemaType)
+    const versionsWithId = id === undefined ? [] : this.#state.byId(context, id)
+    return versionsWithId.find(version => version.subject === subject && version.schemaType === request.schemaType)
   }
 
   /** The version of a subject that has this schema; the latest, if several do. */
@@ -77,43 +80,47 @@ export class Lookup {
   }
 
   match(candidate: Candidate, subject: string, withDeleted: boolean): SchemaVersion | null {
-    const isThere = ({ isDeleted }: SchemaVersion): boolean => withDeleted || !isDeleted
+    const exists = ({ isDeleted }: SchemaVersion): boolean => withDeleted || !isDeleted
     const same = this.#byGuid(candidate.request, subject)
-    if (same !== undefined && isThere(same)) return same
-    const alike = this.#state.versions(subject).filter(each => isThere(each) && this.#isAlike(candidate.request, each))
-    if (alike.length === 0) return null
+    if (same !== undefined && exists(same)) return same
+    const candidates = this.#state
+      .versions(subject)
+      .filter(each => exists(each) && this.#matchesExceptText(candidate.request, each))
+    if (candidates.length === 0) return null
     const identityOf = (schema: ParsedSchema): string =>
       (candidate.isNormalized ? schema.identity?.() : schema.portable?.()) ?? schema.formatted('resolved')
     const wanted = identityOf(candidate.parsed)
-    // A stored schema that cannot be parsed here is not this one.
+    // A stored schema that cannot be parsed does not match.
     const isSame = (version: SchemaVersion): boolean =>
       nullIfRejected(() => identityOf(this.#schemas.of(version, this.#state))) === wanted
-    return alike.findLast(isSame) ?? null
+    return candidates.findLast(isSame) ?? null
   }
 
   /** Searches the other contexts too if the subject is not qualified. */
   inAnyContext<T>(subject: string, find: (subject: string) => T | null): T | null {
     const others = contextOf(subject) === DEFAULT_CONTEXT ? this.#state.contexts.slice(1) : []
-    const namesakes = others
+    const qualifiedSubjects = others
       .map(each => `${contextPrefix(each)}${subject}`)
       .filter(name => this.#state.hasSubject(name, true))
     // A schema cannot be parsed in a context that lacks its references.
-    return find(subject) ?? firstFound(namesakes, name => nullIfRejected(() => find(name)))
+    return find(subject) ?? firstFound(qualifiedSubjects, name => nullIfRejected(() => find(name)))
   }
 
   /** Compares everything but the text. A request may inline its references. */
-  #isAlike(request: SchemaRequest, version: SchemaVersion): boolean {
+  #matchesExceptText(request: SchemaRequest, version: SchemaVersion): boolean {
     if (version.schemaType !== request.schemaType) return false
     if (!sameContract(withoutVersion(version.metadata), withoutVersion(request.metadata))) return false
     if (!sameContract(version.ruleSet, request.ruleSet)) return false
     const isInline = request.references.length === 0 && version.references.length > 0
     return (
-      isInline || this.#exact(request.references, version.subject) === this.#exact(version.references, version.subject)
+      isInline ||
+      this.#referencesKey(request.references, version.subject) ===
+        this.#referencesKey(version.references, version.subject)
     )
   }
 
   /** Serializes references with `latest` resolved to a version number. */
-  #exact(references: readonly SchemaReference[], parent: string): string {
+  #referencesKey(references: readonly SchemaReference[], parent: string): string {
     const exact = references.map(({ name, subject, version }): Json => {
       const latest = version === -1 ? (this.#state.latest(relativeTo(parent, subject))?.version ?? version) : version
       return { name, subject, version: latest }
@@ -150,16 +157,16 @@ function orderedReferences(references: readonly SchemaReference[]): SchemaRefere
 
 /** Each part of the data contract is merged from three layers, of which later ones win. */
 const CONTRACT = {
-  metadata: { below: 'defaultMetadata', above: 'overrideMetadata', merge: mergeMetadata },
-  ruleSet: { below: 'defaultRuleSet', above: 'overrideRuleSet', merge: mergeRuleSets }
+  metadata: { defaultKey: 'defaultMetadata', overrideKey: 'overrideMetadata', merge: mergeMetadata },
+  ruleSet: { defaultKey: 'defaultRuleSet', overrideKey: 'overrideRuleSet', merge: mergeRuleSets }
 } as const
 
 /** The request with the metadata and rules that a registration would store. */
 export function inheritContract(state: RegistryState, subject: string, request: SchemaRequest): SchemaRequest {
-  const config = configInScope(state, subject) as Partial<Record<string, JsonObject>>
+  const config = effectiveConfig(state, subject) as Partial<Record<string, JsonObject>>
   const layered = (part: keyof typeof CONTRACT): JsonObject | null => {
-    const { below, above, merge } = CONTRACT[part]
-    const layers = [config[below], request[part] ?? state.latest(subject)?.[part], config[above]]
+    const { defaultKey, overrideKey, merge } = CONTRACT[part]
+    const layers = [config[defaultKey], request[part] ?? state.latest(subject)?.[part], config[overrideKey]]
     return layers.reduce<JsonObject | null>((merged, layer = null) => merge(merged, layer), null)
   }
   return { ...request, metadata: layered('metadata'), ruleSet: layered('ruleSet') }

@@ -15,10 +15,10 @@ import { protobufFormat } from '../schema/protobuf/format.ts'
 import type { RegistryState, SchemaVersion } from '../state.ts'
 import { relativeTo } from '../subject-name.ts'
 
-/** The most cached schemas; each takes about 20 KB. */
-const KEPT_MAX = 1000
-/** The total text length of the cached schemas. */
-const KEPT_CHARS_MAX = 16 * 1024 * 1024
+/** The maximum number of cached schemas; each takes about 20 KB. */
+const CACHE_ENTRIES_MAX = 1000
+/** The maximum total text length of the cached schemas. */
+const CACHE_CHARS_MAX = 16 * 1024 * 1024
 /** The size limit of a schema with all its references. */
 const TOTAL_CHARS_MAX = 4 * 1024 * 1024
 /** The longest chain of references. */
@@ -34,9 +34,9 @@ export interface SchemaText {
 
 /** A schema as clients send it. */
 export interface SchemaRequest extends SchemaText {
-  /** 0: the next one. −1: the latest one, if it is this schema. */
+  /** 0 requests the next version. −1 requests the latest version, if that version has this schema. */
   readonly version: number
-  /** Negative: the registry chooses. */
+  /** If negative, the registry assigns the id. */
   readonly id: number
   readonly metadata: Metadata | null
   readonly ruleSet: RuleSet | null
@@ -47,21 +47,21 @@ const FORMATS: ReadonlyMap<SchemaType, SchemaFormat> = new Map(
 )
 
 export class ParsedSchemas {
-  readonly #kept = new Map<SchemaVersion, ParsedSchema>()
-  #keptChars = 0
+  readonly #cache = new Map<SchemaVersion, ParsedSchema>()
+  #cachedChars = 0
 
   /** Parses a registered schema. Throws RegistryError if an imported schema cannot be parsed. */
   of(version: SchemaVersion, state: RegistryState): ParsedSchema {
-    const known = this.#kept.get(version)
+    const known = this.#cache.get(version)
     const schema = known ?? this.parse(version, version.subject, state)
     // A Map keeps insertion order, so its first entry is the least recently used.
-    this.#kept.delete(version)
-    this.#kept.set(version, schema)
-    if (known === undefined) this.#keptChars += version.schema.length
-    for (const oldest of this.#kept.keys()) {
-      if (this.#kept.size <= KEPT_MAX && this.#keptChars <= KEPT_CHARS_MAX) break
-      this.#kept.delete(oldest)
-      this.#keptChars -= oldest.schema.length
+    this.#cache.delete(version)
+    this.#cache.set(version, schema)
+    if (known === undefined) this.#cachedChars += version.schema.length
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size <= CACHE_ENTRIES_MAX && this.#cachedChars <= CACHE_CHARS_MAX) break
+      this.#cache.delete(oldest)
+      this.#cachedChars -= oldest.schema.length
     }
     return schema
   }
@@ -71,7 +71,7 @@ export class ParsedSchemas {
     return parseSource(this.source(text, subject, state), false)
   }
 
-  /** Applies the strict rules for new schemas. Throws RegistryError with what is wrong. */
+  /** Applies the strict rules for new schemas. Throws RegistryError. */
   validate(text: SchemaText, subject: string, state: RegistryState): void {
     if (this.isTooLarge(text, subject, state)) {
       throw errors.tooLarge(`the schema and its references exceed ${TOTAL_CHARS_MAX} characters`)
@@ -79,7 +79,7 @@ export class ParsedSchemas {
     parseSource(this.source(text, subject, state), true)
   }
 
-  /** Parses nothing. */
+  /** Checks the size of the schema and its references without parsing them. */
   isTooLarge(text: SchemaText, subject: string, state: RegistryState): boolean {
     const texts = [text.schema, ...this.referenced(text, subject, state).values()]
     return texts.reduce((sum, { length }) => sum + length, 0) > TOTAL_CHARS_MAX

@@ -10,8 +10,8 @@ const MAGIC_ID = 0
 const MAGIC_GUID = 1
 const ID_BYTES = 5
 const GUID_BYTES = 17
-/** The largest payload that a brief check reads. */
-const BRIEF_BYTES_MAX = 64 * 1024
+/** The largest payload that is validated on the event loop. */
+const EVENT_LOOP_BYTES_MAX = 64 * 1024
 
 export interface CheckedField {
   readonly subject: string
@@ -21,7 +21,7 @@ export interface CheckedField {
   readonly checksPayload: boolean
 }
 
-interface Located {
+interface PayloadWithSchema {
   readonly version: SchemaVersion
   readonly payload: Uint8Array
 }
@@ -47,13 +47,13 @@ export class RecordCheck {
     }
   }
 
-  /** The same, but a large or costly payload is returned as a task for a worker thread. */
+  /** Like `problemOf`, but a large or costly payload is returned as a task for a worker thread. */
   problemOrTask(field: CheckedField): string | PayloadTask | null {
     const found = this.#locate(field)
     if (found === null || typeof found === 'string') return found
     const { version, payload } = found
     try {
-      if (payload.length <= BRIEF_BYTES_MAX && this.#passesBriefly(found)) return null
+      if (payload.length <= EVENT_LOOP_BYTES_MAX && this.#validateOnEventLoop(found)) return null
       const source = this.#schemas.source(version, version.subject, this.#state)
       // Copied, because posting a view would send the whole batch to the thread.
       return { kind: 'validate', id: version.id, source, payload: new Uint8Array(payload) }
@@ -62,8 +62,8 @@ export class RecordCheck {
     }
   }
 
-  /** False without a verdict. Throws for an invalid payload. */
-  #passesBriefly({ version, payload }: Located): boolean {
+  /** Returns false if validation is too costly for the event loop. Throws for an invalid payload. */
+  #validateOnEventLoop({ version, payload }: PayloadWithSchema): boolean {
     try {
       this.#schemas.of(version, this.#state).checkPayload(payload, true)
       return true
@@ -73,14 +73,14 @@ export class RecordCheck {
     }
   }
 
-  /** The payload to check, or the verdict if the id decides it. */
-  #locate({ subject, bytes, header, checksPayload }: CheckedField): Located | string | null {
+  /** Returns the payload to validate, an error message for an invalid id, or null if only the id is checked. */
+  #locate({ subject, bytes, header, checksPayload }: CheckedField): PayloadWithSchema | string | null {
     const id = this.#idIn(header ?? bytes, subject)
     if (typeof id === 'string') return id
-    const sharing = this.#state.byId(contextOf(subject), id)
-    const version = sharing.find(each => each.subject === subject && !each.isDeleted)
+    const versionsWithId = this.#state.byId(contextOf(subject), id)
+    const version = versionsWithId.find(each => each.subject === subject && !each.isDeleted)
     if (version === undefined) {
-      return sharing.length === 0
+      return versionsWithId.length === 0
         ? `schema ${id} not found`
         : `schema ${id} is not a live version of subject ${subject}`
     }

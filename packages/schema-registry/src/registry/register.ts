@@ -2,7 +2,7 @@
 
 import { errors, type RegistryError } from '../errors.ts'
 import { versionIn, withVersion } from '../log/contract.ts'
-import { type Decision, guidOf, type Mode, type RegistryRecord, tombstoneOf } from '../log/records.ts'
+import { guidOf, type Mode, type RegistryRecord, tombstoneOf, type WritePlan } from '../log/records.ts'
 import { compatibilityProblems } from '../schema/compatibility.ts'
 import { type JsonObject, member } from '../schema/json-text.ts'
 import type { ParsedSchema } from '../schema/parsed-schema.ts'
@@ -10,7 +10,7 @@ import type { RegistryState, SchemaVersion } from '../state.ts'
 import { contextOf } from '../subject-name.ts'
 import { type Candidate, inheritContract, Lookup } from './lookup.ts'
 import { type ParsedSchemas, rejectingInvalid, type SchemaRequest } from './parsed-schemas.ts'
-import { configInScope, modeInScope, readOnly, rulesFor } from './settings.ts'
+import { effectiveConfig, effectiveMode, readOnly, rulesFor } from './settings.ts'
 
 export interface RegisterOptions {
   readonly isNormalized: boolean
@@ -38,19 +38,19 @@ export class Registration {
   }
 
   /** Throws RegistryError. */
-  register(subject: string, given: SchemaRequest, options: RegisterOptions): Decision<Registered> {
-    const mode = modeInScope(this.#state, subject)
+  register(subject: string, given: SchemaRequest, options: RegisterOptions): WritePlan<Registered> {
+    const mode = effectiveMode(this.#state, subject)
     const isImport = mode === 'IMPORT'
     const versions = this.#state.versions(subject)
     const next = (versions.at(-1)?.version ?? 0) + 1
     const request = isImport
       ? given
-      : numbered(inheritContract(this.#state, subject, inheritText(this.#state, subject, given)), next)
-    const verbatim = this.#ifWanted(this.#lookup.verbatim(request, subject, options), request)
-    if (verbatim !== null) return { records: [], answer: registered(verbatim) }
+      : withVersionProperty(inheritContract(this.#state, subject, inheritText(this.#state, subject, given)), next)
+    const verbatim = this.#ifIdAndVersionMatch(this.#lookup.verbatim(request, subject, options), request)
+    if (verbatim !== null) return { records: [], result: registered(verbatim) }
     const candidate = this.candidate(request, subject, options.isNormalized)
-    const known = this.#ifWanted(this.#lookup.match(candidate, subject, false), request)
-    if (known !== null) return { records: [], answer: registered(known) }
+    const known = this.#ifIdAndVersionMatch(this.#lookup.match(candidate, subject, false), request)
+    if (known !== null) return { records: [], result: registered(known) }
     this.#validateNew(request, subject)
     const isChecked = !isImport && !options.isForced
     const proposal: Proposal = {
@@ -66,7 +66,7 @@ export class Registration {
     const isNew = this.#state.byId(contextOf(subject), id).length === 0
     return {
       records: this.#recordsOf(proposal, candidate.request),
-      answer: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked }
+      result: { ...candidate.request, id, version, guid: guidOf(candidate.request), isNew, isChecked }
     }
   }
 
@@ -83,8 +83,9 @@ export class Registration {
 
   /** Imported schemas passed the rules of their own registry, which may have been laxer. */
   #validateNew(request: SchemaRequest, subject: string): void {
-    const isOff = configInScope(this.#state, subject)['validateNewSchemas'] === false
-    if (!isOff && modeInScope(this.#state, subject) !== 'IMPORT') this.#schemas.validate(request, subject, this.#state)
+    const isOff = effectiveConfig(this.#state, subject)['validateNewSchemas'] === false
+    if (!isOff && effectiveMode(this.#state, subject) !== 'IMPORT')
+      this.#schemas.validate(request, subject, this.#state)
   }
 
   /** The incompatibilities with the versions of a subject. Soft-deleted versions are ignored. */
@@ -94,7 +95,7 @@ export class Registration {
     versions: readonly SchemaVersion[],
     { metadata }: Pick<SchemaRequest, 'metadata'>
   ): string[] {
-    const group = configInScope(this.#state, subject)['compatibilityGroup']
+    const group = effectiveConfig(this.#state, subject)['compatibilityGroup']
     const groupOf = (owner: Pick<SchemaRequest, 'metadata'>): unknown =>
       typeof group === 'string' ? member((owner.metadata?.['properties'] ?? {}) as JsonObject, group) : undefined
     const earlier = versions
@@ -107,7 +108,7 @@ export class Registration {
   }
 
   /** Null unless `found` has the id and version that the request specifies. */
-  #ifWanted(found: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
+  #ifIdAndVersionMatch(found: SchemaVersion | null, { id, version }: SchemaRequest): SchemaVersion | null {
     if (found === null || (id >= 0 && id !== found.id)) return null
     const wanted = version === -1 ? this.#state.latest(found.subject)?.version : version
     return wanted === 0 || wanted === found.version ? found : null
@@ -137,7 +138,7 @@ export class Registration {
       .filter(old => old.isDeleted && old.id === id && old.version < version)
       .filter(old => this.#state.referrers(subject, old.version).length === 0)
     return [
-      ...(this.#state.hasContext(context) ? [] : [{ kind: 'context', context, isThere: true } as const]),
+      ...(this.#state.hasContext(context) ? [] : [{ kind: 'context', context, exists: true } as const]),
       ...replaced.map(tombstoneOf),
       { kind: 'schema', subject, version, value }
     ]
@@ -149,15 +150,17 @@ function registered(existing: SchemaVersion): Registered {
   return { id, version, guid, schemaType, references, metadata, ruleSet, schema, isNew: false, isChecked: false }
 }
 
-/** A request without a schema changes only the contract. Throws RegistryError. */
+/**
+ * A request without a schema reuses the latest schema and changes only its metadata and rules. Throws RegistryError.
+ */
 function inheritText(state: RegistryState, subject: string, request: SchemaRequest): SchemaRequest {
   const source = request.schema.trim() === '' ? state.latest(subject) : request
   if (source === undefined) throw errors.invalidSchema('the request has no schema')
   return { ...request, schemaType: source.schemaType, schema: source.schema, references: source.references }
 }
 
-/** A subject that has once asked for numbered metadata keeps the number current. */
-function numbered(request: SchemaRequest, version: number): SchemaRequest {
+/** Sets the `confluent:version` metadata property if the request specifies a version or already has the property. */
+function withVersionProperty(request: SchemaRequest, version: number): SchemaRequest {
   const isNumbered = request.version !== 0 || versionIn(request.metadata) !== undefined
   return isNumbered ? { ...request, metadata: withVersion(request.metadata, version) } : request
 }
@@ -179,8 +182,8 @@ interface Proposal {
   readonly problems: () => readonly string[]
 }
 
-/** The first objection is the response. */
-const OBJECTIONS: readonly ((proposal: Proposal) => RegistryError | false)[] = [
+/** The checks that a new version must pass. The first error is returned to the client. */
+const ADMISSION_CHECKS: readonly ((proposal: Proposal) => RegistryError | false)[] = [
   ({ subject, mode }) => mode.startsWith('READONLY') && readOnly(subject),
   ({ subject, mode, isIdExplicit }) =>
     isIdExplicit && mode !== 'IMPORT' && errors.notPermitted(`an explicit id requires IMPORT mode on '${subject}'`),
@@ -204,8 +207,8 @@ const OBJECTIONS: readonly ((proposal: Proposal) => RegistryError | false)[] = [
 
 /** Throws RegistryError. */
 function admit(proposal: Proposal): void {
-  for (const objectionTo of OBJECTIONS) {
-    const error = objectionTo(proposal)
+  for (const check of ADMISSION_CHECKS) {
+    const error = check(proposal)
     if (error !== false) throw error
   }
 }

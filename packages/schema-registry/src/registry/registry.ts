@@ -1,7 +1,7 @@
 // The registry as a state machine over its topic. Every request first catches up with the log, and a write takes
 // effect only when it is read back, so that all records are applied the same way.
 import { errors } from '../errors.ts'
-import { type Decision, decodeRecord, encodeRecord } from '../log/records.ts'
+import { decodeRecord, encodeRecord, type WritePlan } from '../log/records.ts'
 import { type SchemaLog, SchemaLogError, type StoredRecord, WriterFenced } from '../log/schema-log.ts'
 import { RegistryState } from '../state.ts'
 import { Catalogue } from './catalogue.ts'
@@ -14,7 +14,7 @@ import type { RunTask } from './tasks.ts'
 /** Called for a corrupt record, which is skipped. */
 export type OnCorrupt = (offset: number, error: Error) => void
 
-/** The most attempts of a write that is fenced by concurrent appends. */
+/** The maximum number of attempts of a write that is fenced by concurrent appends. */
 const ATTEMPTS_MAX = 10
 
 /** The state read from one incarnation of the log. */
@@ -91,25 +91,25 @@ export class Registry {
   }
 
   /**
-   * Decides on the whole log and appends only if the log still ends there, so `decide` may run more than once.
+   * Runs `decide` on the current state and appends its records. If the log has changed meanwhile, `decide` runs again.
    * Throws RegistryError.
    */
-  write<T>(decide: (state: RegistryState) => Decision<T>): Promise<T> {
+  write<T>(decide: (state: RegistryState) => WritePlan<T>): Promise<T> {
     const result = this.#writing.then(() => this.#write(decide))
     this.#writing = result.catch(() => undefined)
     return result
   }
 
-  async #write<T>(decide: (state: RegistryState) => Decision<T>): Promise<T> {
+  async #write<T>(decide: (state: RegistryState) => WritePlan<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         await this.#log.settle?.()
         const view = await this.#catchUp()
-        const { records, answer } = decide(view.state)
-        if (records.length === 0) return answer
+        const { records, result } = decide(view.state)
+        if (records.length === 0) return result
         const batch = [...maxIdRecords(view.state, records), ...records].map(encodeRecord)
         await this.#log.append(batch, { incarnation: view.incarnation, endOffset: view.nextOffset })
-        return answer
+        return result
       } catch (error) {
         if (error instanceof WriterFenced && attempt < ATTEMPTS_MAX) continue
         if (!(error instanceof SchemaLogError)) throw error

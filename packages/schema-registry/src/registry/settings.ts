@@ -1,7 +1,7 @@
 // Compatibility, modes and the other settings of subjects, contexts and the whole registry.
 import { errors, RegistryError } from '../errors.ts'
 import { metadataOf, ruleSetOf } from '../log/contract.ts'
-import { type Decision, MODES, type Mode } from '../log/records.ts'
+import { MODES, type Mode, type WritePlan } from '../log/records.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel, type CompatibilityRules } from '../schema/compatibility.ts'
 import { type Json, type JsonObject, member } from '../schema/json-text.ts'
 import { type RegistryState, scopesOf } from '../state.ts'
@@ -25,7 +25,7 @@ const CONFIG_KEYS = [
 const NOT_SUPPORTED = ['validateFields', 'validateRules']
 
 /** The effective config of a subject: each setting comes from the nearest scope that has it. */
-export function configInScope(state: RegistryState, subject: string | null): JsonObject {
+export function effectiveConfig(state: RegistryState, subject: string | null): JsonObject {
   const configs = scopesOf(subject).map(scope => state.config(scope) ?? {})
   const found = CONFIG_KEYS.flatMap(key => {
     // An alias is not inherited.
@@ -48,7 +48,7 @@ export function ownConfig(state: RegistryState, subject: string | null): JsonObj
 }
 
 export function rulesFor(state: RegistryState, subject: string): CompatibilityRules {
-  const { compatibilityLevel, compatibilityPolicy } = configInScope(state, subject)
+  const { compatibilityLevel, compatibilityPolicy } = effectiveConfig(state, subject)
   return {
     level: compatibilityLevel as CompatibilityLevel,
     policy: compatibilityPolicy === 'LENIENT' ? 'LENIENT' : 'STRICT'
@@ -56,7 +56,7 @@ export function rulesFor(state: RegistryState, subject: string): CompatibilityRu
 }
 
 /** A null field unsets the setting; an absent field leaves it unchanged. */
-export function updateConfig(state: RegistryState, subject: string | null, update: JsonObject): Decision<JsonObject> {
+export function updateConfig(state: RegistryState, subject: string | null, update: JsonObject): WritePlan<JsonObject> {
   rejectIfReadOnly(state, subject)
   const unsupported = NOT_SUPPORTED.find(key => update[key] === true)
   if (unsupported !== undefined) throw new RegistryError(422, `${unsupported} is not supported`)
@@ -69,8 +69,8 @@ export function updateConfig(state: RegistryState, subject: string | null, updat
     CONFIG_KEYS.filter(key => isSet(changed[key])).map(key => [key, changed[key] as Json])
   )
   const { compatibilityLevel, ...others } = value
-  const answer = { ...others, ...(compatibilityLevel === undefined ? {} : { compatibility: compatibilityLevel }) }
-  return { records: [{ kind: 'config', subject, value }], answer }
+  const result = { ...others, ...(compatibilityLevel === undefined ? {} : { compatibility: compatibilityLevel }) }
+  return { records: [{ kind: 'config', subject, value }], result }
 }
 
 function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
@@ -103,14 +103,14 @@ function checkedSetting(key: (typeof CONFIG_KEYS)[number], value: Json): Json {
   }
 }
 
-export function deleteConfig(state: RegistryState, subject: string | null): Decision<JsonObject> {
+export function deleteConfig(state: RegistryState, subject: string | null): WritePlan<JsonObject> {
   const old = ownConfig(state, subject)
   if (old === undefined) throw errors.subjectNotFound(subject ?? '')
   rejectIfReadOnly(state, subject)
-  return { records: [{ kind: 'config', subject, value: null }], answer: old }
+  return { records: [{ kind: 'config', subject, value: null }], result: old }
 }
 
-export function modeInScope(state: RegistryState, subject: string | null): Mode {
+export function effectiveMode(state: RegistryState, subject: string | null): Mode {
   return (
     scopesOf(subject)
       .map(scope => state.mode(scope))
@@ -123,7 +123,7 @@ export function ownMode(state: RegistryState, subject: string | null): Mode | un
   return state.mode(subject) ?? (isGlobal ? 'READWRITE' : undefined)
 }
 
-export function modeNamed(value: Json | undefined): Mode | null {
+export function parseMode(value: Json | undefined): Mode | null {
   if (value === undefined || value === null) return null
   const mode = MODES.find(name => typeof value === 'string' && name === value.toUpperCase())
   // FORWARD passes registrations to another registry, which is not supported.
@@ -131,17 +131,17 @@ export function modeNamed(value: Json | undefined): Mode | null {
   return mode
 }
 
-export function deleteMode(state: RegistryState, subject: string | null, isRecursive: boolean): Decision<Mode | null> {
+export function deleteMode(state: RegistryState, subject: string | null, isRecursive: boolean): WritePlan<Mode | null> {
   const old = ownMode(state, subject)
   if (old === undefined && !isRecursive) throw errors.subjectNotFound(subject ?? '')
-  const isWhole = parseSubject(subject ?? '').subject === ''
-  const inner = state.withMode.filter(name => name !== subject && contextOf(name) === contextOf(subject ?? ''))
-  const scopes = [subject, ...(isRecursive && isWhole ? inner : [])]
-  return { records: scopes.map(scope => ({ kind: 'mode', subject: scope, value: null })), answer: old ?? null }
+  const isContext = parseSubject(subject ?? '').subject === ''
+  const inner = state.scopesWithMode.filter(name => name !== subject && contextOf(name) === contextOf(subject ?? ''))
+  const scopes = [subject, ...(isRecursive && isContext ? inner : [])]
+  return { records: scopes.map(scope => ({ kind: 'mode', subject: scope, value: null })), result: old ?? null }
 }
 
 function rejectIfReadOnly(state: RegistryState, subject: string | null): void {
-  if (modeInScope(state, subject).startsWith('READONLY')) throw readOnly(subject)
+  if (effectiveMode(state, subject).startsWith('READONLY')) throw readOnly(subject)
 }
 
 export function readOnly(subject: string | null): RegistryError {

@@ -5,7 +5,7 @@ import { PayloadProblem } from '../schema/payload-reader.ts'
 import { parseSource } from './parsed-schemas.ts'
 
 /** The cache is small, because each schema may have megabytes of text. */
-const KEPT_MAX = 8
+const CACHE_ENTRIES_MAX = 8
 
 export interface ComparisonRules {
   readonly isReaderNewer: boolean
@@ -31,7 +31,7 @@ export type SchemaTask = ComparisonTask | PayloadTask
 export type RunTask = (task: SchemaTask) => Promise<readonly string[]>
 
 export class SchemaTasks {
-  readonly #kept = new Map<string, ParsedSchema>()
+  readonly #cache = new Map<string, ParsedSchema>()
 
   run(task: SchemaTask): readonly string[] {
     if (task.kind === 'compare')
@@ -47,11 +47,11 @@ export class SchemaTasks {
   #parsed(source: SchemaSource): ParsedSchema {
     const text = JSON.stringify([source.schemaType, source.schema, ...source.references])
     const key = createHash('sha256').update(text).digest('base64')
-    const schema = this.#kept.get(key) ?? parseSource(source, false)
-    this.#kept.delete(key)
-    this.#kept.set(key, schema)
-    const [oldest = ''] = this.#kept.keys()
-    if (this.#kept.size > KEPT_MAX) this.#kept.delete(oldest)
+    const schema = this.#cache.get(key) ?? parseSource(source, false)
+    this.#cache.delete(key)
+    this.#cache.set(key, schema)
+    const [oldest = ''] = this.#cache.keys()
+    if (this.#cache.size > CACHE_ENTRIES_MAX) this.#cache.delete(oldest)
     return schema
   }
 }
@@ -65,11 +65,11 @@ export function comparisonProblems(
   parse: () => readonly [reader: ParsedSchema, writer: ParsedSchema],
   { isReaderNewer, policy }: ComparisonRules
 ): string[] {
-  const [ofReader, ofWriter] = isReaderNewer ? (['new', 'old'] as const) : (['old', 'new'] as const)
+  const [readerLabel, writerLabel] = isReaderNewer ? (['new', 'old'] as const) : (['old', 'new'] as const)
   try {
     const [reader, writer] = parse()
     if (reader.type !== writer.type) return [`the schema types differ: ${reader.type} and ${writer.type}`]
-    return reader.findings(writer, policy).map(({ path, describe }) => `${path}: ${describe(ofReader, ofWriter)}`)
+    return reader.findings(writer, policy).map(({ path, describe }) => `${path}: ${describe(readerLabel, writerLabel)}`)
   } catch (error) {
     // An imported schema may not parse.
     return [(error as Error).message]

@@ -16,7 +16,7 @@ const DEPTH_MAX = 200
 
 type Reviver = (key: string, value: unknown, context: { readonly source?: string }) => unknown
 
-/** Missing in the type library: text access of numbers (ES2026). */
+/** JSON source text access (ES2026), which TypeScript's library does not declare. */
 const exactJson = JSON as unknown as {
   parse(text: string, reviver: Reviver): unknown
   rawJSON(text: string): RawNumber
@@ -60,7 +60,7 @@ export function writeJson(value: Json): string {
   return JSON.stringify(value)
 }
 
-/** With fractions as Java prints them: 1.50 is `1.5`, and 1e10 `1.0E10`. */
+/** Serializes JSON with fractions as Java prints them: 1.50 is `1.5`, and 1e10 `1.0E10`. */
 export function writeJavaJson(value: Json): string {
   return JSON.stringify(value, (_key, item: Json) =>
     isRaw(item) && /[.eE]/.test(item.rawJSON) ? exactJson.rawJSON(javaDouble(Number(item.rawJSON))) : item

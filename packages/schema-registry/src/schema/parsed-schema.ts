@@ -22,9 +22,9 @@ export interface ParsedSchema {
   findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[]
   /**
    * Throws PayloadProblem if the payload, without the schema id, is not valid for this schema.
-   * With `isBrief` it may throw TooCostly instead of blocking the event loop.
+   * With `isOnEventLoop` it may throw TooCostly instead of blocking the event loop.
    */
-  checkPayload(bytes: Uint8Array, isBrief?: boolean): void
+  checkPayload(bytes: Uint8Array, isOnEventLoop?: boolean): void
   /** The payload as JSON for display; absent if the format has no such decoder. Throws PayloadProblem. */
   jsonOf?(bytes: Uint8Array): string
 }
@@ -56,10 +56,10 @@ export interface Finding {
   readonly describe: (reader: string, writer: string) => string
 }
 
-/** The most findings for one pair of schemas. */
+/** The maximum number of findings for one pair of schemas. */
 export const FINDINGS_MAX = 100
 
-/** The most names that a description lists. */
+/** The maximum number of names that a description lists. */
 const LISTED_MAX = 20
 
 export function listText<T>(items: readonly T[], nameOf: (item: T) => string = String): string {

@@ -15,7 +15,7 @@ export class PayloadProblem extends Error {
   }
 }
 
-/** A brief check stopped without a verdict. */
+/** Validation exceeded its work limit on the event loop, and must be repeated in a worker thread. */
 export class TooCostly extends Error {
   override readonly name = 'TooCostly'
 }

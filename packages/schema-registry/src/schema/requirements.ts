@@ -1,7 +1,7 @@
 // Evaluates compatibility rules over a graph of (reader, writer) pairs, each pair once even in recursive schemas.
 import { FINDINGS_MAX, type Finding, SchemaInvalid } from './parsed-schema.ts'
 
-/** Two schemas at the size limit fit, if each type is compared with one other. */
+/** The work limit. It suffices for two schemas of the maximum size if each type is compared with one other type. */
 const STEPS_MAX = 500_000
 
 export interface Pair<T> {
@@ -11,7 +11,7 @@ export interface Pair<T> {
 
 /** A condition for the compatibility of a pair. It is met if one of the pairs in `anyOf` is compatible. */
 export interface Requirement<T> {
-  /** In order of preference. A pair is taken only when all earlier ones are incompatible. */
+  /** The alternatives, in order of preference. A pair is evaluated only when all earlier ones are incompatible. */
   readonly anyOf: Iterable<Pair<T>>
   /** Reported if the requirement is not met. Its path is relative to the pair. */
   readonly finding?: Finding

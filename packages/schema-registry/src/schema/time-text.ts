@@ -1,4 +1,4 @@
-// ISO 8601 dates and times ↔ counts of days or of fractions of a second. Nothing is rounded, and no zone is guessed.
+// Converts ISO 8601 text to and from counts of days or second fractions. Nothing is rounded, and no zone is guessed.
 import { decimalText } from './decimal.ts'
 
 export type TimeKind = 'date' | 'time' | 'timestamp' | 'local-timestamp'

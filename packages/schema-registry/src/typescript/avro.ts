@@ -10,7 +10,7 @@ import {
 import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
 
 /** The key by which avsc distinguishes the branches of a union, where it is not their kind. */
-const LOOKS: Partial<Record<AvroType['kind'], string>> = {
+const UNION_BUCKETS: Partial<Record<AvroType['kind'], string>> = {
   int: 'number',
   long: 'number',
   float: 'number',
@@ -49,7 +49,7 @@ export function avroTypeScript(type: AvroType, declared: Declarations): string {
 
 /** If two branches have the same JavaScript type, avsc wraps each value in an object with the branch name. */
 function unionOf({ branches }: AvroUnion, declared: Declarations): string {
-  const isNamed = new Set(branches.map(({ kind }) => LOOKS[kind] ?? kind)).size < branches.length
+  const isNamed = new Set(branches.map(({ kind }) => UNION_BUCKETS[kind] ?? kind)).size < branches.length
   return union(
     branches.map(branch => {
       const type = avroTypeScript(branch, declared)

@@ -1,6 +1,6 @@
 // Named TypeScript types, each declared once, in the order in which they are needed.
 
-const WORD = /^[A-Za-z_$][\w$]*$/
+const IDENTIFIER = /^[A-Za-z_$][\w$]*$/
 
 export class Declarations {
   readonly #texts = new Map<string, string>()
@@ -8,10 +8,10 @@ export class Declarations {
   readonly #open = new Set<object>()
 
   /** The type name for `owner`. The first call declares the type with `write`; the type may be recursive. */
-  of(owner: object, wanted: string, write: (name: string) => string): string {
+  of(owner: object, preferredName: string, write: (name: string) => string): string {
     const known = this.#names.get(owner)
     if (known !== undefined) return known
-    const name = this.#free(pascalCase(wanted))
+    const name = this.#unusedName(pascalCase(preferredName))
     this.#names.set(owner, name)
     this.#texts.set(name, '')
     this.#texts.set(name, write(name))
@@ -35,7 +35,7 @@ export class Declarations {
     return [...this.#texts.values()].join('\n')
   }
 
-  #free(name: string): string {
+  #unusedName(name: string): string {
     let free = name
     for (let number = 2; this.#texts.has(free); number++) free = `${name}${number}`
     return free
@@ -49,7 +49,7 @@ function pascalCase(text: string): string {
 }
 
 export function propertyName(name: string): string {
-  return WORD.test(name) ? name : JSON.stringify(name)
+  return IDENTIFIER.test(name) ? name : JSON.stringify(name)
 }
 
 /** The doc comment of a declaration or a property. */

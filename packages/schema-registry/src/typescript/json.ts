@@ -3,8 +3,8 @@ import type { Combined, JsonArrayNode, JsonNode, JsonObjectNode, Rest } from '..
 import { isObject, type Json, member, stringMember, writeJson } from '../schema/json-text.ts'
 import { comment, type Declarations, operand, propertyName, union } from './declarations.ts'
 
-export function jsonTypeScript(node: JsonNode, wanted: string, declared: Declarations): string {
-  const inner = (part: JsonNode): string => jsonTypeScript(part, wanted, declared)
+export function jsonTypeScript(node: JsonNode, preferredName: string, declared: Declarations): string {
+  const inner = (part: JsonNode): string => jsonTypeScript(part, preferredName, declared)
   switch (node.kind) {
     case 'anything':
     case 'not':
@@ -22,9 +22,9 @@ export function jsonTypeScript(node: JsonNode, wanted: string, declared: Declara
     case 'combined':
       return declared.within(node, () => combinedType(node, inner))
     case 'object':
-      return objectType(node, wanted, declared)
+      return objectType(node, preferredName, declared)
     case 'array':
-      return declared.within(node, () => arrayType(node, wanted, declared))
+      return declared.within(node, () => arrayType(node, preferredName, declared))
   }
 }
 
@@ -43,10 +43,10 @@ function literal(value: Json): string {
   return value !== null && typeof value === 'object' ? 'unknown' : writeJson(value)
 }
 
-function objectType(node: JsonObjectNode, wanted: string, declared: Declarations): string {
-  const rest = (): string | null => restType(node.additional, `${wanted} value`, declared)
+function objectType(node: JsonObjectNode, preferredName: string, declared: Declarations): string {
+  const rest = (): string | null => restType(node.additional, `${preferredName} value`, declared)
   if (node.properties.size === 0) return declared.within(node, () => `Record<string, ${rest() ?? 'never'}>`)
-  const title = stringMember(node.keywords, 'title') ?? wanted
+  const title = stringMember(node.keywords, 'title') ?? preferredName
   return declared.of(node.keywords, title, name => {
     const properties = [...node.properties].map(([property, schema]) => {
       const type = jsonTypeScript(schema(), `${name} ${property}`, declared)
@@ -65,17 +65,17 @@ function descriptionOf({ keywords }: JsonObjectNode, property: string): string |
   return isObject(schema) ? stringMember(schema, 'description') : null
 }
 
-function arrayType(node: JsonArrayNode, wanted: string, declared: Declarations): string {
-  const item = (schema: JsonNode): string => jsonTypeScript(schema, `${wanted} item`, declared)
+function arrayType(node: JsonArrayNode, preferredName: string, declared: Declarations): string {
+  const item = (schema: JsonNode): string => jsonTypeScript(schema, `${preferredName} item`, declared)
   if (node.all !== null) return `${operand(item(node.all()))}[]`
-  const rest = restType(node.additional, `${wanted} item`, declared)
+  const rest = restType(node.additional, `${preferredName} item`, declared)
   if (node.first.length === 0) return rest === null ? '[]' : `${operand(rest)}[]`
   const first = node.first.map(schema => `${operand(item(schema()))}?`)
   return `[${[...first, ...(rest === null ? [] : [`...${operand(rest)}[]`])].join(', ')}]`
 }
 
 /** Null if additional properties are forbidden. */
-function restType(rest: Rest, wanted: string, declared: Declarations): string | null {
+function restType(rest: Rest, preferredName: string, declared: Declarations): string | null {
   if (rest === 'closed') return null
-  return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), wanted, declared)
+  return rest === 'open' ? 'unknown' : jsonTypeScript(rest(), preferredName, declared)
 }

@@ -20,7 +20,7 @@ describe('registration', () => {
     expect((await client.get('/subjects/orders-value/versions')).body).toEqual([1, 2])
   })
 
-  test('an incompatible schema is refused, and the answer names field and rule', async () => {
+  test('an incompatible schema is rejected, and the response names the field and the rule', async () => {
     const client = new TestClient()
     await client.register('orders-value', ORDER)
     const refused = await client.register('orders-value', WITHOUT_DEFAULT)
@@ -31,7 +31,7 @@ describe('registration', () => {
     expect(client.seen).toEqual(['registered', 'BACKWARD true', 'BACKWARD false'])
   })
 
-  test('a schema that is written differently is known again', async () => {
+  test('a schema with different formatting is recognized', async () => {
     const client = new TestClient()
     await client.register('orders-value', ORDER)
     const same = '{ "fields": [ { "type": {"type": "long"}, "name": "id" } ], "name": "Order", "type": "record" }'
@@ -43,7 +43,7 @@ describe('registration', () => {
     expect(await client.send('POST', '/subjects/none', { schema: same })).toMatchObject({ body: { error_code: 40401 } })
   })
 
-  test('schemas refer to others; those stay as long as they are needed', async () => {
+  test('a referenced schema cannot be deleted while it has referrers', async () => {
     const client = new TestClient()
     await client.register('customer', { ...record('Customer', ['name', 'string']), namespace: 'com.example' })
     const references = [{ name: 'com.example.Customer', subject: 'customer', version: 1 }]
@@ -61,7 +61,7 @@ describe('registration', () => {
     expect(forEver).toMatchObject({ status: 422, body: { error_code: 42206 } })
   })
 
-  test('JSON Schema and Protobuf; a subject does not change its kind', async () => {
+  test('JSON Schema and Protobuf; a subject does not change its schema type', async () => {
     const client = new TestClient()
     const json = '{"type":"object","properties":{"id":{"type":"integer"}},"additionalProperties":false}'
     expect(await client.register('j', json, { schemaType: 'JSON' })).toMatchObject({
@@ -77,7 +77,7 @@ describe('registration', () => {
     expect((await client.get('/schemas/types')).body).toEqual(['JSON', 'PROTOBUF', 'AVRO'])
   })
 
-  test('a Protobuf schema that is sent as a descriptor is answered as one, the first time and again', async () => {
+  test('a Protobuf schema that is sent as a descriptor is returned as one on every registration', async () => {
     const client = new TestClient()
     const text = 'syntax = "proto3";\n\nmessage Order {\n  int64 id = 1;\n}\n'
     const asText = await client.register('p', text, { schemaType: 'PROTOBUF' })
@@ -92,7 +92,7 @@ describe('registration', () => {
     expect((await client.get('/subjects/q/versions/1')).body['schema']).toBe(text)
   })
 
-  test('a broken schema is refused with its fault; a broken body, too', async () => {
+  test('an invalid schema or request body is rejected with the reason', async () => {
     const client = new TestClient()
     const fault = await client.register('x', {
       type: 'record',
@@ -110,7 +110,7 @@ describe('registration', () => {
     expect(client.log.records).toEqual([])
   })
 
-  test('registrations at the same time get ids of their own', async () => {
+  test('concurrent registrations get distinct ids', async () => {
     const client = new TestClient()
     const names = Array.from({ length: 20 }, (_item, index) => `s${index}`)
     const answers = await Promise.all(names.map(name => client.register(name, record(`R${name}`, ['id', 'long']))))
@@ -121,7 +121,7 @@ describe('registration', () => {
 })
 
 describe('versions and ids', () => {
-  test('what is not there has a code of its own', async () => {
+  test('each kind of missing resource has its own error code', async () => {
     const client = new TestClient()
     await client.register('s', ORDER)
     const codes = async (method: string, target: string): Promise<unknown> =>
@@ -137,7 +137,7 @@ describe('versions and ids', () => {
     expect(await codes('PUT', '/subjects')).toBe(405)
   })
 
-  test('a version with its text, and its text alone', async () => {
+  test('a version is available as an entity and as schema text', async () => {
     const client = new TestClient()
     await client.register('a/b c', ORDER)
     const text = JSON.stringify(ORDER)
@@ -152,7 +152,7 @@ describe('versions and ids', () => {
 })
 
 describe('deletion', () => {
-  test('soft first, then for ever; a soft-deleted schema still has its id', async () => {
+  test('a soft delete precedes a hard delete; a soft-deleted schema still has its id', async () => {
     const client = new TestClient()
     await client.register('s', ORDER)
     await client.register('s', WITH_NOTE)
@@ -172,7 +172,7 @@ describe('deletion', () => {
     expect(await client.get('/schemas/ids/1')).toMatchObject({ status: 404 })
   })
 
-  test('a schema that comes back has its old id and a new version', async () => {
+  test('a schema that is registered again has its old id and a new version', async () => {
     const client = new TestClient()
     await client.register('s', ORDER)
     await client.send('DELETE', '/subjects/s')
@@ -182,7 +182,7 @@ describe('deletion', () => {
 })
 
 describe('settings', () => {
-  test('the nearest level counts; transitive ones look at all versions', async () => {
+  test('the most specific compatibility level applies; transitive levels check all versions', async () => {
     const client = new TestClient()
     expect((await client.get('/config')).body).toEqual({ compatibilityLevel: 'BACKWARD' })
     expect(await client.get('/config/s')).toMatchObject({ status: 404, body: { error_code: 40408 } })
@@ -207,7 +207,7 @@ describe('settings', () => {
     expect((await client.get('/config/s?defaultToGlobal=true')).body).toEqual({ compatibilityLevel: 'NONE' })
   })
 
-  test('read-only refuses; import takes ids and versions as they are given', async () => {
+  test('READONLY mode rejects writes; IMPORT mode keeps the given ids and versions', async () => {
     const client = new TestClient()
     await client.send('PUT', '/mode/s', { mode: 'READONLY' })
     expect(await client.register('s', ORDER)).toMatchObject({ status: 422, body: { error_code: 42205 } })
@@ -265,10 +265,10 @@ describe('the topic', () => {
     ])
   })
 
-  test('a registry goes on with what another one has written, also meanwhile', async () => {
+  test('a registry applies the records of another registry, also while it runs', async () => {
     const log = new MemorySchemaLog()
     const text = (value: object): Buffer => Buffer.from(JSON.stringify(value))
-    // As versions before 5.5 wrote them, without a type.
+    // Confluent's registry before 5.5 wrote records without a schema type.
     await log.append([
       { key: text({ keytype: 'NOOP', magic: 0 }), value: null },
       { key: text({ keytype: 'CONFIG', subject: null, magic: 0 }), value: text({ compatibilityLevel: 'NONE' }) },
@@ -287,7 +287,7 @@ describe('the topic', () => {
     expect((await client.get('/subjects/s/versions')).body).toEqual([3, 4, 5])
   })
 
-  test('what cannot be written is refused and has not happened', async () => {
+  test('a failed append returns an error and changes no state', async () => {
     const client = new TestClient()
     client.log.failure = new SchemaLogError('the disk is full')
     expect(await client.register('s', ORDER)).toMatchObject({ status: 500, body: { error_code: 50001 } })

@@ -30,7 +30,7 @@ const count = Number(values.schemas ?? 300)
 const print = (line: string): boolean => process.stdout.write(`${line}\n`)
 const references = new Map<string, string>()
 
-function ask([program = '', ...args]: readonly string[], lines: readonly string[] = []): string[] {
+function callPeer([program = '', ...args]: readonly string[], lines: readonly string[] = []): string[] {
   const output = execFileSync(program, args, {
     input: lines.join('\n'),
     encoding: 'utf8',
@@ -72,12 +72,12 @@ function avroSchemas(): string[] {
 
 function checkAvro(jar: string): void {
   const java = ['java', '-cp', jar, path.join(import.meta.dirname, 'AvroPeer.java')]
-  const ours = ask(java, avroSchemas()).map(line => {
+  const ours = callPeer(java, avroSchemas()).map(line => {
     const [schema = '', hex = '', json = ''] = line.split('\t')
     const codec = recordCodec({ schemaType: 'AVRO', schema, references })
     return [schema, hex, codec.encode(json).toString('hex'), codec.decode(Buffer.from(hex, 'hex'))].join('\t')
   })
-  report('Avro values', ask(java, ours))
+  report('Avro values', callPeer(java, ours))
 }
 
 function matches({ name, text: written, descriptor, imports }: ProtoCase): string {
@@ -92,7 +92,7 @@ function matches({ name, text: written, descriptor, imports }: ProtoCase): strin
 function checkProtobuf(python: string): void {
   const peer = [python, path.join(import.meta.dirname, 'protobuf_peer.py')]
   const casesOf = (...args: readonly string[]): ProtoCase[] =>
-    ask([...peer, ...args]).map(line => JSON.parse(line) as ProtoCase)
+    callPeer([...peer, ...args]).map(line => JSON.parse(line) as ProtoCase)
   const cases = casesOf('generate', String(count))
   const ours = cases.map(({ name, descriptor, record }) => {
     const { prefix = '', hex = '', json = '' } = record ?? {}
@@ -105,7 +105,7 @@ function checkProtobuf(python: string): void {
     const ourJson = codec.decode(Buffer.from(prefix + hex, 'hex'))
     return JSON.stringify({ name, hex, ourHex: encoded.slice(prefix.length), ourJson, descriptor, ourDescriptor })
   })
-  report('Protobuf values', ask([...peer, 'verify'], ours))
+  report('Protobuf values', callPeer([...peer, 'verify'], ours))
   report('Protobuf texts and descriptors', [...new Map(cases.map(each => [each.text, each])).values()].map(matches))
   if (values.protos === undefined) return
   report(

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { unmetRequirements } from '../../src/schema/requirements.ts'
-import { type Answer, record, TestClient } from '../client.ts'
+import { record, TestClient, type TestResponse } from '../client.ts'
 
 const PROTOBUF = { schemaType: 'PROTOBUF' }
 
@@ -8,7 +8,7 @@ function times<T>(length: number, make: (index: number) => T): T[] {
   return Array.from({ length }, (_, index) => make(index))
 }
 
-async function evolve(old: unknown, fresh: unknown, more: object = {}): Promise<Answer> {
+async function evolve(old: unknown, fresh: unknown, more: object = {}): Promise<TestResponse> {
   const client = new TestClient()
   expect((await client.register('s', old, more)).status).toBe(200)
   return client.register('s', fresh, more)
@@ -95,7 +95,7 @@ test('a lookup skips the contexts that lack the references of the schema', async
   const client = new TestClient()
   const references = [{ name: 'T', subject: 't', version: 1 }]
   const schema = JSON.stringify(record('U', ['t', 'T']))
-  const lookUp = (): Promise<Answer> => client.send('POST', '/subjects/u', { schema, references })
+  const lookUp = (): Promise<TestResponse> => client.send('POST', '/subjects/u', { schema, references })
   await client.register('t', record('T'))
   await client.register(':.first:other', '"int"')
   expect((await lookUp()).body['error_code']).toBe(40401)

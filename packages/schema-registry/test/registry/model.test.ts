@@ -43,12 +43,12 @@ interface Version {
   isDeleted: boolean
 }
 
-/** What the registry should say, by the plainest means. */
+/** A minimal reference model of the registry. */
 class Model {
   readonly subjects = new Map<string, Version[]>(SUBJECTS.map(subject => [subject, []]))
   #maxId = 0
 
-  /** What the client hears: id and version, versions, or a code. */
+  /** The expected response: an id and a version, a list of versions, or an error code. */
   run(action: Step): unknown {
     const versions = this.subjects.get(action.subject) ?? []
     switch (action.do) {
@@ -91,15 +91,15 @@ class Model {
 
 async function run(client: TestClient, action: Step): Promise<unknown> {
   const query = 'isPermanent' in action && action.isPermanent ? '?permanent=true' : ''
-  const answer =
+  const response =
     action.do === 'register'
       ? await client.register(action.subject, action.text)
       : await client.send(
           'DELETE',
           `/subjects/${action.subject}${action.do === 'delete' ? '' : `/versions/${action.version}`}${query}`
         )
-  if (answer.status !== 200) return answer.body['error_code']
-  return action.do === 'register' ? { id: answer.body['id'], version: answer.body['version'] } : answer.body
+  if (response.status !== 200) return response.body['error_code']
+  return action.do === 'register' ? { id: response.body['id'], version: response.body['version'] } : response.body
 }
 
 const ASKED = [
@@ -120,7 +120,7 @@ const ORDER_CHANGES: Step[] = [
   { do: 'delete', subject: 'a', isPermanent: false }
 ]
 
-test('answers are those of a plain model, and the topic alone is enough to give them again, compacted or not', async () => {
+test('responses match the model, also after a replay of the topic with or without compaction', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 20 }), async steps => {
       const client = new TestClient()

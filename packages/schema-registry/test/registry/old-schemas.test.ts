@@ -41,7 +41,7 @@ test.each([
   expect((await client.send('POST', '/subjects/old/versions', body)).body['id']).toBe(7)
 })
 
-test('validateNewSchemas=false admits what still parses', async () => {
+test('validateNewSchemas=false accepts any schema that parses', async () => {
   const client = new TestClient()
   expect((await client.send('PUT', '/config', { validateNewSchemas: false })).body).toEqual({
     validateNewSchemas: false

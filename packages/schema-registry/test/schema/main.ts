@@ -1,4 +1,4 @@
-// Thousands of generated pairs of schemas: does "compatible" keep its word? ajv and protobufjs are the judges. Part of
+// Checks the compatibility verdicts of thousands of generated schema pairs against ajv and protobufjs. Part of
 // `npm run test:long registry`; throws on the first pair of which the new schema does not read what the old one wrote.
 import { checkJsonPairs } from './json/reads.ts'
 import { checkProtoPairs } from './protobuf/reads.ts'

@@ -9,7 +9,7 @@ import { PayloadProblem } from '../../src/schema/payload-reader.ts'
 import { protobufFormat } from '../../src/schema/protobuf/format.ts'
 import { avroPair } from './avro/pairs.ts'
 
-/** Null when the bytes fit. */
+/** Null if the payload is valid. */
 function problemOf(format: SchemaFormat, schema: unknown, bytes: Uint8Array, references = {}): string | null {
   const text = typeof schema === 'string' ? schema : JSON.stringify(schema)
   try {
@@ -22,7 +22,7 @@ function problemOf(format: SchemaFormat, schema: unknown, bytes: Uint8Array, ref
 }
 
 describe('Avro', () => {
-  test('what avsc writes fits, and what fits avsc can read, also when it was damaged', () => {
+  test('avsc payloads are valid, and avsc decodes every corrupted payload that is still valid', () => {
     const damage = fc.record({ cut: fc.nat(3), at: fc.nat(), to: fc.nat(255), isChanged: fc.boolean() })
     let refused = 0
     fc.assert(
@@ -34,7 +34,7 @@ describe('Avro', () => {
         const damaged = Buffer.from(whole.subarray(0, Math.max(whole.length - cut, 0)))
         if (isChanged && damaged.length > 0) damaged[at % damaged.length] = to
         if (problemOf(avroFormat, reader, damaged) === null)
-          expect(whyNot(type, damaged), damaged.toString('hex')).toBeNull()
+          expect(avscDecodeError(type, damaged), damaged.toString('hex')).toBeNull()
         else refused++
       }),
       { numRuns: 1000 }
@@ -42,7 +42,7 @@ describe('Avro', () => {
     expect(refused).toBeGreaterThan(100)
   })
 
-  test('what avsc writes can be shown as JSON, with every digit', () => {
+  test('avsc payloads can be shown as JSON, with every digit', () => {
     const schema: Schema = {
       type: 'record',
       name: 'Order',
@@ -66,13 +66,13 @@ describe('Avro', () => {
     expect(() => parsed.jsonOf?.(bytes.subarray(1))).toThrow(PayloadProblem)
   })
 
-  test('a list of what takes no bytes does not keep the reader busy', () => {
+  test('a huge array of zero-byte items is validated quickly', () => {
     const many = Buffer.from([0xfe, 0xff, 0xff, 0xff, 0xff, 0xff, 0x0f, 0])
     expect(problemOf(avroFormat, { type: 'array', items: 'null' }, many)).toBeNull()
   })
 })
 
-/** Null for types that contain themselves so often that avsc finds no end. */
+/** Null for a recursive type for which avsc cannot generate a finite value. */
 function sampleOf(type: Type): Buffer | null {
   try {
     return type.toBuffer(type.random())
@@ -82,8 +82,8 @@ function sampleOf(type: Type): Buffer | null {
   }
 }
 
-/** JavaScript's numbers do not hold every long: avsc refuses some that other languages read. */
-function whyNot(type: Type, bytes: Buffer): string | null {
+/** JavaScript's numbers do not hold every long: avsc rejects some that other languages read. */
+function avscDecodeError(type: Type, bytes: Buffer): string | null {
   try {
     type.fromBuffer(bytes)
     return null
@@ -108,7 +108,7 @@ describe('Protobuf', () => {
   const { root } = protobuf.parse(text)
   const encode = (name: string, value: object): Uint8Array => root.lookupType(name).encode(value).finish()
 
-  test('what protobufjs writes fits', () => {
+  test('protobufjs payloads are valid', () => {
     const int32 = fc.integer()
     const inner = fc.record({ id: int32, counts: fc.dictionary(fc.string({ unit: 'grapheme' }), int32) })
     const outer = fc.record(
@@ -165,7 +165,7 @@ describe('JSON Schema', () => {
     ['{}', "lacks the required property 'id'"],
     ['{"id": 1, "x": 2}', "has the additional property 'x', which is not allowed"],
     ['{"id": 1', expect.stringMatching(/^not JSON: /)],
-    // In linear time: a backtracking search would not come back.
+    // Matching takes linear time; a backtracking engine would hang.
     [`{"id": 1, "code": "${'a'.repeat(50)}b"}`, 'code: must match the pattern "^(a+)+$"']
   ])('%s', (json, problem) => {
     expect(problemOf(jsonFormat(), order, Buffer.from(json), references)).toEqual(problem)

@@ -51,7 +51,7 @@ const RULES: readonly Rule[] = [
   // An enum without a default has every symbol that the writer can write.
   forBoth(['enum'], (reader, writer) => {
     const known = new Set(reader.symbols)
-    const unknown = reader.fallback === null ? writer.symbols.filter(symbol => !known.has(symbol)) : []
+    const unknown = reader.defaultValue === null ? writer.symbols.filter(symbol => !known.has(symbol)) : []
     const describe = (r: string, w: string): string =>
       `${label(reader)} (${r} schema) needs a default to read ${listText(unknown)} (${w} schema)`
     return unknown.length === 0 ? [] : [violation('MISSING_ENUM_SYMBOLS', '/symbols', describe)]
@@ -120,7 +120,7 @@ function fieldRequirements(
   if (sources.length > 1) {
     return broken('NAME_MISMATCH', w => `matches ${sources.length} fields of the ${w} schema by name or alias`)
   }
-  if (sources.length === 0 && field.fallback === undefined) {
+  if (sources.length === 0 && field.defaultValue === undefined) {
     return broken(
       'READER_FIELD_MISSING_DEFAULT_VALUE',
       w => `needs a default, because the ${w} schema does not write it`

@@ -3,7 +3,7 @@ import { digitsOf, isArray, isObject, type Json, member } from '../json-text.ts'
 import type { AvroType } from './types.ts'
 
 /** The default of a union may match any branch, as in Avro 1.12; earlier versions required the first. */
-export function isDefaultOf(type: AvroType, value: Json): boolean {
+export function isValidDefault(type: AvroType, value: Json): boolean {
   switch (type.kind) {
     case 'null':
       return value === null
@@ -22,17 +22,17 @@ export function isDefaultOf(type: AvroType, value: Json): boolean {
     case 'enum':
       return typeof value === 'string'
     case 'array':
-      return isArray(value) && value.every(item => isDefaultOf(type.items, item))
+      return isArray(value) && value.every(item => isValidDefault(type.items, item))
     case 'map':
-      return isObject(value) && Object.values(value).every(item => isDefaultOf(type.values, item))
+      return isObject(value) && Object.values(value).every(item => isValidDefault(type.values, item))
     case 'union':
-      return type.branches.some(branch => isDefaultOf(branch, value))
+      return type.branches.some(branch => isValidDefault(branch, value))
     case 'record':
       if (!isObject(value)) return false
       return type.fields.every(field => {
         const own = member(value, field.name)
         // The field's own default was checked where the field is defined.
-        return own === undefined ? field.fallback !== undefined : isDefaultOf(field.type, own)
+        return own === undefined ? field.defaultValue !== undefined : isValidDefault(field.type, own)
       })
   }
 }

@@ -1,9 +1,9 @@
-// Decodes Avro binary data to JSON. A `long` keeps all its digits.
+// Decodes Avro binary data to JSON. A `long` keeps all its digits. codec/avro-writer.ts explains why avsc is not used.
 import { decimalText, floatText, fromTwosComplement, shortestFloat } from '../decimal.ts'
 import { PayloadReader } from '../payload-reader.ts'
 import { timeText } from '../time-text.ts'
 import { checkAvro } from './payload.ts'
-import { type AvroType, branchName, logicalOf, looksLikeNumber } from './types.ts'
+import { type AvroType, branchName, logicalTypeOf, looksLikeNumber } from './types.ts'
 
 /**
  * `avro` is the JSON encoding of the specification. `logical` is that with decimals, dates, times and UUIDs in text
@@ -46,7 +46,7 @@ class Decoder {
       case 'int':
       case 'long': {
         const count = reader.zigZag()
-        const logical = this.#style === 'logical' ? logicalOf(type) : null
+        const logical = this.#style === 'logical' ? logicalTypeOf(type) : null
         const text = logical !== null && 'places' in logical ? timeText(count, logical) : null
         return text === null ? String(count) : `"${text}"`
       }
@@ -85,7 +85,7 @@ class Decoder {
   }
 
   #binary(type: AvroType, bytes: Buffer): string {
-    const kind = logicalOf(type)
+    const kind = logicalTypeOf(type)
     const text = bytes.toString(this.#style === 'plain' ? 'hex' : 'latin1')
     // The bytes "12" are 125.94 at scale 2, and would be read back as twelve.
     if (

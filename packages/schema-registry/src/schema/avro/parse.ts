@@ -10,7 +10,7 @@ import {
   writeJson
 } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
-import { isDefaultOf } from './defaults.ts'
+import { isValidDefault } from './defaults.ts'
 import { printAvro } from './print.ts'
 import {
   type AvroField,
@@ -110,7 +110,7 @@ function parseRecord(json: JsonObject, context: Context): AvroNamed {
     fields,
     properties
   }
-  // Defined before its fields are parsed, because they may refer to it.
+  // The record is defined before its fields are parsed, because they may refer to it.
   const earlier = context.names.get(fullName(record))
   context.names.set(fullName(record), record)
   const listed = member(json, 'fields')
@@ -134,17 +134,17 @@ function parseField(json: Json, context: Context, record: string): AvroField {
   const order = (stringMember(json, 'order') ?? 'ascending').toLowerCase()
   if (!ORDERS.includes(order))
     throw new SchemaInvalid(`"order" of ${record}.${name} must be one of ${ORDERS.join(', ')}`)
-  const fallback = member(json, 'default')
-  if (fallback !== undefined && context.isStrict && !isDefaultOf(type, fallback)) {
+  const defaultValue = member(json, 'default')
+  if (defaultValue !== undefined && context.isStrict && !isValidDefault(type, defaultValue)) {
     throw new SchemaInvalid(
-      `the default of field ${record}.${name}, ${excerpt(fallback)}, does not match ${typeText(type)}`
+      `the default of field ${record}.${name}, ${excerpt(defaultValue)}, does not match ${typeText(type)}`
     )
   }
   return {
     name,
     type,
     doc: stringMember(json, 'doc'),
-    fallback,
+    defaultValue,
     order,
     aliases: aliasesOf(json),
     properties: propertiesOf(json, RESERVED_IN_FIELD)
@@ -163,12 +163,12 @@ function parseEnum(json: JsonObject, context: Context): AvroNamed {
   const seen = new Set<string>()
   const duplicate = symbols.find(symbol => seen.size === seen.add(symbol).size)
   if (duplicate !== undefined) throw new SchemaInvalid(`enum ${fullName(named)} lists '${duplicate}' twice`)
-  const fallback = stringMember(json, 'default')
-  if (context.isStrict && fallback !== null && !symbols.includes(fallback)) {
-    throw new SchemaInvalid(`the default of enum ${fullName(named)}, ${fallback}, is not one of its symbols`)
+  const defaultValue = stringMember(json, 'default')
+  if (context.isStrict && defaultValue !== null && !symbols.includes(defaultValue)) {
+    throw new SchemaInvalid(`the default of enum ${fullName(named)}, ${defaultValue}, is not one of its symbols`)
   }
   const properties = propertiesOf(json, RESERVED_IN_ENUM)
-  return define({ kind: 'enum', ...named, symbols, fallback, properties }, context)
+  return define({ kind: 'enum', ...named, symbols, defaultValue, properties }, context)
 }
 
 function parseFixed(json: JsonObject, context: Context): AvroNamed {

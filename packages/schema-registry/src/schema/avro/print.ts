@@ -68,7 +68,7 @@ class Printer {
         break
       case 'enum':
         parts.push(`"symbols":${writeJson(type.symbols)}`)
-        if (type.fallback !== null) parts.push(`"default":${writeJson(type.fallback)}`)
+        if (type.defaultValue !== null) parts.push(`"default":${writeJson(type.defaultValue)}`)
         break
       case 'fixed':
         parts.push(`"size":${type.size}`)
@@ -80,10 +80,10 @@ class Printer {
     return this.#object(parts, type.properties, this.#aliases(aliases))
   }
 
-  #field({ name, type, doc, fallback, order, aliases, properties }: AvroField, namespace: string): string {
+  #field({ name, type, doc, defaultValue, order, aliases, properties }: AvroField, namespace: string): string {
     const parts = [`"name":${writeJson(name)}`, `"type":${this.type(type, namespace)}`]
     if (doc !== null) parts.push(`"doc":${writeJson(doc)}`)
-    if (fallback !== undefined) parts.push(`"default":${writeJavaJson(fallback)}`)
+    if (defaultValue !== undefined) parts.push(`"default":${writeJavaJson(defaultValue)}`)
     if (order !== 'ascending') parts.push(`"order":"${order}"`)
     parts.push(...this.#aliases(aliases))
     return this.#object(parts, properties)

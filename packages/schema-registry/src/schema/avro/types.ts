@@ -32,10 +32,10 @@ export interface AvroUnion {
 
 interface Named {
   readonly name: string
-  /** Empty when there is none. */
+  /** Empty if the type has no namespace. */
   readonly namespace: string
   readonly doc: string | null
-  /** Full names. */
+  /** Each alias is a full name, with its namespace. */
   readonly aliases: readonly string[]
   readonly properties: Properties
 }
@@ -44,8 +44,8 @@ export interface AvroField {
   readonly name: string
   readonly type: AvroType
   readonly doc: string | null
-  /** Undefined when there is none; null is a default, too. */
-  readonly fallback: Json | undefined
+  /** Undefined if the field has no default; null is a valid default. */
+  readonly defaultValue: Json | undefined
   readonly order: string
   readonly aliases: readonly string[]
   readonly properties: Properties
@@ -60,7 +60,7 @@ export interface AvroRecord extends Named {
 export interface AvroEnum extends Named {
   readonly kind: 'enum'
   readonly symbols: readonly string[]
-  readonly fallback: string | null
+  readonly defaultValue: string | null
 }
 
 export interface AvroFixed extends Named {
@@ -96,7 +96,7 @@ const PLACES: Readonly<Record<string, number>> = { millis: 3, micros: 6, nanos: 
 const PRECISION_MAX = 1_000
 
 /** A logical type that does not match its underlying type is ignored, as the specification requires. */
-export function logicalOf(type: AvroType): Logical | null {
+export function logicalTypeOf(type: AvroType): Logical | null {
   const properties = new Map(type.kind === 'union' ? [] : type.properties)
   const name = properties.get('logicalType')
   if (typeof name !== 'string') return null
@@ -117,7 +117,7 @@ export function logicalOf(type: AvroType): Logical | null {
   return name === 'decimal' && isValid ? { kind: 'decimal', precision, scale } : { kind: 'other' }
 }
 
-/** Avro's JSON writes the bytes of a decimal as a string. A string like this is taken for a number instead. */
+/** Avro's JSON writes the bytes of a decimal as a string. A string that passes this test is parsed as a number. */
 export function looksLikeNumber(text: string): boolean {
   return /\d/.test(text) && /^[\d ,.'_+\-eE$£€%]*$/.test(text)
 }

@@ -2,40 +2,40 @@
 import { isArray, isObject, type Json, type JsonObject, member, numberOf } from '../json-text.ts'
 import { keyOf, requires } from './assertions.ts'
 import {
-  below,
   type Check,
-  type Covered,
+  type EvaluatedKeys,
   type Evaluation,
   type Failure,
   fail,
   firstFailure,
   type Keyword,
-  type Site
+  type KeywordContext,
+  withPathKey
 } from './evaluation.ts'
 import { fragmentOf } from './references.ts'
 
 export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   $ref: (uri, { references, place, at }) => (typeof uri === 'string' ? at(references.find(uri, place)) : null),
-  $recursiveRef: (uri, site) => (site.place.draft === 2019 ? dynamicReference(uri, site) : null),
-  $dynamicRef: (uri, site) => (site.place.draft >= 2020 ? dynamicReference(uri, site) : null),
-  allOf(argument, site) {
-    const parts = checksOf(argument, site)
-    return (value, run, covered) => firstFailure(parts, part => part(value, run, covered))
+  $recursiveRef: (uri, context) => (context.place.draft === 2019 ? dynamicReference(uri, context) : null),
+  $dynamicRef: (uri, context) => (context.place.draft >= 2020 ? dynamicReference(uri, context) : null),
+  allOf(argument, context) {
+    const parts = checksOf(argument, context)
+    return (value, run, evaluated) => firstFailure(parts, part => part(value, run, evaluated))
   },
-  anyOf(argument, site) {
-    const branches = branchesOf(argument, site)
-    return (value, run, covered) => {
+  anyOf(argument, context) {
+    const branches = branchesOf(argument, context)
+    return (value, run, evaluated) => {
       const parts = branches(value, run)
-      const passes = (part: Check): boolean => attempt(part, value, run, covered) !== 'invalid'
-      // Every passing branch covers properties, so none may be skipped when those are collected.
-      const isValid = covered === null ? parts.some(passes) : parts.filter(passes).length > 0
+      const passes = (part: Check): boolean => attempt(part, value, run, evaluated) !== 'invalid'
+      // Every passing branch marks properties as evaluated, so none may be skipped when those are collected.
+      const isValid = evaluated === null ? parts.some(passes) : parts.filter(passes).length > 0
       return isValid ? null : fail('must match a schema in anyOf')
     }
   },
-  oneOf(argument, site) {
-    const branches = branchesOf(argument, site)
-    return (value, run, covered) => {
-      const verdicts = branches(value, run).map(part => attempt(part, value, run, covered))
+  oneOf(argument, context) {
+    const branches = branchesOf(argument, context)
+    return (value, run, evaluated) => {
+      const verdicts = branches(value, run).map(part => attempt(part, value, run, evaluated))
       const { length } = verdicts.filter(verdict => verdict === 'valid')
       return length === 1 || (length === 0 && verdicts.includes('uncertain'))
         ? null
@@ -49,10 +49,10 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   if(argument, { schema, place, sub }) {
     if (place.draft < 7) return null
     const [condition, whenTrue, whenFalse] = [sub(argument), sub(schema['then'] ?? true), sub(schema['else'] ?? true)]
-    return (value, run, covered) => {
-      const verdict = attempt(condition, value, run, covered)
-      if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, covered)
-      const passing = [whenTrue, whenFalse].filter(branch => attempt(branch, value, run, covered) !== 'invalid')
+    return (value, run, evaluated) => {
+      const verdict = attempt(condition, value, run, evaluated)
+      if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, evaluated)
+      const passing = [whenTrue, whenFalse].filter(branch => attempt(branch, value, run, evaluated) !== 'invalid')
       return passing.length > 0 ? null : fail('must match the schema in then or in else')
     }
   },
@@ -66,12 +66,12 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
       // A pattern that cannot be run may cover any property, but must reject none.
       return eachProperty((name, run) => (run.matches(pattern, name) ? sub(pattern === null || schema) : null))
     })
-    return (value, run, covered) => firstFailure(checks, check => check(value, run, covered))
+    return (value, run, evaluated) => firstFailure(checks, check => check(value, run, evaluated))
   },
-  additionalProperties(argument, site) {
-    const { schema, sub } = site
+  additionalProperties(argument, context) {
+    const { schema, sub } = context
     const declared = objectOf(schema['properties'])
-    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => site.patterns.of(source))
+    const patterns = Object.keys(objectOf(schema['patternProperties'])).map(source => context.patterns.of(source))
     const check = argument === false ? 'additional' : sub(argument)
     return eachProperty((name, run) =>
       Object.hasOwn(declared, name) || patterns.some(pattern => run.matches(pattern, name)) ? null : check
@@ -86,12 +86,12 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     }
   },
   dependencies,
-  dependentRequired: (argument, site) => (site.place.draft >= 2019 ? dependencies(argument, site) : null),
-  dependentSchemas: (argument, site) => (site.place.draft >= 2019 ? dependencies(argument, site) : null),
-  prefixItems: (argument, site) => (site.place.draft >= 2020 ? tuple(argument, site) : null),
-  items(argument, site) {
-    if (isArray(argument)) return tuple(argument, site)
-    return itemsAfter(site.place.draft >= 2020 ? site.schema['prefixItems'] : undefined, site.sub(argument))
+  dependentRequired: (argument, context) => (context.place.draft >= 2019 ? dependencies(argument, context) : null),
+  dependentSchemas: (argument, context) => (context.place.draft >= 2019 ? dependencies(argument, context) : null),
+  prefixItems: (argument, context) => (context.place.draft >= 2020 ? tuple(argument, context) : null),
+  items(argument, context) {
+    if (isArray(argument)) return tuple(argument, context)
+    return itemsAfter(context.place.draft >= 2020 ? context.schema['prefixItems'] : undefined, context.sub(argument))
   },
   additionalItems: (argument, { schema, sub }) =>
     isArray(schema['items']) ? itemsAfter(schema['items'], sub(argument)) : null,
@@ -99,24 +99,24 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
     const check = sub(argument)
     const limit = (keyword: string): number | null => (draft >= 2019 ? numberOf(schema[keyword]) : null)
     const [min, max] = [limit('minContains') ?? 1, limit('maxContains') ?? Number.POSITIVE_INFINITY]
-    return (value, run, covered) => {
+    return (value, run, evaluated) => {
       if (draft < 6 || !isArray(value)) return null
       const verdicts = value.map(item => attempt(check, item, run, null))
       const found = verdicts.flatMap((verdict, index) => (verdict === 'invalid' ? [] : [index]))
-      if (draft >= 2020) for (const index of found) covered?.add(index)
+      if (draft >= 2020) for (const index of found) evaluated?.add(index)
       if (found.length < min) return fail(`has fewer than ${min} items that match contains`)
       const { length } = verdicts.filter(verdict => verdict === 'valid')
       return length > max ? fail(`has more than ${max} items that match contains`) : null
     }
   },
-  // These two come last: they apply to what all other keywords have left.
+  // The `unevaluated*` keywords come last: they apply to the members that no other keyword has evaluated.
   unevaluatedProperties(argument, { place, sub }) {
     const check = argument === false ? 'unevaluated' : sub(argument)
-    return place.draft < 2019 ? null : eachProperty((name, _run, covered) => (covered?.has(name) ? null : check))
+    return place.draft < 2019 ? null : eachProperty((name, _run, evaluated) => (evaluated?.has(name) ? null : check))
   },
   unevaluatedItems(argument, { place, sub }) {
     const check = sub(argument)
-    return place.draft < 2019 ? null : eachItem((index, covered) => (covered?.has(index) ? null : check))
+    return place.draft < 2019 ? null : eachItem((index, evaluated) => (evaluated?.has(index) ? null : check))
   }
 }
 
@@ -124,53 +124,55 @@ function objectOf(json: Json | undefined): JsonObject {
   return isObject(json) ? json : {}
 }
 
-function checksOf(schemas: Json, { sub }: Site): Check[] {
+function checksOf(schemas: Json, { sub }: KeywordContext): Check[] {
   return isArray(schemas) ? schemas.map(sub) : []
 }
 
 /** `uncertain`: valid if the patterns that cannot be run have the assumed result. */
 type Verdict = 'valid' | 'invalid' | 'uncertain'
 
-/** A branch that fails covers nothing. */
-function attempt(check: Check, value: Json, run: Evaluation, covered: Covered): Verdict {
-  const { guesses } = run
-  const own: Covered = covered === null ? null : new Set()
+/** Evaluates a branch. Only a passing branch marks properties and items as evaluated. */
+function attempt(check: Check, value: Json, run: Evaluation, evaluated: EvaluatedKeys): Verdict {
+  const { assumedMatches } = run
+  const own: EvaluatedKeys = evaluated === null ? null : new Set()
   if (check(value, run, own) !== null) return 'invalid'
-  for (const key of own ?? []) covered?.add(key)
-  return run.guesses === guesses ? 'valid' : 'uncertain'
+  for (const key of own ?? []) evaluated?.add(key)
+  return run.assumedMatches === assumedMatches ? 'valid' : 'uncertain'
 }
 
-/** `select` gives the check of a property, null for none, or the adjective of a forbidden one. */
-function eachProperty(select: (name: string, run: Evaluation, covered: Covered) => Check | string | null): Check {
-  return (value, run, covered) => {
+/** `select` returns a property's check, null to skip it, or 'additional' or 'unevaluated' to reject it. */
+function eachProperty(
+  select: (name: string, run: Evaluation, evaluated: EvaluatedKeys) => Check | string | null
+): Check {
+  return (value, run, evaluated) => {
     if (!isObject(value)) return null
     const names = Object.keys(value)
     run.spend(names.length / 8)
     return firstFailure(names, (name): Failure | null => {
-      const check = select(name, run, covered)
+      const check = select(name, run, evaluated)
       if (check === null) return null
       if (typeof check === 'string') return fail(`has the ${check} property '${name}', which is not allowed`)
-      covered?.add(name)
-      return below(name, check(value[name] as Json, run, null))
+      evaluated?.add(name)
+      return withPathKey(name, check(value[name] as Json, run, null))
     })
   }
 }
 
-function eachItem(select: (index: number, covered: Covered) => Check | null): Check {
-  return (value, run, covered) => {
+function eachItem(select: (index: number, evaluated: EvaluatedKeys) => Check | null): Check {
+  return (value, run, evaluated) => {
     if (!isArray(value)) return null
     run.spend(value.length / 8)
     return firstFailure(value.keys(), index => {
-      const check = select(index, covered)
+      const check = select(index, evaluated)
       if (check === null) return null
-      covered?.add(index)
-      return below(index, check(value[index] as Json, run, null))
+      evaluated?.add(index)
+      return withPathKey(index, check(value[index] as Json, run, null))
     })
   }
 }
 
-function tuple(schemas: Json, site: Site): Check {
-  const checks = checksOf(schemas, site)
+function tuple(schemas: Json, context: KeywordContext): Check {
+  const checks = checksOf(schemas, context)
   return eachItem(index => checks[index] ?? null)
 }
 
@@ -179,27 +181,27 @@ function itemsAfter(prefix: Json | undefined, check: Check): Check {
   return eachItem(index => (index >= first ? check : null))
 }
 
-function dependencies(argument: Json, { sub }: Site): Check {
+function dependencies(argument: Json, { sub }: KeywordContext): Check {
   const entries = Object.entries(objectOf(argument))
   const checks = new Map(entries.map(([name, json]) => [name, isArray(json) ? requires(json) : sub(json)]))
-  return (value, run, covered) => {
+  return (value, run, evaluated) => {
     const names = Object.keys(objectOf(value))
     run.spend(names.length / 8)
-    return firstFailure(names, name => checks.get(name)?.(value, run, covered) ?? null)
+    return firstFailure(names, name => checks.get(name)?.(value, run, evaluated) ?? null)
   }
 }
 
 /** If the static target declares the anchor as dynamic, the outermost resource in scope that does so replaces it. */
-function dynamicReference(uri: Json, { references, place, at }: Site): Check | null {
+function dynamicReference(uri: Json, { references, place, at }: KeywordContext): Check | null {
   if (typeof uri !== 'string') return null
   const target = references.find(uri, place)
   const name = fragmentOf(uri)
   const [keyword, anchor] = place.draft === 2019 ? ['$recursiveAnchor', true] : ['$dynamicAnchor', name]
   const isDynamic = (schema: Json | undefined): boolean => member(objectOf(schema), keyword) === anchor
   if (!isDynamic(target.schema)) return at(target)
-  return (value, run, covered) => {
+  return (value, run, evaluated) => {
     const base = run.scope.find(each => isDynamic(references.anchor(each, name)?.schema))
-    return at(references.anchor(base ?? target.base, name) ?? target)(value, run, covered)
+    return at(references.anchor(base ?? target.base, name) ?? target)(value, run, evaluated)
   }
 }
 
@@ -207,12 +209,12 @@ function dynamicReference(uri: Json, { references, place, at }: Site): Check | n
  * Selects the branches of an `anyOf` or `oneOf` that a value can match, so that a union of constants costs one lookup.
  * The other branches would fail, and a failed branch has no effect on the verdict.
  */
-function branchesOf(schemas: Json, site: Site): (value: Json, run: Evaluation) => readonly Check[] {
+function branchesOf(schemas: Json, context: KeywordContext): (value: Json, run: Evaluation) => readonly Check[] {
   const byConstant = new Map<string, Check[]>()
   const others: Check[] = []
   for (const schema of isArray(schemas) ? schemas : []) {
-    const check = site.sub(schema)
-    const constants = constantsOf(schema, site)
+    const check = context.sub(schema)
+    const constants = constantsOf(schema, context)
     if (constants === null) others.push(check)
     for (const key of new Set(constants?.map(constant => keyOf(constant, null)))) {
       const checks = byConstant.get(key) ?? []
@@ -229,10 +231,10 @@ function branchesOf(schemas: Json, site: Site): (value: Json, run: Evaluation) =
 }
 
 /** Null unless the schema admits only a list of scalars. */
-function constantsOf(schema: Json, { references, place }: Site): readonly Json[] | null {
+function constantsOf(schema: Json, { references, place }: KeywordContext): readonly Json[] | null {
   // Up to draft 7, `$ref` hides its siblings.
   if (!isObject(schema) || Object.hasOwn(schema, '$ref')) return null
-  const constant = references.placeOf(schema, place).draft > 4 ? member(schema, 'const') : undefined
+  const constant = references.scopedSchemaOf(schema, place).draft > 4 ? member(schema, 'const') : undefined
   const constants = constant === undefined ? member(schema, 'enum') : [constant]
   return isArray(constants) && constants.every(isScalar) ? constants : null
 }

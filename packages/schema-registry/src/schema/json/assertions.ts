@@ -24,8 +24,8 @@ export const ASSERTIONS: Readonly<Record<string, Keyword>> = {
     const reason = `must be ${names.filter(name => typeof name === 'string').join()}`
     return value => (tests.some(test => test(value)) ? null : fail(reason))
   },
-  enum: argument => (isArray(argument) ? among(argument, 'must be one of the values in enum') : null),
-  const: (argument, { place }) => (place.draft > 4 ? among([argument], 'must equal the value of const') : null),
+  enum: argument => (isArray(argument) ? equalsOneOf(argument, 'must be one of the values in enum') : null),
+  const: (argument, { place }) => (place.draft > 4 ? equalsOneOf([argument], 'must equal the value of const') : null),
   minimum: (limit, { schema }) => bound(limit, schema['exclusiveMinimum'] === true ? '>' : '>='),
   maximum: (limit, { schema }) => bound(limit, schema['exclusiveMaximum'] === true ? '<' : '<='),
   exclusiveMinimum: limit => bound(limit, '>'),
@@ -74,7 +74,7 @@ function exact(value: Json): Decimal | null {
   return digits === null ? null : decimalOf(digits)
 }
 
-function among(values: readonly Json[], reason: string): Check {
+function equalsOneOf(values: readonly Json[], reason: string): Check {
   const keys = new Set(values.map(value => keyOf(value, null)))
   return (value, run) => (keys.has(keyOf(value, run)) ? null : fail(reason))
 }

@@ -3,7 +3,7 @@ import type { RE2JS } from 're2js'
 import type { Json, JsonObject } from '../json-text.ts'
 import { PayloadProblem, TooCostly } from '../payload-reader.ts'
 import type { Patterns } from './pattern.ts'
-import type { Place, References } from './references.ts'
+import type { References, ScopedSchema } from './references.ts'
 
 /** A few nested `anyOf` can require exponential work, so the steps are limited in proportion to the value. */
 const STEPS_BASE = 100_000
@@ -11,53 +11,55 @@ const STEPS_PER_BYTE = 20
 const DEPTH_MAX = 1_000
 /** Characters times RE2 instructions that count as one step. */
 const MATCH_COST = 256
-/** A brief evaluation runs on the event loop, so it stops early and charges a match for RE2's slowest case. */
-const BRIEF_STEPS_MAX = 50_000
-const BRIEF_MATCH_COST = 8
+/** An evaluation on the event loop stops early and charges a match for RE2's slowest case. */
+const EVENT_LOOP_STEPS_MAX = 50_000
+const EVENT_LOOP_MATCH_COST = 8
 
 export interface Failure {
-  /** Innermost first. */
+  /** The path to the invalid value, innermost key first. */
   readonly path: (string | number)[]
   readonly reason: string
 }
 
-/** The property names or item indexes that keywords have covered; null if no `unevaluated*` keyword needs them. */
-export type Covered = Set<string | number> | null
+/** The property names or item indexes that keywords have evaluated; null if no `unevaluated*` keyword needs them. */
+export type EvaluatedKeys = Set<string | number> | null
 
 /** Null when the value passes. */
-export type Check = (value: Json, run: Evaluation, covered: Covered) => Failure | null
+export type Check = (value: Json, run: Evaluation, evaluated: EvaluatedKeys) => Failure | null
 
 /** The schema object that contains a keyword. */
-export interface Site {
+export interface KeywordContext {
   readonly schema: JsonObject
-  readonly place: Place
+  readonly place: ScopedSchema
   readonly references: References
   readonly patterns: Patterns
   /** The check of a subschema, built on first use. */
   readonly sub: (schema: Json) => Check
-  readonly at: (place: Place) => Check
+  readonly at: (place: ScopedSchema) => Check
 }
 
 /** Builds the check of a keyword from its value; null if the keyword constrains nothing. */
-export type Keyword = (argument: Json, site: Site) => Check | null
+export type Keyword = (argument: Json, context: KeywordContext) => Check | null
 
 export class Evaluation {
   /** The base URIs of the schemas being evaluated, outermost first. */
   readonly scope: string[] = []
-  /** Assumed matches of patterns that cannot be run. A pass that adds one is uncertain; a failure never is. */
-  guesses = 0
+  /**
+   * How often a pattern that RE2 cannot run was assumed to match. A check that passes on that assumption is uncertain.
+   */
+  assumedMatches = 0
   readonly #stepsMax: number
-  readonly #isBrief: boolean
+  readonly #isOnEventLoop: boolean
   #steps = 0
 
-  constructor(valueBytes: number, isBrief: boolean) {
-    this.#isBrief = isBrief
+  constructor(valueBytes: number, isOnEventLoop: boolean) {
+    this.#isOnEventLoop = isOnEventLoop
     this.#stepsMax = STEPS_BASE + STEPS_PER_BYTE * valueBytes
   }
 
   spend(steps: number): void {
     this.#steps += steps
-    if (this.#isBrief && this.#steps > BRIEF_STEPS_MAX) throw new TooCostly()
+    if (this.#isOnEventLoop && this.#steps > EVENT_LOOP_STEPS_MAX) throw new TooCostly()
     if (this.#steps > this.#stepsMax) throw new PayloadProblem([], `validation needs more than ${this.#stepsMax} steps`)
   }
 
@@ -68,8 +70,10 @@ export class Evaluation {
   }
 
   matches(pattern: RE2JS | null, text: string): boolean {
-    if (pattern === null) this.guesses++
-    this.spend(1 + ((pattern?.programSize() ?? 0) * text.length) / (this.#isBrief ? BRIEF_MATCH_COST : MATCH_COST))
+    if (pattern === null) this.assumedMatches++
+    this.spend(
+      1 + ((pattern?.programSize() ?? 0) * text.length) / (this.#isOnEventLoop ? EVENT_LOOP_MATCH_COST : MATCH_COST)
+    )
     return pattern === null || pattern.matcher(text).find()
   }
 }
@@ -78,7 +82,7 @@ export function fail(reason: string): Failure {
   return { path: [], reason }
 }
 
-export function below(key: string | number, failure: Failure | null): Failure | null {
+export function withPathKey(key: string | number, failure: Failure | null): Failure | null {
   failure?.path.push(key)
   return failure
 }

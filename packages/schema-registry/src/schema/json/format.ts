@@ -80,8 +80,8 @@ export class ParsedJsonSchema implements ParsedSchema {
     return writer instanceof ParsedJsonSchema ? compareJsonSchemas(writer.root, this.root, policy) : []
   }
 
-  checkPayload(bytes: Uint8Array, isBrief = false): void {
-    const failure = this.#validator.failureOf(payloadOf(bytes), bytes.length, isBrief)
+  checkPayload(bytes: Uint8Array, isOnEventLoop = false): void {
+    const failure = this.#validator.failureOf(payloadOf(bytes), bytes.length, isOnEventLoop)
     if (failure !== null) throw new PayloadProblem(failure.path, failure.reason)
   }
 }

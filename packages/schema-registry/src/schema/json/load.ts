@@ -3,7 +3,7 @@ import { comparable, isArray, isObject, type Json, type JsonObject, member, writ
 import { SchemaInvalid } from '../parsed-schema.ts'
 import type { JsonArrayNode, JsonNode, JsonObjectNode, Lazy, Rest } from './node.ts'
 import { compilePattern } from './pattern.ts'
-import { type Place, type References, referenceOf } from './references.ts'
+import { type References, referenceOf, type ScopedSchema } from './references.ts'
 
 const STRING_KEYWORDS = ['minLength', 'maxLength', 'pattern', 'format']
 const NUMBER_KEYWORDS = ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf']
@@ -33,7 +33,12 @@ const ARRAY_KEYWORDS = [
   'maxContains'
 ]
 /** The keywords of each type. A schema that uses one of them constrains that type even without `type`. */
-const ABOUT = { array: ARRAY_KEYWORDS, object: OBJECT_KEYWORDS, number: NUMBER_KEYWORDS, string: STRING_KEYWORDS }
+const KEYWORDS_BY_TYPE = {
+  array: ARRAY_KEYWORDS,
+  object: OBJECT_KEYWORDS,
+  number: NUMBER_KEYWORDS,
+  string: STRING_KEYWORDS
+}
 const COMBINED = ['allOf', 'anyOf', 'oneOf'] as const
 const REFERENCE_STEPS_MAX = 100
 
@@ -46,7 +51,7 @@ export class Loader {
     this.#references = references
   }
 
-  load(place: Place, steps = 0): JsonNode {
+  load(place: ScopedSchema, steps = 0): JsonNode {
     const { schema } = place
     if (schema === true) return { kind: 'anything' }
     if (schema === false) return { kind: 'nothing' }
@@ -58,7 +63,7 @@ export class Loader {
     return node
   }
 
-  #build(schema: JsonObject, place: Place, steps: number): JsonNode {
+  #build(schema: JsonObject, place: ScopedSchema, steps: number): JsonNode {
     const reference = referenceOf(schema)
     if (steps > REFERENCE_STEPS_MAX) throw new SchemaInvalid(`$ref "${reference ?? ''}" is circular`)
     // The siblings of `$ref` apply only since draft 2019-09.
@@ -69,30 +74,31 @@ export class Loader {
     return parts.length === 1 ? only() : { kind: 'combined', how: 'allOf', parts, isSingle: false }
   }
 
-  #parts(schema: JsonObject, place: Place): Lazy[] {
+  #parts(schema: JsonObject, place: ScopedSchema): Lazy[] {
     const parts: Lazy[] = []
     const add = (node: JsonNode): void => void parts.push(() => node)
     const child = (json: Json): Lazy => this.#child(json, place)
     const listed = member(schema, 'enum')
     if (isArray(listed)) add({ kind: 'values', isConst: false, values: listed })
     for (const how of COMBINED) {
-      const among = member(schema, how)
-      if (isArray(among))
-        add({ kind: 'combined', how, parts: distinct(among).map(child), isSingle: among.length === 1 })
+      const subschemas = member(schema, how)
+      if (isArray(subschemas))
+        add({ kind: 'combined', how, parts: distinct(subschemas).map(child), isSingle: subschemas.length === 1 })
     }
     const not = member(schema, 'not')
     if (not !== undefined) add({ kind: 'not', inner: child(not) })
     const constant = member(schema, 'const')
     if (constant !== undefined && place.draft > 4) add({ kind: 'values', isConst: true, values: [constant] })
     const types = member(schema, 'type')
-    const named = types === undefined ? [] : (isArray(types) ? types : [types]).map(wordOf)
+    const named = types === undefined ? [] : (isArray(types) ? types : [types]).map(asString)
     if (isArray(types)) {
       const each = named.map(type => once(() => this.#ofType(type, schema, place)))
       add({ kind: 'combined', how: 'anyOf', parts: each, isSingle: each.length === 1 })
     } else if (named[0] !== undefined) add(this.#ofType(named[0], schema, place))
-    for (const [type, keywords] of Object.entries(ABOUT)) {
+    for (const [type, keywords] of Object.entries(KEYWORDS_BY_TYPE)) {
       const isNamed = named.includes(type) || (type === 'number' && named.includes('integer'))
-      if (!isNamed && keywords.some(keyword => speaks(schema, keyword, place))) add(this.#ofType(type, schema, place))
+      if (!isNamed && keywords.some(keyword => impliesType(schema, keyword, place)))
+        add(this.#ofType(type, schema, place))
     }
     if (place.draft >= 7 && ['if', 'then', 'else'].some(key => member(schema, key) !== undefined)) {
       add({ kind: 'conditional' })
@@ -100,7 +106,7 @@ export class Loader {
     return parts
   }
 
-  #ofType(type: string, schema: JsonObject, place: Place): JsonNode {
+  #ofType(type: string, schema: JsonObject, place: ScopedSchema): JsonNode {
     switch (type) {
       case 'string':
         return { kind: 'string', keywords: schema }
@@ -119,7 +125,7 @@ export class Loader {
     }
   }
 
-  #object(schema: JsonObject, place: Place): JsonObjectNode {
+  #object(schema: JsonObject, place: ScopedSchema): JsonObjectNode {
     const properties = entriesOf(schema, 'properties')
     const dependencies = entriesOf(schema, 'dependencies')
     const names = [...dependencies.filter(([, value]) => isArray(value)), ...entriesOf(schema, 'dependentRequired')]
@@ -130,44 +136,44 @@ export class Loader {
       keywords: schema,
       properties: new Map(properties.map(([name, json]) => [name, this.#child(json, place)])),
       withDefault: new Set(properties.filter(([, json]) => hasDefault(json)).map(([name]) => name)),
-      required: new Set(isArray(required) ? required.map(wordOf) : []),
+      required: new Set(isArray(required) ? required.map(asString) : []),
       patterns: entriesOf(schema, 'patternProperties').map(([pattern, json]) => ({
         matches: matcherOf(pattern),
         schema: this.#child(json, place)
       })),
       additional: this.#rest(member(schema, 'additionalProperties'), place) ?? 'open',
       unevaluated: place.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedProperties'), place),
-      dependentNames: new Map(names.map(([name, list]) => [name, new Set(isArray(list) ? list.map(wordOf) : [])])),
+      dependentNames: new Map(names.map(([name, list]) => [name, new Set(isArray(list) ? list.map(asString) : [])])),
       dependentSchemas: new Map(schemas.map(([name, json]) => [name, this.#child(json, place)]))
     }
   }
 
-  #array(schema: JsonObject, place: Place): JsonArrayNode {
+  #array(schema: JsonObject, place: ScopedSchema): JsonArrayNode {
     const items = member(schema, 'items')
     const prefix = place.draft >= 2020 ? member(schema, 'prefixItems') : items
     const first = isArray(prefix) ? prefix.map(item => this.#child(item, place)) : []
     const additional = member(schema, place.draft >= 2020 ? 'items' : 'additionalItems')
     // `items: false` forbids all items, and `items: true` constrains nothing.
-    const isSaying = items !== undefined && items !== true && !(place.draft >= 2020 && items === false)
-    const isAboutAll = isSaying && !isArray(items) && first.length === 0
+    const constrainsItems = items !== undefined && items !== true && !(place.draft >= 2020 && items === false)
+    const appliesToAllItems = constrainsItems && !isArray(items) && first.length === 0
     return {
       kind: 'array',
       keywords: schema,
-      all: isAboutAll ? this.#child(items, place) : null,
+      all: appliesToAllItems ? this.#child(items, place) : null,
       first,
-      additional: (place.draft >= 2020 && isAboutAll ? null : this.#rest(additional, place)) ?? 'open',
+      additional: (place.draft >= 2020 && appliesToAllItems ? null : this.#rest(additional, place)) ?? 'open',
       unevaluated: place.draft < 2019 ? null : this.#rest(member(schema, 'unevaluatedItems'), place)
     }
   }
 
-  #rest(json: Json | undefined, place: Place): Rest | null {
+  #rest(json: Json | undefined, place: ScopedSchema): Rest | null {
     if (json === undefined) return null
     if (json === true) return 'open'
     return json === false ? 'closed' : this.#child(json, place)
   }
 
-  #child(schema: Json, parent: Place): Lazy {
-    return once(() => this.load(this.#references.placeOf(schema, parent)))
+  #child(schema: Json, parent: ScopedSchema): Lazy {
+    return once(() => this.load(this.#references.scopedSchemaOf(schema, parent)))
   }
 }
 
@@ -177,7 +183,7 @@ function matcherOf(source: string): (name: string) => boolean {
   return name => pattern?.matcher(name).find() === true
 }
 
-function speaks(schema: JsonObject, keyword: string, { draft }: Place): boolean {
+function impliesType(schema: JsonObject, keyword: string, { draft }: ScopedSchema): boolean {
   // In newer drafts `format` is an annotation and does not imply a type.
   return member(schema, keyword) !== undefined && !(keyword === 'format' && draft >= 2019)
 }
@@ -191,7 +197,7 @@ function entriesOf(schema: JsonObject, keyword: string): [string, Json][] {
   return isObject(value) ? Object.entries(value) : []
 }
 
-function wordOf(json: Json): string {
+function asString(json: Json): string {
   return typeof json === 'string' ? json : writeJson(json)
 }
 

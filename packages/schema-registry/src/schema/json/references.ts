@@ -13,21 +13,21 @@ const REFERENCES = ['$ref', '$dynamicRef', '$recursiveRef']
 /** The longest chain of `$ref` and `allOf` that apply to the same value. */
 const CHAIN_MAX = 100
 
-export interface Place {
+export interface ScopedSchema {
   readonly schema: Json
   readonly draft: Draft
-  /** The URI that references in it are relative to, its own id applied. */
+  /** The base URI for references in this schema, after its own `$id` is applied. */
   readonly base: string
 }
 
 export class References {
-  readonly root: Place
+  readonly root: ScopedSchema
   /** Schemas by their id, and registered schemas by their reference name. */
-  readonly #resources = new Map<string, Place>()
-  readonly #anchors = new Map<string, Place>()
-  readonly #places = new Map<JsonObject, Place>()
+  readonly #resources = new Map<string, ScopedSchema>()
+  readonly #anchors = new Map<string, ScopedSchema>()
+  readonly #places = new Map<JsonObject, ScopedSchema>()
   /** Subschemas of the root document that have a reference. */
-  readonly #referrers: readonly Place[]
+  readonly #referrers: readonly ScopedSchema[]
 
   constructor(schema: Json, registered: ReadonlyMap<string, Json>) {
     const draft = draftOf(schema)
@@ -46,13 +46,13 @@ export class References {
     return this.#places.keys()
   }
 
-  /** The place of a subschema of `parent`. */
-  placeOf(schema: Json, { draft, base }: Place): Place {
+  /** A subschema with its draft and base URI, which default to those of its parent. */
+  scopedSchemaOf(schema: Json, { draft, base }: ScopedSchema): ScopedSchema {
     return (isObject(schema) ? this.#places.get(schema) : undefined) ?? { schema, draft, base }
   }
 
   /** Throws SchemaInvalid. */
-  find(reference: string, { base }: Place): Place {
+  find(reference: string, { base }: ScopedSchema): ScopedSchema {
     const fragment = fragmentOf(reference)
     const target = withoutFragment(reference)
     const uri = target === '' ? base : resolve(target, base)
@@ -69,14 +69,14 @@ export class References {
   }
 
   /** An empty name stands for the resource itself. */
-  anchor(base: string, name: string): Place | undefined {
+  anchor(base: string, name: string): ScopedSchema | undefined {
     return name === '' ? this.#resources.get(base) : this.#anchors.get(`${base}#${name}`)
   }
 
   /** Throws SchemaInvalid for an unresolved reference, or for a cycle that never descends into the value. */
   check(): void {
     const finite = new Set<JsonObject>()
-    const follow = (place: Place, length: number): void => {
+    const follow = (place: ScopedSchema, length: number): void => {
       const { schema } = place
       if (!isObject(schema) || finite.has(schema)) return
       const reference = referenceOf(schema)
@@ -86,38 +86,38 @@ export class References {
       const target = reference === null ? null : this.find(reference, place)
       if (target !== null && reference === schema['$ref']) follow(target, length + 1)
       const parts = reference !== null && place.draft <= 7 ? undefined : member(schema, 'allOf')
-      if (isArray(parts)) for (const part of parts) follow(this.placeOf(part, place), length + 1)
+      if (isArray(parts)) for (const part of parts) follow(this.scopedSchemaOf(part, place), length + 1)
       finite.add(schema)
     }
     for (const place of this.#referrers) follow(place, 0)
   }
 
-  #meta(uri: string): Place | undefined {
+  #meta(uri: string): ScopedSchema | undefined {
     const schema = metaSchemaAt(uri)
     return schema === undefined ? undefined : this.#addDocument(schema, uri, draftOf(schema))
   }
 
-  #pointer(resource: Place, pointer: string): Place | undefined {
+  #pointer(resource: ScopedSchema, pointer: string): ScopedSchema | undefined {
     let place = resource
     for (const token of pointer.slice(1).split('/')) {
       const key = token.replaceAll('~1', '/').replaceAll('~0', '~')
       const { schema } = place
       const next = isArray(schema) ? schema[Number(key)] : isObject(schema) ? member(schema, key) : undefined
       if (next === undefined) return undefined
-      place = this.placeOf(next, place)
+      place = this.scopedSchemaOf(next, place)
     }
     return place
   }
 
-  #addDocument(schema: Json, uri: string, draft: Draft): Place {
+  #addDocument(schema: Json, uri: string, draft: Draft): ScopedSchema {
     const outer = { schema, draft: draftOf(schema, draft), base: uri }
     this.#index(schema, outer)
-    const place = this.placeOf(schema, outer)
+    const place = this.scopedSchemaOf(schema, outer)
     if (!this.#resources.has(uri)) this.#resources.set(uri, place)
     return place
   }
 
-  #index(schema: Json, outer: Place): void {
+  #index(schema: Json, outer: ScopedSchema): void {
     if (isArray(schema)) for (const item of schema) this.#index(item, outer)
     if (!isObject(schema) || this.#places.has(schema)) return
     const id = member(schema, idKeyword(outer.draft))

@@ -3,9 +3,9 @@
 import { isObject, type Json, type JsonObject } from '../json-text.ts'
 import { APPLICATORS } from './applicators.ts'
 import { ASSERTIONS } from './assertions.ts'
-import { type Check, type Covered, Evaluation, type Failure, fail, type Site } from './evaluation.ts'
+import { type Check, type EvaluatedKeys, Evaluation, type Failure, fail, type KeywordContext } from './evaluation.ts'
 import { Patterns } from './pattern.ts'
-import type { Place, References } from './references.ts'
+import type { References, ScopedSchema } from './references.ts'
 
 const KEYWORDS = Object.entries({ ...ASSERTIONS, ...APPLICATORS })
 
@@ -28,49 +28,49 @@ export class Validator {
   }
 
   /** Null for a valid value; else the path is outermost first. Throws PayloadProblem or TooCostly past a limit. */
-  failureOf(value: Json, valueBytes: number, isBrief = false): Failure | null {
+  failureOf(value: Json, valueBytes: number, isOnEventLoop = false): Failure | null {
     const check = this.#checkAt(this.#references.root)
-    const failure = check(value, new Evaluation(valueBytes, isBrief), null)
+    const failure = check(value, new Evaluation(valueBytes, isOnEventLoop), null)
     return failure === null ? null : { ...failure, path: failure.path.toReversed() }
   }
 
-  #checkAt(place: Place): Check {
+  #checkAt(place: ScopedSchema): Check {
     const { schema, draft, base } = place
     if (!isObject(schema)) return schema === false ? NEVER : ALWAYS
     const known = this.#checks.get(schema)
     if (known !== undefined) return known
     const collects = draft >= 2019 && ('unevaluatedProperties' in schema || 'unevaluatedItems' in schema)
     let keywords: readonly Check[] | null = null
-    const check: Check = (value, run, covered) => {
+    const check: Check = (value, run, evaluated) => {
       keywords ??= this.#keywordsOf(schema, place)
-      // `unevaluated*` does not see what the siblings of this schema have covered.
-      const own: Covered = collects ? new Set() : covered
+      // `unevaluated*` does not see what the siblings of this schema have evaluated.
+      const own: EvaluatedKeys = collects ? new Set() : evaluated
       let failure: Failure | null = null
       run.enter(base)
       for (const keyword of keywords) failure ??= keyword(value, run, own)
       run.scope.pop()
-      if (own !== covered) for (const key of own ?? []) covered?.add(key)
+      if (own !== evaluated) for (const key of own ?? []) evaluated?.add(key)
       return failure
     }
     this.#checks.set(schema, check)
     return check
   }
 
-  #keywordsOf(schema: JsonObject, place: Place): Check[] {
+  #keywordsOf(schema: JsonObject, place: ScopedSchema): Check[] {
     const references = this.#references
-    const at = (target: Place): Check => this.#checkAt(target)
-    const site: Site = {
+    const at = (target: ScopedSchema): Check => this.#checkAt(target)
+    const context: KeywordContext = {
       schema,
       place,
       references,
       patterns: this.#patterns,
       at,
-      sub: json => at(references.placeOf(json, place))
+      sub: json => at(references.scopedSchemaOf(json, place))
     }
     const hidesSiblings = place.draft <= 7 && typeof schema['$ref'] === 'string'
     return KEYWORDS.flatMap(([name, build]) => {
       const argument = schema[name]
-      return argument === undefined || (hidesSiblings && name !== '$ref') ? [] : (build(argument, site) ?? [])
+      return argument === undefined || (hidesSiblings && name !== '$ref') ? [] : (build(argument, context) ?? [])
     })
   }
 }

@@ -1,7 +1,7 @@
 // The semantic checks of a .proto file.
 import { SchemaInvalid } from '../parsed-schema.ts'
 import { allFields, innerMessages, type ProtoEnum, type ProtoField, type ProtoMessage, SCALARS } from './model.ts'
-import { joined, type ProtoTypes } from './types.ts'
+import { type ProtoTypes, qualifiedName } from './types.ts'
 
 const KEY_TYPES = SCALARS.filter(type => !['double', 'float', 'bytes'].includes(type))
 
@@ -14,7 +14,7 @@ export function checkProto(types: ProtoTypes): void {
 }
 
 function checkMessage(message: ProtoMessage, scope: string, types: ProtoTypes): void {
-  const name = joined(scope, message.name)
+  const name = qualifiedName(scope, message.name)
   const fields = allFields(message).map(({ field }) => field)
   unique([...fields, ...message.oneOfs], name)
   unique([...innerMessages(message), ...message.enums], name)

@@ -8,7 +8,7 @@ import type { ProtoTypes } from './types.ts'
 type Fields = Pair<ReadonlyMap<number, Field>>
 type Requirements = readonly Requirement<Scope>[]
 
-const ASPECTS: readonly ((scopes: Pair<Scope>, fields: Fields) => Requirements)[] = [
+const CHECKS: readonly ((scopes: Pair<Scope>, fields: Fields) => Requirements)[] = [
   samePackage,
   pairedFields,
   unpairedFields,
@@ -21,7 +21,7 @@ export function compareProto(reader: ProtoTypes, writer: ProtoTypes): readonly F
   return unmetRequirements(files, (scopes, spend) => {
     const fields = { reader: scopes.reader.fields(), writer: scopes.writer.fields() }
     spend(Math.max(scopes.reader.size, scopes.writer.size))
-    return ASPECTS.flatMap(aspect => aspect(scopes, fields))
+    return CHECKS.flatMap(check => check(scopes, fields))
   }).map(finding => ({ ...finding, path: `#${finding.path || '/'}` }))
 }
 

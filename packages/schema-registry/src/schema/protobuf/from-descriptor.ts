@@ -1,4 +1,4 @@
-// FileDescriptorProto, as protoc makes it and Python's serializer sends it → .proto file.
+// Converts a FileDescriptorProto, which protoc generates and Python's serializer sends, to a .proto file.
 import { fromBinary, isFieldSet } from '@bufbuild/protobuf'
 import * as wkt from '@bufbuild/protobuf/wkt'
 import {
@@ -136,7 +136,7 @@ class Reader {
       const isText = kind === 'string' || kind === 'bytes'
       options.push({ name: 'default', value: isText ? { kind: 'text', text } : { kind: 'word', word: text } })
     }
-    // protoc writes it for every field.
+    // protoc sets `json_name` on every field, so only a non-default value is kept.
     if (jsonName !== '' && jsonName !== jsonNameOf(name))
       options.push({ name: 'json_name', value: { kind: 'text', text: jsonName } })
     const type = typeName === '' && SCALARS.includes(kind) ? kind : typeName
@@ -144,7 +144,7 @@ class Reader {
   }
 }
 
-/** −1 outside a oneof, and in the synthetic one of a proto3 `optional`. */
+/** Returns −1 for a field outside a oneof, or in the synthetic oneof of a proto3 `optional`. */
 function oneOfIndex(field: wkt.FieldDescriptorProto): number {
   return isFieldSet(field, wkt.FieldDescriptorProtoSchema.field.oneofIndex) && !field.proto3Optional
     ? field.oneofIndex

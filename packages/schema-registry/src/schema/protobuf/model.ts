@@ -8,7 +8,7 @@ export type OptionValue =
   | { readonly kind: 'list'; readonly items: readonly OptionValue[] }
 
 export interface ProtoOption {
-  /** As written: `java_package`, `(confluent.field_meta).doc`. */
+  /** The name as written: `java_package`, `(confluent.field_meta).doc`. */
   readonly name: string
   readonly value: OptionValue
 }
@@ -19,7 +19,7 @@ export interface ProtoField {
   readonly name: string
   readonly number: number
   readonly label: Label
-  /** As written; `map<string, int64>` for a map. */
+  /** The type as written; `map<string, int64>` for a map. */
   readonly type: string
   readonly map: { readonly key: string; readonly value: string } | null
   /** The entry message of a map, as written, if the file declares it. */
@@ -96,7 +96,7 @@ export interface ProtoImport {
 export interface ProtoFile {
   /** `proto2`, `proto3` or an edition such as `2023`; null if the file declares none, which means proto2. */
   readonly syntax: string | null
-  /** Empty when there is none. */
+  /** Empty if the file declares no package. */
   readonly package: string
   readonly imports: readonly ProtoImport[]
   readonly options: readonly ProtoOption[]

@@ -7,7 +7,7 @@ import {
   type ProtoMessage,
   type ProtoOption
 } from './model.ts'
-import { joined, type ProtoTypes } from './types.ts'
+import { type ProtoTypes, qualifiedName } from './types.ts'
 
 /** Messages and enums keep their order, because message indexes depend on it. `entries`: see `foldEntries`. */
 export function normalizeProto(types: ProtoTypes, entries: 'all' | 'trailing'): ProtoFile {
@@ -24,7 +24,7 @@ export function normalizeProto(types: ProtoTypes, entries: 'all' | 'trailing'): 
 }
 
 function normalizeMessage(message: ProtoMessage, scope: string, types: ProtoTypes): ProtoMessage {
-  const name = joined(scope, message.name)
+  const name = qualifiedName(scope, message.name)
   const fields = (list: readonly ProtoField[]): ProtoField[] =>
     list.map(field => normalizeField(field, name, types)).toSorted((left, right) => left.number - right.number)
   return {

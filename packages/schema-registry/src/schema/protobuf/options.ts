@@ -1,13 +1,13 @@
-// Options as a .proto file writes them ↔ the bytes of a descriptor's options message, custom options included.
+// Converts the options of a .proto file, including custom options, to and from a descriptor's options message.
 import { type DescMessage, type Message, toBinary } from '@bufbuild/protobuf'
 import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
 import { file_google_protobuf_descriptor } from '@bufbuild/protobuf/wkt'
 import type { ReadOptions } from './from-descriptor.ts'
 import { allFields, type OptionValue, type ProtoField, type ProtoOption, wireTypeOf } from './model.ts'
-import { joined, type ProtoType, ProtoTypes } from './types.ts'
+import { type ProtoType, ProtoTypes, qualifiedName } from './types.ts'
 import { wellKnownFile } from './well-known.ts'
 
-/** A field or an extension of a message that options are made of. */
+/** A field or an extension of an options message. */
 interface Member {
   /** `doc` for a field, `[confluent.field_meta]` for an extension. */
   readonly key: string
@@ -18,8 +18,8 @@ interface Member {
 type Members = ReadonlyMap<string | number, Member>
 type Entries = (readonly [name: string, value: OptionValue])[]
 
-const WIDE = ['int64', 'uint64', 'sint64', 'fixed64', 'sfixed64'] as const
-const NARROW = ['int32', 'uint32', 'sint32', 'fixed32', 'sfixed32'] as const
+const INT64_TYPES = ['int64', 'uint64', 'sint64', 'fixed64', 'sfixed64'] as const
+const INT32_TYPES = ['int32', 'uint32', 'sint32', 'fixed32', 'sfixed32'] as const
 const DEPTH_MAX = 32
 
 let descriptorTypes: ProtoTypes | null = null
@@ -90,7 +90,7 @@ export class OptionCodec {
     return writer.finish()
   }
 
-  /** By field number, with the parts of one message merged, so that equal options read the same. */
+  /** Decodes options in field number order and merges split messages, so that equal options give equal entries. */
   #read(members: Members, bytes: Uint8Array, depth: number): Entries {
     if (depth > DEPTH_MAX) throw new RangeError(`an option is nested more than ${DEPTH_MAX} levels deep`)
     const reader = new BinaryReader(bytes)
@@ -118,13 +118,13 @@ export class OptionCodec {
     })
   }
 
-  /** Several if they are packed. */
+  /** Decodes the values of a scalar field; a packed field has several. */
   #scalars(member: Member, data: Uint8Array): OptionValue[] {
     const { type } = member.field
     if (type === 'string' || type === 'bytes')
       return [{ kind: 'text', text: Buffer.from(data).toString(type === 'bytes' ? 'latin1' : 'utf8') }]
     const found = this.#typeOf(member)
-    const method = [...WIDE, ...NARROW, 'bool' as const, 'float' as const, 'double' as const].find(
+    const method = [...INT64_TYPES, ...INT32_TYPES, 'bool' as const, 'float' as const, 'double' as const].find(
       name => name === type
     )
     const reader = new BinaryReader(data)
@@ -170,7 +170,7 @@ export class OptionCodec {
       ...own.map(({ field }) => ({ key: field.name, field, scope: typeName })),
       ...this.#types
         .extensionsOf(typeName)
-        .map(({ field, scope }) => ({ key: `[${joined(scope, field.name)}]`, field, scope }))
+        .map(({ field, scope }) => ({ key: `[${qualifiedName(scope, field.name)}]`, field, scope }))
     ])
     this.#members.set(typeName, members)
     return members
@@ -188,7 +188,7 @@ function extensionIn(members: Members, key: string, scope: string): Member {
   const name = key.slice(1, -1)
   const outer = name.startsWith('.') || scope === '' ? [] : scope.split('.')
   for (let count = outer.length; count >= 0 && key.startsWith('['); count--) {
-    const found = members.get(`[${joined(outer.slice(0, count).join('.'), name.replace(/^\./, ''))}]`)
+    const found = members.get(`[${qualifiedName(outer.slice(0, count).join('.'), name.replace(/^\./, ''))}]`)
     if (found !== undefined) return found
   }
   throw new TypeError(key)
@@ -200,7 +200,7 @@ function writeScalar(writer: BinaryWriter, type: string, word: string): BinaryWr
   if (type === 'bool') return writer.bool(/^(true|t|1)$/i.test(word))
   if (type === 'float' || type === 'double') return writer[type](floatOf(word))
   const integer = integerOf(word)
-  const [wide, narrow] = [WIDE.find(name => name === type), NARROW.find(name => name === type)]
+  const [wide, narrow] = [INT64_TYPES.find(name => name === type), INT32_TYPES.find(name => name === type)]
   if (integer !== null && wide !== undefined) return writer[wide](integer)
   if (integer !== null && narrow !== undefined) return writer[narrow](Number(integer))
   throw new TypeError(word)
@@ -210,7 +210,7 @@ export function wordOf(value: OptionValue): string {
   return value.kind === 'text' ? value.text : value.kind === 'word' ? value.word : ''
 }
 
-/** Decimal, octal or hexadecimal. */
+/** Parses a decimal, octal or hexadecimal literal. */
 export function integerOf(word: string): bigint | null {
   const [, sign, digits] = /^(-?)(0[xX][\da-fA-F]{1,16}|\d{1,24})$/.exec(word) ?? []
   return digits === undefined ? null : BigInt(digits.replace(/^0(?=[0-7]+$)/, '0o')) * (sign === '-' ? -1n : 1n)

@@ -241,7 +241,7 @@ class Parser {
     return isStream ? `stream ${type}` : type
   }
 
-  /** What follows the word `option`. */
+  /** Parses an option statement after the `option` keyword. */
   #statement(): ProtoOption {
     const option = this.#option()
     this.#tokens.expect(';')

@@ -2,7 +2,7 @@
 
 import type { PayloadReader } from '../payload-reader.ts'
 import { allFields, type ProtoField, type ProtoMessage, SCALARS, wireTypeOf } from './model.ts'
-import { joined, type ProtoTypes } from './types.ts'
+import { type ProtoTypes, qualifiedName } from './types.ts'
 
 const VARINT = 0
 const FIXED_64 = 1
@@ -41,7 +41,7 @@ export function readIndexes(types: ProtoTypes, reader: PayloadReader): IndexedMe
   if (count < 0 || count > reader.remaining) reader.fail(`invalid number of message indexes: ${count}`)
   // An empty index list means the first message.
   const indexes = count === 0 ? [0] : Array.from({ length: count }, () => Number(reader.zigZag()))
-  let among = types.file.messages
+  let candidates = types.file.messages
   let fullName = types.file.package
   let message: ProtoMessage | undefined
   let isAmbiguous = false
@@ -51,10 +51,10 @@ export function readIndexes(types: ProtoTypes, reader: PayloadReader): IndexedMe
         ({ map, entry, group }) => group !== null || (map !== null && entry === undefined)
       )
     }
-    message = among[index]
+    message = candidates[index]
     if (message === undefined) return reader.fail(`the schema has no message ${indexes.join('.')}`)
-    fullName = joined(fullName, message.name)
-    among = message.messages
+    fullName = qualifiedName(fullName, message.name)
+    candidates = message.messages
   }
   return { types, message: message as ProtoMessage, fullName, isAmbiguous }
 }
@@ -106,7 +106,7 @@ function readField(
   reader: PayloadReader
 ): void {
   if (field.group !== null) {
-    const group = { ...scope, message: field.group, fullName: joined(scope.fullName, field.group.name) }
+    const group = { ...scope, message: field.group, fullName: qualifiedName(scope.fullName, field.group.name) }
     if (wireType !== GROUP) reader.fail(`invalid wire type ${wireType} for a group`)
     return readMessage(group, reader, { end: 0, group: field.number })
   }

@@ -69,7 +69,7 @@ const ENCODINGS: ReadonlyMap<string, string> = new Map(
   }).flatMap(([encoding, types]) => types.map(type => [type, encoding] as const))
 )
 
-/** For two values with the same field number. At most one row applies. */
+/** The rules for two values with the same field number. At most one row applies. */
 export const VALUE_RULES: readonly Rule<Pair<Value>>[] = [
   {
     rule: 'FIELD_SCALAR_KIND_CHANGED',

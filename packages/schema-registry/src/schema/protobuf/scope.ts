@@ -1,6 +1,6 @@
 // A Protobuf file or message as the compatibility rules see it: fields by number, with their types resolved.
 import { allFields, innerMessages, isMapEntry, type Label, type ProtoMessage } from './model.ts'
-import { joined, type ProtoType, type ProtoTypes } from './types.ts'
+import { type ProtoType, type ProtoTypes, qualifiedName } from './types.ts'
 
 export interface Field {
   readonly name: string
@@ -71,7 +71,7 @@ export class Scope {
     return (this.message === null ? this.#types.file.messages : innerMessages(this.message)).map(message => ({
       name: message.name,
       isMapEntry: isMapEntry(message),
-      scope: this.of({ package: this.package, fullName: joined(this.fullName, message.name), message })
+      scope: this.of({ package: this.package, fullName: qualifiedName(this.fullName, message.name), message })
     }))
   }
 

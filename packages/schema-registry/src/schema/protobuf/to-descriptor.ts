@@ -1,4 +1,4 @@
-// .proto file → FileDescriptorProto, with full type names, and with reserved numbers and extensions in order.
+// Converts a .proto file to a FileDescriptorProto, with full type names and sorted reserved numbers and extensions.
 import { create, type DescMessage, fromBinary, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf'
 import * as wkt from '@bufbuild/protobuf/wkt'
 import {
@@ -19,14 +19,14 @@ import {
   SCALARS
 } from './model.ts'
 import { floatOf, integerOf, type OptionCodec, wordOf } from './options.ts'
-import { joined, type ProtoTypes } from './types.ts'
+import { type ProtoTypes, qualifiedName } from './types.ts'
 
 type Field = Exclude<MessageInitShape<typeof wkt.FieldDescriptorProtoSchema>, wkt.FieldDescriptorProto>
 type Message = MessageInitShape<typeof wkt.DescriptorProtoSchema>
 
 const { FieldDescriptorProto_Type: Type, FieldDescriptorProto_Label: Label } = wkt
 
-/** `file` is that of `types`, or one that it imports. */
+/** `file` is `types.file` or one of its imports. */
 export function toDescriptor(file: ProtoFile, types: ProtoTypes, options: OptionCodec): wkt.FileDescriptorProto {
   return new Writer(file, types, options).file()
 }
@@ -60,14 +60,14 @@ class Writer {
       extension: this.#extensions(file.extends, scope),
       service: file.services.map(({ name, methods, options }) => ({
         name,
-        ...this.#options(wkt.ServiceOptionsSchema, options, joined(scope, name)),
+        ...this.#options(wkt.ServiceOptionsSchema, options, qualifiedName(scope, name)),
         method: methods.map(method => ({
           name: method.name,
           inputType: parameter(method.input),
           outputType: parameter(method.output),
           ...(method.input.startsWith('stream ') && { clientStreaming: true }),
           ...(method.output.startsWith('stream ') && { serverStreaming: true }),
-          ...this.#options(wkt.MethodOptionsSchema, method.options, joined(scope, `${name}.${method.name}`))
+          ...this.#options(wkt.MethodOptionsSchema, method.options, qualifiedName(scope, `${name}.${method.name}`))
         }))
       })),
       ...this.#options(wkt.FileOptionsSchema, file.options, scope)
@@ -75,7 +75,7 @@ class Writer {
   }
 
   #message(message: ProtoMessage, scope: string): Message {
-    const name = joined(scope, message.name)
+    const name = qualifiedName(scope, message.name)
     const oneofDecl = message.oneOfs.map(oneOf => ({
       name: oneOf.name,
       ...this.#options(wkt.OneofOptionsSchema, oneOf.options, name)
@@ -133,12 +133,14 @@ class Writer {
         map !== null || label === 'repeated' ? Label.REPEATED : label === 'required' ? Label.REQUIRED : Label.OPTIONAL,
       ...(fallback !== undefined && { defaultValue: defaultText(type, wordOf(fallback)) }),
       ...(jsonName !== undefined && { jsonName: wordOf(jsonName) }),
-      ...this.#options(wkt.FieldOptionsSchema, others, joined(scope, name))
+      ...this.#options(wkt.FieldOptionsSchema, others, qualifiedName(scope, name))
     }
     if (SCALARS.includes(type)) return { ...common, type: Type[type.toUpperCase() as keyof typeof Type] }
     if (map !== null) {
       const typeName =
-        field.entry === undefined ? `.${joined(scope, entryNameOf(field))}` : this.#types.qualify(field.entry, scope)
+        field.entry === undefined
+          ? `.${qualifiedName(scope, entryNameOf(field))}`
+          : this.#types.qualify(field.entry, scope)
       return { ...common, type: Type.MESSAGE, typeName }
     }
     const isEnum = this.#types.find(type, scope)?.kind === 'enum'
@@ -171,11 +173,11 @@ class Writer {
       value: values.map(item => ({
         name: item.name,
         number: item.number,
-        ...this.#options(wkt.EnumValueOptionsSchema, item.options, joined(scope, item.name))
+        ...this.#options(wkt.EnumValueOptionsSchema, item.options, qualifiedName(scope, item.name))
       })),
       reservedName: names,
       reservedRange: ranges.map(([start, end]) => ({ start, end: end === FIELD_NUMBER_MAX ? ENUM_NUMBER_MAX : end })),
-      ...this.#options(wkt.EnumOptionsSchema, options, joined(scope, name))
+      ...this.#options(wkt.EnumOptionsSchema, options, qualifiedName(scope, name))
     }
   }
 
@@ -201,7 +203,7 @@ function sortedReserved(reserved: readonly ProtoReserved[]): { ranges: NumberRan
   }
 }
 
-/** Numbers in decimal, and bytes with C escapes, as descriptor.proto asks. */
+/** Formats a default value as descriptor.proto requires: numbers in decimal, and bytes with C escapes. */
 function defaultText(type: string, written: string): string {
   if (type === 'bytes')
     return written.replace(/[^ -~]|["'\\]/g, char => `\\${(char.charCodeAt(0) & 0xff).toString(8).padStart(3, '0')}`)

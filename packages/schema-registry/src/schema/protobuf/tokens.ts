@@ -21,7 +21,7 @@ const TOKEN = new RegExp(
   'y'
 )
 
-/** Resolving a type costs the length of its scope. */
+/** Names are limited because the cost of resolving a type grows with the length of its scope's name. */
 const NAME_CHARS_MAX = 1_024
 
 export class Tokens {

@@ -15,13 +15,13 @@ import { isOpaqueFile, wellKnownFile } from './well-known.ts'
 export type ProtoType = {
   readonly fullName: string
   readonly package: string
-  /** Empty for the schema's own; the text of the file that defines it otherwise. */
+  /** Identifies the imported file that defines the type; empty if the schema itself defines it. */
   readonly origin: string
 } & ({ readonly kind: 'message'; readonly message: ProtoMessage } | { readonly kind: 'enum'; readonly enum: ProtoEnum })
 
 export interface ProtoExtension {
   readonly field: ProtoField
-  /** The package or message that declares it. */
+  /** The package or message that declares the extension. */
   readonly scope: string
 }
 
@@ -61,7 +61,7 @@ export class ProtoTypes {
     return this.#types.get(fullName)
   }
 
-  /** From the file and its imports. */
+  /** The extensions of a message that the file and its imports declare. */
   extensionsOf(fullName: string): readonly ProtoExtension[] {
     this.#byExtendee ??= Map.groupBy(this.#extensions, ({ extendee, scope }) => this.find(extendee, scope)?.fullName)
     return this.#byExtendee.get(fullName) ?? []
@@ -77,16 +77,16 @@ export class ProtoTypes {
     this.#addExtends(file.extends, file.package)
     for (const message of file.messages) this.#addMessage(message, file.package, own)
     for (const item of file.enums)
-      this.#add({ ...own, kind: 'enum', enum: item, fullName: joined(file.package, item.name) })
+      this.#add({ ...own, kind: 'enum', enum: item, fullName: qualifiedName(file.package, item.name) })
   }
 
   #addMessage(message: ProtoMessage, scope: string, own: Pick<ProtoType, 'package' | 'origin'>): void {
-    const fullName = joined(scope, message.name)
+    const fullName = qualifiedName(scope, message.name)
     this.#add({ ...own, kind: 'message', message, fullName })
     this.#addExtends(message.extends, fullName)
     for (const inner of innerMessages(message)) this.#addMessage(inner, fullName, own)
     for (const item of message.enums)
-      this.#add({ ...own, kind: 'enum', enum: item, fullName: joined(fullName, item.name) })
+      this.#add({ ...own, kind: 'enum', enum: item, fullName: qualifiedName(fullName, item.name) })
   }
 
   #add(type: ProtoType): void {
@@ -94,7 +94,7 @@ export class ProtoTypes {
   }
 }
 
-export function joined(scope: string, name: string): string {
+export function qualifiedName(scope: string, name: string): string {
   return scope === '' ? name : `${scope}.${name}`
 }
 
@@ -104,7 +104,7 @@ export interface ProtoReference {
   readonly text: string
 }
 
-/** By the path that is imported. */
+/** The referenced files, by import path. */
 export type ProtoReferences = ReadonlyMap<string, ProtoReference>
 
 /** The files that a schema imports, directly or indirectly. */

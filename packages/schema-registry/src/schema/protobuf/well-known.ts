@@ -48,7 +48,7 @@ const TEXTS: ReadonlyMap<string, string> = new Map([
 
 const parsed = new Map<string, ProtoFile>()
 
-/** Undefined for any other file. */
+/** Undefined if the file is not built in. */
 export function wellKnownFile(path: string): ProtoFile | undefined {
   const [descriptor, text] = [DESCRIPTORS.get(path), TEXTS.get(path)]
   if (!parsed.has(path) && descriptor !== undefined)

@@ -20,12 +20,12 @@ function record(...fields: unknown[]): object {
 }
 
 describe('compatibility', () => {
-  test('what is let through, another library can decode', () => {
+  test('avsc can decode the data of every compatible pair', () => {
     const decoder = (schema: string): Type => avsc.Type.forSchema(JSON.parse(schema) as Schema, { wrapUnions: true })
     let compatible = 0
     fc.assert(
       fc.property(avroPair, ({ reader, writer }) => {
-        // What is let through must be readable; avsc itself is stricter than the specification in places.
+        // The data of a compatible pair must be readable; avsc itself is stricter than the specification in places.
         if (parse(reader).findings(parse(writer), 'STRICT').length > 0) return
         compatible++
         expect(() => decoder(reader).createResolver(decoder(writer)), `${reader}\n${writer}`).not.toThrow()

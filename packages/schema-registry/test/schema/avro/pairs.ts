@@ -1,4 +1,4 @@
-// Pairs of Avro schemas that have much in common: what one service wrote, and what the next version reads.
+// Generates pairs of similar Avro schemas: a writer schema and a reader schema.
 import fc from 'fast-check'
 
 type Side = 'reader' | 'writer'
@@ -16,16 +16,16 @@ type Plan =
   | {
       readonly kind: 'enum'
       readonly naming: Naming
-      readonly symbols: Sided<readonly string[]>
+      readonly symbols: Paired<readonly string[]>
       readonly hasDefault: boolean
     }
-  | { readonly kind: 'fixed'; readonly naming: Naming; readonly size: Sided<number> }
+  | { readonly kind: 'fixed'; readonly naming: Naming; readonly size: Paired<number> }
   | { readonly kind: 'union'; readonly branches: readonly { readonly plan: Plan; readonly presence: Presence }[] }
   | { readonly kind: 'self' }
 
 type Presence = 'both' | Side
 type Naming = 'same' | 'renamed' | 'aliased'
-type Sided<T> = Readonly<Record<Side, T>>
+type Paired<T> = Readonly<Record<Side, T>>
 
 interface FieldPlan {
   readonly plan: Plan
@@ -91,7 +91,7 @@ export const avroPair: fc.Arbitrary<AvroPair> = plan.map(root => ({
   writer: JSON.stringify(new Builder('writer').build(root, '/', null))
 }))
 
-/** Names come from the place in the plan, so that both sides call the same thing the same. */
+/** A name derives from the position in the plan, so that corresponding types have the same name in both schemas. */
 class Builder {
   readonly #side: Side
 

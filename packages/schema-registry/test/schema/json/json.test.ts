@@ -17,16 +17,16 @@ function rules(old: unknown, fresh: unknown, policy: CompatibilityPolicy = 'STRI
 }
 
 describe('compatibility', () => {
-  test.each([7, 2020] as const)('draft %i: what the old schema took, the new one takes', draft => {
+  test.each([7, 2020] as const)('draft %i: a compatible schema accepts the values of the old schema', draft => {
     expect(checkJsonPairs(draft, 500)).toBeGreaterThan(50)
   })
 
-  test('the same schema twice is not one schema', () => {
+  test('a oneOf with a duplicated branch is incompatible with the same anyOf', () => {
     const twice = [{ type: 'boolean' }, { type: 'boolean' }]
     expect(rules({ anyOf: twice }, { oneOf: twice })).toEqual(['COMBINED_TYPE_CHANGED #/'])
   })
 
-  test('rules and places are named', () => {
+  test('a finding has a rule and a path', () => {
     const old = { type: 'object', properties: { a: { type: 'string', maxLength: 5 } }, additionalProperties: false }
     const fresh = {
       type: 'object',
@@ -40,13 +40,13 @@ describe('compatibility', () => {
     ])
   })
 
-  test('LENIENT lets properties come and go where others are allowed', () => {
+  test('LENIENT allows adding a property to an open content model', () => {
     const fresh = { type: 'object', properties: { a: { type: 'string' } } }
     expect(rules({ type: 'object' }, fresh)).toEqual(['OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL #/properties/a'])
     expect(rules({ type: 'object' }, fresh, 'LENIENT')).toEqual([])
   })
 
-  test('a schema that contains itself, with a difference deep inside', () => {
+  test('a nested difference in a recursive schema is found', () => {
     const tree = (type: string): object => ({
       $ref: '#/definitions/node',
       definitions: {
@@ -78,7 +78,7 @@ describe('references', () => {
     expect(() => parse(schema, { 'address.json': address })).not.toThrow()
   })
 
-  test('nothing is fetched, and what leads nowhere is refused', () => {
+  test('nothing is fetched, and an unresolved reference is rejected', () => {
     expect(() => parse({ $ref: 'https://example.com/other.json' })).toThrow('are not fetched')
     expect(() => parse({ $ref: '#/definitions/none' })).toThrow('there is no #/definitions/none')
   })

@@ -1,4 +1,4 @@
-// Pairs of JSON Schemas that have much in common: a schema, and what somebody made of it.
+// Generates pairs of similar JSON Schemas: a schema and an edited version of it.
 import fc from 'fast-check'
 
 export type Schema = boolean | { readonly [keyword: string]: unknown }
@@ -10,33 +10,33 @@ export interface JsonPair {
 
 export type Draft = 7 | 2020
 
-type Sided<T> = readonly [old: T, fresh: T]
+type Paired<T> = readonly [old: T, fresh: T]
 
 const NAMES = ['a', 'b', 'c']
 
-/** Mostly the same on both sides. */
-function sided<T>(value: fc.Arbitrary<T>): fc.Arbitrary<Sided<T>> {
+/** Generates a value for each schema of the pair; the two are usually equal. */
+function paired<T>(value: fc.Arbitrary<T>): fc.Arbitrary<Paired<T>> {
   return fc.oneof(
-    { weight: 5, arbitrary: value.map((same): Sided<T> => [same, same]) },
+    { weight: 5, arbitrary: value.map((same): Paired<T> => [same, same]) },
     { weight: 1, arbitrary: fc.tuple(value, value) }
   )
 }
 
-/** Of each keyword a value for both sides; undefined leaves it out. */
-function keywords(values: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<Sided<object>> {
+/** Generates each keyword's value for both schemas; undefined omits the keyword. */
+function keywords(values: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<Paired<object>> {
   const maybe = Object.entries(values).map(([keyword, value]) =>
-    sided(fc.option(value, { nil: undefined, freq: 2 })).map(pair => [keyword, pair] as const)
+    paired(fc.option(value, { nil: undefined, freq: 2 })).map(pair => [keyword, pair] as const)
   )
   return fc.tuple(...maybe).map(list => zip(list))
 }
 
-function zip(list: readonly (readonly [keyword: string, pair: Sided<unknown>])[]): Sided<object> {
+function zip(list: readonly (readonly [keyword: string, pair: Paired<unknown>])[]): Paired<object> {
   const side = (index: 0 | 1): object =>
     Object.fromEntries(list.map(([keyword, pair]) => [keyword, pair[index]]).filter(([, value]) => value !== undefined))
   return [side(0), side(1)]
 }
 
-const merged = (...parts: readonly Sided<object>[]): Sided<Schema> => [
+const merged = (...parts: readonly Paired<object>[]): Paired<Schema> => [
   Object.assign({}, ...parts.map(([old]) => old)) as Schema,
   Object.assign({}, ...parts.map(([, fresh]) => fresh)) as Schema
 ]
@@ -49,7 +49,7 @@ const strings = keywords({
 
 const numbers = fc
   .tuple(
-    sided(fc.constantFrom('integer', 'number')),
+    paired(fc.constantFrom('integer', 'number')),
     keywords({
       minimum: fc.nat(2),
       maximum: fc.nat(3),
@@ -60,20 +60,20 @@ const numbers = fc
   .map(([type, found]) => merged(zip([['type', type]]), found))
 
 const values = fc.oneof(
-  sided(fc.subarray(['a', 'b', 1, null], { minLength: 1 })).map(pair => merged(zip([['enum', pair]]))),
-  sided(fc.constantFrom<unknown>('a', 1)).map(pair => merged(zip([['const', pair]])))
+  paired(fc.subarray(['a', 'b', 1, null], { minLength: 1 })).map(pair => merged(zip([['enum', pair]]))),
+  paired(fc.constantFrom<unknown>('a', 1)).map(pair => merged(zip([['const', pair]])))
 )
 
-const types = sided(fc.subarray(['string', 'null', 'boolean', 'integer', 'number'], { minLength: 1 })).map(pair =>
+const types = paired(fc.subarray(['string', 'null', 'boolean', 'integer', 'number'], { minLength: 1 })).map(pair =>
   merged(zip([['type', pair]]))
 )
 
-const simple = sided(fc.constantFrom<Schema>(true, {}, { type: 'null' }, { type: 'boolean' }, { type: 'string' }))
+const simple = paired(fc.constantFrom<Schema>(true, {}, { type: 'null' }, { type: 'boolean' }, { type: 'string' }))
 
-/** On one side only, now and then. */
+/** Occasionally, only one schema of the pair has the member. */
 const presence = fc.constantFrom<'both' | 'old' | 'fresh'>('both', 'both', 'both', 'both', 'old', 'fresh')
 
-function listOf(node: fc.Arbitrary<Sided<Schema>>, maxLength: number): fc.Arbitrary<Sided<Schema[]>> {
+function listOf(node: fc.Arbitrary<Paired<Schema>>, maxLength: number): fc.Arbitrary<Paired<Schema[]>> {
   return fc
     .array(fc.tuple(node, presence), { minLength: 1, maxLength })
     .map(list => [
@@ -86,17 +86,17 @@ function atLeastOne(schemas: Schema[]): Schema[] {
   return schemas.length === 0 ? [{ type: 'null' }] : schemas
 }
 
-/** What may be beside the named ones. */
-function rest(node: fc.Arbitrary<Sided<Schema>>): fc.Arbitrary<Sided<Schema | undefined>> {
+/** Generates the schema for additional properties or items. */
+function rest(node: fc.Arbitrary<Paired<Schema>>): fc.Arbitrary<Paired<Schema | undefined>> {
   return fc.oneof(
-    { weight: 4, arbitrary: sided(fc.constantFrom<Schema | undefined>(undefined, true, false, false)) },
+    { weight: 4, arbitrary: paired(fc.constantFrom<Schema | undefined>(undefined, true, false, false)) },
     { weight: 1, arbitrary: node }
   )
 }
 
 const DRAFT_2020 = 'https://json-schema.org/draft/2020-12/schema'
 
-/** Keywords that are called otherwise since the draft of 2020. */
+/** Keywords that have other names in draft 2020-12. */
 interface Words {
   readonly firstItems: string
   readonly otherItems: string
@@ -108,7 +108,7 @@ const WORDS: Readonly<Record<Draft, Words>> = {
   2020: { firstItems: 'prefixItems', otherItems: 'items', neededNames: 'dependentRequired' }
 }
 
-function objects(any: fc.Arbitrary<Sided<Schema>>, { neededNames }: Words): fc.Arbitrary<Sided<Schema>> {
+function objects(any: fc.Arbitrary<Paired<Schema>>, { neededNames }: Words): fc.Arbitrary<Paired<Schema>> {
   const property = fc.record({
     name: fc.constantFrom(...NAMES),
     schema: any,
@@ -116,8 +116,8 @@ function objects(any: fc.Arbitrary<Sided<Schema>>, { neededNames }: Words): fc.A
     hasDefault: fc.nat(9).map(chance => chance === 0)
   })
   const described = fc
-    .tuple(fc.uniqueArray(property, { selector: ({ name }) => name, maxLength: 3 }), sided(fc.subarray(NAMES)))
-    .map(([properties, required]): Sided<object> => {
+    .tuple(fc.uniqueArray(property, { selector: ({ name }) => name, maxLength: 3 }), paired(fc.subarray(NAMES)))
+    .map(([properties, required]): Paired<object> => {
       const side = (index: 0 | 1): object => {
         const here = properties.filter(({ where }) => where !== (index === 0 ? 'fresh' : 'old'))
         return {
@@ -125,25 +125,25 @@ function objects(any: fc.Arbitrary<Sided<Schema>>, { neededNames }: Words): fc.A
           properties: Object.fromEntries(
             here.map(({ name, schema, hasDefault }) => [name, withDefault(schema[index], hasDefault)])
           ),
-          // Only what is described is required: Confluent's registry does not compare the rest.
+          // Only declared properties are required: Confluent's registry does not compare the rest.
           required: required[index].filter(name =>
-            here.some(each => each.name === name && isSaying(each.schema[index]))
+            here.some(each => each.name === name && hasConstraints(each.schema[index]))
           )
         }
       }
       return [side(0), side(1)]
     })
   const rare = fc.oneof(
-    { weight: 8, arbitrary: fc.constant<Sided<object>>([{}, {}]) },
+    { weight: 8, arbitrary: fc.constant<Paired<object>>([{}, {}]) },
     {
       weight: 1,
       arbitrary: any.map(
-        ([old, fresh]): Sided<object> => both('patternProperties', { '^[ab]': old }, { '^[ab]': fresh })
+        ([old, fresh]): Paired<object> => both('patternProperties', { '^[ab]': old }, { '^[ab]': fresh })
       )
     },
     {
       weight: 1,
-      arbitrary: sided(fc.subarray(['b', 'c'], { minLength: 1 })).map(([old, fresh]) =>
+      arbitrary: paired(fc.subarray(['b', 'c'], { minLength: 1 })).map(([old, fresh]) =>
         both(neededNames, { a: old }, { a: fresh })
       )
     }
@@ -154,39 +154,39 @@ function objects(any: fc.Arbitrary<Sided<Schema>>, { neededNames }: Words): fc.A
     .map(([own, additional, found, more]) => merged(own, zip([['additionalProperties', additional]]), found, more))
 }
 
-function both(keyword: string, old: unknown, fresh: unknown): Sided<object> {
+function both(keyword: string, old: unknown, fresh: unknown): Paired<object> {
   return [{ [keyword]: old }, { [keyword]: fresh }]
 }
 
-function arrays(any: fc.Arbitrary<Sided<Schema>>, { firstItems, otherItems }: Words): fc.Arbitrary<Sided<Schema>> {
+function arrays(any: fc.Arbitrary<Paired<Schema>>, { firstItems, otherItems }: Words): fc.Arbitrary<Paired<Schema>> {
   const items = fc.oneof(
     { weight: 3, arbitrary: any.map(([old, fresh]) => both('items', old, fresh)) },
     {
       weight: 1,
       arbitrary: fc
         .tuple(listOf(any, 2), rest(any))
-        .map(([first, others]) => merged(zip([[firstItems, first]]), zip([[otherItems, others]])) as Sided<object>)
+        .map(([first, others]) => merged(zip([[firstItems, first]]), zip([[otherItems, others]])) as Paired<object>)
     }
   )
   const limits = keywords({ minItems: fc.nat(1), maxItems: fc.nat(2), uniqueItems: fc.boolean() })
   return fc.tuple(items, limits).map(([found, more]) => merged(both('type', 'array', 'array'), found, more))
 }
 
-function combined(any: fc.Arbitrary<Sided<Schema>>): fc.Arbitrary<Sided<Schema>> {
+function combined(any: fc.Arbitrary<Paired<Schema>>): fc.Arbitrary<Paired<Schema>> {
   return fc.oneof(
     {
       weight: 5,
       arbitrary: fc
-        .tuple(sided(fc.constantFrom('anyOf', 'oneOf', 'allOf')), listOf(any, 3))
-        .map(([how, parts]): Sided<Schema> => [{ [how[0]]: parts[0] }, { [how[1]]: parts[1] }])
+        .tuple(paired(fc.constantFrom('anyOf', 'oneOf', 'allOf')), listOf(any, 3))
+        .map(([how, parts]): Paired<Schema> => [{ [how[0]]: parts[0] }, { [how[1]]: parts[1] }])
     },
-    { weight: 1, arbitrary: any.map(([old, fresh]): Sided<Schema> => [{ not: old }, { not: fresh }]) }
+    { weight: 1, arbitrary: any.map(([old, fresh]): Paired<Schema> => [{ not: old }, { not: fresh }]) }
   )
 }
 
 export function jsonPair(draft: Draft): fc.Arbitrary<JsonPair> {
   const words = WORDS[draft]
-  const { any } = fc.letrec<{ any: Sided<Schema> }>(tie => ({
+  const { any } = fc.letrec<{ any: Paired<Schema> }>(tie => ({
     any: fc.oneof(
       { maxDepth: 3, depthIdentifier: 'json' },
       { weight: 2, arbitrary: strings },
@@ -199,7 +199,7 @@ export function jsonPair(draft: Draft): fc.Arbitrary<JsonPair> {
       { weight: 1, arbitrary: combined(tie('any')) },
       {
         weight: 1,
-        arbitrary: fc.tuple(tie('any'), tie('any')).map(([[old], [, fresh]]): Sided<Schema> => [old, fresh])
+        arbitrary: fc.tuple(tie('any'), tie('any')).map(([[old], [, fresh]]): Paired<Schema> => [old, fresh])
       }
     )
   }))
@@ -208,7 +208,7 @@ export function jsonPair(draft: Draft): fc.Arbitrary<JsonPair> {
   return any.map(([old, fresh]) => ({ old: named(old), fresh: named(fresh) }))
 }
 
-function isSaying(schema: Schema): boolean {
+function hasConstraints(schema: Schema): boolean {
   return typeof schema === 'object' && Object.keys(schema).length > 0
 }
 

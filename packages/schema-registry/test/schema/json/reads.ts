@@ -1,4 +1,4 @@
-// Does "compatible" keep its word for JSON Schema? What ajv accepts by the old schema, it must accept by the new one.
+// Checks JSON Schema compatibility with ajv: a value that is valid for the old schema must be valid for the new one.
 import { Ajv } from 'ajv'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import fc from 'fast-check'
@@ -22,7 +22,7 @@ const value = fc.oneof(
   }
 )
 
-/** Throws on the first pair that does not; returns how many were compatible, and not the same. */
+/** Throws on the first pair with a wrong verdict. Returns the number of compatible pairs that differ. */
 export function checkJsonPairs(draft: Draft, numRuns: number): number {
   const format = jsonFormat()
   const parse = (schema: Schema): ReturnType<typeof format.parse> =>

@@ -72,7 +72,7 @@ test.each<[object | string, string, string]>([
   expect(problemOf(schema, invalid)).not.toBeNull()
 })
 
-test('a schema that no value could get through is rejected when it is registered', () => {
+test('a schema whose validation could never finish is rejected when it is registered', () => {
   expect(() => problemOf({ allOf: [{ $ref: '#' }] }, '1')).toThrow('is circular')
 })
 

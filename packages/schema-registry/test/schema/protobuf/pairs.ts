@@ -1,4 +1,4 @@
-// Pairs of .proto files that have much in common: a file, and what somebody made of it.
+// Generates pairs of similar .proto files: a file and an edited version of it.
 import fc from 'fast-check'
 
 export interface ProtoPair {
@@ -7,7 +7,7 @@ export interface ProtoPair {
 }
 
 type Side = 'old' | 'fresh'
-type Sided<T> = Readonly<Record<Side, T>>
+type Paired<T> = Readonly<Record<Side, T>>
 
 const SCALARS = [
   ['int32', 'int64', 'uint32', 'uint64', 'bool'],
@@ -29,14 +29,14 @@ const TYPES = [
 
 interface Field {
   readonly number: number
-  readonly type: Sided<string>
-  readonly label: Sided<string>
-  /** Of a oneof; null for a field by itself. */
-  readonly oneOf: Sided<string | null>
+  readonly type: Paired<string>
+  readonly label: Paired<string>
+  /** The field's oneof; null for a field outside a oneof. */
+  readonly oneOf: Paired<string | null>
   readonly where: Side | 'both'
 }
 
-function sided<T>(value: fc.Arbitrary<T>, changes = 6): fc.Arbitrary<Sided<T>> {
+function paired<T>(value: fc.Arbitrary<T>, changes = 6): fc.Arbitrary<Paired<T>> {
   return fc.oneof(
     { weight: changes, arbitrary: value.map(same => ({ old: same, fresh: same })) },
     { weight: 1, arbitrary: fc.record({ old: value, fresh: value }) }
@@ -48,9 +48,9 @@ const where = fc.constantFrom<Side | 'both'>('both', 'both', 'both', 'both', 'bo
 function fields(labels: readonly string[]): fc.Arbitrary<readonly Field[]> {
   const field: fc.Arbitrary<Field> = fc.record({
     number: fc.integer({ min: 1, max: 6 }),
-    type: sided(fc.constantFrom(...TYPES)),
-    label: sided(fc.constantFrom(...labels), 8),
-    oneOf: sided(fc.constantFrom(null, null, null, null, 'x', 'y'), 8),
+    type: paired(fc.constantFrom(...TYPES)),
+    label: paired(fc.constantFrom(...labels), 8),
+    oneOf: paired(fc.constantFrom(null, null, null, null, 'x', 'y'), 8),
     where
   })
   return fc.uniqueArray(field, { selector: ({ number }) => number, maxLength: 5 })
@@ -58,9 +58,9 @@ function fields(labels: readonly string[]): fc.Arbitrary<readonly Field[]> {
 
 interface File {
   readonly syntax: 'proto2' | 'proto3'
-  readonly messages: Sided<readonly string[]>
+  readonly messages: Paired<readonly string[]>
   readonly fields: readonly (readonly Field[])[]
-  readonly packageName: Sided<string>
+  readonly packageName: Paired<string>
 }
 
 const file: fc.Arbitrary<File> = fc
@@ -70,9 +70,9 @@ const file: fc.Arbitrary<File> = fc
       syntax === 'proto3' ? ['', '', '', 'optional', 'repeated'] : ['optional', 'optional', 'required', 'repeated']
     return fc.record({
       syntax: fc.constant(syntax),
-      messages: sided(fc.subarray(['A', 'B'], { minLength: 1 }), 20),
+      messages: paired(fc.subarray(['A', 'B'], { minLength: 1 }), 20),
       fields: fc.tuple(fields(labels), fields(labels), fields(labels), fields(labels)),
-      packageName: sided(fc.constantFrom('n', 'm'), 40)
+      packageName: paired(fc.constantFrom('n', 'm'), 40)
     })
   })
 

@@ -13,7 +13,7 @@ function rules(old: string, fresh: string): string[] {
 }
 
 describe('compatibility', () => {
-  test('what the old schema wrote, the new one reads as the same', () => {
+  test('a compatible schema decodes old messages to the same values', () => {
     expect(checkProtoPairs(1000)).toBeGreaterThan(100)
   })
 

@@ -1,14 +1,14 @@
-// Does "compatible" keep its word for Protobuf? protobufjs writes messages with the old file and reads them with the
+// Checks Protobuf compatibility verdicts: protobufjs writes messages with the old file and reads them with the
 // new one.
 import fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { protobufFormat } from '../../../src/schema/protobuf/format.ts'
 import { type ProtoPair, protoPair } from './pairs.ts'
 
-/** Messages that contain themselves end here. */
+/** The depth limit for recursive messages. */
 const DEPTH_MAX = 3
 
-/** Throws on the first pair that does not; returns how many were compatible, and not the same. */
+/** Throws on the first pair with a wrong verdict. Returns the number of compatible pairs that differ. */
 export function checkProtoPairs(numRuns: number): number {
   let compatible = 0
   fc.assert(
@@ -52,7 +52,7 @@ function messagesOf(root: protobuf.Root): protobuf.Type[] {
   })
 }
 
-/** With every field set that can be; null when a message has to contain itself. */
+/** Builds a message with as many fields set as possible; null when a message has to contain itself. */
 function valueOf(type: protobuf.Type, depth: number): Record<string, unknown> | null {
   const value: Record<string, unknown> = {}
   for (const field of type.fieldsArray) {
@@ -65,14 +65,14 @@ function valueOf(type: protobuf.Type, depth: number): Record<string, unknown> | 
   return value
 }
 
-/** Small enough for every type that is the same on the wire. */
+/** Builds a value that is in range for every type with the same wire encoding. */
 function oneValue({ type, resolvedType }: protobuf.Field, depth: number): unknown {
   if (resolvedType instanceof protobuf.Type) return depth === DEPTH_MAX ? null : valueOf(resolvedType, depth + 1)
   if (type === 'string') return 'a'
   return type === 'bytes' ? Buffer.from('a') : type === 'bool' ? true : 1
 }
 
-/** Fields that the reader does not know are of no interest. */
+/** Fields that the reader does not know are ignored. */
 function difference(written: Record<string, unknown>, read: Record<string, unknown>): string | null {
   for (const [name, value] of Object.entries(written)) {
     if (!(name in read)) continue
@@ -87,7 +87,7 @@ function difference(written: Record<string, unknown>, read: Record<string, unkno
   return null
 }
 
-/** What a value means, whatever JavaScript has for it: text, a number or an object. */
+/** Normalizes a decoded value, which may be a string, a number or an object, for comparison. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return plain(value.at(-1))
   if (value instanceof Uint8Array) return Buffer.from(value).toString()
