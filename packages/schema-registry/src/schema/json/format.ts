@@ -11,7 +11,6 @@ import {
   SchemaInvalid
 } from '../parsed-schema.ts'
 import { PayloadProblem } from '../payload-reader.ts'
-import { compareJsonSchemas } from './compare.ts'
 import { Loader } from './load.ts'
 import { type Draft, draftOf, META_SCHEMAS } from './meta-schemas.ts'
 import type { JsonNode } from './node.ts'
@@ -76,8 +75,9 @@ export class ParsedJsonSchema implements ParsedSchema {
     return this.canonical
   }
 
-  findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[] {
-    return writer instanceof ParsedJsonSchema ? compareJsonSchemas(writer.root, this.root, policy) : []
+  findings(writer: ParsedSchema, _policy: CompatibilityPolicy): readonly Finding[] {
+    if (!(writer instanceof ParsedJsonSchema)) return []
+    throw new Error('JSON Schema compatibility is not implemented')
   }
 
   checkPayload(bytes: Uint8Array, isOnEventLoop = false): void {
