@@ -11,6 +11,7 @@ import {
   SchemaInvalid
 } from '../parsed-schema.ts'
 import { PayloadProblem } from '../payload-reader.ts'
+import { compareSchemas } from './compare/index.ts'
 import { Loader } from './load.ts'
 import { type Draft, draftOf, META_SCHEMAS } from './meta-schemas.ts'
 import type { JsonNode } from './node.ts'
@@ -75,9 +76,9 @@ export class ParsedJsonSchema implements ParsedSchema {
     return this.canonical
   }
 
-  findings(writer: ParsedSchema, _policy: CompatibilityPolicy): readonly Finding[] {
+  findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[] {
     if (!(writer instanceof ParsedJsonSchema)) return []
-    throw new Error('JSON Schema compatibility is not implemented')
+    return compareSchemas({ writer: writer.root, reader: this.root }, policy)
   }
 
   checkPayload(bytes: Uint8Array, isOnEventLoop = false): void {

@@ -2,7 +2,6 @@
 import { comparable, isArray, isObject, type Json, type JsonObject, member, writeJson } from '../json-text.ts'
 import { SchemaInvalid } from '../parsed-schema.ts'
 import type { JsonArrayNode, JsonNode, JsonObjectNode, Lazy, Rest } from './node.ts'
-import { compilePattern } from './pattern.ts'
 import { type References, referenceOf, type ScopedSchema } from './references.ts'
 
 const STRING_KEYWORDS = ['minLength', 'maxLength', 'pattern', 'format']
@@ -137,8 +136,8 @@ export class Loader {
       properties: new Map(properties.map(([name, json]) => [name, this.#child(json, place)])),
       withDefault: new Set(properties.filter(([, json]) => hasDefault(json)).map(([name]) => name)),
       required: new Set(isArray(required) ? required.map(asString) : []),
-      patterns: entriesOf(schema, 'patternProperties').map(([pattern, json]) => ({
-        matches: matcherOf(pattern),
+      patterns: entriesOf(schema, 'patternProperties').map(([source, json]) => ({
+        source,
         schema: this.#child(json, place)
       })),
       additional: this.#rest(member(schema, 'additionalProperties'), place) ?? 'open',
@@ -175,12 +174,6 @@ export class Loader {
   #child(schema: Json, parent: ScopedSchema): Lazy {
     return once(() => this.load(this.#references.scopedSchemaOf(schema, parent)))
   }
-}
-
-/** A pattern that RE2 cannot run matches nothing. */
-function matcherOf(source: string): (name: string) => boolean {
-  const pattern = compilePattern(source)
-  return name => pattern?.matcher(name).find() === true
 }
 
 function impliesType(schema: JsonObject, keyword: string, { draft }: ScopedSchema): boolean {

@@ -34,7 +34,7 @@ export interface JsonObjectNode {
   /** Names of properties that have a default. */
   readonly withDefault: ReadonlySet<string>
   readonly required: ReadonlySet<string>
-  readonly patterns: readonly { readonly matches: (name: string) => boolean; readonly schema: Lazy }[]
+  readonly patterns: readonly { readonly source: string; readonly schema: Lazy }[]
   readonly additional: Rest
   /** Null if the keyword is absent. */
   readonly unevaluated: Rest | null

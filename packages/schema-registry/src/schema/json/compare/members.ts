@@ -1,0 +1,138 @@
+// Compatibility rules for members: the properties of an object and the items of an array. A content model says which
+// undeclared members are allowed: all (open), none (closed), or those that match a schema (partially open).
+import { listText } from '../../parsed-schema.ts'
+import type { Pair } from '../../requirements.ts'
+import type { JsonArrayNode, JsonNode, JsonObjectNode, Rest } from '../node.ts'
+import type { Budget } from './budget.ts'
+import { codeOf, finding, type Rule } from './solver.ts'
+import { quoted } from './validation.ts'
+
+const MEMBER_STEPS = 10
+
+type Container = JsonObjectNode | JsonArrayNode
+
+interface Member {
+  readonly code: 'PROPERTY' | 'ITEM'
+  readonly label: string
+  readonly path: string
+}
+
+export function* arrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule {
+  const { reader, writer } = pair
+  if (reader.all !== null) {
+    if (writer.all === null) yield finding('SCHEMA_ADDED', '/items', 'has a schema for all items')
+    else yield { reader: reader.all(), writer: writer.all(), path: '/items' }
+  }
+  yield* undeclared(pair, 'Items')
+  for (let index = 0; index < Math.max(reader.first.length, writer.first.length); index++) {
+    budget.spend(MEMBER_STEPS)
+    const item: Member = { code: 'ITEM', label: `item ${index}`, path: `/items/${index}` }
+    const [read, written] = [reader.first[index], writer.first[index]]
+    if (read && written) yield { reader: read(), writer: written(), path: item.path }
+    else if (written) yield* removed(item, written(), contentModel(reader))
+    else if (read) yield* added(item, read(), contentModel(writer), 'ITEM')
+  }
+}
+
+export function* objects(pair: Pair<JsonObjectNode>, budget: Budget): Rule {
+  const { reader, writer } = pair
+  yield* dependencies(pair, budget)
+  yield* undeclared(pair, 'Properties')
+  for (const name of new Set([...writer.properties.keys(), ...reader.properties.keys()])) {
+    const token = tokenOf(name, budget)
+    const property: Member = { code: 'PROPERTY', label: `property '${quoted(name)}'`, path: `/properties/${token}` }
+    const [read, written] = [reader.properties.get(name), writer.properties.get(name)]
+    const presence = presenceOf(reader, name)
+    const isNeeded = presence === 'REQUIRED_PROPERTY'
+    const requires = `requires ${property.label} without a default`
+    if (read && written) {
+      yield { reader: read(), writer: written(), path: property.path }
+      if (isNeeded && !writer.required.has(name))
+        yield finding('REQUIRED_ATTRIBUTE_ADDED', `/required/${token}`, requires)
+    } else if (written) yield* removed(property, written(), contentModelFor(reader, name, budget))
+    else if (read) {
+      const model = contentModelFor(writer, name, budget)
+      yield* added(property, read(), model, presence)
+      if (isNeeded && model !== 'open')
+        yield finding('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', property.path, requires, 'does not declare it')
+    }
+  }
+}
+
+/** A member that only the writer declares must fit the reader's content model. */
+function* removed({ code, label, path }: Member, schema: JsonNode, model: Rest): Rule {
+  if (model === 'open') return
+  if (model === 'closed') {
+    if (schema.kind !== 'nothing')
+      yield finding(`${code}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, path, `does not allow ${label}`, 'declares it')
+  } else if (!(yield { reader: model(), writer: schema, path })) {
+    const rule = `${code}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`
+    yield finding(rule, path, `restricts undeclared ${label}`, 'declares it with other values')
+  }
+}
+
+/** A member that only the reader declares must accept the values that the writer's content model allows. */
+function* added({ code, label, path }: Member, schema: JsonNode, model: Rest, codeIfOpen: string): Rule {
+  if (model === 'closed') return
+  if (model === 'open') {
+    if (schema.kind !== 'anything')
+      yield finding(`${codeIfOpen}_ADDED_TO_OPEN_CONTENT_MODEL`, path, `restricts ${label}`, 'allows any value')
+  } else if (!(yield { reader: schema, writer: model(), path })) {
+    const rule = `${code}_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`
+    yield finding(rule, path, `restricts ${label}`, 'allows other values')
+  }
+}
+
+/** Compares the `additional*` and `unevaluated*` keywords, each with the same keyword of the other schema. */
+function* undeclared({ reader, writer }: Pair<Container>, noun: 'Items' | 'Properties'): Rule {
+  for (const field of ['additional', 'unevaluated'] as const) {
+    const [read, written] = [reader[field] ?? 'open', writer[field] ?? 'open']
+    if (read === 'open' || written === 'closed') continue
+    const keyword = field + noun
+    const path = `/${keyword}`
+    if (read === 'closed') yield finding(`${codeOf(keyword)}_REMOVED`, path, `forbids ${keyword}`)
+    else if (written === 'open') yield finding(`${codeOf(keyword)}_NARROWED`, path, `restricts ${keyword}`)
+    else yield { reader: read(), writer: written(), path }
+  }
+}
+
+function* dependencies({ reader, writer }: Pair<JsonObjectNode>, budget: Budget): Rule {
+  for (const [name, read] of reader.dependentNames) {
+    budget.spend(read.size)
+    const path = `/dependencies/${tokenOf(name, budget)}`
+    const written = writer.dependentNames.get(name)
+    const extra = [...read].filter(other => !written?.has(other))
+    if (written && extra.length === 0) continue
+    const change = read.size - extra.length === written?.size ? 'EXTENDED' : 'CHANGED'
+    const requires = `requires [${quoted(listText(extra, quoted))}] together with '${quoted(name)}'`
+    yield finding(`DEPENDENCY_ARRAY_${written ? change : 'ADDED'}`, path, requires)
+  }
+  for (const [name, read] of reader.dependentSchemas) {
+    const path = `/dependencies/${tokenOf(name, budget)}`
+    const written = writer.dependentSchemas.get(name)
+    if (written) yield { reader: read(), writer: written(), path }
+    else yield finding('DEPENDENCY_SCHEMA_ADDED', path, `has a dependent schema for '${quoted(name)}'`)
+  }
+}
+
+function contentModel({ additional, unevaluated }: Container): Rest {
+  return additional === 'open' ? (unevaluated ?? 'open') : additional
+}
+
+/** The first pattern that matches `name` applies. An object with `patternProperties` never counts as open. */
+function contentModelFor(object: JsonObjectNode, name: string, budget: Budget): Rest {
+  const matching = object.patterns.find(({ source }) => budget.matches(source, name))
+  const model = matching?.schema ?? contentModel(object)
+  return model === 'open' && object.patterns.length > 0 ? 'closed' : model
+}
+
+function presenceOf({ required, withDefault }: JsonObjectNode, name: string): string {
+  if (!required.has(name)) return 'OPTIONAL_PROPERTY'
+  return withDefault.has(name) ? 'REQUIRED_PROPERTY_WITH_DEFAULT' : 'REQUIRED_PROPERTY'
+}
+
+/** Escapes a name for a JSON pointer, and charges the steps for its member. */
+function tokenOf(name: string, budget: Budget): string {
+  budget.spend(MEMBER_STEPS + name.length / 4)
+  return name.replaceAll('~', '~0').replaceAll('/', '~1')
+}

@@ -1,0 +1,111 @@
+// Runs the compatibility rules over pairs of subschemas. The rules are generators and the solver keeps its own stack,
+// so a long chain of references cannot overflow the call stack.
+import { FINDINGS_MAX, type Finding } from '../../parsed-schema.ts'
+import type { Pair } from '../../requirements.ts'
+import type { JsonNode } from '../node.ts'
+import { Budget } from './budget.ts'
+
+/** Asks whether a pair is compatible. If `path` is set, the findings of the pair are reported below that path. */
+interface Query extends Pair<JsonNode> {
+  readonly path?: string
+}
+
+/** A running rule. It yields findings, with paths relative to its pair, and queries, whose results it receives. */
+export type Rule<Result = void> = Generator<Finding | Query, Result, boolean>
+
+type RuleOf = (pair: Pair<JsonNode>, budget: Budget) => Rule
+
+interface Outcome {
+  readonly findings: Finding[]
+  /** `assumed`: still running, and a recursive query relied on it. `stale`: it may rely on a wrong assumption. */
+  state: 'running' | 'assumed' | 'done' | 'stale'
+}
+
+interface Frame {
+  readonly query: Query
+  readonly rule: Rule
+  readonly outcome: Outcome
+  /** The number of pairs that had been found compatible when this pair started. */
+  readonly compatibleBefore: number
+}
+
+/** The state of one comparison. A pair that is reached again through recursion is assumed to be compatible. */
+export class Solver {
+  readonly #ignoredCodes: ReadonlySet<string>
+  readonly #ruleOf: RuleOf
+  readonly #byReader = new Map<JsonNode, Map<JsonNode, Outcome>>()
+  readonly #compatible: Outcome[] = []
+  readonly #stack: Frame[] = []
+  readonly #budget = new Budget()
+
+  constructor(ruleOf: RuleOf, ignoredCodes: ReadonlySet<string>) {
+    this.#ruleOf = ruleOf
+    this.#ignoredCodes = ignoredCodes
+  }
+
+  solve(root: Pair<JsonNode>): readonly Finding[] {
+    let latest = this.#start(root)
+    for (let frame = this.#stack.at(-1); frame !== undefined; frame = this.#stack.at(-1)) {
+      this.#budget.spend(1)
+      const next = frame.rule.next(latest.length === 0)
+      if (next.done === true) latest = this.#finish(frame)
+      else if ('reader' in next.value) latest = this.#start(next.value)
+      else if (!this.#ignoredCodes.has(next.value.rule)) this.#report([next.value], '')
+    }
+    return latest
+  }
+
+  /** Returns the findings of a finished pair. For a new pair it pushes a frame, and `#finish` returns the findings. */
+  #start(query: Query): readonly Finding[] {
+    this.#budget.countPair()
+    const byWriter = this.#byReader.get(query.reader) ?? new Map<JsonNode, Outcome>()
+    const known = byWriter.get(query.writer)
+    if (known?.state === 'done') return this.#report(known.findings, query.path)
+    if (known === undefined || known.state === 'stale') {
+      const outcome: Outcome = { findings: [], state: 'running' }
+      this.#byReader.set(query.reader, byWriter.set(query.writer, outcome))
+      this.#stack.push({
+        query,
+        outcome,
+        rule: this.#ruleOf(query, this.#budget),
+        compatibleBefore: this.#compatible.length
+      })
+    } else known.state = 'assumed'
+    return []
+  }
+
+  #finish({ query, outcome, compatibleBefore }: Frame): readonly Finding[] {
+    this.#stack.pop()
+    if (outcome.findings.length === 0) this.#compatible.push(outcome)
+    else if (outcome.state === 'assumed') {
+      for (const nested of this.#compatible.splice(compatibleBefore)) nested.state = 'stale'
+    }
+    outcome.state = 'done'
+    return this.#report(outcome.findings, query.path)
+  }
+
+  /** Returns `findings`, after adding them to the current pair if `path` is set. */
+  #report(findings: readonly Finding[], path: string | undefined): readonly Finding[] {
+    const target = this.#stack.at(-1)?.outcome.findings
+    if (target === undefined || path === undefined) return findings
+    for (const each of findings.slice(0, FINDINGS_MAX - target.length)) {
+      this.#budget.spend(5)
+      target.push({ rule: each.rule, path: path + each.path, describe: each.describe })
+    }
+    return findings
+  }
+}
+
+/** The description reads "the new schema `inReader`, but the old schema `inWriter`". */
+export function finding(rule: string, path: string, inReader: string, inWriter = 'does not'): Finding {
+  return {
+    rule,
+    path,
+    describe: (reader, writer) => `the ${reader} schema ${inReader}, but the ${writer} schema ${inWriter}`
+  }
+}
+
+/** The prefix of a keyword's error codes: `MAX_LENGTH` for `maxLength`. */
+export function codeOf(keyword: string): string {
+  return keyword.replace(/[A-Z]/g, '_$&').toUpperCase()
+}
