@@ -1,8 +1,5 @@
 // Assertions that stay on in production: a failed one is a bug in the broker and crashes the process.
-/**
- * Assertions stay on in production. A failed one is a bug in the broker, never a client's mistake,
- * and is not caught anywhere below the process: wrong is worse than down.
- */
+/** Never caused by a client and never caught, because a crash is safer than continuing with corrupt state. */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError'
 }

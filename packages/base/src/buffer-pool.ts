@@ -4,9 +4,8 @@ import { assert } from './assert.ts'
 const CLASS_BITS_MAX = 26
 
 /**
- * Reuses buffers in power-of-two classes up to 64 MiB. A fresh megabyte costs its page faults each
- * time (1.6× a read into a reused one, measured), and only that: contents are not cleared.
- * A buffer may be given back only after every I/O that references it has ended.
+ * Reuses buffers in power-of-two size classes up to 64 MiB. Page faults make a read into a new 1 MB buffer 1.6 times as
+ * slow (measured). Buffers are not cleared, and may be returned only after all I/O on them has completed.
  */
 export class BufferPool {
   readonly #idle: Buffer[][] = []
@@ -31,7 +30,7 @@ export class BufferPool {
     return this.#idleBytes
   }
 
-  /** At least `bytes` long; rounded up to the class. Above the largest class a plain buffer that is never kept. */
+  /** Returns a buffer of at least `bytes`, rounded up to its size class. Buffers above 64 MiB are not pooled. */
   take(bytes: number): Buffer {
     const index = this.#classOf(bytes)
     const list = this.#idle[index]

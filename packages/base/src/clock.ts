@@ -5,9 +5,9 @@ export interface Timer {
   cancel(): void
 }
 
-/** Time as a parameter. Timeouts use the monotonic clock; only record timestamps use the wall clock. */
+/** An injectable clock. Timeouts use the monotonic clock; only record timestamps use the wall clock. */
 export interface Clock {
-  /** Milliseconds with a fraction; never goes back; the origin means nothing. */
+  /** Fractional milliseconds from an arbitrary origin. Never decreases. */
   monotonicMs(): number
   /** Milliseconds since the Unix epoch, whole. May jump in either direction. */
   wallMs(): number
@@ -15,6 +15,6 @@ export interface Clock {
   after(delayMs: number, run: () => void): Timer
   /** Runs `run` in the next event loop turn. Default: Node's own, as with `setImmediate`. */
   nextTurn?(run: () => void): void
-  /** For `ageMs`. The array changes in place, so a wrapping clock can copy the reference. */
+  /** The time that a test has skipped. The array changes in place, so a wrapping clock can copy the reference. */
   readonly skips?: TimeSkips
 }

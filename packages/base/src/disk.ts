@@ -2,9 +2,8 @@
 import { dirname } from 'node:path'
 
 /**
- * The disk as a parameter. Small writes and reads are synchronous on purpose: a 16 KB write into the page
- * cache costs 4 µs on the event loop and 18 µs through the thread pool.
- * Only `sync` waits for the device, so only `sync` is asynchronous.
+ * An open file. Reads and writes are synchronous on purpose: a 16 KB write into the page cache takes 4 µs on the event
+ * loop and 18 µs through the thread pool. Only `sync` waits for the device, so only `sync` is asynchronous.
  */
 export interface DiskFile {
   readonly path: string
@@ -20,7 +19,7 @@ export interface DiskFile {
    * re-entrantly.
    */
   sync(done: (error: DiskError | null) => void): void
-  /** fdatasync that blocks the loop: start, stop and roll only. */
+  /** A blocking fdatasync, only for startup, shutdown and segment rolls. */
   syncNow(): void
   truncate(sizeBytes: number): void
   sizeBytes(): number
@@ -43,7 +42,7 @@ export interface DiskSpace {
   readonly device: string
   readonly totalBytes: number
   readonly availableBytes: number
-  /** Null where the filesystem makes them as needed, or does not tell. */
+  /** Null if the file system allocates inodes dynamically or does not report them. */
   readonly inodes: { readonly total: number; readonly free: number } | null
 }
 
@@ -54,25 +53,22 @@ export interface Disk {
   sizeOf(path: string): number | null
   /** Entries sorted by name. */
   list(directory: string): readonly DirectoryEntry[]
-  /** Recursive; fine when it exists. */
+  /** Like `mkdir -p`. */
   makeDirectory(path: string): void
   /** On Windows it fails if `to` is open, or if `from` is a directory with an open file: see `mayBeInUse`. */
   rename(from: string, to: string): void
-  /** The name is gone when it returns; the space of a large file may be free only a little later. */
+  /** Removes the name immediately. The space of a large file may be freed asynchronously. */
   unlink(path: string): void
-  /** Recursive; fine when it is missing. */
+  /** Like `rm -rf`. */
   removeDirectory(path: string): void
-  /** Without it a created, renamed or unlinked name may be lost by a power cut. Nothing where there is no such sync. */
+  /** Fsyncs a directory, so that creations, renames and unlinks survive a power loss. A no-op where unsupported. */
   syncDirectory(path: string): void
-  /**
-   * The same off the event loop, for every name that was changed before the call. `done` gets the error, or null. Never
-   * called re-entrantly.
-   */
+  /** Asynchronous `syncDirectory`, covering all changes before the call. `done` is never called synchronously. */
   syncDirectorySoon(path: string, done: (error: DiskError | null) => void): void
   space(directory: string): DiskSpace
   /**
-   * Exclusive lock for this process, by a file in the directory that nothing else opens. Held until `release`, while
-   * the caller keeps what is returned. Throws DiskError with code ELOCKED and says who holds it.
+   * Takes an exclusive lock on a file that nothing else may open. It is held until `release`, provided the caller keeps
+   * the returned object. Throws DiskError with code ELOCKED, naming the process that holds it.
    */
   lock(path: string): { release(): void }
 }
@@ -130,8 +126,8 @@ export function replaceWhole(disk: Disk, path: string, bytes: Uint8Array): void 
 }
 
 /**
- * Changes of the disk that wait for it in between, as what is yielded says. Whoever has many of them lets all take a
- * step, and then all wait: file systems hold back changes of names while they sync.
+ * A sequence of disk operations that yields its fsyncs. Many can then run in lockstep and fsync together, which is
+ * faster because file systems block directory changes during an fsync.
  */
 export type DiskWork = Generator<() => Promise<void>, void, void>
 
@@ -140,7 +136,7 @@ export function synced(file: DiskFile): Promise<void> {
   return settled(done => file.sync(done))
 }
 
-/** Everything that was written to a file so far is durable when it resolves. Rejects with DiskError. */
+/** Opens and fsyncs a file. Rejects with DiskError. */
 export async function syncedFile(disk: Disk, path: string): Promise<void> {
   const file = disk.open(path)
   try {
@@ -164,7 +160,7 @@ export function parentOf(path: string): string {
   return dirname(path)
 }
 
-/** With all levels above it that are missing. A power cut leaves it there when this returns. */
+/** Creates a directory and its missing parents, with the fsyncs that make them survive a power loss. */
 export function makeDurableDirectory(disk: Disk, path: string): void {
   if (disk.exists(path)) return
   const parent = parentOf(path)

@@ -1,7 +1,7 @@
 // Types for reading from a socket into caller-owned buffers.
-/** Where the bytes of a socket go, instead of a fresh buffer of 64 KiB for each read. */
+/** Node's `onread` socket option: reads into the caller's buffer instead of allocating 64 KiB for each read. */
 export interface ReadInto {
   buffer(): Uint8Array
-  /** So many bytes are in the last buffer. False: the socket is not read any more. */
+  /** Called after `count` bytes were read into the last buffer. Returning false pauses the socket. */
   callback(count: number): boolean
 }

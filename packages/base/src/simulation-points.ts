@@ -14,7 +14,7 @@ export function delayMsAt(_name: string): number {
   return 0
 }
 
-/** The size of something that each start allocates. The simulator, which starts thousands, reduces it. */
+/** Returns the size of a startup allocation. The simulator, which starts thousands of brokers, reduces it. */
 export function scaledBytes(bytes: number): number {
   return bytes
 }

@@ -1,6 +1,9 @@
 // Time that a test has skipped. The wall clock and all timestamps stay real; only ages include it.
 
-/** `durationMs` passed between the wall times `atMs` and `atMs + 1`. Plain data: it crosses threads and processes. */
+/**
+ * Time that a test has skipped: `durationMs` passed between the wall times `atMs` and `atMs + 1`. Timestamps stay real,
+ * and only ages include it. It is plain data, because it crosses threads and processes.
+ */
 export interface TimeSkip {
   readonly atMs: number
   readonly durationMs: number

@@ -1,5 +1,5 @@
-// Decodes text files and input from users, whatever Unicode encoding they were saved in. Binary data is rejected
-// with the place and a way out. The broker's own files are plain UTF-8.
+// Decodes users' text files and input in any Unicode encoding. Invalid data is rejected with its position and a remedy.
+// The broker's own files are plain UTF-8.
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'utf-32le' | 'utf-32be'
 
 interface Mark {
@@ -7,7 +7,7 @@ interface Mark {
   readonly bytes: readonly number[]
 }
 
-/** Byte-order marks, the longer ones first: that of UTF-32 begins like that of UTF-16. */
+/** Byte-order marks (BOMs), longest first, because the UTF-32LE BOM starts with the UTF-16LE BOM. */
 const MARKS: readonly Mark[] = [
   { encoding: 'utf-32le', bytes: [0xff, 0xfe, 0, 0] },
   { encoding: 'utf-32be', bytes: [0, 0, 0xfe, 0xff] },
@@ -20,7 +20,7 @@ const NO_MARK: Mark = { encoding: 'utf-8', bytes: [] }
 const LATIN_SHARE_MIN = 0.25
 const EMPTY = new Uint8Array(0)
 
-/** Bytes that are no text. The message says why and what to do, and reads on after `FILE: `. */
+/** The input is not valid text. The message gives the reason and remedy, and is meant to follow `FILE: `. */
 export class TextError extends Error {
   override readonly name = 'TextError'
 }
@@ -31,25 +31,25 @@ export function decodeText(bytes: Uint8Array): string {
   const encoding = mark === NO_MARK ? unmarkedEncoding(bytes) : mark.encoding
   const content = bytes.subarray(mark.bytes.length)
   const text = encoding === 'utf-8' ? decodeUtf8(content, mark.bytes.length) : new WideDecoder(encoding).end(content)
-  // Some tools put a second mark before the first.
+  // Some tools write the BOM twice.
   return text.replace(/^\uFEFF+/, '')
 }
 
 export interface TextDecoding {
-  /** What is known of the text so far, as UTF-8; may be the chunk itself, and may be empty. */
+  /** Returns the newly decoded UTF-8 bytes, which may be empty or the chunk itself. */
   write(chunk: Uint8Array): Uint8Array
-  /** The rest. Throws TextError when a character is cut off. */
+  /** Returns the remaining bytes. Throws TextError if the last character is truncated. */
   end(): Uint8Array
 }
 
 /**
- * A stream as UTF-8 bytes. Only a mark at its very start decides: without one, and after one of UTF-8, every byte
- * passes as it is, uncopied, text or not.
+ * Transcodes a stream to UTF-8 according to its BOM. With no BOM or a UTF-8 BOM, the content passes through without
+ * copying or validation.
  */
 export function textDecoding(): TextDecoding {
   let mark: Mark | null = null
   let wide: WideDecoder | null = null
-  /** The first bytes, while they may still become a mark. */
+  /** The first bytes, buffered while they could be the start of a BOM. */
   let head = EMPTY
   const begin = (bytes: Uint8Array, isWhole: boolean): Uint8Array => {
     mark = markOf(bytes, isWhole)
@@ -71,7 +71,7 @@ export function textDecoding(): TextDecoding {
   }
 }
 
-/** The mark that `bytes` begin with, or NO_MARK; null while more bytes may make one of them, or another one. */
+/** Returns the BOM that `bytes` starts with, NO_MARK, or null if more bytes are needed to decide. */
 function markOf(bytes: Uint8Array, isWhole: boolean): Mark | null {
   for (const mark of MARKS) {
     const known = Math.min(bytes.length, mark.bytes.length)
@@ -82,7 +82,7 @@ function markOf(bytes: Uint8Array, isWhole: boolean): Mark | null {
   return NO_MARK
 }
 
-/** UTF-16 and UTF-32 show by their zeros: text has none, and most files have many Latin characters. */
+/** Detects UTF-16 and UTF-32 by the zero bytes in their Latin characters. UTF-8 text normally has none. */
 function unmarkedEncoding(bytes: Uint8Array): Encoding {
   if (bytes.length % 2 !== 0 || !bytes.includes(0)) return 'utf-8'
   const zeros = [0, 0, 0, 0]
@@ -126,9 +126,9 @@ function isWordByte(byte: number): boolean {
   return byte >= 0x80 || /\w/.test(String.fromCharCode(byte))
 }
 
-/** Where the first character begins that is not UTF-8; there must be one. */
+/** The offset of the first invalid UTF-8 sequence, which must exist. */
 function firstInvalid(bytes: Uint8Array): number {
-  // What cannot be read comes back as a replacement character: up to there both are the same.
+  // Invalid bytes decode to U+FFFD, so the re-encoded text first differs there.
   const replaced = Buffer.from(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes))
   let at = replaced.findIndex((byte, index) => byte !== bytes[index])
   while (at > 0 && ((replaced[at] as number) & 0xc0) === 0x80) at--
@@ -137,7 +137,7 @@ function firstInvalid(bytes: Uint8Array): number {
 
 const UNITS = { 'utf-16le': 2, 'utf-16be': 2, 'utf-32le': 4, 'utf-32be': 4 } as const
 
-/** UTF-16 and UTF-32, in pieces of any length. */
+/** A streaming decoder for UTF-16 and UTF-32. */
 class WideDecoder {
   readonly #encoding: keyof typeof UNITS
   readonly #utf16 = new TextDecoder('utf-16le', { fatal: true, ignoreBOM: true })

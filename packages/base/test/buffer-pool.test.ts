@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BufferPool } from '../src/index.ts'
 
-test('a buffer is at least as long as asked and is reused within its class', () => {
+test('a buffer has at least the requested size and is reused within its size class', () => {
   const pool = new BufferPool(1 << 24)
   const first = pool.take(70_000)
   expect(first.length).toBe(131_072)

@@ -4,7 +4,7 @@ import { decodeText, TextError, textDecoding } from '../src/index.ts'
 
 const TEXT = 'broker.rack: "Zürich 鉄 🚆"\r\n'
 
-/** The text as tools save it, without its mark. */
+/** The text in each encoding, without a BOM. */
 const ENCODED: Readonly<Record<string, { mark: readonly number[]; encode: (text: string) => Buffer }>> = {
   'UTF-8': { mark: [0xef, 0xbb, 0xbf], encode: text => Buffer.from(text) },
   'UTF-16LE': { mark: [0xff, 0xfe], encode: text => Buffer.from(text, 'utf16le') },
@@ -33,8 +33,8 @@ describe.each(Object.entries(ENCODED))('%s', (_, { mark, encode }) => {
     expect(decodeText(Buffer.from(mark))).toBe('')
   })
 
-  test('with a mark comes out of a stream as UTF-8, wherever the stream is cut', () => {
-    // UTF-16 that begins with a zero character has the mark of UTF-32.
+  test('with a BOM is transcoded to UTF-8 at any chunk boundaries', () => {
+    // UTF-16 that begins with a NUL character looks like the UTF-32 BOM.
     const whole = fc.string({ unit: 'binary', maxLength: 20 }).filter(text => !text.startsWith('\0'))
     fc.assert(
       fc.property(whole, fc.array(fc.nat(9), { maxLength: 20 }), (text, cuts) => {
@@ -45,7 +45,7 @@ describe.each(Object.entries(ENCODED))('%s', (_, { mark, encode }) => {
   })
 })
 
-/** What a stream gives for `bytes` that come in pieces of these lengths, and the rest at once. */
+/** Decodes `bytes` as a stream, in chunks of these lengths followed by the rest. */
 function streamed(bytes: Buffer, lengths: readonly number[]): Buffer {
   const decoding = textDecoding()
   const out: Uint8Array[] = []
@@ -54,7 +54,7 @@ function streamed(bytes: Buffer, lengths: readonly number[]): Buffer {
   return Buffer.concat([...out, decoding.end()])
 }
 
-test('a stream without a mark passes byte by byte, whatever it holds, and uncopied', () => {
+test('a stream without a BOM passes through unchanged and uncopied', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 12 }), fc.array(fc.nat(3)), (bytes, cuts) => {
       const isMarked = Object.values(ENCODED).some(({ mark }) => mark.every((byte, at) => byte === bytes[at]))
@@ -68,7 +68,7 @@ test('a stream without a mark passes byte by byte, whatever it holds, and uncopi
   expect(decoding.write(second)).toBe(second)
 })
 
-test('bytes of a code page are refused with their place and what they may have meant', () => {
+test('Windows-1252 text is rejected with its position and likely meaning', () => {
   expect(problemOf(Buffer.from('a: 1\nrack: Zürich\n', 'latin1'))).toBe(
     'not UTF-8 text: byte 0xfc in line 2 (offset 12). ' +
       'In the code page Windows-1252 it would read "Zürich": save the file as UTF-8'
@@ -76,7 +76,7 @@ test('bytes of a code page are refused with their place and what they may have m
   expect(problemOf(Buffer.from([0xef, 0xbb, 0xbf, 0x61, 0xef, 0xbf]))).toContain('byte 0xef in line 1 (offset 4)')
 })
 
-test('cut or damaged UTF-16 and UTF-32 are refused by name', () => {
+test('truncated or corrupt UTF-16 and UTF-32 are rejected with the name of the encoding', () => {
   expect(problemOf(Buffer.from([0xff, 0xfe, 0x61]))).toBe(
     'invalid UTF-16 text: it ends within a character. Save the file as UTF-8'
   )
@@ -84,7 +84,7 @@ test('cut or damaged UTF-16 and UTF-32 are refused by name', () => {
   expect(problemOf(Buffer.from([0xff, 0xfe, 0, 0, 0, 0, 0x11, 0]))).toContain('invalid UTF-32 text')
 })
 
-test('zeros in UTF-8 text do not make it UTF-16, and a second mark goes like the first', () => {
+test('NUL bytes do not make UTF-8 text UTF-16, and a duplicate BOM is removed', () => {
   expect(decodeText(Buffer.from('a\0plain text'))).toBe('a\0plain text')
   expect(decodeText(Buffer.from('\uFEFF\uFEFFa'))).toBe('a')
 })

@@ -67,7 +67,7 @@ import { exportMetadataApi } from './messages/1000-export-metadata.ts'
 import { holdCommitsApi } from './messages/1001-hold-commits.ts'
 import type { ApiSchema } from './schema/index.ts'
 
-/** Every Kafka API that this package can speak, by Kafka's name. */
+/** Every supported Kafka API, by name. */
 export const apis = {
   produce: produceApi,
   fetch: fetchApi,
@@ -138,14 +138,14 @@ export const apis = {
 /** An API whose message types do not matter: routing, headers, tables of versions. */
 export type AnyApi = ApiSchema<unknown, unknown>
 
-/** StreamBus's own, with keys far above Kafka's. */
+/** StreamBus's own APIs, with keys far above Kafka's. */
 const OWN_APIS = [exportMetadataApi, holdCommitsApi] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(
   [...Object.values(apis), ...OWN_APIS].map(schema => [schema.key, schema])
 )
 
-/** The API with this key, or undefined when this package does not speak it. */
+/** Returns undefined for an unsupported API key. */
 export function apiByKey(key: number): AnyApi | undefined {
   return byKey.get(key)
 }

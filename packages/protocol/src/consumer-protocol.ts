@@ -14,10 +14,9 @@ import {
   string
 } from './schema/index.ts'
 
-// What the members of a classic consumer group tell each other through opaque bytes: in JoinGroup what they want, in
-// SyncGroup what the leader gives them. Both begin with an int16, their version.
+// Subscriptions travel in JoinGroup and assignments in SyncGroup. Both start with an int16 version.
 
-/** Versions only ever append fields, so whoever meets a newer one reads it as the newest he knows, as Kafka does. */
+/** New versions only append fields, so a higher version is read as this one, as in Kafka. */
 const VERSION_MAX = 3
 
 const TOPIC_PARTITIONS = fields(string('topic'), array('partitions', 'int32'))
@@ -48,7 +47,7 @@ export interface TopicPartitions {
   readonly partitions: readonly number[]
 }
 
-/** Fields that the version lacks are as if they were not given: nothing owned, generation −1, no rack. */
+/** Fields that the version lacks have their defaults: no owned partitions, generation −1, no rack. */
 export type ConsumerSubscription = Message<typeof consumerProtocolSubscription> & { readonly version: number }
 
 export interface ConsumerAssignment {
@@ -57,13 +56,13 @@ export interface ConsumerAssignment {
   readonly userData: Buffer | null
 }
 
-/** Left out, `version` is the newest; above it, it counts as the newest. Fields that the version lacks are dropped. */
+/** `version` defaults to the newest and is capped at it. Fields that the version lacks are dropped. */
 type Versioned<T> = T & { readonly version?: number }
 
 /**
- * What a member wants, from its metadata in JoinGroup. `version` in the result is that of the shape which was read: at
- * most `versionMax`, 0 … 3. Who needs the topics alone passes 0, the prefix of all versions, as Kafka's coordinator
- * does. Bytes behind the last field are ignored: a newer version may have put them there. Throws DecodeError.
+ * Decodes a member's JoinGroup metadata in at most version `versionMax`, and returns the version used. Pass 0 to read
+ * only the topics, as Kafka's coordinator does. Trailing bytes are ignored, because a newer version may have added
+ * fields. Throws DecodeError.
  */
 export function decodeSubscription(metadata: Buffer, versionMax: number = VERSION_MAX): ConsumerSubscription {
   return decode(consumerProtocolSubscription, metadata, versionMax)
@@ -77,15 +76,15 @@ export function encodeSubscription(
 }
 
 /**
- * What a member got, from its bytes in SyncGroup, in any order and with whatever repetitions the leader wrote. As
- * `decodeSubscription`. No bytes at all, as a member has while its group rebalances, are not an assignment.
+ * Decodes a SyncGroup assignment, without sorting or deduplicating it. Throws DecodeError, also for the empty buffer
+ * that a member has during a rebalance.
  */
 export function decodeAssignment(assignment: Buffer): ConsumerAssignment {
   const { version, assignedPartitions, userData } = decode(consumerProtocolAssignment, assignment, VERSION_MAX)
   return { version, partitions: assignedPartitions, userData }
 }
 
-/** As `encodeSubscription`. */
+/** Throws like `encodeSubscription`. */
 export function encodeAssignment(
   assignment: Versioned<{ readonly partitions: readonly TopicPartitions[]; readonly userData?: Buffer | null }>
 ): Buffer {

@@ -5,7 +5,7 @@ export interface ErrorCode {
   readonly name: ErrorName
   /** The same request may succeed later or after a metadata refresh; clients retry on their own. */
   readonly retriable: boolean
-  /** A sentence for people, to be made specific by whoever has more to say. */
+  /** The default error message, which callers may replace with a more specific one. */
   readonly message: string
 }
 

@@ -32,7 +32,7 @@ const transactionValue = message({
 })
 export type TransactionValue = Message<typeof transactionValue>
 
-/** What a transactional id has come to; null: it has expired. */
+/** The state of a transactional id. A null value is a tombstone. */
 export interface TransactionRecord {
   readonly transactionalId: string
   readonly value: TransactionValue | null

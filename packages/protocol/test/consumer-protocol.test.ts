@@ -36,7 +36,7 @@ const subscription = fc.record({
 })
 const assignment = fc.record({ version, partitions, userData })
 
-/** The version at the start is not what the rest was written in. */
+/** Overwrites the version prefix without re-encoding the rest. */
 function declaring(declared: number, bytes: Buffer): Buffer {
   const changed = Buffer.from(bytes)
   changed.writeInt16BE(declared)
@@ -90,7 +90,7 @@ test.skipIf(definitionsMissing !== null).each([consumerProtocolSubscription, con
   }
 )
 
-describe('whatever was written comes back', () => {
+describe('round trip', () => {
   test('a subscription, without what its version lacks', () => {
     fc.assert(
       fc.property(subscription, given => {
@@ -121,7 +121,7 @@ describe('whatever was written comes back', () => {
     )
   })
 
-  test('with nothing but what is needed, in the newest version', () => {
+  test('only the required fields, in the newest version', () => {
     const given = { version: 3, topics: ['t'], userData: null, ownedPartitions: [], generationId: -1, rackId: null }
     expect(decodeSubscription(encodeSubscription({ topics: ['t'] }))).toEqual(given)
     expect(decodeAssignment(encodeAssignment({ partitions: [] }))).toEqual({
@@ -132,7 +132,7 @@ describe('whatever was written comes back', () => {
   })
 })
 
-describe('a version above the newest is the newest with more behind it', () => {
+describe('an unknown higher version is treated as the newest', () => {
   const more = fc.uint8Array().map(bytes => Buffer.from(bytes))
   const newer = fc.integer({ min: 4, max: 0x7fff })
 
@@ -157,8 +157,8 @@ describe('a version above the newest is the newest with more behind it', () => {
   })
 })
 
-describe('what is no such thing is refused with a DecodeError and nothing else', () => {
-  test('cut off anywhere', () => {
+describe('invalid input throws only DecodeError', () => {
+  test('truncated at any byte', () => {
     fc.assert(
       fc.property(subscription, given => {
         const bytes = encodeSubscription(given)

@@ -18,7 +18,7 @@ const value = fc.record({
   clientTransactionVersion: fc.integer({ min: 0, max: 2 })
 })
 
-test('whatever a transactional id has come to, it comes back', () => {
+test('any transaction record round-trips', () => {
   fc.assert(
     fc.property(fc.string(), fc.option(value), (transactionalId, state) => {
       const { key, value: bytes } = encodeTransactionRecord({ transactionalId, value: state })
@@ -27,7 +27,7 @@ test('whatever a transactional id has come to, it comes back', () => {
   )
 })
 
-test('what Kafka 3 wrote, without tagged fields, is understood', () => {
+test('a Kafka 3 record without tagged fields is decoded', () => {
   // Id "tx", producer 7 in epoch 1, timeout 60,000 ms, ongoing with t-0, both times 9.
   const key = Buffer.from('000000027478', 'hex')
   const stored = '0000 0000000000000007 0001 0000ea60 01 00000001 0001 74 00000001 00000000'.replaceAll(' ', '')

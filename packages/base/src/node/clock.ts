@@ -1,4 +1,4 @@
-// The real clock and timers of this machine.
+// The real clock, random source and system information of this machine.
 import type { Clock } from '../clock.ts'
 import { after, monotonicMs, wallMs } from './real-timers.ts'
 

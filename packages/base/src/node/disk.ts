@@ -47,7 +47,7 @@ function attempt<T>(operation: string, path: string, run: () => T): T {
   try {
     return run()
   } catch (error) {
-    // What has said more already stays as it is.
+    // A DiskError already has a more specific message.
     throw error instanceof DiskError ? error : failure(error, operation, path)
   }
 }
@@ -66,8 +66,8 @@ function userName(): string {
 }
 
 /**
- * Level by level from the deepest one that exists; the error names the level that cannot be made. Node's own recursion
- * never ends where a file system answers ENOENT below a directory that exists, as procfs does.
+ * Creates missing directories one at a time, so that an error names the one that failed. Node's recursive mkdir loops
+ * forever if a file system returns ENOENT inside an existing directory, as procfs does.
  */
 function makeLevels(path: string): void {
   if (isDirectory(path)) return
@@ -76,7 +76,7 @@ function makeLevels(path: string): void {
   try {
     fs.mkdirSync(path)
   } catch (error) {
-    // Somebody else was faster.
+    // Another process or thread created the directory first.
     if (isDirectory(path)) return
     const code = codeOf(error)
     const message = messageOf(`mkdir ${path}`, code, whyNoDirectory(path, code) ?? meaningOf(code))
@@ -115,7 +115,7 @@ class NodeFile implements DiskFile {
 
   #writeOne(part: Uint8Array, position: number): void {
     let done = fs.writeSync(this.#fd, part, 0, part.length, position)
-    // A nearly full disk takes a part first and says ENOSPC on the next call.
+    // A nearly full disk does a short write first, and returns ENOSPC on the next call.
     while (done < part.length) done += fs.writeSync(this.#fd, part, done, part.length - done, position + done)
   }
 
@@ -170,12 +170,12 @@ class NodeFile implements DiskFile {
   }
 }
 
-/** Freeing the blocks of a gigabyte takes ext4 200 ms (measured); of a megabyte, nobody notices. */
+/** Larger files are freed in the thread pool: ext4 takes 200 ms to free a gigabyte (measured). */
 const FREED_AT_ONCE_BYTES = 1024 * 1024
 
 /**
- * Runs what takes the last name of a file away, and lets the thread pool free its blocks: an open descriptor keeps them
- * until it is closed.
+ * Keeps a file open while `run` unlinks or replaces it. Closing it in the thread pool then frees its blocks without
+ * blocking the event loop.
  */
 function freeLater(path: string, run: () => void): void {
   // On Windows the descriptor would make a rename fail.
@@ -184,7 +184,7 @@ function freeLater(path: string, run: () => void): void {
   try {
     fd = fs.openSync(path, 'r')
   } catch {
-    // Missing, a directory, or no descriptor left: then it takes as long as it takes.
+    // The path is missing or cannot be opened, so any blocks are freed synchronously.
     return run()
   }
   let isLarge = false
@@ -214,7 +214,7 @@ function removeFiles(directory: string): void {
 
 /** The errors of file systems that cannot fsync a directory: shared folders of virtual machines, old CIFS. */
 const NO_DIRECTORY_SYNC: ReadonlySet<string> = new Set(['EINVAL', 'EBADF', 'ENOTSUP', 'EOPNOTSUPP'])
-/** The same on Windows, where libuv reports ERROR_INVALID_FUNCTION as EISDIR. */
+/** The equivalent errors on Windows, where libuv reports ERROR_INVALID_FUNCTION as EISDIR. */
 const NO_DIRECTORY_SYNC_ON_WINDOWS: ReadonlySet<string> = new Set(['EPERM', 'EISDIR'])
 
 function lacksDirectorySync(error: unknown): boolean {
@@ -253,7 +253,7 @@ function syncDirectorySoon(path: string, done: (error: DiskError | null) => void
   })
 }
 
-/** Whether a power cut leaves created and renamed names of this directory as they were, as far as anybody knows. */
+/** False if the file system cannot fsync this directory, so that a power loss may undo creations and renames. */
 export function keepsNames(directory: string): boolean {
   try {
     return syncDirectory(directory)

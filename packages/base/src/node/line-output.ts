@@ -2,20 +2,20 @@
 // its reader gone or slow, its terminal closed or held by Ctrl-S.
 import fs from 'node:fs'
 
-/** What is kept for an output that takes nothing now; of what comes beyond it, whole lines are lost. */
+/** The buffer limit while the output is blocked. Further lines are dropped whole. */
 const KEPT_BYTES_MAX = 256 * 1024
 const RETRY_MS = 100
 
 const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = fs.constants
 
 export interface LineOutput {
-  /** `text` ends with a line feed. With the kernel when this returns, if that takes it. */
+  /** Writes synchronously if the output is ready, and buffers otherwise. `text` must end with a newline. */
   write(text: string): void
-  /** Resolves when nothing is kept any more, or after `patienceMs`. */
+  /** Resolves when the buffer is empty, or after `patienceMs`. */
   flushed(patienceMs: number): Promise<void>
 }
 
-/** `onLost` hears how many lines were lost, once lines can be written again. */
+/** `onLost` receives the number of dropped lines once the output is writable again. */
 export function lineOutput(fd: number, onLost: (lines: number) => void = () => {}): LineOutput {
   return new KeptLines(withoutWaiting(fd), onLost)
 }
@@ -54,7 +54,7 @@ class KeptLines implements LineOutput {
     }
   }
 
-  /** The rest of a line that was written in part stays first: nothing may come into its middle. */
+  /** The rest of a partly written line stays at the front, so that lines are never interleaved. */
   #flush(): void {
     try {
       for (let line = this.#kept[0]; line !== undefined; line = this.#kept[0]) {
@@ -85,8 +85,8 @@ class KeptLines implements LineOutput {
 }
 
 /**
- * The same pipe or terminal, opened once more so that a write to it does not wait for its reader: the flag belongs to
- * the open file, which other programs may share. Where that cannot be, the descriptor itself.
+ * Reopens a pipe or terminal with O_NONBLOCK, because setting the flag on `fd` would affect other processes that share
+ * it. Falls back to `fd`.
  */
 function withoutWaiting(fd: number): number {
   try {

@@ -4,28 +4,26 @@ import type { DatabaseSync } from 'node:sqlite'
 import { DiskError } from '../disk.ts'
 import { kernelHolder, namedHolder } from './lock-holder.ts'
 
-/** For racers to step back from each other; a holder keeps it for hours, so longer would not help. */
+/** Long enough to settle a race between two starting processes. A running broker holds the lock indefinitely. */
 const PATIENCE_MS = 150
-/** SQLITE_BUSY; the upper bits say more. */
+/** SQLITE_BUSY, in the low byte of an extended result code. */
 const BUSY = 5
 
 /**
- * Takes the exclusive lock of a file, creating it. Node has no flock, but the SQLite inside it locks its files with
- * fcntl (LockFileEx on Windows): the kernel keeps the lock, across containers and over NFS, until the process
- * exits. The file stays empty, for the transaction never writes, and stays when it is released: removing it would
- * let two in, one with the old file and one with the new.
- *
- * Nothing in this process may open the file by other means: closing any descriptor of it drops the lock (POSIX).
- * Blocks 0.15 s when somebody holds it. Throws DiskError; ELOCKED names the holder where it can be seen.
+ * Creates and exclusively locks a file. Node has no flock, but its built-in SQLite locks files with fcntl (LockFileEx
+ * on Windows), which works across containers and NFS until the process exits. The file stays empty and is never
+ * deleted, or two processes could lock the old and the new file. Nothing else in this process may open it, because
+ * POSIX drops the lock when any descriptor is closed. Blocks for 0.15 s if the lock is held. Throws DiskError; ELOCKED
+ * names the holder if it is visible.
  */
 export function lockFile(path: string): { release(): void } {
   createEmpty(path)
-  // SQLite has no word for why.
+  // SQLite's own error would not reveal a permission problem.
   fs.accessSync(path, fs.constants.R_OK | fs.constants.W_OK)
   takeFromEarlierVersion(path)
   const database = openDatabase(path, { timeout: PATIENCE_MS })
   try {
-    // The journal of a transaction, even of one that writes nothing, would be a file beside it.
+    // Without an in-memory journal, even an empty transaction creates a journal file.
     database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
     return { release: () => database.isOpen && database.close() }
   } catch (error) {
@@ -34,7 +32,7 @@ export function lockFile(path: string): { release(): void } {
   }
 }
 
-/** Who holds the lock of a file, in words; null when nobody does. Writes nothing, and waits for nobody. */
+/** Describes the process that holds the lock, or returns null. Does not write or block. */
 export function lockHolder(path: string): string | null {
   if (!fs.existsSync(path)) return null
   if (fs.statSync(path).size > 0) return namedHolder(path)
@@ -50,7 +48,7 @@ export function lockHolder(path: string): string | null {
   }
 }
 
-/** Not when it exists: it may be locked by this process. */
+/** Never opens an existing file, because closing it would drop a lock that this process holds. */
 function createEmpty(path: string): void {
   if (fs.existsSync(path)) return
   try {
@@ -69,7 +67,7 @@ function takeFromEarlierVersion(path: string): void {
 }
 
 function openDatabase(path: string, options: { readonly timeout?: number; readonly readOnly?: boolean }): DatabaseSync {
-  // Loaded by who locks, not by every thread that reads a file.
+  // Loaded lazily, because most threads that use the disk never take a lock.
   const sqlite = quietly(() => process.getBuiltinModule('node:sqlite'))
   if (sqlite === undefined) {
     throw new Error(
@@ -83,7 +81,7 @@ function openDatabase(path: string, options: { readonly timeout?: number; readon
   }
 }
 
-/** Node 22 warns, once, that the module is experimental: nothing that the user of a broker could act on. */
+/** Suppresses Node 22's warning that the module is experimental, on which users cannot act. */
 function quietly<T>(load: () => T): T {
   const { emitWarning } = process
   process.emitWarning = () => {}

@@ -3,9 +3,9 @@ import fs from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 
 export interface Place {
-  /** Absolute, with links followed as far as they lead somewhere. */
+  /** The absolute path, with symlinks resolved as far as it exists. */
   readonly path: string
-  /** The same for every name of a directory that exists, bind mounts included; null: it does not exist. */
+  /** Device and inode, which are equal even across bind mounts; null if the directory does not exist. */
   readonly identity: string | null
 }
 

@@ -7,7 +7,7 @@ import { scheduler } from 'node:timers/promises'
 import type { Timer } from '../clock.ts'
 
 const { setTimeout: timeout, clearTimeout: clear, setImmediate: immediate } = globalThis
-/** Its methods call Node's internal timers. node:test replaces `wait` only on the instance. */
+/** The scheduler's methods call Node's internal timers. node:test replaces `wait` only on the instance. */
 const SCHEDULER = Object.getPrototypeOf(scheduler) as typeof scheduler
 
 /** Sinon's fakes, which Vitest and Jest use, refer to their clock. Those of node:test are bound methods. */
@@ -42,7 +42,7 @@ export function nextTurn(): Promise<void> {
   return SCHEDULER.yield.call(scheduler)
 }
 
-/** Bun has it only on the instance, and must be able to load this module to be told that it is not supported. */
+/** Bun has `now` only on the instance, and must load this module to reach the unsupported-runtime error. */
 const { now = performance.now } = Object.getPrototypeOf(performance) as Partial<typeof performance>
 /** Fake timers replace the global `performance`, and spies shadow the method on the instance. */
 export const monotonicMs: () => number = now.bind(performance)

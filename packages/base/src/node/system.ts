@@ -2,9 +2,9 @@
 import fs from 'node:fs'
 import os from 'node:os'
 
-/** What the operating system says of itself and of this process. */
+/** Information from the operating system about the machine and this process. */
 export interface System {
-  /** The text of a small file of /proc or /sys; null where there is none, or it may not be read. */
+  /** Reads a small file in /proc or /sys; null if it is missing or unreadable. */
   read(path: string): string | null
   /** Total memory of the machine. */
   readonly memoryBytes: number

@@ -1,4 +1,4 @@
-// Detects pauses of this process, during which the silence of other brokers means nothing.
+// Detects pauses of this process, during which missed heartbeats must not count against other brokers.
 import type { Clock } from '../clock.ts'
 
 /** A longer gap between two ticks is a pause. */

@@ -3,12 +3,12 @@ import type { Clock } from '../clock.ts'
 
 export interface SharedResultOptions<T> {
   readonly clock: Clock
-  /** How long a result is handed out again after it was there. */
+  /** How long a result stays cached after it was computed. */
   readonly youngMs: number
   readonly compute: () => Promise<T>
 }
 
-/** What takes long to compute, for many who ask: one computation at a time, whose result all of them get. */
+/** Runs at most one computation at a time, and caches its result briefly. */
 export class SharedResult<T> {
   readonly #options: SharedResultOptions<T>
   #inFlight: Promise<T> | null = null
@@ -27,13 +27,13 @@ export class SharedResult<T> {
     return this.#inFlight
   }
 
-  /** Results may be large: to be called now and then, so that the last one does not stay in memory. */
+  /** Frees an expired result. Call periodically, because results may be large. */
   dropOld(): void {
     const { clock, youngMs } = this.#options
     if (this.#last !== null && clock.monotonicMs() - this.#last.atMs >= youngMs) this.#last = null
   }
 
-  /** The next caller does not get the last result. */
+  /** Invalidates the cached result. */
   drop(): void {
     this.#last = null
   }

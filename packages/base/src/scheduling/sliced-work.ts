@@ -1,7 +1,7 @@
 // Runs background work over thousands of partitions in slices of a few milliseconds, between client requests.
 import type { Clock, Timer } from '../clock.ts'
 
-/** The maximum length of one slice. */
+/** The maximum length of one slice of background work. */
 const BUDGET_MS = 5
 /** The pause between slices, which limits background work to half of the time. */
 const PAUSE_MS = 5
@@ -14,7 +14,7 @@ export interface SlicedWorkOptions {
   readonly onError: (error: unknown) => void
 }
 
-/** A queue of tasks that run one at a time. Each task is a generator, and may be suspended at each `yield`. */
+/** A queue of background tasks that run one at a time, with pauses for client requests. Each task is a generator. */
 export class SlicedWork {
   readonly #options: SlicedWorkOptions
   readonly #queue = new Map<string, Generator<void, void>>()

@@ -1,4 +1,5 @@
-// Splits long work, such as opening thousands of partitions, over several turns of the event loop.
+// Time slicing: splits long work, such as opening thousands of partitions, over several turns of the event loop. Use
+// `runSliced` and its variants when a caller waits for the work, and SlicedWork for background tasks.
 import type { Clock } from '../clock.ts'
 import type { DiskWork } from '../disk.ts'
 

@@ -40,13 +40,13 @@ test.each([10, 3_000_000])('a rename replaces a file of %i bytes', sizeBytes => 
   expect(nodeDisk.list(directory).map(({ name }) => name)).toEqual(['a.log'])
 })
 
-test.skipIf(!fs.existsSync('/dev/full'))('errors say what their codes mean', () => {
+test.skipIf(!fs.existsSync('/dev/full'))('error messages explain their codes', () => {
   const file = nodeDisk.open('/dev/full')
   expect(() => file.write([Buffer.from('x')], 0)).toThrow('write /dev/full: ENOSPC: the disk is full')
   file.close()
 })
 
-test('a directory is removed with all that is in it, also when it is missing', () => {
+test('removeDirectory is recursive and tolerates a missing directory', () => {
   create('t-0/a.log', 3_000_000)
   create('t-0/sub/b.log', 10)
   nodeDisk.removeDirectory(path.join(directory, 't-0'))
@@ -54,7 +54,7 @@ test('a directory is removed with all that is in it, also when it is missing', (
   expect(nodeDisk.list(directory)).toEqual([])
 })
 
-test.skipIf(process.platform === 'win32')('a directory is made with those above it; fine when it exists', () => {
+test.skipIf(process.platform === 'win32')('makeDirectory creates parents and tolerates an existing directory', () => {
   const deep = path.join(directory, 'a/b/c')
   for (let times = 0; times < 2; times++) nodeDisk.makeDirectory(deep)
   nodeDisk.makeDirectory(`${deep}/d/`)
@@ -64,7 +64,7 @@ test.skipIf(process.platform === 'win32')('a directory is made with those above 
   expect(nodeDisk.exists(`${deep}/e`)).toBe(true)
 })
 
-test.skipIf(process.platform === 'win32')('what stands in the way of a directory is named, and nothing is made', () => {
+test.skipIf(process.platform === 'win32')('a failed mkdir names the obstacle and creates nothing', () => {
   const file = create('file', 1)
   fs.symlinkSync(path.join(directory, 'nowhere'), path.join(directory, 'dangling'))
   for (const name of ['file', 'file/a/b', 'dangling/a']) {
@@ -80,8 +80,8 @@ test.skipIf(process.platform === 'win32')('what stands in the way of a directory
   expect(readWhole(nodeDisk, file).length).toBe(1)
 })
 
-// In a process of its own: Node's recursion would hold up this one for ever.
-test.skipIf(!fs.existsSync('/proc/self'))('a file system that takes no directories refuses at once', () => {
+// Runs in a child process, because Node's recursive mkdir would hang this one.
+test.skipIf(!fs.existsSync('/proc/self'))('mkdir fails immediately on a file system that does not support it', () => {
   const module = new URL('../../src/node/index.ts', import.meta.url).href
   const script = `
     import { keepsNames, nodeDisk } from ${JSON.stringify(module)}
@@ -97,8 +97,8 @@ test.skipIf(!fs.existsSync('/proc/self'))('a file system that takes no directori
   )
 })
 
-// procfs has no sync of directories, and says so as shared folders of virtual machines do.
-test.runIf(process.platform === 'linux')('a file system that cannot sync a directory stops nobody', async () => {
+// procfs cannot fsync directories, and fails like the shared folders of virtual machines.
+test.runIf(process.platform === 'linux')('an unsupported directory fsync is not an error', async () => {
   nodeDisk.syncDirectory('/proc/self')
   expect([keepsNames('/proc/self'), keepsNames(directory)]).toEqual([false, true])
   expect(() => nodeDisk.syncDirectory(`${directory}/missing`)).toThrow(/fsync .*ENOENT/)

@@ -17,7 +17,7 @@ function openPipe(): { readonly path: string; readonly reader: number; readonly 
   return { path, reader, writer }
 }
 
-/** All that is in the pipe now. */
+/** Drains the pipe. */
 function read(fd: number): string {
   const parts: Buffer[] = []
   const part = Buffer.alloc(65_536)
@@ -31,7 +31,7 @@ function read(fd: number): string {
   return Buffer.concat(parts).toString()
 }
 
-test.skipIf(process.platform === 'win32')('a line is with the kernel when the call returns', () => {
+test.skipIf(process.platform === 'win32')('a line is written synchronously', () => {
   const { reader, writer } = openPipe()
   lineOutput(writer).write('ready\n')
   expect(read(reader)).toBe('ready\n')
@@ -58,7 +58,7 @@ test.skipIf(process.platform !== 'linux')(
   }
 )
 
-test.skipIf(process.platform !== 'linux')('a full disk and a reader that went away throw nothing', async () => {
+test.skipIf(process.platform !== 'linux')('a full disk or a closed pipe does not throw', async () => {
   const full = fs.openSync('/dev/full', 'w')
   const { path, reader } = openPipe()
   // Never closed: the output keeps retrying, and would write into the next file that gets this descriptor.

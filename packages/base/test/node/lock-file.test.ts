@@ -17,7 +17,7 @@ afterEach(() => {
 afterAll(() => fs.rmSync(directory, { recursive: true }))
 
 const MODULE = JSON.stringify(new URL('../../src/node/lock-file.ts', import.meta.url).href)
-/** Takes the lock at each line of its input, says what became of it, and keeps it until the next line. */
+/** For each input line, tries to take the lock, prints the result, and holds the lock until the next line. */
 const TAKER = `
   import { lockFile } from ${MODULE}
   import { createInterface } from 'node:readline'
@@ -30,7 +30,7 @@ const TAKER = `
 const NODE = [process.execPath, '--input-type=module', '--no-warnings', '-e', TAKER]
 const IN_CONTAINER = ['unshare', '--user', '--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc']
 
-/** A process that answers each line by one line. */
+/** A child process that prints one line for each input line. */
 function taker(command: readonly string[] = NODE): { child: ChildProcess; say(line: string): Promise<string> } {
   const [name, ...rest] = command as [string, ...string[]]
   const child = spawn(name, rest, { stdio: ['pipe', 'pipe', 'inherit'] })
@@ -49,7 +49,7 @@ function taker(command: readonly string[] = NODE): { child: ChildProcess; say(li
 const holder = (pid: number | undefined): string =>
   process.platform === 'linux' ? `process ${pid}` : 'another process'
 
-test('a second holder is refused and told who the first is', () => {
+test('a second lock attempt fails and names the holder', () => {
   const lock = nodeDisk.lock(file)
   expect(() => nodeDisk.lock(file)).toThrow(DiskError)
   expect(() => nodeDisk.lock(file)).toThrow(`held by ${holder(process.pid)}`)
@@ -60,7 +60,7 @@ test('a second holder is refused and told who the first is', () => {
   expect(fs.readdirSync(directory)).toEqual(['.lock'])
 })
 
-test('a process that is killed holds nothing, and the next one does not wait', async () => {
+test('the lock of a killed process is available immediately', async () => {
   const { child, say } = taker()
   expect(await say('take')).toBe('taken')
   expect(() => nodeDisk.lock(file)).toThrow(`held by ${holder(child.pid)}`)
@@ -69,7 +69,7 @@ test('a process that is killed holds nothing, and the next one does not wait', a
   nodeDisk.lock(file).release()
 })
 
-test('a holder in another PID namespace keeps it, whichever side asks', async context => {
+test('the lock works across PID namespaces, in both directions', async context => {
   context.skip(spawnSync('unshare', [...IN_CONTAINER.slice(1), 'true']).status !== 0, 'no namespaces on this machine')
   const inside = taker([...IN_CONTAINER, ...NODE])
   const outside = taker()
@@ -81,10 +81,10 @@ test('a holder in another PID namespace keeps it, whichever side asks', async co
   expect(lockHolder(file)).not.toBeNull()
 })
 
-test('of processes that race for the lock of one that was killed, one wins', async () => {
+test('exactly one process wins the race for the lock of a killed process', async () => {
   const racers = [taker(), taker(), taker()]
   for (let round = 0; round < 50; round++) {
-    // What a killed process leaves is an empty file or, of an earlier version, its number; no process has this one.
+    // A killed process leaves an empty file, or its PID in the legacy format. This PID is unused.
     if (round % 2 === 0) fs.writeFileSync(file, '99999999 1\n')
     const answers = await Promise.all(racers.map(({ say }) => say('take')))
     expect(answers.filter(answer => answer === 'taken')).toHaveLength(1)
@@ -110,14 +110,14 @@ describe('the lock file of an earlier version names its holder', () => {
     }
   )
 
-  test.each([`${process.pid} 1\n`, 'nonsense\n'])('what names no process that runs holds nothing: %j', text => {
+  test.each([`${process.pid} 1\n`, 'nonsense\n'])('a legacy lock file that names no live process is ignored: %j', text => {
     fs.writeFileSync(file, text)
     expect(lockHolder(file)).toBeNull()
     nodeDisk.lock(file).release()
   })
 })
 
-test('what cannot be locked says why', () => {
+test('a lock failure gives its reason', () => {
   expect(() => nodeDisk.lock(path.join(directory, 'missing', '.lock'))).toThrow('ENOENT')
   fs.mkdirSync(file)
   expect(() => nodeDisk.lock(file)).toThrow(/cannot be locked|EISDIR/)

@@ -13,10 +13,10 @@ function setup() {
   return { clock, runs, shared: new SharedResult({ clock, youngMs: 1_000, compute }) }
 }
 
-test('who asks while it is computed gets the same result, and so does who asks within a second', async () => {
+test('concurrent callers, and callers within a second, share one result', async () => {
   const { clock, runs, shared } = setup()
   const asked = [shared.get(), shared.get()]
-  // However long it takes: it is young from when it is there.
+  // The cache lifetime starts when the computation finishes.
   clock.advance(5_000)
   asked.push(shared.get())
   runs[0]?.resolve('one')
@@ -30,7 +30,7 @@ test('who asks while it is computed gets the same result, and so does who asks w
   expect(await again).toBe('two')
 })
 
-test('a failure is told to all who wait, and to nobody after them', async () => {
+test('a failure reaches all waiting callers and is not cached', async () => {
   const { runs, shared } = setup()
   const asked = [shared.get(), shared.get()]
   runs[0]?.reject(new Error('boom'))
@@ -40,7 +40,7 @@ test('a failure is told to all who wait, and to nobody after them', async () => 
   expect(await again).toBe('two')
 })
 
-test('what is old is dropped without being asked for, what is young is kept', async () => {
+test('an expired result is freed, and a fresh one is kept', async () => {
   const { clock, runs, shared } = setup()
   const first = shared.get()
   runs[0]?.resolve('one')

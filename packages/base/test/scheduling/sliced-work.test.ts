@@ -2,7 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { SlicedWork } from '../../src/scheduling/sliced-work.ts'
 
-/** Time passes inside of timers too, as long as the work there says. */
+/** A clock that tasks can advance from inside a timer callback. */
 class BusyClock extends ManualClock {
   #busyMs = 0
 
@@ -31,7 +31,7 @@ function setup() {
   return { clock, sliced, done, errors, work }
 }
 
-test('a turn takes what fits into 5 ms, and the next one comes 5 ms later', () => {
+test('a slice runs for 5 ms, and the next starts 5 ms later', () => {
   const { clock, sliced, done, work } = setup()
   sliced.add('a', work('a', 12))
   expect(done).toEqual([])
@@ -45,7 +45,7 @@ test('a turn takes what fits into 5 ms, and the next one comes 5 ms later', () =
   expect([done.length, clock.timerCount]).toEqual([12, 0])
 })
 
-test('pieces are done one after the other, within the budget of one turn', () => {
+test('tasks run in order and share the budget of a slice', () => {
   const { clock, sliced, done, work } = setup()
   sliced.add('a', work('a', 3))
   sliced.add('b', work('b', 3))
@@ -55,7 +55,7 @@ test('pieces are done one after the other, within the budget of one turn', () =>
   expect(done.at(-1)).toBe('b2')
 })
 
-test('work whose earlier turn is not over is not added again, and can be once it is', () => {
+test('a key cannot be queued again until its task has finished', () => {
   const { clock, sliced, done, work } = setup()
   sliced.add('a', work('a', 7))
   clock.advance(0)
@@ -67,7 +67,7 @@ test('work whose earlier turn is not over is not added again, and can be once it
   expect(done.length).toBe(9)
 })
 
-test('what throws is reported and dropped; the rest goes on', () => {
+test('a task that throws is reported and dropped, and the others continue', () => {
   const { clock, sliced, done, errors, work } = setup()
   const boom = new Error('boom')
   function* broken(): Generator<void, void> {

@@ -1,4 +1,4 @@
-// Opens the group coordinator and the transaction coordinator of a broker, and keeps both on the partitions it leads.
+// Opens a broker's group and transaction coordinators, and notifies both of leadership changes.
 import type { ErrorName } from '@streambus/protocol'
 import { Groups, type GroupsOptions } from './group/groups.ts'
 import type { HostProbe } from './runtime/shard-host.ts'
@@ -17,14 +17,14 @@ export interface CoordinatorsOptions
 export interface Coordinators {
   readonly groups: Groups
   readonly transactions: Transactions
-  /** Once the partitions are open, and after every change of the partitions that are led here. */
+  /** Loads and unloads shards. Called once the partitions are open, and after every leadership change. */
   adopt(): void
   /**
    * After a time skip: resolves when all state that has expired is removed, and that is committed. Rejects with
    * CoordinatorError while a shard is loading or moving.
    */
   catchUp(): Promise<void>
-  /** Whoever waits gets the error, which should make clients try again. */
+  /** Fails pending requests with `error`, which should be retriable. */
   close(error: ErrorName): void
 }
 

@@ -21,7 +21,7 @@ export function invalidRequest(message: string): ShareError {
   return { errorName: 'INVALID_REQUEST', message }
 }
 
-/** What is wrong with the batches, whatever the state of the queue. */
+/** Validates the batches without regard to the share partition's state. Returns null if they are valid. */
 export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: boolean): ShareError | null {
   let previousOffset = Number.NEGATIVE_INFINITY
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
@@ -42,7 +42,7 @@ export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: bo
   return null
 }
 
-/** The batches must not be `malformed`. */
+/** The batches must have passed `malformed`. */
 export function acknowledge(
   queue: JobQueue,
   holder: number,
@@ -52,7 +52,7 @@ export function acknowledge(
   const acknowledged: (readonly [Job, number])[] = []
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     if (lastOffset >= nextOffset) return invalidRequest(`offset ${lastOffset} has not been acquired`)
-    // As in Kafka, finished offsets below the start are ignored; but a worker that renews must learn of its lost lock.
+    // As in Kafka, offsets below the start offset are ignored, except in a renewal, which must report the lost lock.
     const fromOffset = types.includes(AcknowledgeType.renew) ? firstOffset : Math.max(firstOffset, startOffset)
     for (let offset = fromOffset; offset <= lastOffset; offset++) {
       const type = types[types.length === 1 ? 0 : offset - firstOffset] as number

@@ -1,4 +1,4 @@
-// Writes the dead letters of one share partition, and finishes each job once its letter is durable.
+// Dead-letters the archiving records of one share partition, and finishes each once its dead letter is durable.
 
 import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
@@ -27,9 +27,9 @@ export interface DeadLetterRelayOptions {
   readonly sink: DeadLetterSink
   readonly clock: Clock
   readonly probe: QueueProbe
-  /** False: the state could not be written. */
+  /** Resolves with false if the share state could not be written. */
   readonly commit: () => Promise<boolean>
-  /** Called after each round, which may have finished jobs. */
+  /** Called after each round, which may have finished records. */
   readonly onRelayed: () => void
 }
 
@@ -58,7 +58,7 @@ export class DeadLetterRelay {
     const { name, queue, sink, clock, probe, commit, onRelayed } = this.#options
     const offsets: number[] = []
     for (const offset of queue.dead) if (offsets.push(offset) === LETTERS_MAX) break
-    // A deposed leader must not bury a job that its successor has completed.
+    // A deposed leader must not dead-letter a record that was accepted on its successor.
     if (!(await commit()) || this.#state === 'stopped') return
     const { letters, unreadable } = await this.#readLoaded(offsets)
     const errors = letters.length === 0 ? [] : await sink.write(name, letters)
@@ -80,7 +80,7 @@ export class DeadLetterRelay {
     onRelayed()
   }
 
-  /** Waits for the record of the first job if that is remote. */
+  /** Reads the records, and waits if the first one is in remote storage. */
   #readLoaded(offsets: readonly number[]): Promise<Letters> {
     const read = (): Letters => (this.#state === 'stopped' ? { letters: [], unreadable: null } : this.#read(offsets))
     return whenLoaded(this.#options.clock, REMOTE_WAIT_MS, read).catch((error: unknown) => {

@@ -13,7 +13,7 @@ const AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable'
 const HEADROOM_BYTES = 64 * 1024
 const INT32_MAX = 2 ** 31 - 1
 
-/** −1 is the broker's default. */
+/** A partition count or replication factor of −1 selects the broker's default. */
 interface NewTopic {
   readonly name: string
   readonly partitionCount: number

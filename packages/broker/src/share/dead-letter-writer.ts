@@ -51,7 +51,7 @@ interface Entry {
   readonly hops: number
 }
 
-/** The outcome of each letter so far. Null: it is durable. A string says why it is not. */
+/** Maps each dead letter to null once it is durable, or to the reason why it failed. */
 type Outcomes = Map<DeadLetter, string | null>
 
 export class DeadLetterWriter implements DeadLetterSink {
@@ -101,7 +101,7 @@ export class DeadLetterWriter implements DeadLetterSink {
     const hops = earlier === null ? 0 : earlier.hops + 1
     const place = { topic, topicId: source?.id ?? null, partition, offset: job.offset }
     const headers = deadLetterHeaders({ ...place, group: groupId, deliveryCount, message: MESSAGES[cause], hops })
-    // With the job's timestamp, retention could delete the letter at once, or the topic could reject it.
+    // With the original timestamp, retention could delete the dead letter at once, or the topic could reject it.
     const timestamp = Math.floor(this.#options.clock.wallMs())
     if (!isCopied) return { letter, hops, record: { headers, timestamp } }
     const copy = { key: job.key, value: job.value, headers: [...withoutDeadLetterHeaders(job.headers), ...headers] }

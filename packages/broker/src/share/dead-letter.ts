@@ -1,4 +1,4 @@
-// The interface through which a share partition hands over its dead letters.
+// The interface through which a share partition writes dead letters.
 import type { BatchRecord } from '@streambus/protocol/records'
 import type { QueueName } from './share-probe.ts'
 
@@ -10,7 +10,7 @@ export interface DeadLetter {
   readonly cause: DeathCause
 }
 
-/** The dead-letter topic accepts no letter now. The letters keep their order, unlike one that fails by itself. */
+/** The whole dead-letter topic is unwritable, so the dead letters are retried in their original order. */
 export class DeadLetterTopicError extends Error {}
 
 export interface DeadLetterSink {

@@ -1,4 +1,4 @@
-// Reads the header that delays a job.
+// Reads the header that delays a record.
 import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import type { RecordHeader } from '@streambus/protocol/records'
 

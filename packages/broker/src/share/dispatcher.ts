@@ -1,4 +1,4 @@
-// Turns the records of the log into jobs, and decides which of them a worker gets.
+// Reads records from the log into the delivery state, and chooses those that a member acquires.
 import { skippedMs } from '@streambus/base'
 import { DELAY_MS_MAX } from '@streambus/protocol'
 import { forEachRecord, type RecordView } from '@streambus/protocol/records'
@@ -12,18 +12,18 @@ import type { JobQueue } from './job-queue.ts'
 import { type AcquiredRecords, PickedRecords } from './picked-records.ts'
 import type { QueueProbe } from './share-probe.ts'
 
-/** The work of one scan or grant, in bytes read. In a scan, each batch and record also costs STEP_BYTES. */
+/** Limits the bytes that one scan or acquisition reads. In a scan, each batch and record also costs STEP_BYTES. */
 const WORK_BYTES_MAX = 4 * 1024 * 1024
 const STEP_BYTES = 256
-/** Where few records are ready jobs, a scan continues in steps of at least this many. */
+/** The minimum step of a scan, which matters when most records are delayed or blocked. */
 const SCAN_RECORDS_MIN = 64
 /** A scan pauses at about one write's worth of changed pages, or commits would wait for its end. */
 const CHANGED_PAGES_MAX = 128
 
-/** The jobs without a record that one grant removes. */
+/** One acquisition drops at most this many in-flight records that are no longer in the log. */
 const DROPS_MAX = 1_000
 
-/** What a response still has room for. */
+/** The acquiring member, and the remaining capacity of its ShareFetch response. */
 export interface Demand {
   readonly holder: number
   readonly recordsMax: number
@@ -33,7 +33,7 @@ export interface Demand {
 }
 
 export interface Grant extends AcquiredRecords {
-  /** It is a job's last attempt, so the response must have no other records. */
+  /** This is the record's last delivery attempt, so the response must have no other records. */
   readonly isAlone: boolean
 }
 
@@ -45,7 +45,7 @@ export interface DispatcherOptions {
   readonly probe: QueueProbe
 }
 
-/** Methods throw what `isUnreadable` recognizes, and have then locked nothing. */
+/** Methods throw log read errors (see `isUnreadable`), in which case no record was acquired. */
 export class Dispatcher {
   readonly #options: DispatcherOptions
 
@@ -64,13 +64,13 @@ export class Dispatcher {
     return queue.nextOffset < this.endOffset && !queue.isFull && queue.table.changedPages < CHANGED_PAGES_MAX
   }
 
-  /** False: `grant` would return null. */
+  /** False if `acquire` would certainly return null. */
   get mayGrant(): boolean {
     const { queue, settings } = this.#options
     return queue.lockCount < settings().locksMax && (queue.readyCount > 0 || this.canScan)
   }
 
-  /** Locks at most this worker's share of the backlog and of the lock limit. */
+  /** Acquires at most this member's fair share of the backlog and of the record lock limit. */
   grant(demand: Demand, workers: number): Grant | null {
     const { queue, settings } = this.#options
     const { locksMax, isKeyOrdered, isDelayEnabled } = settings()
@@ -80,14 +80,14 @@ export class Dispatcher {
     try {
       this.scan(isEveryRecordReady ? most : most * workers)
     } catch (error) {
-      // The jobs before a corrupt batch are still delivered.
+      // The records before a corrupt batch are still delivered.
       if (!isUnreadable(error) || queue.readyCount === 0) throw error
     }
     const unread = isEveryRecordReady ? Math.max(0, this.endOffset - queue.nextOffset) : 0
     return this.#lock(demand, Math.min(most, Math.ceil((queue.readyCount + unread) / workers)))
   }
 
-  /** Reads on until `readyCount` jobs are ready, or a limit is reached. */
+  /** Reads the log until `readyCount` records are available, or a limit is reached. */
   scan(readyCount: number): void {
     const { queue, log, settings } = this.#options
     let bytesLimit = log.bytesRead + WORK_BYTES_MAX
@@ -99,7 +99,7 @@ export class Dispatcher {
     }
   }
 
-  /** Returns the number of records that it has looked at. */
+  /** Returns the number of records scanned. */
   #addJobs({ batch, position }: RecordPlace, countMax: number): number {
     const { queue } = this.#options
     const count = Math.min(countMax, batch.offsets.length - position)
@@ -117,7 +117,7 @@ export class Dispatcher {
     const { isDelayEnabled, deadLetterTopic } = settings()
     const nowMs = queue.now.wallMs
     const { skips } = replica.clock
-    // The queue's time includes every skip; the record's includes those before it was written.
+    // When a test skips time, `nowMs` includes every skip, and the record's time only those before it was written.
     const writtenMs = timestamp <= 0 ? nowMs : timestamp + Math.floor(skippedMs(skips, 0) - skippedMs(skips, timestamp))
     const delay = isDelayEnabled ? delayOf(record.headers) : 0
     const isInvalid = typeof delay !== 'number'
@@ -162,7 +162,7 @@ export class Dispatcher {
     return picked.count === 0 ? null : { ...picked.finish(), isAlone }
   }
 
-  /** A read error waits for the next request if records are locked already. */
+  /** If records are already acquired, a read error is deferred to the next request. */
   #find({ offset }: Job, picked: PickedRecords): RecordPlace | null | 'later' {
     try {
       return this.#options.log.find(offset)
@@ -173,7 +173,7 @@ export class Dispatcher {
   }
 }
 
-/** Late attempts come in ever smaller groups, so that a job that crashes its worker does not exhaust its neighbors. */
+/** Halves the batch on late delivery attempts, so that a poison record does not use up its neighbors' attempts. */
 function groupSizeFor({ deliveryCount }: Job, available: number, deliveryCountLimit: number): number {
   const halvings = deliveryCount - Math.ceil(deliveryCountLimit / 2) + 1
   return halvings <= 0 ? available : Math.max(1, Math.floor(available / 2 ** halvings))

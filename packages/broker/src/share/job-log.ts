@@ -24,23 +24,23 @@ const WINDOWS_PER_LOG_MAX = 16
 
 type WindowRead = Pick<Window, 'batches' | 'nextOffset' | 'aborted' | 'bytes'>
 
-/** A record's place in its batch. */
+/** A record's position in its batch. */
 export interface RecordPlace {
   readonly batch: IndexedBatch
   readonly position: number
 }
 
-/** What the log has from an offset on. */
+/** The result of searching the log from an offset. */
 export interface Stretch {
-  /** The first record; null: no job is below `nextOffset`. */
+  /** The first deliverable record; null if there is none below `nextOffset`. */
   readonly first: RecordPlace | null
-  /** The end of its batch, or of what has no jobs. */
+  /** The offset after that record's batch, or after the skipped range. */
   readonly nextOffset: number
 }
 
-/** Methods throw what `isUnreadable` recognizes. */
+/** Methods throw log read errors (see `isUnreadable`). */
 export class JobLog {
-  /** The bytes that it has read and decompressed, by which callers limit their work. */
+  /** The total bytes read and decompressed, by which callers limit their work. */
   bytesRead = 0
   readonly #replica: Replica
   readonly #cache: WindowCache
@@ -52,14 +52,14 @@ export class JobLog {
     this.#cache = cache
   }
 
-  /** Null: retention or compaction has removed the record. */
+  /** Null if retention or compaction has removed the record. */
   find(offset: number): RecordPlace | null {
     if (offset < this.#replica.clientLogStart) return null
     const { first } = this.from(offset, false)
     return first !== null && first.batch.offsets[first.position] === offset ? first : null
   }
 
-  /** `offset` must be in the log. Markers are not jobs. */
+  /** Finds the first record at or after `offset`, which must be in the log. Skips control batches. */
   from(offset: number, skipsAborted: boolean): Stretch {
     const window = this.#windowAt(offset, skipsAborted)
     const { batches } = window
@@ -110,7 +110,7 @@ export class JobLog {
     return { ...read, batches, nextOffset, bytes: read.batches.length }
   }
 
-  /** Reads up to the log end: a new leader's high watermark can be below jobs that its predecessor has listed. */
+  /** Reads up to the log end: a new leader's high watermark can be below its predecessor's in-flight records. */
   #readLocal(fromOffset: number): WindowRead {
     const { log } = this.#replica
     const read = this.#replica.read({ fromOffset, untilOffset: log.logEndOffset, ...READ_LIMITS })
@@ -125,8 +125,8 @@ export class JobLog {
   }
 
   /**
-   * The batches before the first corrupt one, because a wrong flag or offset would skip jobs for good. The CRC does not
-   * cover a batch's base offset, so that must fit the next batch and the log end.
+   * The batches before the first corrupt one, because a wrong flag or offset would skip records for good. The CRC does
+   * not cover a batch's base offset, so that must fit the next batch and the log end.
    */
   #trustedBatches(batches: Buffer[]): Buffer[] {
     const { logEndOffset } = this.#replica.log

@@ -1,4 +1,5 @@
-// The state machine of a share partition: which jobs are ready, locked, waiting or dead. It has no clock and no I/O.
+// The state machine of a share partition (KIP-932), without a clock or I/O. Each in-flight record is available,
+// acquired, waiting (for a delay, a backoff or its key), or archiving (waiting to be dead-lettered).
 import type { Prng } from '@streambus/base'
 import type { ShareGroupSettings } from '../config/share-group.ts'
 import type { SharePage } from '../rpc/share-state.ts'
@@ -8,16 +9,16 @@ import { JobTable } from './job-table.ts'
 import { OffsetHeap } from './offset-heap.ts'
 import type { JobOutcome, QueueProbe, QueueStats, RetryCause } from './share-probe.ts'
 
-/** The jobs that one `advance` wakes, or one `deleteBelow` removes. */
+/** Limits the records that one `advance` makes available, or one `deleteBelow` removes. */
 const STEP_JOBS_MAX = 10_000
 
-/** Delays make jobs ready out of order, so the oldest is searched among this many. */
+/** Delays make records available out of order, so the oldest is searched among this many. */
 const AGE_SAMPLE_MAX = 2_000
 
 export interface QueueTime {
   /** For delays and backoff: the wall time, with a test's time skips. */
   readonly wallMs: number
-  /** For locks. */
+  /** For acquisition lock timeouts. */
   readonly monotonicMs: number
 }
 
@@ -29,24 +30,24 @@ export interface JobQueueOptions {
 }
 
 /**
- * Each job of the table is in exactly one of the indexes. They are derived from the jobs' fields, so a job that only
- * becomes due or unblocked needs no write.
+ * Each record of the table is in exactly one of the indexes. They are derived from the records' fields, so a record
+ * that only becomes due or unblocked needs no write.
  */
 export class JobQueue {
   readonly table = new JobTable()
-  /** Every record below is finished or in the table. */
+  /** Every record below this offset is either finished (acknowledged or archived) or in the table. */
   nextOffset = 0
   readonly #options: JobQueueOptions
   readonly #ready = new OffsetHeap()
   readonly #delayed = new OffsetHeap()
   readonly #backingOff = new OffsetHeap()
-  /** The monotonic expiry time by offset. */
+  /** The acquisition locks: monotonic expiry times by offset. */
   readonly #locks = new Map<number, number>()
   readonly #dead = new Set<number>()
-  /** For each key with an unfinished job, the offsets behind that job. Only with key ordering. */
+  /** With key ordering: for each key with an in-flight record, the later offsets that this record blocks. */
   readonly #blocked = new Map<number, number[] | null>()
   #blockedCount = 0
-  /** No lock expires earlier. */
+  /** A lower bound on the next lock expiry. */
   #expiryMs = Number.POSITIVE_INFINITY
   /** `deleteBelow` has more to do. */
   #isDeleting = false
@@ -77,7 +78,7 @@ export class JobQueue {
     return this.#dead
   }
 
-  /** Further records must stay in the log until jobs have finished. */
+  /** Further records must stay in the log until records have finished. */
   get isFull(): boolean {
     const { waitingMax, blockedMax } = this.#options.settings()
     return this.table.size >= waitingMax || this.#blockedCount >= blockedMax
@@ -90,7 +91,7 @@ export class JobQueue {
     return Math.min(dueMs - this.#now.wallMs, this.#expiryMs - this.#now.monotonicMs)
   }
 
-  /** Drops the jobs from `nextOffset` on: the log was truncated, or only some pages of a write were stored. */
+  /** Drops the records from `nextOffset` on: the log was truncated, or only some pages of a write were stored. */
   *restore(pages: readonly SharePage[], nextOffset: number): Generator<void, void> {
     const { table } = this
     this.nextOffset = nextOffset
@@ -105,7 +106,7 @@ export class JobQueue {
     }
   }
 
-  /** Sets the time, expires locks and wakes due jobs. */
+  /** Sets the time, expires acquisition locks, and makes due records available. */
   advance(now: QueueTime): void {
     this.#now = now
     if (this.#expiryMs <= now.monotonicMs) this.#expireLocks()
@@ -122,12 +123,12 @@ export class JobQueue {
     if (this.#claimKey(job)) this.#enqueue(job)
   }
 
-  /** The ready job with the lowest offset. */
+  /** The available record with the lowest offset. */
   peek(): Job | undefined {
     return this.#ready.size === 0 ? undefined : this.table.get(this.#ready.firstPriority)
   }
 
-  /** Locks the job that `peek` returns. */
+  /** Acquires the record that `peek` returns. */
   lockNext(holder: number): void {
     const job = this.#jobAt(this.#ready.pop())
     job.holder = holder
@@ -136,7 +137,7 @@ export class JobQueue {
     this.renew(job)
   }
 
-  /** The record of the job that `peek` returns is no longer in the log. */
+  /** Drops the record that `peek` returns, because it is no longer in the log. */
   dropNext(): void {
     this.finish(this.#jobAt(this.#ready.pop()), 'deleted')
   }
@@ -147,7 +148,7 @@ export class JobQueue {
     this.#expiryMs = Math.min(this.#expiryMs, expiryMs)
   }
 
-  /** For a job that is locked or dead. */
+  /** Removes an acquired or archiving record from the in-flight state. */
   finish(job: Job, outcome: JobOutcome): void {
     this.#locks.delete(job.offset)
     this.#dead.delete(job.offset)
@@ -156,7 +157,7 @@ export class JobQueue {
     this.#releaseKey(job)
   }
 
-  /** Ends the attempt of a locked job without a result. */
+  /** Releases an acquired record for redelivery, or archives it at the delivery count limit. */
   release(job: Job, cause: RetryCause): void {
     const { deliveryCountLimit, backoffMs, backoffMaxMs } = this.#options.settings()
     if (job.deliveryCount >= deliveryCountLimit) return this.kill(job, 'exhausted')
@@ -167,7 +168,7 @@ export class JobQueue {
     this.#options.probe.retried(cause)
   }
 
-  /** The worker has not started this locked job. */
+  /** Releases an acquired record that the member never started, without counting the delivery. */
   undoDelivery(job: Job): void {
     job.deliveryCount--
     this.#unlock(job)
@@ -180,19 +181,19 @@ export class JobQueue {
     }
   }
 
-  /** A locked job will not be delivered again. */
+  /** Archives an acquired record. If the group has a dead-letter topic, the record is written there first. */
   kill(job: Job, cause: DeathCause): void {
     if (this.#options.settings().deadLetterTopic === null) return this.finish(job, 'discarded')
     job.death = cause
     this.#unlock(job)
   }
 
-  /** Moves a dead job behind the others, so that one that cannot be written does not hold them up. */
+  /** Moves an archiving record to the back, so that a failing dead letter does not block the others. */
   postponeDead(offset: number): void {
     if (this.#dead.delete(offset)) this.#dead.add(offset)
   }
 
-  /** The group no longer has a dead-letter topic. */
+  /** Called when the group no longer has a dead-letter topic. */
   abandonDead(): void {
     for (const offset of this.#dead) {
       const job = this.#jobAt(offset)
@@ -205,7 +206,7 @@ export class JobQueue {
     }
   }
 
-  /** Takes a step in removing the jobs below the log start. Locked ones stay: their workers can complete them. */
+  /** Removes a bounded number of records below the log start offset. Acquired ones stay, and can be acknowledged. */
   deleteBelow(logStartOffset: number): void {
     const { table } = this
     this.#isDeleting = false
@@ -242,10 +243,12 @@ export class JobQueue {
     }
   }
 
-  /** With key ordering the lock outlives the leader, because its worker may still be running. */
+  /**
+   * With key ordering an acquisition lock survives a failover, because the member may still be processing the record.
+   */
   #restoreJob(job: Job): void {
     const latestMs = this.#now.wallMs + this.#options.settings().backoffMaxMs
-    // The clock may have been ahead when the job was released.
+    // The clock may have been ahead when the record was released.
     if (job.deliveryCount > 0 && job.dueMs > latestMs) this.table.update(Object.assign(job, { dueMs: latestMs }))
     const isFirstOfKey = this.#claimKey(job)
     if (job.holder !== 0) {
@@ -283,7 +286,7 @@ export class JobQueue {
     this.#ready.push(offset, offset)
   }
 
-  /** False: the job is blocked by an earlier one. */
+  /** Returns false if an earlier record with the same key blocks this one. */
   #claimKey({ key, offset }: Job): boolean {
     if (key === 0 || !this.#options.settings().isKeyOrdered) return true
     const blocked = this.#blocked.get(key)
@@ -301,7 +304,7 @@ export class JobQueue {
     const next = this.#blocked.get(key)?.shift()
     if (next === undefined) return void this.#blocked.delete(key)
     this.#blockedCount--
-    // `deleteBelow` also finishes a job that is blocked by a locked one.
+    // `deleteBelow` also finishes a record that is blocked by an acquired one.
     if (next !== offset) this.#enqueue(this.#jobAt(next))
   }
 

@@ -1,31 +1,31 @@
-// The unfinished jobs of a share partition by offset, in the pages in which they are stored.
+// The in-flight records of a share partition by offset, in pages of up to 64, which are the unit of storage.
 import { assert } from '@streambus/base'
 import type { SharePage } from '../rpc/share-state.ts'
 import { decodePage, encodePage, type Job, PAGE_JOBS_MAX } from './job.ts'
 import { firstWhere } from './sorted.ts'
 
-/** Pages beyond this number stay encoded, where a job takes a tenth of the memory. */
+/** Pages beyond this number stay encoded, where a record takes a tenth of the memory. */
 const DECODED_PAGES_MAX = 128
 /** A page's record key and header, without the group id. */
 const PAGE_OVERHEAD_BYTES = 48
 
 interface Page {
   readonly slot: number
-  /** No job of this page is below, and none of the previous page is at or above. */
+  /** A lower bound on this page's offsets, and above all offsets of the previous page. */
   readonly fromOffset: number
   size: number
-  /** At least one of the two is not null. */
+  /** The decoded and the encoded form. At least one is not null. */
   jobs: Job[] | null
   bytes: Uint8Array | null
 }
 
-/** A job that `get` returns is a live object only until the next `takeChanges` or `trim`. */
+/** A record that `get` returns is a live object only until the next `takeChanges` or `trim`. */
 export class JobTable {
-  /** By offset. None is empty. */
+  /** The non-empty pages, sorted by offset. */
   readonly #pages: Page[] = []
-  /** By slot; null: the page is deleted. */
+  /** The unwritten pages by slot, which is a page's reusable storage key. Null marks a deleted page. */
   readonly #changed = new Map<number, Page | null>()
-  /** The oldest first. */
+  /** The decoded pages, oldest first. */
   readonly #decoded = new Set<Page>()
   readonly #freeSlots: number[] = []
   #nextSlot = 0
@@ -66,7 +66,7 @@ export class JobTable {
     this.#pages.sort((a, b) => a.fromOffset - b.fromOffset)
   }
 
-  /** The jobs of the page that has the first job at or above `offset`, from that job on. */
+  /** The records of the page that has the first record at or above `offset`, from that record on. */
   pageFrom(offset: number): Job[] {
     for (let at = Math.max(0, this.#indexOf(offset)); at < this.#pages.length; at++) {
       const jobs = this.#jobsOf(this.#pages[at] as Page).filter(job => job.offset >= offset)
@@ -83,7 +83,7 @@ export class JobTable {
     return job?.offset === offset ? job : undefined
   }
 
-  /** Its offset must be above all others. */
+  /** The record's offset must be above all others in the table. */
   append(job: Job): void {
     let page = this.#pages.at(-1)
     if (page === undefined || page.size === PAGE_JOBS_MAX) {
@@ -96,7 +96,7 @@ export class JobTable {
     this.#size++
   }
 
-  /** Called after a job's fields have changed. */
+  /** Called after a record's fields have changed. */
   update({ offset }: Job): void {
     this.#edit(this.#pages[this.#indexOf(offset)] as Page)
   }
@@ -113,7 +113,7 @@ export class JobTable {
 
   /**
    * The changed pages, up to about `bytesMax`, of which each page takes `keyBytes` more. The pages of one call must be
-   * stored atomically, and the calls in order: every job is then in exactly one stored page.
+   * stored atomically, and the calls in order: every record is then in exactly one stored page.
    */
   takeChanges(bytesMax: number, keyBytes: number): SharePage[] {
     const taken: SharePage[] = []
@@ -147,7 +147,7 @@ export class JobTable {
     }
   }
 
-  /** Keeps the pages dense where most jobs finish and a few wait. Returns the page that has the jobs now. */
+  /** Keeps the pages dense where most records finish and a few wait. Returns the page that has the records now. */
   #mergeWithPrevious(page: Page): Page | null {
     const index = this.#indexOf(page.fromOffset)
     const previous = this.#pages[index - 1]
@@ -163,7 +163,7 @@ export class JobTable {
     this.#changed.set(page.slot, null)
   }
 
-  /** −1: the offset is below every page. */
+  /** The index of the page for `offset`; −1 if the offset is below every page. */
   #indexOf(offset: number): number {
     const pages = this.#pages
     return firstWhere(pages.length, at => (pages[at] as Page).fromOffset > offset) - 1

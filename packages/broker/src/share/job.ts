@@ -1,20 +1,20 @@
-// An unfinished record of a share partition, and the stored format of a page of them.
+// The state of an in-flight record (read from the log, but not yet acknowledged or archived), and its stored format.
 import type { DeathCause } from './dead-letter.ts'
 
 /** Times are wall times that include a test's time skips. 0 means "none" in every number but the offset. */
 export interface Job {
   readonly offset: number
-  /** The fingerprint of its key. */
+  /** The fingerprint of the record's key. */
   readonly key: number
-  /** When it became due for the first time. */
+  /** When the record first became due for delivery. */
   readonly sinceMs: number
-  /** The end of its delay or backoff. */
+  /** When the record's delay or retry backoff ends. */
   dueMs: number
-  /** Includes the attempt in flight. */
+  /** Includes the current delivery attempt. */
   deliveryCount: number
-  /** The fingerprint of the member that has locked it. */
+  /** The fingerprint of the member that has acquired the record. */
   holder: number
-  /** Not null: it waits for its dead letter to be written. */
+  /** Set while the record is archiving, that is, waiting for its dead letter to be written. */
   death: DeathCause | null
 }
 
@@ -30,7 +30,7 @@ export function fingerprint(bytes: Uint8Array): number {
 }
 
 /**
- * A page is a format byte and its jobs by ascending offset. A job is a byte of flags, then unsigned varints: the
+ * A page is a format byte and its records by ascending offset. A record is a byte of flags, then unsigned varints: the
  * distance from the previous offset, the zigzag difference from the previous `sinceMs`, and the fields that are not 0.
  */
 const FORMAT = 1

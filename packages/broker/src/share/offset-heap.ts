@@ -8,7 +8,7 @@ export class OffsetHeap {
     return this.#offsets.length
   }
 
-  /** Infinity if it is empty. */
+  /** Infinity if the heap is empty. */
   get firstPriority(): number {
     return this.#priorities[0] ?? Number.POSITIVE_INFINITY
   }
@@ -27,7 +27,7 @@ export class OffsetHeap {
     this.#insert(this.size, priority, offset)
   }
 
-  /** It must not be empty. */
+  /** The heap must not be empty. */
   pop(): number {
     const first = this.#offsets[0] as number
     const priority = this.#priorities.pop() as number

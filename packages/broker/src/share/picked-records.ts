@@ -1,4 +1,4 @@
-// Collects the records that a worker acquires into batches and offset ranges.
+// Collects the records that a member acquires into batches and offset ranges.
 import { HEADER_BYTES, type IndexedBatch } from '@streambus/protocol/records'
 import type { Job } from './job.ts'
 import type { RecordPlace } from './job-log.ts'

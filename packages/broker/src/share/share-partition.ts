@@ -1,4 +1,4 @@
-// One share group's queue on a partition that this broker leads: connects its state machine to time, log and storage.
+// A share partition on its leader: connects the delivery state machine to the clock, the log and the coordinator.
 
 import { ageMs, type Clock, type Prng, type Timer } from '@streambus/base'
 import { afterTurn, runSliced } from '@streambus/base/scheduling'
@@ -23,17 +23,17 @@ import type { StateStore } from './state-client.ts'
 import { StateWriter } from './state-writer.ts'
 import type { WindowCache } from './window-cache.ts'
 
-/** The longest time between two looks at the wall clock and the settings. */
+/** The maximum interval between checks of the wall clock and the settings. */
 const TICK_MS = 5_000
-/** While workers wait, a write this often shows whether the group's offsets were reset. */
+/** While members wait, a write this often shows whether the group's offsets were reset. */
 const CONFIRM_MS = 5_000
-/** A larger step back of the wall clock reloads the queue, which shortens backoffs that would now be too long. */
+/** If the wall clock steps back further, the state is reloaded, which shortens backoffs that would now be too long. */
 const CLOCK_STEP_MS_MAX = 60_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
 /** How long loading waits for the remote data that decides its start offset. */
 const REMOTE_WAIT_MS = 10_000
-/** For an observer, the log is read ahead until this many jobs are ready. The unread records then count as ready. */
+/** For statistics, the log is read ahead until this many records are available. Unread records count as available. */
 const SURVEY_READY_MAX = 1_000
 
 export interface SharePartitionOptions {
@@ -52,7 +52,7 @@ export interface SharePartitionOptions {
 
 /** A parked ShareFetch request. */
 export interface JobWaiter {
-  /** The partition may have jobs, or has closed. */
+  /** The partition may have records, or has closed. */
   wake(partition: SharePartition): void
 }
 
@@ -61,9 +61,9 @@ export interface JobWaiter {
  * partition closes, and the next request loads a new one.
  */
 export class SharePartition {
-  /** Resolves when it is loaded or closed. */
+  /** Resolves when the share partition is loaded or closed. */
   readonly settled: Promise<void>
-  /** The sessions that fetch it, among which the jobs are shared. */
+  /** The share sessions that fetch this partition, one per member. */
   readonly workers = new Set<object>()
   readonly #options: SharePartitionOptions
   readonly #ownerId: string
@@ -72,16 +72,16 @@ export class SharePartition {
   readonly #log: JobLog
   readonly #dispatcher: Dispatcher
   readonly #relay: DeadLetterRelay
-  /** The longest waiting first. */
+  /** The parked ShareFetch requests, oldest first. */
   readonly #waiters = new Set<JobWaiter>()
   #settings: ShareGroupSettings
-  /** Null until it is loaded. */
+  /** Null until the state is loaded. */
   #writer: StateWriter | null = null
   #closedBy: ShareError | null = null
   #timer: Timer | null = null
   #timerMs = Number.POSITIVE_INFINITY
   #isServeDue = false
-  /** An observer needs to know how many of the next records are delayed or blocked. */
+  /** True while reading ahead to count the delayed and blocked records for statistics. */
   #isSurveying = false
   #committedMs = 0
   #usedMs: number
@@ -124,7 +124,7 @@ export class SharePartition {
     return this.#writer === null && this.#closedBy === null
   }
 
-  /** The error for the requests that still use it; null while it is open. */
+  /** The error for requests that still use this share partition; null while it is open. */
   get closedBy(): ShareError | null {
     return this.#closedBy
   }
@@ -135,7 +135,7 @@ export class SharePartition {
     if (this.#writer !== null) void this.commit()
   }
 
-  /** The bytes that a fetch could get, roughly. Infinity: retried jobs are ready, or the log cannot tell. */
+  /** Estimates the bytes that a fetch could get. Infinity if records are already available, or the size is unknown. */
   bytesAvailable(): number {
     if (!this.#advance()) return 0
     const { nextOffset, readyCount } = this.#queue
@@ -147,7 +147,7 @@ export class SharePartition {
     return typeof bytes === 'number' ? bytes : Number.POSITIVE_INFINITY
   }
 
-  /** The grant must not be sent before `commit` has succeeded. */
+  /** The acquired records must not be sent before `commit` has succeeded. */
   acquire(demand: Demand): Grant | ShareError | null {
     if (!this.#advance()) return this.#closedBy
     const dispatcher = this.#dispatcher
@@ -161,7 +161,7 @@ export class SharePartition {
     return grant
   }
 
-  /** It must not be loading. Success must not be reported before `commit` has succeeded. */
+  /** Call only after loading. Success must not be reported before `commit` has succeeded. */
   acknowledge(holder: number, batches: readonly AcknowledgementBatch[]): ShareError | null {
     if (!this.#advance()) return this.#closedBy
     const renews = batches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(AcknowledgeType.renew))
@@ -173,7 +173,7 @@ export class SharePartition {
     return error
   }
 
-  /** With key ordering a disconnect releases nothing, because the worker may still be running its jobs. */
+  /** With key ordering a disconnect releases nothing, because the member may still be processing its records. */
   releaseAll(holder: number, isDisconnect: boolean): void {
     if (!this.#advance() || (isDisconnect && this.#settings.isKeyOrdered)) return
     this.#queue.releaseAll(holder)
@@ -188,7 +188,7 @@ export class SharePartition {
     return error === null ? null : shareErrorOf(error)
   }
 
-  /** It must not be loading. Null: it has closed. `ownerId` is the owner that the coordinator has stored. */
+  /** Call only after loading. Resolves with null if closed. `ownerId` is the owner that the coordinator has stored. */
   async stats(ownerId: string | null): Promise<QueueStats | null> {
     if (ownerId !== this.#ownerId) await this.commit()
     if (!this.#advance()) return null
@@ -215,7 +215,7 @@ export class SharePartition {
     else this.close({ errorName: endedBy, message: null })
   }
 
-  /** Does what has become due. */
+  /** Processes expired locks and delays, and starts the resulting writes. */
   catchUp(): void {
     if (this.#advance()) this.#changed()
   }
@@ -260,7 +260,7 @@ export class SharePartition {
     this.close(shareErrorOf(error))
   }
 
-  /** Null: remote data is on its way, and wakes the waiters when it arrives. */
+  /** Runs a log read. Returns null while remote data is loading; its arrival wakes the waiters. */
   #reading<T>(read: () => T): T | ShareError | null {
     try {
       return read()
@@ -278,7 +278,7 @@ export class SharePartition {
     return { wallMs: Math.floor(ageMs(clock.skips, 0, clock.wallMs())), monotonicMs: clock.monotonicMs() }
   }
 
-  /** Brings the queue up to date with the settings, the time and the log start. False: it is loading or closed. */
+  /** Applies the current settings, time and log start offset. Returns false while loading or closed. */
   #advance(): boolean {
     if (this.#writer === null || this.#closedBy !== null) return false
     const settings = this.#options.settingsOf(this.#options.id.groupId)
@@ -297,7 +297,7 @@ export class SharePartition {
     return true
   }
 
-  /** Starts the work that a change of the queue may have caused. */
+  /** Starts the writes, deliveries and timers that a state change requires. */
   #changed(): void {
     if (this.#writer?.hasChanges === true) void this.commit()
     this.#relay.start()
@@ -319,7 +319,7 @@ export class SharePartition {
     else this.close(UNLOADED)
   }
 
-  /** Waiters run at the end of the turn, never inside a change of the queue or of the high watermark. */
+  /** Waiters run at the end of the event loop turn, never during a change of the state or of the high watermark. */
   #planServing(): void {
     if (this.#isServeDue || (this.#waiters.size === 0 && !this.#isSurveying)) return
     if (this.#closedBy === null && (this.#writer === null || !this.#dispatcher.mayGrant)) return
@@ -353,7 +353,7 @@ export class SharePartition {
 
 const UNLOADED: ShareError = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue must be loaded again' }
 
-/** These follow an offset reset, a deletion, a failover or a shutdown. */
+/** The errors that normally follow an offset reset, a deletion, a failover or a shutdown. */
 const EXPECTED: ReadonlySet<string> = new Set([
   'FENCED_STATE_EPOCH',
   'FENCED_LEADER_EPOCH',
@@ -362,7 +362,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'BROKER_NOT_AVAILABLE'
 ])
 
-/** Clients retry these errors; they know none for a coordinator's failure in a partition's response. */
+/** Maps a failure to an error that clients retry. They do not handle coordinator errors at partition level. */
 function shareErrorOf(error: Error): ShareError {
   if (isUnreadable(error)) return { errorName: 'KAFKA_STORAGE_ERROR', message: 'the log cannot be read' }
   return { errorName: 'NOT_LEADER_OR_FOLLOWER', message: `the state of the queue is unavailable: ${error.message}` }

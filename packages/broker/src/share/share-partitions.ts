@@ -26,7 +26,7 @@ export class SharePartitions {
     this.settingsOf = options.settingsOf
   }
 
-  /** Starts to load it if necessary. */
+  /** Returns the share partition, and starts loading it if necessary. */
   open(id: SharePartitionId): SharePartition | NotLed {
     const { groupId, topicId, partition } = id
     const leadership = this.#isClosed ? STOPPING.errorName : this.#options.partitions.leaderById(topicId, partition)

@@ -7,12 +7,12 @@ export interface QueueName {
 }
 
 /**
- * How a job left its queue. `discarded`: it was rejected or out of attempts, and the group has no dead-letter topic.
- * `deleted`: retention, DeleteRecords or compaction removed it first.
+ * How a record was finished. `discarded`: it was rejected or reached the delivery count limit, and the group has no
+ * dead-letter topic. `deleted`: retention, DeleteRecords or compaction removed it first.
  */
 export type JobOutcome = 'completed' | 'dead_lettered' | 'discarded' | 'deleted'
 
-/** Why an attempt ended without a result. */
+/** Why a record will be redelivered. */
 export type RetryCause = 'released' | 'lock_expired' | 'session_closed'
 
 /** The probe of one share partition. */
@@ -20,11 +20,11 @@ export interface QueueProbe {
   delivered(count: number): void
   finished(outcome: JobOutcome, count: number): void
   retried(cause: RetryCause): void
-  /** The job is dead-lettered if the group has a dead-letter topic, and otherwise delivered without a delay. */
+  /** The record is dead-lettered if the group has a dead-letter topic, and otherwise delivered without a delay. */
   invalidDelay(offset: number, problem: string): void
-  /** The jobs stay in the queue, and the write is retried. */
+  /** The records stay in the archiving state, and the write is retried. */
   deadLetterFailed(error: Error): void
-  /** The state could not be loaded or written, or the log could not be read. Workers retry. */
+  /** The state could not be loaded or written, or the log could not be read. Members retry. */
   failed(error: Error): void
   /** The share partition is no longer loaded on this broker. */
   closed(): void
@@ -34,21 +34,24 @@ export interface ShareProbe {
   opened(name: QueueName): QueueProbe
 }
 
-/** The jobs below `nextOffset`. Those from there on have not been read, and are all unfinished. */
+/**
+ * Counts the in-flight records by state; `ready` is KIP-932's Available, and `inFlight` its Acquired. Records from
+ * `nextOffset` on have not been read yet.
+ */
 export interface QueueStats {
   readonly startOffset: number
   readonly nextOffset: number
   readonly ready: number
   readonly inFlight: number
-  /** Waiting for the time in their delay header. */
+  /** Records that wait for the time in their delay header. */
   readonly delayed: number
   readonly backingOff: number
-  /** Waiting for an earlier job with the same key. */
+  /** Records that wait for an earlier record with the same key. */
   readonly blockedByKey: number
   readonly deadLettersPending: number
-  /** A limit is reached, so the records from `nextOffset` on wait until jobs have finished. */
+  /** An in-flight limit is reached, so no more records are read until some are finished. */
   readonly isFull: boolean
-  /** The age of the oldest job, counted from the end of its delay. Null: there is none, or all are delayed. */
+  /** The age of the oldest record, counted from the end of its delay. Null: there is none, or all are delayed. */
   readonly oldestAgeMs: number | null
 }
 

@@ -1,6 +1,6 @@
 // Binary search.
 
-/** The first index below `length` for which `isReached` holds, or `length`. It must hold from some index on. */
+/** Binary search: the first index for which the monotonic predicate `isReached` holds, or `length`. */
 export function firstWhere(length: number, isReached: (index: number) => boolean): number {
   let low = 0
   for (let high = length; low < high; ) {

@@ -5,7 +5,7 @@ import { epochEnd, offsetForTimestamp } from '../replica/across-tiers.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ShareProgress } from '../rpc/share-state.ts'
 
-/** Throws what `isUnreadable` recognizes. */
+/** The offset at which reading resumes after the state is loaded. Throws log read errors (see `isUnreadable`). */
 export function resumeOffset(replica: Replica, stored: ShareProgress, settings: ShareGroupSettings): number {
   if (stored.startOffset < 0) return initialOffset(replica, settings)
   // After an unclean election, other records can have the offsets of finished ones.

@@ -7,11 +7,11 @@ import { WRITE_TIMEOUT_MS } from '../partition-access/cluster-access.ts'
 import type { Route, Router } from '../partition-access/router.ts'
 import type { ShareLoad, ShareLoaded, SharePage, ShareWrite } from '../rpc/share-state.ts'
 
-/** Writes share the inter-broker connection with Raft. */
+/** Keeps requests small, because they share the inter-broker connection with Raft. */
 const REQUEST_BYTES_MAX = 512 * 1024
 
 export interface StateStore {
-  /** All pages. Rejects with DataAccessError. */
+  /** Loads the whole state of a share partition. Rejects with DataAccessError. */
   load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoaded, 'nextSlot'>>
   /** Calls `take` at the end of this event loop turn, and resolves with null once that write is committed. */
   write(take: () => ShareWrite): Promise<DataAccessError | null>
@@ -20,7 +20,7 @@ export interface StateStore {
 export interface StateClientOptions {
   readonly clock: Clock
   readonly router: Router
-  /** −1: the group's partition has no leader. */
+  /** −1 if the group's partition has no leader. */
   readonly coordinatorOf: (groupId: string) => number
   readonly load: (brokerId: number, request: ShareLoad) => Promise<ShareLoaded>
   readonly write: (brokerId: number, writes: readonly ShareWrite[]) => Promise<readonly string[]>

@@ -12,7 +12,7 @@ export interface StateWriterOptions {
   readonly store: StateStore
   readonly stored: ShareProgress
   readonly writeBytesMax: () => number
-  /** Called after each write. An error is final: the queue in memory may be ahead of the stored one. */
+  /** Called after each write. An error is final, because the state in memory may be ahead of the stored state. */
   readonly onWritten: (error: DataAccessError | null) => void
 }
 
@@ -22,7 +22,7 @@ export class StateWriter {
   readonly #options: StateWriterOptions
   #progress: ShareProgress
   #sequence = 0
-  /** Shared by the changes that no write has taken yet. */
+  /** The commit that all changes since the last write wait for. */
   #next: Commit | null = null
   #isWriting = false
   #failure: DataAccessError | null = null
@@ -65,7 +65,7 @@ export class StateWriter {
     this.#isWriting = false
   }
 
-  /** `nextOffset` moves only with the last of the changed pages, so that no stored state omits a job below it. */
+  /** `nextOffset` moves only with the last of the changed pages, so that no stored state omits a record below it. */
   #take(): ShareWrite {
     const { id, ownerId, leaderEpoch, queue, writeBytesMax } = this.#options
     const { table } = queue

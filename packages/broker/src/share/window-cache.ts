@@ -11,15 +11,18 @@ export interface Window {
   readonly batches: readonly Buffer[]
   /** The last stable offset at the time of the read. */
   readonly decidedOffset: number
-  /** As of the read, because compaction later removes both a transaction's batches and its index entry. */
+  /** The aborted transactions at the time of the read, because compaction later removes their index entries. */
   readonly aborted: RemoteBatches['aborted']
   readonly indexed: Map<Buffer, IndexedBatch>
-  /** The windows of its log. */
+  /** All cached windows of the same reader. */
   readonly siblings: Set<Window>
   bytes: number
 }
 
-/** Workers take a batch in many small parts, and each part would otherwise read and decompress all of it. */
+/**
+ * Caches the reads of all share partitions within one memory limit. Members acquire a batch in many small parts, and
+ * each part would otherwise read and decompress all of it.
+ */
 export class WindowCache {
   readonly #windows = new Set<Window>()
   #bytes = 0

@@ -83,7 +83,7 @@ test('a copy keeps key, value and headers, and gets the current time', async () 
   expect(batches).toMatchObject([{ topic: 'dlq.jobs', partition: 1 }])
 })
 
-test('without copy.record.enable a letter has nothing of its job', async () => {
+test('without copy.record.enable a dead letter has no content of its source record', async () => {
   const { write, written, state } = fixture()
   state.group['errors.deadletterqueue.copy.record.enable'] = 'false'
   await write([letter(7, { headers: [{ key: 'secret', value: null }] })])

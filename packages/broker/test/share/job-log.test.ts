@@ -1,4 +1,4 @@
-// What a queue makes of corrupt, aborted and scattered batches.
+// How a share partition handles corrupt, aborted and scattered batches.
 import { errorByCode } from '@streambus/protocol'
 import { ATTRIBUTES_AT, CONTROL_BIT, RECORDS_START, readBaseOffset, walkBatches } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
@@ -9,7 +9,7 @@ test.each([
   ['the lowest bit of the base offset', 7, 1],
   ['a higher bit of the base offset', 6, 1],
   ['a record', RECORDS_START + 6, 1]
-])('a flipped bit in %s stops the queue, and skips no job', async (_name, position, bit) => {
+])('a flipped bit in %s stops delivery, and skips no record', async (_name, position, bit) => {
   const rig = await openQueueRig()
   for (const _ of range(0, 3)) await rig.add(plain(10))
   const { log } = rig.plane.leader('t').replica
@@ -58,7 +58,7 @@ test('read_committed skips a cached batch whose transaction compaction has forgo
   expect(await a.fetch()).toEqual([65])
 })
 
-test('one grant decompresses a bounded number of batches', async () => {
+test('one acquisition decompresses a bounded number of batches', async () => {
   const rig = await openQueueRig({ isDelayEnabled: true })
   for (const _ of range(0, 24)) await rig.add([{ delay: 1000 }, 'x'.repeat(1_000_000)], { codec: 'lz4' })
   const a = await rig.worker('a')

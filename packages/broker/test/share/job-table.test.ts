@@ -1,4 +1,4 @@
-// The job table, its pages and the heap, against simple models.
+// The in-flight table, its pages and the heap, against simple models.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodePage, encodePage, fingerprint, type Job, PAGE_JOBS_MAX } from '../../src/share/job.ts'
@@ -70,7 +70,7 @@ function jobsOf(table: JobTable): Job[] {
 
 type StepField = 'append' | 'keepEvery' | 'from' | 'count' | 'update' | 'writeBytes'
 
-test('after any write, the stored pages list each job once, and after the last one exactly the table', () => {
+test('after any write, the stored pages list each record once, and after the last one exactly the table', () => {
   const step: fc.Arbitrary<Partial<Record<StepField, number>>> = fc.oneof(
     fc.record({ append: fc.integer({ min: 1, max: 200 }) }),
     fc.record({ keepEvery: fc.integer({ min: 2, max: 80 }), from: fc.nat(600), count: fc.nat(300) }),
@@ -115,7 +115,7 @@ test('after any write, the stored pages list each job once, and after the last o
   )
 })
 
-test('a few waiting jobs among many finished ones take few pages and slots', () => {
+test('a few waiting records among many finished ones take few pages and slots', () => {
   const table = new JobTable()
   const slots = new Set()
   for (let from = 0; from < 64_000; from += 640) {

@@ -1,4 +1,4 @@
-// Random workers, time and failovers in the middle of writes, against a ledger of what was confirmed.
+// Random members, time and failovers in the middle of writes, against a ledger of what was confirmed.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openQueueRig, type QueueRig, range, type Worker } from './queue-rig.ts'
@@ -13,7 +13,7 @@ class Ledger {
   #workers: Worker[] = []
   /** An accept was sent for these offsets, and may have taken effect. */
   readonly #accepted = new Set<number>()
-  /** Their accept or reject was confirmed. */
+  /** The offsets whose accept or reject was confirmed. */
   readonly #confirmed = new Set<number>()
 
   constructor(rig: QueueRig) {
@@ -89,7 +89,7 @@ const failAfter = stepOf('fail after writes', fc.tuple(fc.nat(3)), ({ rig }, cou
 })
 const step = fc.oneof(add, { weight: 3, arbitrary: fetch }, { weight: 3, arbitrary: acknowledge }, advance, failAfter)
 
-test('no job is lost, early, out of order, or redelivered after its confirmed acknowledgement', async () => {
+test('no record is lost, early, out of order, or redelivered after its confirmed acknowledgement', async () => {
   const property = fc.asyncProperty(fc.boolean(), fc.array(step, { size: 'medium' }), async (isKeyOrdered, steps) => {
     const settings = { isKeyOrdered, isDelayEnabled: true, backoffMs: 500, deadLetterTopic: 'dlq.t' }
     const rig = await openQueueRig(settings, { writeBytesMax: 1 })

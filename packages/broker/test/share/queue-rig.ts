@@ -84,7 +84,7 @@ class Coordinator {
 }
 
 export type Settings = Partial<ShareGroupSettings>
-/** A string is the value. */
+/** A record to append. A string is shorthand for its value. */
 export type NewJob = string | { readonly key?: string | null; readonly delay?: number | string }
 
 const DEFAULTS = { partitionCount: 1, writeBytesMax: 100_000, sessionsMax: 100 }
@@ -101,7 +101,7 @@ export class QueueRig {
   readonly options: typeof DEFAULTS
   readonly topicId: string
   readonly coordinator = new Coordinator()
-  /** Counts by name. */
+  /** Counts the probe's events by name. */
   readonly events: Record<string, number> = {}
   readonly letters: string[] = []
   letterError: (letter: DeadLetter) => Error | null = () => null
@@ -232,7 +232,7 @@ export class Worker {
     return (await this.#broker.fetch.handle({ ...request, ...overrides }, this.#context())) as ShareFetchResponse
   }
 
-  /** The offsets that it acquires. */
+  /** Fetches, and returns the acquired offsets. */
   async fetch(overrides: FetchOverrides = {}): Promise<number[]> {
     return jobsIn(await this.send(overrides)).map(({ offset }) => offset)
   }

@@ -1,4 +1,4 @@
-// The semantics of a job queue, through the share handlers.
+// The semantics of a share partition, through the share handlers.
 import { DELAY_MS_MAX, errorByCode, type ShareFetchResponse } from '@streambus/protocol'
 import { readCodec } from '@streambus/protocol/records'
 import { describe, expect, test } from 'vitest'
@@ -13,8 +13,8 @@ async function openWith(jobs: readonly NewJob[], settings: Settings = {}) {
 const countsOf = (response: ShareFetchResponse) =>
   jobsIn(response).map(({ offset, deliveryCount }) => `${offset}#${deliveryCount}`)
 
-describe('grants', () => {
-  test.each(['none', 'gzip', 'lz4'] as const)('a worker gets only the records that it acquired (%s)', async codec => {
+describe('acquisition', () => {
+  test.each(['none', 'gzip', 'lz4'] as const)('a member gets only the records that it acquired (%s)', async codec => {
     const rig = await openQueueRig()
     await rig.add(plain(10), { codec })
     await rig.add(plain(3), { codec })
@@ -25,7 +25,7 @@ describe('grants', () => {
     expect(readCodec(firstOf(await a.send()).records, 0)).toBe(codec)
   })
 
-  test('a long job does not block its partition', async () => {
+  test('a slow record does not block its partition', async () => {
     const { rig, a } = await openWith(plain(1000), { locksMax: 100 })
     expect(await a.fetch({ maxRecords: 1 })).toEqual([0])
     const done = []
@@ -39,7 +39,7 @@ describe('grants', () => {
     expect(rig.coordinator.stateOf(0).pages.size).toBe(1)
   })
 
-  test('workers share the backlog and the lock limit', async () => {
+  test('members share the backlog and the lock limit', async () => {
     const rig = await openQueueRig({ locksMax: 100 })
     const workers = await Promise.all(['a', 'b', 'c', 'd'].map(name => rig.worker(name)))
     const parked = workers.map(worker => worker.fetch({ maxWaitMs: 1000 }))
@@ -49,7 +49,7 @@ describe('grants', () => {
     expect(await workers[0]?.fetch()).toHaveLength(25)
   })
 
-  test('partitions take turns', async () => {
+  test('partitions are served round-robin', async () => {
     const rig = await openQueueRig({}, { partitionCount: 3 })
     for (const partition of [0, 1, 2]) await rig.add(plain(10), { partition })
     const a = await rig.worker('a')
@@ -76,7 +76,7 @@ describe('grants', () => {
     expect(await next).toEqual([2])
   })
 
-  test('a job that crashes its workers does not take its neighbors with it', async () => {
+  test('a poison record does not use up the delivery attempts of its neighbors', async () => {
     const rig = await openQueueRig()
     await rig.add(plain(100))
     const sizes = []
@@ -138,7 +138,7 @@ describe('locks', () => {
     expect(await rig.stats()).toMatchObject({ startOffset: 0, inFlight: 4 })
   })
 
-  test('a job that is given back unstarted loses no attempt and does not back off', async () => {
+  test('a record that is given back unstarted loses no attempt and does not back off', async () => {
     const { a } = await openWith(['v'], { backoffMs: 1000, deliveryCountLimit: 1 })
     await a.fetch()
     expect(countsOf(await a.send({ acks: acksOf('unstarted', [0]) }))).toEqual(['0#1'])
@@ -177,7 +177,7 @@ describe('delays', () => {
     expect(await a.fetch()).toEqual([0])
   })
 
-  test('many deleted jobs are removed in steps', async () => {
+  test('many deleted records are removed in steps', async () => {
     const { rig, a } = await openWith([...range(0, 15_000).map(() => ({ delay: 9000 })), 'last'], {
       isDelayEnabled: true
     })
@@ -188,7 +188,7 @@ describe('delays', () => {
     expect(rig.events).toMatchObject({ deleted: 15_000 })
   })
 
-  test('a delayed job waits, also across a failover, and holds up no other', async () => {
+  test('a delayed record waits, also across a failover, and holds up no other', async () => {
     const jobs = [{ delay: DELAY_MS_MAX }, { delay: ' 1000.5 ' }, { delay: 0 }, {}]
     const { rig, a } = await openWith(jobs, { isDelayEnabled: true })
     expect(await a.fetch()).toEqual([2, 3])
@@ -203,7 +203,7 @@ describe('delays', () => {
     expect(await rig.stats()).toMatchObject({ delayed: 0, ready: 1, oldestAgeMs: DELAY_MS_MAX })
   })
 
-  test('the oldest job is the one that has been due longest', async () => {
+  test('the oldest record is the one that has been due longest', async () => {
     const { rig } = await openWith([{ delay: 7000 }, {}], { isDelayEnabled: true })
     await rig.advance(7001)
     expect(await rig.stats()).toMatchObject({ ready: 2, oldestAgeMs: 7001 })
@@ -216,7 +216,7 @@ describe('delays', () => {
 
   const INVALID = ['soon', '-1', '1e3', '', DELAY_MS_MAX + 1, '0'.repeat(100)].map(delay => ({ delay }))
 
-  test('a job with an invalid header is delivered at once, or dead-lettered', async () => {
+  test('a record with an invalid header is delivered at once, or dead-lettered', async () => {
     const { rig, a } = await openWith(INVALID, { isDelayEnabled: true })
     expect(await a.fetch()).toEqual(range(0, 6))
     rig.settings = { ...rig.settings, deadLetterTopic: 'dlq.t' }
@@ -226,7 +226,7 @@ describe('delays', () => {
     expect(rig.events).toMatchObject({ invalidDelay: 7 })
   })
 
-  test('a parked fetch reads past any number of delayed jobs, up to the limit', async () => {
+  test('a parked fetch reads past any number of delayed records, up to the limit', async () => {
     const { rig, a } = await openWith([{}], { isDelayEnabled: true, waitingMax: 20_002 })
     await a.fetch()
     for (const _ of range(0, 4)) await rig.add(range(0, 5000).map(() => ({ delay: 20_000 })))
@@ -240,7 +240,7 @@ describe('delays', () => {
 describe('key ordering', () => {
   const keyed = (keys: string) => Array.from(keys, key => ({ key: key === '-' ? null : key }))
 
-  test('one job of a key is in flight, and a retry keeps its place', async () => {
+  test('one record of a key is in flight, and a retry keeps its place', async () => {
     const { a } = await openWith(keyed('aab--a'), { isKeyOrdered: true })
     expect(await a.fetch()).toEqual([0, 2, 3, 4])
     expect(await a.fetch({ acks: acksOf('release', [0]) })).toEqual([0])
@@ -261,14 +261,14 @@ describe('key ordering', () => {
     expect([...countsOf(await b.send()), ...countsOf(await b.send())]).toEqual(['1#2', '2#1'])
   })
 
-  test('the jobs behind a hot key are limited', async () => {
+  test('the records behind a hot key are limited', async () => {
     const { rig, a } = await openWith(keyed('aaaab'), { isKeyOrdered: true, blockedMax: 3 })
     expect(await a.fetch()).toEqual([0])
     expect(await rig.stats()).toMatchObject({ blockedByKey: 3, nextOffset: 4 })
     expect(await a.fetch({ acks: acksOf('accept', [0]) })).toEqual([1, 4])
   })
 
-  test('it can be turned on while jobs are in flight', async () => {
+  test('it can be turned on while records are in flight', async () => {
     const { rig, a } = await openWith(keyed('aaa'))
     await a.fetch()
     await a.release(0, 1, 2)
@@ -281,7 +281,7 @@ describe('key ordering', () => {
 describe('dead letters', () => {
   const DLQ = { deadLetterTopic: 'dlq.t', deliveryCountLimit: 2, isKeyOrdered: true }
 
-  test('a job and its key stay in the queue until its letter is durable, also across a failover', async () => {
+  test('a record stays in flight and blocks its key until its dead letter is durable, also across a failover', async () => {
     const { rig, a } = await openWith([{ key: 'a' }, { key: 'b' }, { key: 'a' }], DLQ)
     rig.letterError = ({ record }) => (record.offset === 0 ? new Error('too large') : null)
     await a.fetch()
@@ -362,7 +362,7 @@ describe('state', () => {
     expect(await a.fetch()).toEqual([0])
   })
 
-  test('deleted jobs are counted, and a locked one can still be completed', async () => {
+  test('deleted records are counted, and an acquired one can still be accepted', async () => {
     const jobs = [{ key: 'a' }, { key: 'a' }, { delay: 9000 }, { key: 'a' }]
     const { rig, a } = await openWith(jobs, { isKeyOrdered: true, isDelayEnabled: true })
     await a.fetch()
@@ -372,7 +372,7 @@ describe('state', () => {
     expect(rig.events).toMatchObject({ deleted: 2, completed: 1 })
   })
 
-  test('an unused queue is unloaded, and leaves no timer', async () => {
+  test('an unused share partition is unloaded, and leaves no timer', async () => {
     const rig = await openQueueRig()
     const { timerCount } = rig.clock
     const a = await rig.worker('a')

@@ -7,7 +7,7 @@ export const CODEC_NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 
 export type CodecName = (typeof CODEC_NAMES)[number]
 
-/** Undefined for a number that no codec has. */
+/** Returns undefined for an unknown codec id. */
 export function codecName(id: number): CodecName | undefined {
   return CODEC_NAMES[id]
 }

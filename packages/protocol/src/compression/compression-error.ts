@@ -1,5 +1,5 @@
 // Errors for compressed data that is corrupt or too large when decompressed.
-/** More bytes than the caller allows. Thrown before they are all in memory. */
+/** The output exceeds the caller's limit. Thrown before all of it is in memory. */
 export class DecompressedTooLarge extends Error {
   override readonly name = 'DecompressedTooLarge'
   readonly outputBytesMax: number
@@ -10,7 +10,7 @@ export class DecompressedTooLarge extends Error {
   }
 }
 
-/** Bytes that are not what the codec writes, are cut off, or are followed by something else. */
+/** The compressed data is invalid, truncated, or followed by trailing bytes. */
 export class CorruptCompressedData extends Error {
   override readonly name = 'CorruptCompressedData'
 

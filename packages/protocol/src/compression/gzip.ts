@@ -1,4 +1,4 @@
-// Compresses and decompresses gzip through node:zlib.
+// Compresses and decompresses gzip and zstd through node:zlib.
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
 import { type Outcome, outputChunkBytes, zlib } from './load-zlib.ts'
 
@@ -6,10 +6,10 @@ export function gzip(bytes: Buffer): Buffer {
   return zlib().gzipSync(bytes)
 }
 
-/** One or more gzip members (RFC 1952), nothing after them. */
+/** Decompresses one or more gzip members (RFC 1952), and rejects trailing bytes. */
 export function gunzip(bytes: Buffer, outputBytesMax: number): Buffer {
   const { buffer, engine } = gunzipLeading(bytes, outputBytesMax)
-  // Node takes zeros after the end for padding.
+  // Node ignores trailing zeros as padding.
   if (engine.bytesWritten !== bytes.length)
     throw new CorruptCompressedData('gzip', 'trailing bytes after the end of the stream')
   if (buffer.length > outputBytesMax) throw new DecompressedTooLarge('gzip', outputBytesMax)
@@ -28,7 +28,7 @@ function gunzipLeading(bytes: Buffer, outputBytesMax: number): Outcome {
   }
 }
 
-/** Node's errors for gzip and zstd, in our terms. */
+/** Maps a node:zlib error to DecompressedTooLarge or CorruptCompressedData. */
 export function asCompressionError(codec: string, error: unknown, outputBytesMax: number): unknown {
   if (!(error instanceof Error)) return error
   const code = String((error as NodeJS.ErrnoException).code)

@@ -7,7 +7,7 @@ const OFFSET_MAX = 0xffff
 const HASH_BITS = 14
 const HASH_MULTIPLIER = 0x9e3779b1
 
-/** One LZ4 block of `bytes` (at most 4 MiB): greedy, one candidate a position, as the reference's fast mode. */
+/** Compresses at most 4 MiB greedily, with one match candidate per position, like the reference's fast mode. */
 export function compressBlock(bytes: Buffer): Buffer {
   // Incompressible bytes grow by one in 255 and a token.
   const output = Buffer.allocUnsafe(bytes.length + Math.ceil(bytes.length / 255) + 16)
@@ -73,7 +73,7 @@ function writeLastLiterals(output: Buffer, start: number, bytes: Buffer, anchor:
   return to + bytes.copy(output, to, anchor)
 }
 
-/** What does not fit the token's four bits: bytes of 255, then the rest. */
+/** Writes the part of a length that exceeds the token's four bits: bytes of 255, then the remainder. */
 function writeLength(output: Buffer, start: number, length: number): number {
   if (length < 15) return start
   let to = start

@@ -9,7 +9,7 @@ export interface Lz4Blocks {
   decompress(block: Buffer, outputBytesMax: number): Buffer
 }
 
-/** The block holds more than its reader has room for. */
+/** The decompressed block exceeds the output limit. */
 export class OutputFull extends RangeError {
   override readonly name = 'OutputFull'
 
@@ -19,7 +19,7 @@ export class OutputFull extends RangeError {
 }
 
 const MIN_MATCH = 4
-/** Up to here a loop beats calling into the runtime. */
+/** Up to this many bytes, a loop is faster than a native copy. */
 const COPY_BY_HAND_MAX = 32
 
 export function nativeLz4(): Lz4Blocks {

@@ -1,10 +1,10 @@
-// Detects LZ4 frames that Kafka's Java clients cannot read, so that such batches are rejected. Java consumers stop for
-// good at such a batch; librdkafka, our own readers and the `lz4` tool read all of them.
+// Inspects LZ4 frames without decompressing them, and detects those that Kafka's Java clients cannot read. Such a batch
+// blocks Java consumers permanently, although librdkafka, StreamBus and the `lz4` tool can read it.
 import { isLz4Frame, isSkippableFrame, Lz4Flags } from './lz4-format.ts'
 
 /**
- * Why Java clients cannot read all that these frames hold, as a sentence for who wrote them; null when they can, or
- * when the frames are damaged, which is for the decompressor to say. Looks at lengths only.
+ * Returns an error message for the producer if Java clients cannot read these frames, and otherwise null. Corrupt
+ * frames are left for the decompressor to report.
  */
 export function lz4ProblemForJava(bytes: Buffer): string | null {
   if (bytes.length < FRAME_BYTES_MIN) return null
@@ -28,7 +28,7 @@ const FLAGS_AT = 4
 const FRAME_BYTES_MIN = 7
 const LENGTH_BITS = 0x7fffffff
 
-/** `end` is −1 when the frame is cut off, or none. */
+/** `end` is −1 if the frame is truncated or invalid. */
 function endOfFrame(bytes: Buffer, start: number): { readonly end: number; readonly isEmpty: boolean } {
   if (isSkippableFrame(bytes, start)) {
     return { end: start + 8 <= bytes.length ? start + 8 + bytes.readUInt32LE(start + 4) : -1, isEmpty: true }

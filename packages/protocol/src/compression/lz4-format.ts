@@ -1,6 +1,6 @@
 // Constants of the LZ4 frame format, and functions that recognise the start of a frame.
 const MAGIC = 0x184d2204
-/** Sixteen of them, and what they hold is nobody's business but the writer's. */
+/** The first of the 16 magic numbers of skippable frames, whose content decoders ignore. */
 const SKIPPABLE_MAGIC = 0x184d2a50
 
 /** Bits of a frame's first byte after the magic. */

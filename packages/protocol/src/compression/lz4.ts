@@ -5,16 +5,15 @@ import { isLz4Frame, isSkippableFrame, Lz4Flags } from './lz4-format.ts'
 import { OutputBuffer } from './output-buffer.ts'
 import { xxhash32 } from './xxhash32.ts'
 
-// LZ4 frames around block functions: the native package has no output limit for frames and reads only the first of
-// several.
+// Frames are parsed here, because the native package has no output limit for them and reads only the first.
 
 const VERSION_BITS = 0x40
-/** In a block's length: the bytes are stored as they are. */
+/** Set in a block's length field if the block is uncompressed. */
 const STORED_BIT = 0x80000000
-/** What Java clients write: independent blocks of 64 KiB, no checksums. */
+/** The frame header that Java clients write: independent blocks of 64 KiB, no checksums. */
 const WRITTEN_HEADER = Buffer.from([0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82])
 const WRITTEN_BLOCK_BYTES = 64 * 1024
-/** Densest possible: a match length byte of 255. The constant is for a block of few bytes. */
+/** LZ4's maximum compression ratio: one length byte adds 255 output bytes. The slack covers tiny blocks. */
 const RATIO_MAX = 255
 const RATIO_SLACK_BYTES = 64
 
@@ -22,7 +21,7 @@ interface FrameHeader {
   readonly isIndependent: boolean
   readonly hasBlockChecksums: boolean
   readonly hasContentChecksum: boolean
-  /** −1: not said. */
+  /** −1 if the frame does not declare its content size. */
   readonly contentBytes: number
   readonly blockBytesMax: number
 }
@@ -42,7 +41,7 @@ export function lz4Compress(bytes: Buffer, blocks = loadLz4()): Buffer {
   return Buffer.concat(parts)
 }
 
-/** One or more frames, nothing after them. */
+/** Decompresses one or more frames, and rejects trailing bytes. */
 export function lz4Decompress(bytes: Buffer, outputBytesMax: number, blocks = loadLz4()): Buffer {
   const output = new OutputBuffer('lz4', bytes.length * 4, outputBytesMax)
   const reader = new FrameReader(bytes, output, blocks)
@@ -51,8 +50,10 @@ export function lz4Decompress(bytes: Buffer, outputBytesMax: number, blocks = lo
   return output.toBuffer()
 }
 
-/** What one frame with independent blocks holds, block by block. Its content checksum is not compared. Frames
- * behind it must be empty. */
+/**
+ * Decompresses one frame of independent blocks, block by block, without verifying its content checksum. Any further
+ * frames must be empty.
+ */
 export function* lz4Blocks(bytes: Buffer, blocks = loadLz4()): Generator<Buffer, void> {
   const reader = new FrameReader(bytes, new OutputBuffer('lz4', 0, Number.MAX_SAFE_INTEGER), blocks)
   yield* reader.blocksOfFrame()
@@ -138,7 +139,7 @@ class FrameReader {
     }
   }
 
-  /** False at the end mark. */
+  /** Returns false at the frame's EndMark. */
   #readBlock(header: FrameHeader, frameStart: number): boolean {
     const block = this.#nextBlock(header)
     if (block === null) return false
@@ -147,7 +148,7 @@ class FrameReader {
     return true
   }
 
-  /** Null at the end mark. */
+  /** Returns null at the frame's EndMark. */
   #nextBlock(header: FrameHeader): { readonly bytes: Buffer; readonly isStored: boolean } | null {
     const word = this.#uint32()
     if (word === 0) return null
@@ -190,7 +191,7 @@ class FrameReader {
     try {
       output.length = frameStart + decompressBlock(block, output.bytes.subarray(frameStart), at, at + roomBytes)
     } catch (error) {
-      // Only the caller's limit stood in the way: the rest of what the frame allows is too much.
+      // The block exceeded the caller's limit, not the frame's, so make `reserve` throw DecompressedTooLarge.
       if (error instanceof OutputFull && roomBytes < boundBytes) output.reserve(boundBytes)
       throw error
     }
@@ -209,7 +210,7 @@ class FrameReader {
   }
 }
 
-/** What a block can hold at most. */
+/** An upper bound on the block's decompressed size. */
 function boundOf(block: Buffer, { blockBytesMax }: FrameHeader): number {
   return Math.min(blockBytesMax, block.length * RATIO_MAX + RATIO_SLACK_BYTES)
 }

@@ -1,10 +1,7 @@
 // A buffer for decompressed bytes that grows as they arrive, up to a limit.
 import { DecompressedTooLarge } from './compression-error.ts'
 
-/**
- * Collects decompressed bytes in one piece, growing with what really arrives and never beyond the limit by more than a
- * step.
- */
+/** A contiguous buffer that grows with the decompressed output, up to a limit. */
 export class OutputBuffer {
   bytes: Buffer
   length = 0
@@ -17,7 +14,7 @@ export class OutputBuffer {
     this.bytes = Buffer.allocUnsafe(Math.min(expectedBytes, bytesMax))
   }
 
-  /** Makes room for `count` more bytes. Throws DecompressedTooLarge. */
+  /** Ensures capacity for `count` more bytes. Throws DecompressedTooLarge. */
   reserve(count: number): void {
     const needed = this.length + count
     if (needed > this.#bytesMax) throw new DecompressedTooLarge(this.#codec, this.#bytesMax)

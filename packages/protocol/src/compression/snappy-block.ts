@@ -1,7 +1,7 @@
 // Decompresses one snappy block in plain JavaScript, for machines without the native package.
 const LITERAL = 0
 const SHORT_COPY = 1
-/** By kind of copy. */
+/** The size of the offset field for each element type. */
 const OFFSET_BYTES = [0, 1, 2, 4]
 /** Longer literals have their length in 1–4 bytes after the tag. */
 const LITERAL_SHORT_MAX = 59

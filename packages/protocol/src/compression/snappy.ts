@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
 import { decompressSnappyBlock } from './snappy-block.ts'
 
-/** Raw blocks, as Google's snappy has them. Both throw on bad input. */
+/** A codec for raw snappy blocks. Both methods throw on invalid input. */
 export interface SnappyBlocks {
   compress(bytes: Buffer): Buffer
   /** The caller has read the block's length and allows that many bytes. */
@@ -18,7 +18,7 @@ const XERIAL_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00
 const XERIAL_HEADER_BYTES = 16
 const XERIAL_VERSION = 1
 const XERIAL_BLOCK_BYTES = 32 * 1024
-/** The densest element: three bytes that copy 64. */
+/** Snappy's maximum compression ratio: a three-byte element copies 64 bytes. */
 const RATIO_MAX = 22
 
 let loaded: SnappyBlocks | undefined
@@ -54,7 +54,7 @@ export function snappyDecompress(bytes: Buffer, outputBytesMax: number, blocks =
   return output
 }
 
-/** The same, block by block. A raw block is one, however large: at most 22 times its size. */
+/** Decompresses block by block. Unframed input is a single block, which may expand up to 22 times. */
 export function* snappyBlocks(bytes: Buffer, blocks = loadSnappy()): Generator<Buffer, void> {
   const views = isXerial(bytes, 0) ? xerialBlocks(bytes) : [bytes]
   for (const block of views) {
@@ -133,7 +133,7 @@ function decompressBlock(block: Buffer, blocks: SnappyBlocks): Buffer {
   return output
 }
 
-/** Refused when the block could not hold that much, so that nothing is allocated for a declared length. */
+/** Rejects a declared length that the block cannot produce, before memory is allocated for it. */
 function uncompressedLength(block: Buffer): number {
   const { length } = blockLength(block)
   if (length <= block.length * RATIO_MAX) return length

@@ -12,8 +12,8 @@ import { ZSTD_FRAMES_MAX } from './zstd.ts'
 const PART_BYTES = 256 * 1024
 
 /**
- * `bytes` must stay as they are until the last part has come. Throws as `decompress` does, after the parts that come
- * before the limit or the damage; of lz4 it reads one frame of independent blocks.
+ * `bytes` must not change during the iteration. Throws like `decompress`, after yielding the chunks before the limit or
+ * the corruption. For LZ4 it reads one frame of independent blocks.
  */
 export async function* unpackInParts(codec: CodecName, bytes: Buffer, bytesMax: number): AsyncGenerator<Buffer, void> {
   if (codec === 'none') return yield bytes

@@ -3,14 +3,14 @@ import { CorruptCompressedData, DecompressedTooLarge } from './compression-error
 import { asCompressionError } from './gzip.ts'
 import { type Outcome, outputChunkBytes, zlib } from './load-zlib.ts'
 
-/** Clients write one frame a batch. Each one costs a decoder, so an attacker's thousands of empty ones are refused. */
+/** Clients write one frame per batch. Each frame needs a new decoder, so the limit prevents a denial of service. */
 export const ZSTD_FRAMES_MAX = 64
 
 export function zstdCompress(bytes: Buffer): Buffer {
   return zlib().zstdCompressSync(bytes)
 }
 
-/** One or more zstd frames (RFC 8878), nothing after them. */
+/** Decompresses one or more zstd frames (RFC 8878), and rejects trailing bytes. */
 export function zstdDecompress(bytes: Buffer, outputBytesMax: number): Buffer {
   const frames: Buffer[] = []
   let outputBytes = 0

@@ -4,14 +4,14 @@ import { apiVersionsApi } from '../messages/18-api-versions.ts'
 import type { RequestHeader } from './request-frame.ts'
 import { encodeResponseFrame } from './response-frame.ts'
 
-/** A client newer than we are opens with an ApiVersions that we cannot read beyond its header. */
+/** Whether this is an ApiVersions request from a newer client, whose body cannot be decoded. */
 export function isApiVersionsAboveMax(header: RequestHeader): boolean {
   return header.apiKey === apiVersionsApi.key && header.apiVersion > apiVersionsApi.accepted.max
 }
 
 /**
- * The answer to it: format v0, UNSUPPORTED_VERSION, and exactly one entry, ours for ApiVersions itself. Clients
- * read that entry and ask again (KIP-511; franz-go refuses any other partial list).
+ * Encodes the response to such a request: v0, UNSUPPORTED_VERSION, and only the version range of ApiVersions itself.
+ * Clients then retry within that range (KIP-511). franz-go rejects any other partial list.
  */
 export function encodeApiVersionsFallback(correlationId: number): Buffer[] {
   const { key, versions } = apiVersionsApi

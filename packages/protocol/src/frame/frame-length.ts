@@ -1,5 +1,5 @@
 // Checks the length in front of a frame, and recognises other protocols by it.
-/** A frame whose announced length cannot be honoured. The connection is closed: nothing after it can be understood. */
+/** A frame has an invalid length prefix. The connection must be closed, because the stream cannot be resynchronized. */
 export class FrameError extends Error {
   override readonly name = 'FrameError'
   readonly length: number
@@ -12,7 +12,7 @@ export class FrameError extends Error {
 
 const HTTP_METHODS = ['GET ', 'HEAD', 'POST', 'PUT ', 'DELE', 'OPTI', 'PATC', 'CONN', 'HTTP']
 
-/** The first bytes of another protocol, read as a length. */
+/** Recognizes HTTP or TLS bytes that were read as a length prefix. */
 function hint(length: number): string {
   const bytes = Buffer.alloc(4)
   bytes.writeInt32BE(length)
@@ -20,10 +20,10 @@ function hint(length: number): string {
   return bytes[0] === 0x16 && bytes[1] === 0x03 ? ': the peer speaks TLS, this port does not' : ''
 }
 
-/** Bytes in front of every frame: its length, not counting themselves. */
+/** The size of a frame's length prefix, which the length does not include. */
 export const FRAME_LENGTH_BYTES = 4
 
-/** To be called as soon as the first four bytes are there, before waiting for (or making room for) the rest. */
+/** Call as soon as the length prefix has arrived, before allocating or waiting for the body. */
 export function checkFrameLength(length: number, lengthMax: number): void {
   if (length <= 0 || length > lengthMax) throw new FrameError(length, lengthMax)
 }

@@ -1,13 +1,13 @@
 // Splits a stream of bytes into frames, for clients and tests; the broker uses net/frame-reader.ts.
 import { checkFrameLength, FRAME_LENGTH_BYTES } from './frame-length.ts'
 
-/** Chunks below this size are gathered, so that a peer sending single bytes cannot cost an object for each. */
+/** Smaller chunks are coalesced, so that a peer that sends single bytes does not cost one object per byte. */
 const GATHER_BYTES = 1024
 const GATHER_CHUNK_BYTES = 8192
 
 /**
- * Cuts a byte stream into frames. Holds only bytes that have arrived: the announced length is checked against the
- * limit and otherwise believed only once it is fulfilled. A frame inside one chunk is returned as a view of it.
+ * Buffers only the bytes that have arrived, and never allocates for a declared length. A frame that lies within one
+ * chunk is returned without copying.
  */
 export class Framer {
   readonly #frameBytesMax: number
@@ -15,7 +15,7 @@ export class Framer {
   #pendingBytes = 0
   /** Length of the frame that `#pending` begins with; −1 while its four length bytes are incomplete. */
   #frameBytes = -1
-  /** Bytes used of the last pending chunk if that is a gathering one of ours, else −1. */
+  /** The used bytes of the last pending chunk if it is a coalescing buffer; otherwise −1. */
   #gathered = -1
 
   constructor(frameBytesMax: number) {
@@ -86,7 +86,7 @@ export class Framer {
     this.#gathered += bytes.length
   }
 
-  /** Cuts the gathering chunk to what it holds. */
+  /** Trims the coalescing buffer to its used length. */
   #seal(): void {
     if (this.#gathered === -1) return
     const last = this.#pending.pop() as Buffer

@@ -5,7 +5,7 @@ import { type MessagePart, WireWriter } from '../primitives/wire-writer.ts'
 import type { ApiSchema, Input } from '../schema/index.ts'
 import { FRAME_LENGTH_BYTES } from './frame-length.ts'
 
-/** What the header can carry. Who keeps client ids for longer than a request shortens them. */
+/** The protocol's limit. Code that retains client ids beyond a request should truncate them. */
 export const CLIENT_ID_BYTES_MAX = STRING_BYTES_MAX
 
 export interface RequestHeader {
@@ -24,7 +24,7 @@ export interface RequestFrame<Req> {
   readonly body: Input<Req>
 }
 
-/** A whole request, its length in front. Throws EncodeError, or RangeError for a version the API lacks. */
+/** Encodes a length-prefixed request. Throws EncodeError, or RangeError for an unsupported version. */
 export function encodeRequestFrame<Req>(frame: RequestFrame<Req>): Buffer[] {
   const { api, version } = frame
   const writer = new WireWriter()
@@ -32,7 +32,7 @@ export function encodeRequestFrame<Req>(frame: RequestFrame<Req>): Buffer[] {
   writer.int16(api.key)
   writer.int16(version)
   writer.int32(frame.correlationId)
-  // Classic length even in header v2: a broker must be able to read the header of an ApiVersions it does not know.
+  // The client id is never a compact string, so a broker can read the header of an unknown ApiVersions version.
   writer.nullableString(frame.clientId)
   if (version >= api.request.flexibleFrom) writer.unsignedVarint(0)
   api.request.encode(writer, frame.body, version)
@@ -41,8 +41,8 @@ export function encodeRequestFrame<Req>(frame: RequestFrame<Req>): Buffer[] {
 }
 
 /**
- * Reads header v1, or v2 (with tagged fields, which are skipped) when the version is a flexible one of an API that
- * this package knows. The API may be unknown or the version unsupported: that is for the caller to judge.
+ * Reads header v1, or v2 for a flexible version of a known API, and skips its tagged fields. The caller must check that
+ * the API and version are supported.
  */
 export function decodeRequestHeader(reader: WireReader): RequestHeader {
   const apiKey = reader.int16()
@@ -54,7 +54,7 @@ export function decodeRequestHeader(reader: WireReader): RequestHeader {
   return { apiKey, apiVersion, correlationId, clientId }
 }
 
-/** A frame whose first four bytes are kept for its length; `byteLength` of all its parts, these four included. */
+/** Fills in the length prefix in the first four bytes. `byteLength` includes the prefix. */
 export function withLength<Part extends MessagePart>(parts: Part[], byteLength: number): Part[] {
   const [first] = parts
   if (Buffer.isBuffer(first)) first.writeInt32BE(byteLength - FRAME_LENGTH_BYTES, 0)

@@ -7,8 +7,8 @@ import { withLength } from './request-frame.ts'
 const API_VERSIONS_KEY = 18
 
 /**
- * Response header v1 has tagged fields. ApiVersions always answers with v0, in flexible versions too: a client that
- * asks for a version above ours must be able to read the answer (KIP-511).
+ * Response header v1 has tagged fields. ApiVersions always uses header v0, so that a client can read the response to a
+ * version that the broker does not support (KIP-511).
  */
 function hasTaggedHeader(api: ApiSchema<unknown, unknown>, version: number): boolean {
   return api.key !== API_VERSIONS_KEY && version >= api.response.flexibleFrom
@@ -21,14 +21,14 @@ export interface ResponseFrame<Res> {
   readonly body: Input<Res>
 }
 
-/** A whole response, its length in front. Throws EncodeError, or RangeError for a version the API lacks. */
+/** Encodes a length-prefixed response. Throws EncodeError, or RangeError for an unsupported version. */
 export function encodeResponseFrame<Res>(frame: ResponseFrame<Res>): Buffer[] {
   const writer = write(frame)
   const length = writer.byteLength
   return withLength(writer.chunks(), length)
 }
 
-/** The same of a response whose records may come when it is sent. Its length says already how many bytes they are. */
+/** Like `encodeResponseFrame`, but records may be ByteSources that are read while the response is sent. */
 export function encodeResponseParts<Res>(frame: ResponseFrame<Res>): MessagePart[] {
   const writer = write(frame)
   const length = writer.byteLength
@@ -56,7 +56,7 @@ export function* encodeResponseBody<Res>(
   return writer.chunks()
 }
 
-/** A whole response around a body that has been encoded. */
+/** Adds the length prefix and response header to an encoded body. */
 export function encodeResponseAround(
   body: readonly Buffer[],
   { api, version, correlationId }: Omit<ResponseFrame<unknown>, 'body'>

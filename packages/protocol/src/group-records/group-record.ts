@@ -17,7 +17,7 @@ interface OfSharePartition extends OfGroup {
   readonly partition: number
 }
 
-/** A null value is a tombstone: what the key names is gone. */
+/** A null value is a tombstone. */
 type Record<Kind extends string, Key, Value> = Key & { readonly kind: Kind; readonly value: Value | null }
 
 export type OffsetRecord = Record<
@@ -87,7 +87,7 @@ const FORMATS: { readonly [Kind in GroupRecord['kind']]: Format } = {
 }
 
 const KINDS = new Map<number, GroupRecord['kind']>([
-  // What Kafka wrote before 0.9 has the same key.
+  // Type 0 is the offset commit key of Kafka before 0.9, which has the same fields.
   [0, 'offset'],
   ...Object.entries(FORMATS).map(([kind, { type }]) => [type, kind as GroupRecord['kind']] as const)
 ])
@@ -102,8 +102,8 @@ export function encodeGroupRecord(record: GroupRecord): { key: Buffer; value: Bu
 }
 
 /**
- * Null for a kind of record that this version does not know: a newer one may have written it. Throws DecodeError for
- * what is not as its key says, RangeError for a newer version of a known value.
+ * Returns null for an unknown record type, which a newer release may have written. Throws DecodeError for a malformed
+ * record, and RangeError for a newer version of a known value.
  */
 export function decodeGroupRecord(key: Buffer, value: Buffer | null): GroupRecord | null {
   const keyReader = new WireReader(key)

@@ -13,8 +13,7 @@ import {
   uuid
 } from '../schema/index.ts'
 
-// The records of `__consumer_offsets`, as Kafka 4 defines them. Keys and values begin with an int16: in a key it says
-// what the record is about, in a value it is the version of its shape.
+// Keys begin with an int16 record type, and values with an int16 version.
 
 const GROUP = fields(string('groupId'))
 const MEMBER = fields(string('groupId'), string('memberId'))
@@ -31,7 +30,7 @@ function key<const F extends Parameters<typeof message>[0]['fields']>(name: stri
 }
 
 export const offsetKey = key('OffsetCommitKey', [string('groupId'), string('topic'), int32('partition')])
-/** Version 3 is what tools can read; 1 had a time of its own at which the offset expires, 4 is flexible. */
+/** Version 3 is written, because Kafka's tools can read it. Only version 1 has an expiry timestamp; 4 is flexible. */
 export const offsetValue = message({
   name: 'OffsetCommitValue',
   versions: '0-4',

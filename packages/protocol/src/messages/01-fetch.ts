@@ -15,8 +15,8 @@ import {
 } from '../schema/index.ts'
 
 /**
- * Long poll for record batches. From version 13 topics are known by id only; from 15 a replica names itself in the
- * tagged `replicaState`. `fetchOffset` is clamped so that an absurd one is answered OFFSET_OUT_OF_RANGE.
+ * Long poll for record batches. Topic ids replace names from version 13, and `replicaState` identifies a follower from
+ * 15. `fetchOffset` is clamped, so that a huge offset gets OFFSET_OUT_OF_RANGE.
  */
 export const fetchRequest = message({
   name: 'FetchRequest',

@@ -1,7 +1,7 @@
 // Tables of the ListOffsets request and response.
 import { api, array, int8, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
 
-/** Offsets by time; negative timestamps are questions of their own (−1 end, −2 start, −3 largest timestamp, …). */
+/** Looks up offsets by timestamp. Negative values are special: −1 latest, −2 earliest, −3 max timestamp, and so on. */
 export const listOffsetsRequest = message({
   name: 'ListOffsetsRequest',
   versions: '1-11',

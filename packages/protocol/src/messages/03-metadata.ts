@@ -17,7 +17,7 @@ export const metadataRequest = message({
 })
 export type MetadataRequest = Message<typeof metadataRequest>
 
-/** What clients route by. The authorized operations are −2^31 when they were not asked for. */
+/** The authorized operations are −2^31 unless they were requested. */
 export const metadataResponse = message({
   name: 'MetadataResponse',
   versions: '0-13',

@@ -1,7 +1,7 @@
 // Tables of the OffsetCommit request and response.
 import { api, array, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
 
-/** Offsets of one group. Generation −1 without a member id: not as a member. Names up to version 9, ids from 10. */
+/** A non-member commits with generation −1 and no member id. Topic ids replace names from version 10. */
 export const offsetCommitRequest = message({
   name: 'OffsetCommitRequest',
   versions: '2-10',
@@ -26,7 +26,7 @@ export const offsetCommitRequest = message({
 })
 export type OffsetCommitRequest = Message<typeof offsetCommitRequest>
 
-/** An error for each partition; there is none for the whole. */
+/** Has an error code per partition, and no top-level error. */
 export const offsetCommitResponse = message({
   name: 'OffsetCommitResponse',
   versions: '2-10',

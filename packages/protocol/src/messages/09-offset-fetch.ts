@@ -1,7 +1,7 @@
 // Tables of the OffsetFetch request and response.
 import { api, array, boolean, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
 
-/** One group in the message itself up to version 7, many from 8. Null topics: all that the group has. */
+/** Names one group up to version 7, and a list from 8. Null topics select all of the group's offsets. */
 export const offsetFetchRequest = message({
   name: 'OffsetFetchRequest',
   versions: '1-10',

@@ -1,7 +1,7 @@
 // Tables of the JoinGroup request and response.
 import { api, array, boolean, bytes, int16, int32, type Message, message, string } from '../schema/index.ts'
 
-/** Metadata is opaque to the broker. Without a rebalance timeout (version 0) the session timeout is it. */
+/** The metadata is opaque to the broker. Version 0 uses the session timeout as the rebalance timeout. */
 export const joinGroupRequest = message({
   name: 'JoinGroupRequest',
   versions: '0-9',

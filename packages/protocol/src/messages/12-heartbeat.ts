@@ -1,7 +1,6 @@
 // Tables of the Heartbeat request and response.
 import { api, int16, int32, type Message, message, string } from '../schema/index.ts'
 
-/** Says that a member lives. */
 export const heartbeatRequest = message({
   name: 'HeartbeatRequest',
   versions: '0-4',

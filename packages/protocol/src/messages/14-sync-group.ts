@@ -1,7 +1,7 @@
 // Tables of the SyncGroup request and response.
 import { api, array, bytes, int16, int32, type Message, message, string } from '../schema/index.ts'
 
-/** The leader brings everybody's assignment, the others an empty list. */
+/** The leader sends the assignments of all members; the other members send an empty list. */
 export const syncGroupRequest = message({
   name: 'SyncGroupRequest',
   versions: '0-5',

@@ -1,7 +1,7 @@
 // Tables of the DescribeGroups request and response.
 import { api, array, boolean, bytes, int16, int32, type Message, message, string } from '../schema/index.ts'
 
-/** Classic groups. */
+/** Describes classic groups only. */
 export const describeGroupsRequest = message({
   name: 'DescribeGroupsRequest',
   versions: '0-6',

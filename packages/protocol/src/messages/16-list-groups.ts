@@ -1,7 +1,7 @@
 // Tables of the ListGroups request and response.
 import { api, array, int16, int32, type Message, message, string } from '../schema/index.ts'
 
-/** Empty filters let everything through. */
+/** An empty filter matches all groups. */
 export const listGroupsRequest = message({
   name: 'ListGroupsRequest',
   versions: '0-5',

@@ -1,10 +1,7 @@
 // Tables of the DeleteRecords request and response.
 import { api, array, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
 
-/**
- * Moves log starts forward. Offset −1 means the high watermark; an absurd one is clamped and refused by the
- * handler.
- */
+/** Advances log start offsets. −1 means the high watermark. A huge offset is clamped, then rejected by the handler. */
 export const deleteRecordsRequest = message({
   name: 'DeleteRecordsRequest',
   versions: '0-2',
@@ -19,7 +16,7 @@ export const deleteRecordsRequest = message({
 })
 export type DeleteRecordsRequest = Message<typeof deleteRecordsRequest>
 
-/** The log starts after the request. */
+/** Returns the new log start offsets. */
 export const deleteRecordsResponse = message({
   name: 'DeleteRecordsResponse',
   versions: '0-2',

@@ -18,7 +18,7 @@ export const initProducerIdRequest = message({
 })
 export type InitProducerIdRequest = Message<typeof initProducerIdRequest>
 
-/** Producer id and epoch are −1 beside an error. */
+/** The producer id and epoch are −1 on error. */
 export const initProducerIdResponse = message({
   name: 'InitProducerIdResponse',
   versions: '0-5',

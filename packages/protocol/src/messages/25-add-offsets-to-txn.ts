@@ -10,7 +10,6 @@ export const addOffsetsToTxnRequest = message({
 })
 export type AddOffsetsToTxnRequest = Message<typeof addOffsetsToTxnRequest>
 
-/** Says only whether it may. */
 export const addOffsetsToTxnResponse = message({
   name: 'AddOffsetsToTxnResponse',
   versions: '0-4',

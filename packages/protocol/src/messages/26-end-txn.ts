@@ -15,7 +15,7 @@ export const endTxnRequest = message({
 })
 export type EndTxnRequest = Message<typeof endTxnRequest>
 
-/** Without an error the decision is final, and its markers are on their way. Id and epoch are for what follows. */
+/** Success means that the outcome is final; markers may be pending. The id and epoch are for the next transaction. */
 export const endTxnResponse = message({
   name: 'EndTxnResponse',
   versions: '0-5',

@@ -17,7 +17,7 @@ export const alterConfigsRequest = message({
 })
 export type AlterConfigsRequest = Message<typeof alterConfigsRequest>
 
-/** One answer a resource. */
+/** One result per resource. */
 export const alterConfigsResponse = message({
   name: 'AlterConfigsResponse',
   versions: '0-2',

@@ -18,7 +18,7 @@ export const createPartitionsRequest = message({
 })
 export type CreatePartitionsRequest = Message<typeof createPartitionsRequest>
 
-/** One answer a topic. */
+/** One result per topic. */
 export const createPartitionsResponse = message({
   name: 'CreatePartitionsResponse',
   versions: '0-3',

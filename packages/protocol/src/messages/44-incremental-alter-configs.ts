@@ -17,7 +17,7 @@ export const incrementalAlterConfigsRequest = message({
 })
 export type IncrementalAlterConfigsRequest = Message<typeof incrementalAlterConfigsRequest>
 
-/** One answer a resource. */
+/** One result per resource. */
 export const incrementalAlterConfigsResponse = message({
   name: 'IncrementalAlterConfigsResponse',
   versions: '0-1',

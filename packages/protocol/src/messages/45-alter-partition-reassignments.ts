@@ -1,7 +1,7 @@
 // Tables of the AlterPartitionReassignments request and response.
 import { api, array, boolean, int16, int32, type Message, message, string } from '../schema/index.ts'
 
-/** Null replicas cancel the move of a partition. */
+/** Null replicas cancel the partition's reassignment. */
 export const alterPartitionReassignmentsRequest = message({
   name: 'AlterPartitionReassignmentsRequest',
   versions: '0-1',

@@ -17,7 +17,7 @@ const REPLICA_STATE = [
   int64('lastCaughtUpTimestamp', { since: 1, fallback: -1, ignorable: true })
 ] as const
 
-/** v1: when each replica was heard of and had everything (KIP-836). v2: disks, messages and addresses (KIP-853). */
+/** v1 adds the last fetch and caught-up times (KIP-836). v2 adds directory ids, messages and endpoints (KIP-853). */
 export const describeQuorumResponse = message({
   name: 'DescribeQuorumResponse',
   versions: '0-2',

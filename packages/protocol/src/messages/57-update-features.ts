@@ -1,7 +1,7 @@
 // Tables of the UpdateFeatures request and response.
 import { api, array, boolean, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
 
-/** Levels for features. A level of 0 switches one off; `upgradeType`: 1 up, 2 down, 3 down with losses. */
+/** Level 0 disables a feature. `upgradeType`: 1 upgrade, 2 safe downgrade, 3 unsafe downgrade. */
 export const updateFeaturesRequest = message({
   name: 'UpdateFeaturesRequest',
   versions: '0-2',

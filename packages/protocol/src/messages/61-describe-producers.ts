@@ -1,7 +1,7 @@
 // Tables of the DescribeProducers request and response.
 import { api, array, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
 
-/** Asks partition leaders for the producers that they know. */
+/** Requests the active producers of partitions from their leader. */
 export const describeProducersRequest = message({
   name: 'DescribeProducersRequest',
   versions: '0',

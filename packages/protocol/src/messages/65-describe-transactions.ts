@@ -1,7 +1,7 @@
 // Tables of the DescribeTransactions request and response.
 import { api, array, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
 
-/** Asks a coordinator for transactional ids. */
+/** Requests the state of transactional ids from their coordinator. */
 export const describeTransactionsRequest = message({
   name: 'DescribeTransactionsRequest',
   versions: '0',
@@ -10,7 +10,7 @@ export const describeTransactionsRequest = message({
 })
 export type DescribeTransactionsRequest = Message<typeof describeTransactionsRequest>
 
-/** Start −1: no transaction is open. */
+/** The start time is −1 if no transaction is open. */
 export const describeTransactionsResponse = message({
   name: 'DescribeTransactionsResponse',
   versions: '0',

@@ -1,7 +1,7 @@
 // Tables of the ListTransactions request and response.
 import { api, array, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
 
-/** Asks a coordinator for all ids that pass the filters; empty ones let everything pass. */
+/** Lists the coordinator's transactional ids that match the filters. An empty filter matches all. */
 export const listTransactionsRequest = message({
   name: 'ListTransactionsRequest',
   versions: '0-2',
@@ -15,7 +15,7 @@ export const listTransactionsRequest = message({
 })
 export type ListTransactionsRequest = Message<typeof listTransactionsRequest>
 
-/** States that nobody knows are named. */
+/** Also lists the state filters that the coordinator does not recognize. */
 export const listTransactionsResponse = message({
   name: 'ListTransactionsResponse',
   versions: '0-2',

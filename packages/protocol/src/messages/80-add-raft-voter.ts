@@ -1,7 +1,7 @@
 // Tables of the AddRaftVoter request and response.
 import { api, array, boolean, int16, int32, type Message, message, string, uint16, uuid } from '../schema/index.ts'
 
-/** `ackWhenCommitted` false: the answer may come before the change is committed. */
+/** If `ackWhenCommitted` is false, the response may be sent before the change is committed. */
 export const addRaftVoterRequest = message({
   name: 'AddRaftVoterRequest',
   versions: '0-1',

@@ -1,5 +1,5 @@
 // Errors for bytes that cannot be decoded and values that cannot be encoded, with the path of the field.
-/** Bytes that are not what the protocol says. The connection that sent them is closed; nothing else follows from it. */
+/** The bytes violate the protocol. The only consequence is that their connection is closed. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError'
   /** Position in the buffer at which reading failed. */
@@ -13,12 +13,12 @@ export class DecodeError extends Error {
     this.offset = offset
   }
 
-  /** Where in the message, such as `topics[3].partitions[0].fetchOffset`; empty below the schema. */
+  /** The field's path, such as `topics[3].partitions[0].fetchOffset`; empty outside a message codec. */
   get path(): string {
     return this.#path
   }
 
-  /** Prepends one step while the error travels outwards; only ever called on the way to being thrown again. */
+  /** Prepends a segment to the path before the error is rethrown. */
   within(step: string): this {
     this.#path = joinPath(step, this.#path)
     this.message = `${this.#path}: ${this.#reason} (byte ${this.offset})`
@@ -26,7 +26,7 @@ export class DecodeError extends Error {
   }
 }
 
-/** A value that cannot be written. A bug on our side (or of whoever calls the codec), never a peer's mistake. */
+/** A value cannot be encoded. This is always a bug in the caller, never a peer's fault. */
 export class EncodeError extends Error {
   override readonly name = 'EncodeError'
   readonly #reason: string

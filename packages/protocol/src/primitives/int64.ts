@@ -2,9 +2,9 @@
 import { DecodeError, EncodeError } from './codec-error.ts'
 
 /**
- * The only place that turns the wire's 64-bit integers into numbers. Offsets, timestamps and ids fit into 53 bits
- * for any real broker (a million records a second for 285 years), while a BigInt would be allocated for each of them
- * on the hot path. What does not fit is refused, never rounded.
+ * The only place that turns the wire's 64-bit integers into numbers. Offsets, timestamps and ids fit into 53 bits for
+ * any real broker (a million records a second for 285 years), while a BigInt would be allocated for each of them on the
+ * hot path. What does not fit is rejected, never rounded.
  */
 const TWO_32 = 4_294_967_296
 // The high word of ±(2^53 − 1). −2^53 itself (high −2^21, low 0) is one too far and checked apart.
@@ -20,8 +20,8 @@ export function readInt64(bytes: Uint8Array, offset: number): number {
 }
 
 /**
- * As `readInt64`, but the nearest number it can hold in place of a refusal: for offsets and timestamps that are only
- * compared, where a client may say "the end of time" with 2^63 − 1 and deserves an answer.
+ * Like `readInt64`, but clamps instead of throwing. For offsets and timestamps that are only compared, where clients
+ * may legitimately send 2^63 − 1.
  */
 export function readClampedInt64(bytes: Uint8Array, offset: number): number {
   const high = readInt32(bytes, offset)
@@ -31,10 +31,7 @@ export function readClampedInt64(bytes: Uint8Array, offset: number): number {
   return high * TWO_32 + low
 }
 
-/**
- * Writes eight bytes big-endian. The caller has made room. Throws EncodeError for anything but an integer within
- * ±(2^53 − 1).
- */
+/** Writes eight bytes big-endian, without a bounds check. Throws EncodeError unless `value` is a safe integer. */
 export function writeInt64(bytes: Uint8Array, offset: number, value: number): void {
   if (!Number.isSafeInteger(value)) throw new EncodeError(`${value} is not an integer within ±(2^53 − 1)`)
   writeInt32(bytes, offset, Math.floor(value / TWO_32))

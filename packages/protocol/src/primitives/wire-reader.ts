@@ -4,16 +4,16 @@ import { joinInt64, readClampedInt64, readInt32, readInt64 } from './int64.ts'
 import { UUID_BYTES, ZERO_UUID } from './uuid.ts'
 
 /**
- * Array elements and tagged fields one frame may contain in all, however deep (CVE-2026-111108: counts that each look
- * legal multiply; CVE-2026-111115: 20 million tagged fields in one header). Ten times what all partitions of a full
- * broker come to; each costs some 100 bytes and half a microsecond.
+ * Limits the total array elements and tagged fields of a frame, at any depth (CVE-2026-111108: nested counts multiply;
+ * CVE-2026-111115: 20 million tagged fields in one header). It is ten times what all partitions of a full broker need.
+ * Each object costs about 100 bytes and half a microsecond.
  */
 export const OBJECTS_MAX = 1_000_000
 /** One structure may use up the whole budget of its frame. */
 export const TAGGED_FIELDS_MAX = OBJECTS_MAX
-/** Its tag and its size. */
+/** A tagged field has at least a tag byte and a size byte. */
 const TAGGED_FIELD_BYTES_MIN = 2
-/** Kafka refuses longer strings in either encoding. */
+/** Kafka rejects longer strings in either encoding. */
 export const STRING_BYTES_MAX = 0x7fff
 /** UTF-8 length of U+FFFD, which replaces at least one byte. */
 const REPLACEMENT_BYTES = 3
@@ -79,7 +79,7 @@ export class WireReader {
     return readInt32(this.#buffer, this.#take(4)) >>> 0
   }
 
-  /** A number within ±(2^53 − 1); anything else is refused. */
+  /** A number within ±(2^53 − 1); anything else is rejected. */
   int64(): number {
     return readInt64(this.#buffer, this.#take(8))
   }
@@ -198,8 +198,8 @@ export class WireReader {
   }
 
   /**
-   * Element count of an array, −1 for null. Refused unless that many elements of at least `elementBytesMin` bytes
-   * can still follow and the frame's object budget has room for them.
+   * Element count of an array, −1 for null. Rejected unless that many elements of at least `elementBytesMin` bytes can
+   * still follow and the frame's object budget allows them.
    */
   arrayCount(elementBytesMin: number): number {
     return this.#charge(this.int32(), elementBytesMin)
@@ -219,7 +219,7 @@ export class WireReader {
     return this.#charge(this.unsignedVarint(), TAGGED_FIELD_BYTES_MIN)
   }
 
-  /** The next tag. Writers put them in ascending order; readers do not ask what came before. */
+  /** Reads the next tag. Ascending order is not enforced. */
   tag(_previous?: number): number {
     return this.unsignedVarint()
   }
@@ -235,7 +235,7 @@ export class WireReader {
     return outerEnd
   }
 
-  /** What the value has not used of its size is passed over: a newer writer may have put something there. */
+  /** Skips the unread rest of the tagged field, which a newer version may have extended. */
   leaveTag(outerEnd: number): void {
     this.#offset = this.#end
     this.#end = outerEnd
@@ -254,7 +254,7 @@ export class WireReader {
     }
   }
 
-  /** For who must have read everything. Requests may be followed by bytes that belong to nothing. */
+  /** Throws if bytes remain. Not used for requests, which may have trailing bytes. */
   finish(): void {
     if (this.#offset !== this.#end) {
       throw new DecodeError(`${this.remaining} bytes after the end of the message`, this.#offset)
@@ -288,7 +288,8 @@ export class WireReader {
     while (index < end && (buffer[index] as number) < 0x80) index++
     if (index === end) return buffer.toString('latin1', start, end)
     const text = buffer.toString('utf8', start, end)
-    // What is no UTF-8 becomes U+FFFD, as in Java, and takes more room. It must fit into an answer that repeats it.
+    // Invalid UTF-8 becomes U+FFFD, as in Java, which is longer. The string must still fit in a response that echoes
+    // it.
     if (length > STRING_BYTES_MAX / REPLACEMENT_BYTES && Buffer.byteLength(text) > STRING_BYTES_MAX) {
       throw new DecodeError(
         'string is not valid UTF-8, and would exceed the length limit with replacement characters',

@@ -16,7 +16,7 @@ const ASCII_LOOP_CHARACTERS = 48
 /** The value of a `records` field. */
 export type RecordBytes = Buffer | readonly Buffer[] | ByteSource
 
-/** A part of a message: bytes, or where they come from when it is sent. */
+/** A part of a message: a buffer, or a source that is read when the message is sent. */
 export type MessagePart = Buffer | ByteSource
 
 /**
@@ -226,7 +226,7 @@ export class WireWriter {
   #text(value: string, compact: boolean): void {
     const length = value.length
     if (length <= ASCII_LOOP_CHARACTERS) {
-      // Fits a one-byte compact length. Written as if it were ASCII, taken back when it is not.
+      // The length fits in one compact byte. Write optimistically as ASCII, and rewind on any other character.
       const at = this.#reserve(length + 2)
       const scratch = this.#scratch
       let next = at
@@ -267,7 +267,7 @@ export class WireWriter {
     this.#scratch[at] = value
   }
 
-  /** Where `byteCount` bytes may be written. May replace `#scratch`: read that after, never before. */
+  /** Reserves `byteCount` bytes and returns their position. May replace `#scratch`, so read that field afterwards. */
   #reserve(byteCount: number): number {
     const at = this.#offset
     if (at + byteCount > this.#scratch.length) return this.#grow(byteCount)

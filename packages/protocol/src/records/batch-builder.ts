@@ -10,7 +10,7 @@ import type { BatchSummary } from './validate-batch.ts'
 /** Every client reads gzip, but on a larger batch it blocks the event loop for too long. */
 const GZIP_BYTES_MAX = 2 * 1024 * 1024
 
-/** Everything a batch says besides its records. The defaults are those of a producer without idempotence. */
+/** The header fields of a batch. The defaults are those of a non-idempotent producer. */
 export interface BatchOptions {
   readonly codec?: CodecName
   readonly producerId?: number
@@ -18,7 +18,7 @@ export interface BatchOptions {
   readonly baseSequence?: number
   readonly isTransactional?: boolean
   readonly isControl?: boolean
-  /** For logs of our own and for tests: a producer must send 0 and −1. */
+  /** For internal logs and tests. A producer must send base offset 0 and leader epoch −1. */
   readonly baseOffset?: number
   readonly leaderEpoch?: number
 }
@@ -102,7 +102,7 @@ export class RecordBatchBuilder {
   }
 }
 
-/** What validation would say of an uncompressed batch that was built here. */
+/** Summarizes an uncompressed batch from RecordBatchBuilder without validating it. */
 export function summaryOfBuilt(batch: Buffer): BatchSummary {
   return {
     sizeBytes: batch.length,

@@ -3,12 +3,11 @@ import { crc32c } from '@streambus/base'
 import { type CodecName, codecName } from '../compression/codec-name.ts'
 
 /**
- * Kafka's record batch, format 2 (magic 2): where its fields are and how to read and stamp them in place.
- *
- * Accessors take the buffer and the position `at` where the batch begins, need HEADER_BYTES bytes there, and never
- * throw or allocate, whatever the bytes say. 64-bit fields come back exact within ±(2^53 − 1); outside of it (hostile
- * or damaged bytes only) they are rounded to the nearest double, still on the right side of every limit, and
- * `validateBatch` refuses them by name.
+ * Kafka's record batch, format 2 (magic 2): where its fields are and how to read and stamp them in place. Accessors
+ * take the buffer and the position `at` where the batch begins, need HEADER_BYTES bytes there, and never throw or
+ * allocate, whatever the bytes say. 64-bit fields come back exact within ±(2^53 − 1); outside of it (hostile or corrupt
+ * bytes only) they are rounded to the nearest double, still on the right side of every limit, and `validateBatch`
+ * rejects them by name.
  */
 export const BASE_OFFSET_AT = 0
 /** Counts everything after itself: size of the batch − PREFIX_BYTES. */
@@ -27,7 +26,7 @@ export const RECORD_COUNT_AT = 57
 /** The records follow, as a whole compressed or not. */
 export const RECORDS_START = 61
 export const HEADER_BYTES = 61
-/** Base offset and length: what the length does not count. */
+/** The size of the base offset and length fields, which the batch length excludes. */
 export const PREFIX_BYTES = 12
 /**
  * The CRC-32C covers everything from the attributes on, so that base offset and leader epoch can be stamped without
@@ -43,7 +42,7 @@ export const CONTROL_BIT = 0x20
 /** Base timestamp is the delete horizon (KIP-534). Only compaction sets it. */
 export const DELETE_HORIZON_BIT = 0x40
 
-/** "None" of producer id, producer epoch, base sequence, leader epoch and timestamp. */
+/** The value of an absent producer id, producer epoch, base sequence, leader epoch or timestamp. */
 export const NONE = -1
 
 export type TimestampType = 'CreateTime' | 'LogAppendTime'
@@ -146,7 +145,7 @@ export function stampOffsetAndEpoch(buffer: Buffer, at: number, baseOffset: numb
   buffer.writeInt32BE(leaderEpoch, at + LEADER_EPOCH_AT)
 }
 
-/** Both are under the CRC: call `recomputeCrc` afterwards. */
+/** The CRC covers both fields, so call `recomputeCrc` afterwards. */
 export function setMaxTimestampAndType(buffer: Buffer, at: number, maxTimestamp: number, type: TimestampType): void {
   const attributes = readAttributes(buffer, at) & ~LOG_APPEND_TIME_BIT
   buffer.writeInt16BE(type === 'LogAppendTime' ? attributes | LOG_APPEND_TIME_BIT : attributes, at + ATTRIBUTES_AT)

@@ -15,7 +15,7 @@ export interface RecordError {
 export class BatchRefused extends Error {
   override readonly name = 'BatchRefused'
   readonly error: ErrorCode
-  /** The records at fault, when single ones are; the whole batch is refused all the same (KIP-467). */
+  /** The individual invalid records, if any. The whole batch is rejected regardless (KIP-467). */
   readonly recordErrors: readonly RecordError[]
 
   constructor(error: ErrorCode, message: string, recordErrors: readonly RecordError[] = []) {
@@ -26,12 +26,12 @@ export class BatchRefused extends Error {
 }
 
 /**
- * The records are more than `decompressedBytesMax` when decompressed. A broker that checks them in one go only up to
- * some size goes on with `checkLargeBatch`.
+ * The decompressed records exceed `decompressedBytesMax`. If that was only the limit for synchronous validation, the
+ * broker continues with `checkLargeBatch`.
  */
 export class UnpacksTooLarge extends BatchRefused {}
 
-/** What a producer is told when its records cannot be read; any other error is a bug and comes back as it is. */
+/** Maps a decoding or decompression error to the producer's error. Any other error is a bug, and is returned as is. */
 export function asRefusal(error: unknown): unknown {
   if (error instanceof MalformedRecords) {
     const recordErrors = error.index < 0 ? [] : [{ index: error.index, message: error.message }]

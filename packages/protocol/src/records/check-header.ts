@@ -4,7 +4,7 @@ import { type ErrorCode, Errors } from '../errors.ts'
 import * as header from './batch-header.ts'
 import { BatchRefused } from './batch-refused.ts'
 
-/** Apache Kafka lets zstd in from Produce v7 on (KIP-110): older consumers cannot read it. */
+/** Kafka accepts zstd from Produce v7 (KIP-110), because older consumers cannot read it. */
 const ZSTD_API_VERSION_MIN = 7
 
 export interface HeaderRules {
@@ -15,8 +15,8 @@ export interface HeaderRules {
 }
 
 /**
- * What can be said of a client's batch without looking at its records; returns its codec. The order follows Apache
- * Kafka's leader except that nothing but magic and length is believed before the CRC was compared. Throws BatchRefused.
+ * Validates a client's batch header and returns its codec. The checks are in Kafka's order, except that only the magic
+ * and length are used before the CRC is verified. Throws `BatchRefused`.
  */
 export function checkHeader(buffer: Buffer, start: number, end: number, rules: HeaderRules): CodecName {
   checkFrame(buffer, start, end)
@@ -107,7 +107,7 @@ function checkProducer(buffer: Buffer, start: number): void {
   }
 }
 
-/** Only what no topic could take; the topic's own range is for the records. Some were made before 1970. */
+/** Rejects only unrepresentable timestamps; negative ones are valid. The topic's limits are checked per record. */
 function checkTimestamps(buffer: Buffer, start: number): void {
   const base = header.readBaseTimestamp(buffer, start)
   const max = header.readMaxTimestamp(buffer, start)

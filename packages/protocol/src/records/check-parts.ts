@@ -3,10 +3,10 @@ import { unreachable } from '@streambus/base'
 import type { RecordCheck } from './check-records.ts'
 import { RecordCursor } from './record-cursor.ts'
 
-/** Resolves when the next part may be worked on; null: at once. */
+/** Yields to the event loop between chunks. Returns null if the caller may continue immediately. */
 export type Pause = () => Promise<void> | null
 
-/** Goes through all records, which come in `parts` of any size. Throws what those and `RecordCheck` throw. */
+/** Validates records that arrive in chunks of any size. Throws the errors of `parts` and `RecordCheck`. */
 export async function checkParts(check: RecordCheck, parts: AsyncIterable<Buffer>, pause: Pause): Promise<void> {
   const walk = new PartWalk(check)
   for await (const part of parts) {
@@ -16,20 +16,20 @@ export async function checkParts(check: RecordCheck, parts: AsyncIterable<Buffer
   walk.end()
 }
 
-/** A record is a row of these, each some varints and then bytes to pass over. */
+/** The steps of parsing a record. Each reads some varints, then skips a payload. */
 const Step = { KEY: 0, VALUE: 1, HEADERS: 2, HEADER_KEY: 3, HEADER_VALUE: 4 } as const
 type Step = (typeof Step)[keyof typeof Step]
 
-/** No step has more before what it passes over: length, attributes, two deltas, the key's length. */
+/** The most bytes that a step reads before its payload: length, attributes, two deltas and key length. */
 const STEP_BYTES_MAX = 26
 
-/** Holds no more than the part at hand, also of a record that is longer. */
+/** A streaming parser that keeps only the current chunk in memory, even if a record spans several. */
 class PartWalk {
   readonly #check: RecordCheck
   #step: Step = Step.KEY
   #index = 0
   #headersLeft = 0
-  /** Read, but not yet enough for a step. */
+  /** The unparsed end of the last chunk, which was too short for a step. */
   #rest: Buffer = Buffer.alloc(0)
   /** Where the next step and the end of the record are, counted from where `#rest` begins. Both may be far ahead. */
   #at = 0
@@ -56,7 +56,7 @@ class PartWalk {
     if (this.#at < bytes.length) cursor.fail(`bytes follow the last of ${this.#index} records`)
   }
 
-  /** Steps begin at `lastAt` at the latest. */
+  /** Runs the steps that start at or before `lastAt`. */
   #walk(bytes: Buffer, lastAt: number): RecordCursor {
     const { recordCount } = this.#check
     const cursor = new RecordCursor(bytes, this.#at, bytes.length)

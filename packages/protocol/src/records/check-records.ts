@@ -7,14 +7,14 @@ export interface RecordRules {
   readonly recordCount: number
   readonly baseTimestamp: number
   readonly isKeyRequired: boolean
-  /** Allowed timestamps besides NONE, both included. */
+  /** The inclusive range of allowed timestamps. NONE is always allowed. */
   readonly timestampMin: number
   readonly timestampMax: number
 }
 
-/** More than this many single records at fault are counted but not listed. */
+/** Invalid records beyond this number are counted but not listed. */
 const RECORD_ERRORS_MAX = 100
-/** −1 as it is written. */
+/** The zigzag encoding of −1. */
 const NULL_LENGTH = 1
 /**
  * Maximum bytes before the key in a record that `#runPlain` checks: one is for the attributes, three for the offset.
@@ -23,9 +23,8 @@ const LENGTHS_BYTES_MAX = 10
 const KEY_MISSING = 'a compacted topic needs a key'
 
 /**
- * Goes through all records of one batch and says what is wrong with them. Bytes that are not records end it with
- * MalformedRecords; a record that the topic does not take is noted and the walk goes on, so that the producer hears of
- * all.
+ * Validates the records of one batch. Malformed bytes throw MalformedRecords. Violations of the topic's rules are
+ * collected, so that the response can list them all.
  */
 export class RecordCheck {
   /** The largest timestamp seen. */
@@ -43,7 +42,7 @@ export class RecordCheck {
     return this.#rules.recordCount
   }
 
-  /** For who has a record in parts: reads from its length up to its key, passes over that, returns where it ends. */
+  /** For streaming validation: checks a record up to the end of its key, and returns the record's end position. */
   begin(cursor: RecordCursor, index: number): number {
     const { baseTimestamp, isKeyRequired, timestampMin, timestampMax } = this.#rules
     const length = cursor.varint()
@@ -61,7 +60,7 @@ export class RecordCheck {
     return recordEnd
   }
 
-  /** The cursor must stand at the first record and end with the last one. */
+  /** The cursor must span exactly the batch's records. */
   run(cursor: RecordCursor): void {
     const { recordCount } = this.#rules
     for (let index = this.#runPlain(cursor, 0); index < recordCount; index = this.#runPlain(cursor, index + 1)) {
@@ -74,9 +73,8 @@ export class RecordCheck {
   }
 
   /**
-   * Passes over records from `index` on, as long as `#check` would find nothing wrong with them and their numbers take
-   * at most two bytes. Nearly all small records are like that, and this costs them a third. Returns the index of the
-   * first that is not, where the cursor then stands.
+   * The fast path, at a third of the cost of `#check`: skips valid records whose varints are short, as in nearly all
+   * small records. Returns the index of the first other record, and leaves the cursor there.
    */
   #runPlain(cursor: RecordCursor, index: number): number {
     const { recordCount, baseTimestamp, isKeyRequired, timestampMin, timestampMax } = this.#rules
@@ -133,7 +131,7 @@ export class RecordCheck {
     const length = cursor.varint()
     const recordEnd = cursor.at + length
     if (length < 0 || recordEnd > cursor.end) cursor.fail(`length ${length} is beyond the end of the batch`)
-    // Attributes: none are defined, and nobody looks at them.
+    // Record attributes are unused.
     cursor.byte()
     const timestamp = baseTimestamp + cursor.varlong()
     if (cursor.varint() !== index) cursor.fail('its offset delta is not its position in the batch')

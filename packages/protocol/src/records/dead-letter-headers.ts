@@ -1,4 +1,4 @@
-// The text headers with which a dead letter names its job (KIP-1191).
+// The text headers that identify a dead letter's source record (KIP-1191).
 import type { RecordHeader } from './record-iterator.ts'
 
 const PREFIX = '__dlq.errors.'
@@ -13,7 +13,7 @@ export interface DeadLetterOrigin {
   readonly message: string | null
   /** Not in Kafka. The offset means nothing in a recreated topic, which has another id. */
   readonly topicId: string | null
-  /** Not in Kafka. How many dead-letter topics the job has passed through before this one. */
+  /** A StreamBus extension: how many dead-letter topics the record has passed through before this one. */
   readonly hops: number
 }
 
@@ -33,7 +33,7 @@ export function deadLetterHeaders(origin: DeadLetterOrigin): RecordHeader[] {
   )
 }
 
-/** Null: the headers do not name a job. Any producer can write them, so the result is not proof of anything. */
+/** Returns null if the headers are missing. Any producer can forge them, so the result must not be trusted. */
 export function readDeadLetterOrigin(headers: readonly RecordHeader[]): DeadLetterOrigin | null {
   const text = (name: string): string | null =>
     headers.findLast(({ key }) => key === PREFIX + name)?.value?.toString() ?? null

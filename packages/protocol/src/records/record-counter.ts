@@ -1,7 +1,7 @@
 // Counts the records in batches that arrive in pieces.
 import { HEADER_BYTES, readRecordCount, readSizeInBytes } from './batch-header.ts'
 
-/** Counts by headers, as `countRecords` does: a batch counts with the piece that completes its header. */
+/** Like `countRecords`, for batches that arrive in chunks. A batch is counted when its header is complete. */
 export class RecordCounter {
   readonly #header = Buffer.allocUnsafe(HEADER_BYTES)
   #headerBytes = 0

@@ -1,5 +1,5 @@
 // Reads the variable-length integers inside records, and throws on malformed ones.
-/** Bytes that are not records as the format has them. */
+/** The bytes violate the record format. */
 export class MalformedRecords extends Error {
   override readonly name = 'MalformedRecords'
   /** Position of the record in its batch; −1 when no single record is at fault. */
@@ -14,8 +14,8 @@ export class MalformedRecords extends Error {
 const TWO_32 = 2 ** 32
 
 /**
- * Reads the variable-length integers of records one after the other. One object per batch; allocates nothing.
- * Padded encodings (a zero in two bytes) are read as Kafka reads them; ones that do not end in time are refused.
+ * Reads the varints of one batch's records without allocating. Padded encodings are accepted, as in Kafka; truncated
+ * and overlong ones are rejected.
  */
 export class RecordCursor {
   readonly bytes: Buffer
@@ -30,9 +30,9 @@ export class RecordCursor {
     this.end = end
   }
 
-  /** A zig-zag coded 32-bit integer. Throws MalformedRecords when it is cut off or longer than 32 bits. */
+  /** A zig-zag coded 32-bit integer. Throws MalformedRecords when it is truncated or longer than 32 bits. */
   varint(): number {
-    // Small enough for V8 to inline, so that the one byte that most take costs no call.
+    // Small enough for V8 to inline, so the common one-byte case needs no call.
     const byte = this.at < this.end ? (this.bytes[this.at] as number) : 0x80
     if (byte >= 0x80) return this.#longVarint()
     this.at++
@@ -52,17 +52,14 @@ export class RecordCursor {
     return this.bytes[this.at++] as number
   }
 
-  /**
-   * Passes over the key, value or header value of `length` bytes, −1 for null, which must not reach beyond
-   * `recordEnd`.
-   */
+  /** Skips the key, value or header value of `length` bytes, −1 for null, which must not reach beyond `recordEnd`. */
   skip(length: number, recordEnd: number): void {
     if (length < -1 || this.at + length > recordEnd)
       this.fail(`length ${length} is below −1 or beyond the record's end`)
     if (length > 0) this.at += length
   }
 
-  /** Passes over the `count` headers that follow. */
+  /** Skips the `count` headers that follow. */
   skipHeaders(count: number, recordEnd: number): void {
     this.#checkHeaderCount(count, recordEnd)
     for (let header = 0; header < count; header++) {
@@ -87,7 +84,7 @@ export class RecordCursor {
     throw new MalformedRecords(reason, this.index)
   }
 
-  /** A header takes two bytes at least, so a count beyond that is refused before any is read. */
+  /** A header takes two bytes at least, so a count beyond that is rejected before any is read. */
   #checkHeaderCount(count: number, recordEnd: number): void {
     if (count < 0 || count * 2 > recordEnd - this.at) this.fail(`it cannot hold ${count} headers`)
   }

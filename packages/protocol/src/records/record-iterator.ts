@@ -35,7 +35,7 @@ export class RecordView {
   keyBytes = -1
   valueBytes = -1
   headerCount = 0
-  /** For who fills it. */
+  /** The positions of the fields in the buffer, set by `forEachRecord`. */
   keyAt = 0
   valueAt = 0
   headersAt = 0
@@ -70,7 +70,7 @@ export class RecordView {
     return headers
   }
 
-  /** A record to keep. Its buffers still are views. */
+  /** Returns a record that stays valid after the visit. Its buffers are still views into the batch. */
   toRecord(): BatchRecord {
     const { offset, timestamp, key, value, headers } = this
     return { offset, timestamp, key, value, headers }
@@ -124,7 +124,7 @@ function openRecords(batch: Buffer, decompressedBytesMax: number): RecordCursor 
   return new RecordCursor(records, 0, records.length)
 }
 
-/** Key, value and headers: where they are, and that they lie within the record. */
+/** Locates the key, value and headers, and checks that they lie within the record. */
 function readFields(cursor: RecordCursor, view: RecordView): void {
   view.keyBytes = cursor.varint()
   view.keyAt = cursor.at

@@ -12,7 +12,6 @@ export interface RecordInput {
 const TWO_32 = 2 ** 32
 const FIRST_BYTES = 16 * 1024
 
-/** Writes records one after the other into one growing buffer. */
 export class RecordWriter {
   #buffer = Buffer.allocUnsafe(FIRST_BYTES)
   #at = 0
@@ -94,7 +93,7 @@ export class RecordWriter {
   }
 }
 
-/** What the length in front of the record counts. */
+/** The encoded size of a record without its length prefix. */
 export function recordBodyBytes(record: RecordInput, timestampDelta: number, offsetDelta: number): number {
   let bytes = 1 + varlongSize(timestampDelta) + varintSize(offsetDelta)
   bytes += nullableBytes(record.key) + nullableBytes(record.value)

@@ -25,7 +25,7 @@ export interface BatchRules {
   readonly apiVersion: number
   /** False trusts the records and looks at the header only. */
   readonly checkRecords: boolean
-  /** What `checkLargeBatch` gave for this batch: its records are not looked at again. */
+  /** The result of `checkLargeBatch`. If it is set, the records are not validated again. */
   readonly checkedMaxTimestamp?: number
   /**
    * `compression.type` of the topic. A batch of another codec is checked but not stamped, because it is about to be
@@ -43,7 +43,7 @@ export interface BatchSummary {
   readonly lastOffsetDelta: number
   readonly baseTimestamp: number
   readonly maxTimestamp: number
-  /** −1: not idempotent; then epoch and sequence mean nothing. */
+  /** −1 for a non-idempotent producer, whose epoch and sequence are ignored. */
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
@@ -54,9 +54,9 @@ export interface BatchSummary {
 }
 
 /**
- * Checks what a client wants to append: exactly one batch in `start` … `end`. The header's maximum timestamp,
- * timestamp type and CRC are corrected in place where the topic or the records demand it; the records stay as they are.
- * Throws BatchRefused, and then has changed nothing.
+ * Checks what a client wants to append: exactly one batch in `start` … `end`. The header's maximum timestamp, timestamp
+ * type and CRC are corrected in place where the topic or the records demand it; the records stay as they are. Throws
+ * `BatchRefused`, and then has changed nothing.
  */
 export function validateBatch(buffer: Buffer, start: number, end: number, rules: BatchRules): BatchSummary {
   const codec = checkHeader(buffer, start, end, rules)
@@ -89,9 +89,8 @@ export function validateBatch(buffer: Buffer, start: number, end: number, rules:
 }
 
 /**
- * The part of `validateBatch` that takes time, for one batch that is large when decompressed: in parts, without ever
- * holding all of it. Returns the largest timestamp, for `checkedMaxTimestamp`. `batch` must not change meanwhile.
- * Rejects with BatchRefused.
+ * Validates the records of a large batch in chunks, without decompressing all of it into memory. Returns the value for
+ * `checkedMaxTimestamp`. `batch` must not change meanwhile. Rejects with `BatchRefused`.
  */
 export async function checkLargeBatch(batch: Buffer, rules: BatchRules, pause: Pause): Promise<number> {
   const codec = checkHeader(batch, 0, batch.length, rules)
@@ -106,7 +105,7 @@ export async function checkLargeBatch(batch: Buffer, rules: BatchRules, pause: P
   return check.maxTimestamp
 }
 
-/** The records as they were sent, in a form that all clients can read. */
+/** Returns the batch's records, still compressed. Rejects LZ4 frames that Java clients cannot read. */
 function packedRecords(
   buffer: Buffer,
   { start, end, codec }: { readonly start: number; readonly end: number; readonly codec: CodecName }
@@ -140,7 +139,7 @@ function recordCheckOf(buffer: Buffer, start: number, rules: BatchRules): Record
   })
 }
 
-/** As in Kafka a wrong timestamp outweighs a missing key. */
+/** As in Kafka, an invalid timestamp takes precedence over a missing key. */
 function refusedRecords(check: RecordCheck): BatchRefused {
   const error = check.hasTimestampError ? Errors.INVALID_TIMESTAMP : Errors.INVALID_RECORD
   const first = check.errors[0]
@@ -155,7 +154,7 @@ function checkMaxTimestamp(maxTimestamp: number, rules: BatchRules): void {
   throw new BatchRefused(Errors.INVALID_TIMESTAMP, `maximum timestamp ${maxTimestamp} is outside ${range}`)
 }
 
-/** The settings go up to 2^63 − 1; a timestamp may not. */
+/** Clamped, because the settings go up to 2^63 − 1 but timestamps must be safe integers. */
 function timestampMin(rules: BatchRules): number {
   return Math.max(rules.nowMs - rules.timestampBeforeMaxMs, Number.MIN_SAFE_INTEGER)
 }

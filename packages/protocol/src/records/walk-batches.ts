@@ -3,9 +3,8 @@ import { HEADER_BYTES, readRecordCount, readSizeInBytes } from './batch-header.t
 
 /**
  * Calls `visit` with the position and size of every whole batch in `buffer`, in order, until it returns false. A batch
- * that is cut off ends the walk, as it may at the end of a fetch answer. Looks at lengths only: it does not verify
- * batches.
- * Returns the position after the last batch visited.
+ * that is truncated ends the walk, as it may at the end of a fetch response. Looks at lengths only: it does not verify
+ * batches. Returns the position after the last batch visited.
  */
 export function walkBatches(buffer: Buffer, visit: (at: number, sizeBytes: number) => boolean | void): number {
   let at = 0
@@ -23,7 +22,7 @@ export function walkBatches(buffer: Buffer, visit: (at: number, sizeBytes: numbe
 export function countRecords(buffer: Buffer): number {
   let count = 0
   let at = 0
-  // Its own loop instead of a visitor: every fetch answer passes here.
+  // Avoids the callback of `walkBatches`, because this runs for every Fetch response.
   while (at + HEADER_BYTES <= buffer.length) {
     const sizeBytes = readSizeInBytes(buffer, at)
     if (sizeBytes < HEADER_BYTES || at + sizeBytes > buffer.length) break

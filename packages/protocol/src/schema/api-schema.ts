@@ -6,11 +6,11 @@ import type { VersionRange } from './versions.ts'
 export interface ApiSchema<Req, Res> {
   readonly key: number
   readonly name: string
-  /** What ApiVersions advertises. */
+  /** The versions that ApiVersions advertises. */
   readonly versions: VersionRange
-  /** What is really accepted; differs from `versions` for Produce only. */
+  /** The versions that can be decoded. They differ from `versions` only for Produce. */
   readonly accepted: VersionRange
-  /** The newest version in which requests name topics; later ones have ids. What our client uses by itself. */
+  /** The last version with topic names instead of ids. StreamBus's client uses it by default. */
   readonly namesUntil?: number
   readonly request: MessageCodec<Req>
   readonly response: MessageCodec<Res>

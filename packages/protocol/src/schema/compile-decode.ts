@@ -15,10 +15,7 @@ export interface Shape {
   readonly flexible: boolean
 }
 
-/**
- * Builds the decoder of a structure for one version. The closures hold everything that depends on the version, so
- * that decoding itself asks nothing but the bytes.
- */
+/** Builds a structure's decoder for one version. All version checks happen here, and none while decoding. */
 export function compileStructDecode(fields: readonly FieldSpec[], shape: Shape): Decode {
   const present = fields.filter(field => includesVersion(field.versions, shape.version))
   const untagged = present.filter(field => field.tag === null)
@@ -59,7 +56,7 @@ function compileArray(element: ValueType, nullable: boolean, shape: Shape): Deco
       if (nullable) return null
       throw new DecodeError('array is null, but must not be', reader.offset)
     }
-    // Grows with what has been read: the count is only a claim.
+    // Not preallocated, because the count is untrusted.
     const values: unknown[] = []
     let index = 0
     try {

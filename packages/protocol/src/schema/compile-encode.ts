@@ -9,7 +9,7 @@ import { type Members, structEncoder } from './struct-codec.ts'
 import { formatVersions, includesVersion } from './versions.ts'
 
 export type Encode = (writer: WireWriter, value: unknown) => void
-/** The same in steps. */
+/** An encoder that yields between steps, for time slicing. */
 export type EncodeSteps = (writer: WireWriter, value: unknown) => Generator<void, void>
 
 /** Tagged values are a few dozen bytes; they are written apart because their size goes in front of them. */
@@ -26,7 +26,7 @@ export function compileStructEncode(fields: readonly FieldSpec[], shape: Shape):
   })
 }
 
-/** As `compileStructEncode`, with a step for each element of the lists of structures that the structure has. */
+/** Like `compileStructEncode`, but yields after each element of the structure's arrays of structures. */
 export function compileEncodeSteps(fields: readonly FieldSpec[], shape: Shape): EncodeSteps {
   const { untagged, encodeRest } = partsOf(fields, shape)
   const encoders = untagged.map(field => {
@@ -57,7 +57,7 @@ export function compileEncodeSteps(fields: readonly FieldSpec[], shape: Shape): 
   }
 }
 
-/** The fields that come one after the other, and what is done after them. */
+/** Returns the untagged fields, and a function that rejects unsupported fields and writes the tagged ones. */
 function partsOf(fields: readonly FieldSpec[], shape: Shape) {
   const present = fields.filter(field => includesVersion(field.versions, shape.version))
   const refusals = fields.filter(field => !field.ignorable && !present.includes(field))

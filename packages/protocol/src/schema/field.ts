@@ -38,11 +38,11 @@ export interface FieldSpec {
   readonly nullable: VersionRange
   /** Not null: the field lives in the tagged section of its structure in every version that has it. */
   readonly tag: number | null
-  /** What a version without the field decodes to, and what a value left out encodes as. Shared, so frozen. */
+  /** The default value, for versions without the field and for omitted input. It is shared, and therefore frozen. */
   readonly fallback: unknown
   /** Dropped silently when the version lacks it; otherwise writing anything but the fallback is an error. */
   readonly ignorable: boolean
-  /** int64 only: a value beyond ±(2^53 − 1) decodes to the nearest end of that range; otherwise it is refused. */
+  /** int64 only: a value beyond ±(2^53 − 1) decodes to the nearest end of that range; otherwise it is rejected. */
   readonly clamped: boolean
 }
 
@@ -63,17 +63,17 @@ type OutOf<F> = TypesOf<F> extends { readonly out: infer T } ? T : never
 type InOf<F> = TypesOf<F> extends { readonly in: infer T } ? T : never
 type IsOptional<F> = TypesOf<F> extends { readonly optional: true } ? true : false
 
-/** What a structure encodes from: fields with a fallback, a tag or a limited range of versions may be left out. */
+/** The input type of a structure's encoder. Fields with a fallback, a tag or a limited version range are optional. */
 export type InputOf<Fields extends readonly AnyField[]> = {
   readonly [F in Fields[number] as IsOptional<F> extends true ? never : F['name']]: InOf<F>
 } & {
   readonly [F in Fields[number] as IsOptional<F> extends true ? F['name'] : never]?: InOf<F> | undefined
 }
 
-/** What a structure decodes to: every field, those the version lacks with their fallback. */
+/** The decoded type of a structure. Fields that the version lacks have their fallback. */
 export type OutputOf<Fields extends readonly AnyField[]> = {
   readonly [F in Fields[number] as F['name']]: OutOf<F>
 } & { readonly [INPUT]?: InputOf<Fields> }
 
-/** What may be encoded in place of a decoded `T`. */
+/** The encoder's input type for the decoded type `T`. */
 export type Input<T> = T extends { readonly [INPUT]?: infer I } ? NonNullable<I> : T

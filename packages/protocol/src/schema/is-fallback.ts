@@ -1,7 +1,7 @@
 // Tests whether a value equals the default that its field has when it is left out.
 import type { FieldSpec } from './field.ts'
 
-/** Whether a value (undefined counts as left out) is what its field's fallback would encode. */
+/** Whether a value is omitted or equals its field's default. */
 export function isFallback(field: FieldSpec, value: unknown): boolean {
   if (value === undefined || value === field.fallback) return true
   if (value === null || field.fallback === null) return false

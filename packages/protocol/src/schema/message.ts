@@ -24,7 +24,7 @@ export interface MessageCodec<T> {
    * version lacks, that is not ignorable and differs from its fallback; RangeError for a version outside `versions`.
    */
   encode(writer: WireWriter, value: Input<T>, version: number): void
-  /** The same in steps, none longer than one element of the message's own lists. `value` must not change meanwhile. */
+  /** Like `encode`, but yields after each element of a top-level array. `value` must not change meanwhile. */
   encodeSteps(writer: WireWriter, value: Input<T>, version: number): Generator<void, void>
 }
 

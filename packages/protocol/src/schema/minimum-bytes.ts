@@ -15,7 +15,7 @@ const FIXED_BYTES: { readonly [K in PrimitiveKind]?: number } = {
 }
 
 /**
- * The fewest bytes a value can take, at least one, so that an array's count can be refused before any element is read.
+ * The fewest bytes a value can take, at least one, so that an array's count can be rejected before any element is read.
  */
 export function minimumBytes(type: ValueType, shape: { readonly version: number; readonly flexible: boolean }): number {
   if (type.kind === 'struct') {

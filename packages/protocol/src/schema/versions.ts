@@ -1,5 +1,5 @@
 // Parses and compares ranges of message versions, such as `0-4` or `3+`.
-/** Both ends included. Empty when `max` is below `min`. */
+/** An inclusive range, which is empty if `max` is below `min`. */
 export interface VersionRange {
   readonly min: number
   readonly max: number

@@ -12,7 +12,7 @@ import {
 import { anyInput, largeInput } from './inputs.ts'
 
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'] as const
-/** Of this thread only; garbage counts, too. */
+/** This thread's buffer memory, including garbage. */
 function bufferBytes(): number {
   const { arrayBuffers, external } = process.memoryUsage()
   return arrayBuffers + external
@@ -20,19 +20,19 @@ function bufferBytes(): number {
 
 const LIMIT = 8 * 1024 * 1024
 
-test('numbers are those of the batch attributes', () => {
+test('codec ids match the batch attributes', () => {
   expect(CODEC_NAMES.map(codecId)).toEqual([0, 1, 2, 3, 4])
   expect([0, 1, 2, 3, 4, 5, 7].map(codecName)).toEqual([...CODEC_NAMES, undefined, undefined])
 })
 
-test('none is the bytes themselves', () => {
+test('codec none returns its input', () => {
   const bytes = Buffer.from('as they are')
   expect(compress('none', bytes)).toBe(bytes)
   expect(decompress('none', bytes, 0)).toBe(bytes)
 })
 
 describe.each(CODECS)('%s', codec => {
-  test('gives back what it got', () => {
+  test('round-trips any input', () => {
     fc.assert(
       fc.property(anyInput, input => {
         expect(decompress(codec, compress(codec, input), LIMIT).equals(input)).toBe(true)
@@ -40,7 +40,7 @@ describe.each(CODECS)('%s', codec => {
     )
   })
 
-  test('over several blocks, and nothing at all', () => {
+  test('round-trips multi-block and empty input', () => {
     for (const size of [0, 1, 32 * 1024, 64 * 1024, 64 * 1024 + 1, 1_000_000]) {
       const input = largeInput(size)
       const packed = compress(codec, input)
@@ -49,7 +49,7 @@ describe.each(CODECS)('%s', codec => {
     }
   })
 
-  test('several streams after each other are one', () => {
+  test('concatenated streams decompress as one', () => {
     const parts = ['one', 'two', 'three'].map(text => compress(codec, Buffer.from(text)))
     expect(decompress(codec, Buffer.concat(parts), LIMIT).toString()).toBe('onetwothree')
     expect(() => decompress(codec, Buffer.concat(parts), 10)).toThrow(DecompressedTooLarge)
@@ -71,7 +71,7 @@ describe.each(CODECS)('%s', codec => {
     expect(bufferBytes() - before).toBeLessThan(16 * 1024 * 1024)
   })
 
-  test('every cut is corrupt', () => {
+  test('any truncation is reported as corrupt', () => {
     const packed = compress(codec, largeInput(3000))
     for (let length = 0; length < packed.length; length++) {
       // snappy-java has no end mark, so its bare header is an empty stream.
@@ -91,7 +91,7 @@ describe.each(CODECS)('%s', codec => {
     expect(() => decompress(codec, Buffer.concat([packed, Buffer.alloc(9)]), LIMIT)).toThrow(CorruptCompressedData)
   })
 
-  test('damage ends in a result or in a named error, within the limit', () => {
+  test('corrupt input yields a result within the limit, or a typed error', () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 4 })
     const packed = compress(codec, largeInput(4000))
     fc.assert(
@@ -111,7 +111,7 @@ describe.each(CODECS)('%s', codec => {
   })
 })
 
-test('thousands of tiny zstd frames are refused, because each costs a decoder', () => {
+test('thousands of tiny zstd frames are rejected, because each costs a decoder', () => {
   const frames = Array.from({ length: 10_000 }, () => compress('zstd', Buffer.from('x')))
   expect(() => decompress('zstd', Buffer.concat(frames), LIMIT)).toThrow('more than 64 frames')
 })

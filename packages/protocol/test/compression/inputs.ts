@@ -36,7 +36,7 @@ export function largeInput(bytes: number): Buffer {
   return Buffer.from(lines.join('\n')).subarray(0, bytes)
 }
 
-/** What came of a decompression, so that two can be compared. */
+/** The result or error of a decompression, in comparable form. */
 export function outcome(run: () => Buffer): string {
   try {
     return run().toString('hex')

@@ -10,7 +10,7 @@ const plain = [header(INDEPENDENT, 0x40), stored('abc'), end]
 const skippable = [Buffer.from('5a2a4d18', 'hex'), uint32(3), Buffer.from('xyz')]
 const empty = [header(INDEPENDENT, 0x40), end]
 
-// What the readers of kafka-clients 4.3.1 made of the same forms.
+// The expectations are the observed behavior of kafka-clients 4.3.1.
 test.each([
   ['one frame', plain],
   [

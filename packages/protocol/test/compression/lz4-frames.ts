@@ -1,7 +1,7 @@
 // Builds parts of LZ4 frames, so that tests can combine them in unusual ways.
 import { xxhash32 } from '../../src/compression/xxhash32.ts'
 
-/** Magic, flags, sizes and what the flags promise, then the checksum. */
+/** A frame header: magic, flags, block size, optional fields and checksum. */
 export function header(flags: number, sizes: number, rest = ''): Buffer {
   const descriptor = Buffer.concat([Buffer.from([flags, sizes]), Buffer.from(rest, 'hex')])
   const checksum = (xxhash32(descriptor, 0, descriptor.length) >>> 8) & 0xff

@@ -33,7 +33,7 @@ describe('the native package and our own block codec', () => {
     expect(lz4Compress(large, script).length / lz4Compress(large, native).length).toBeLessThan(1.15)
   })
 
-  test('come to the same result over damaged frames', () => {
+  test('agree on corrupt frames', () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
     const packed = lz4Compress(largeInput(1500), native)
     fc.assert(
@@ -87,7 +87,7 @@ describe('frames', () => {
     expect(() => read(Buffer.from('5a2a4d18ffffffff', 'hex'))).toThrow(CorruptCompressedData)
   })
 
-  test('a declared content size beyond the limit is refused before anything is decompressed', () => {
+  test('a declared content size beyond the limit is rejected before anything is decompressed', () => {
     const frame = Buffer.concat([header(0x68, 0x40, 'ffffffffffffffff'), stored('abc'), end])
     expect(() => lz4Decompress(frame, LIMIT)).toThrow(DecompressedTooLarge)
   })

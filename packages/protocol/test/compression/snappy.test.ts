@@ -16,7 +16,7 @@ const native = nativeSnappy()
 const script = scriptSnappy()
 const XERIAL = Buffer.from('82534e41505059000000000100000001', 'hex')
 
-describe('the native package and the scripts', () => {
+describe('the native package and the JavaScript fallback', () => {
   const pairs: readonly (readonly [string, SnappyBlocks, SnappyBlocks])[] = [
     ['native → script', native, script],
     ['script → native', script, native],
@@ -34,7 +34,7 @@ describe('the native package and the scripts', () => {
     expect(snappyDecompress(writer.compress(large), LIMIT, reader).equals(large)).toBe(true)
   })
 
-  test('come to the same result over damaged blocks', () => {
+  test('agree on corrupt blocks', () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
     const packed = native.compress(largeInput(1500))
     fc.assert(
@@ -75,14 +75,14 @@ describe('framing', () => {
     expect(() => snappyDecompress(bytes, LIMIT)).toThrow(CorruptCompressedData)
   })
 
-  test('a block that is snappyjs’s is read, too', () => {
+  test('a block from snappyjs is decompressed', () => {
     const snappyjs = createRequire(import.meta.url)('snappyjs') as { compress(bytes: Buffer): Buffer }
     expect(snappyDecompress(snappyjs.compress(largeInput(5000)), LIMIT).equals(largeInput(5000))).toBe(true)
   })
 })
 
 describe('declared lengths', () => {
-  test('are refused before anything is allocated for them', () => {
+  test('are rejected before anything is allocated for them', () => {
     for (const length of ['ffffffff0f', 'ffffff7f', '80808001']) {
       const block = Buffer.concat([Buffer.from(length, 'hex'), Buffer.alloc(20)])
       expect(() => snappyDecompress(block, 2 ** 40)).toThrow('cannot hold')
@@ -91,7 +91,7 @@ describe('declared lengths', () => {
     expect(() => snappyDecompress(Buffer.alloc(0), LIMIT)).toThrow('no length')
   })
 
-  test('the densest block there is, is read', () => {
+  test('a block with the maximum compression ratio is decompressed', () => {
     // One literal, then copies of 64 from one back.
     const copies = Buffer.from('fe0100'.repeat(1000), 'hex')
     const total = 64_001

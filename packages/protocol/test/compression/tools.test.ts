@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { compress, decompress } from '../../src/records/index.ts'
 import { largeInput } from './inputs.ts'
 
-// The reference implementations as judges, where this machine has them.
+// Compares with the reference command-line tools, where they are installed.
 const LIMIT = 16 * 1024 * 1024
 const inputs = [Buffer.alloc(0), Buffer.from('x'), largeInput(5000), largeInput(300_000), Buffer.alloc(5_000_000, 'ab')]
 

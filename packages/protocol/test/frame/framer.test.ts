@@ -11,7 +11,7 @@ function withLength(body: Buffer): Buffer {
   return Buffer.concat([head, body])
 }
 
-/** Cuts at the given places, so that any split of the stream can be tried. */
+/** Splits the stream at the given positions. */
 function split(stream: Buffer, cuts: readonly number[]): Buffer[] {
   const sorted = [...cuts, 0, 1].map(cut => cut % (stream.length + 1)).sort((a, b) => a - b)
   return [...sorted, stream.length].map((end, index) => stream.subarray(index === 0 ? 0 : sorted[index - 1], end))

@@ -51,7 +51,7 @@ test('a client id may be as long as the header can carry', () => {
   expect(clientId).toHaveLength(32_767)
 })
 
-test('ApiVersions answers with response header v0 in flexible versions too, others with v1', () => {
+test('ApiVersions uses response header v0 even in flexible versions, and other APIs use v1', () => {
   const apiVersions = encodeResponseFrame({
     api: apis.apiVersions,
     version: 3,
@@ -68,7 +68,7 @@ test('ApiVersions answers with response header v0 in flexible versions too, othe
   })
 })
 
-test('a response with bytes to spare is refused', () => {
+test('a response with trailing bytes is rejected', () => {
   const frame = encodeResponseFrame({
     api: apis.apiVersions,
     version: 0,
@@ -80,7 +80,7 @@ test('a response with bytes to spare is refused', () => {
   )
 })
 
-test('an ApiVersions above our maximum is answered in v0 with the one entry clients accept', () => {
+test('an unsupported ApiVersions version gets a v0 response with the one entry that clients accept', () => {
   const frame = encodeRequestFrame({ api: apis.apiVersions, version: 4, correlationId: 9, clientId: 'new', body: {} })
   const bytes = Buffer.concat(frame).subarray(4)
   bytes.writeInt16BE(6, 2)

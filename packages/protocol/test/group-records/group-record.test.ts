@@ -47,7 +47,7 @@ test('offsets are version 3: key 1, group, topic, partition; offset, leader epoc
   expect(bytes?.toString('hex')).toBe('0003000000000000000500000002'.concat('00016d', '0000000000000007'))
 })
 
-test('whatever an offset is, it comes back', () => {
+test('any offset record round-trips', () => {
   const int = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 })
   const time = fc.maxSafeInteger()
   const value = fc.record({ offset: time, leaderEpoch: int, metadata: fc.string(), commitTimestamp: time })
@@ -61,7 +61,7 @@ test('whatever an offset is, it comes back', () => {
   )
 })
 
-test('a kind that is not known is left alone; what is not as its key says is refused', () => {
+test('an unknown record type is skipped, and a malformed record is rejected', () => {
   expect(decodeGroupRecord(Buffer.from('00630000', 'hex'), null)).toBeNull()
   expect(() => decodeGroupRecord(Buffer.from('000200', 'hex'), null)).toThrow(/GroupKey/)
   expect(() => decodeGroupRecord(Buffer.from('0002000167', 'hex'), Buffer.from('0009', 'hex'))).toThrow(RangeError)

@@ -36,7 +36,7 @@ function accepts(table: AnyTable, version: number, bytes: Buffer): boolean {
   }
 }
 
-// Counts, lengths and varints that claim too much, as they would stand in either encoding.
+// Oversized counts, lengths and varints, in both encodings.
 const LIES = [
   '7fffffff',
   'fffffffe',
@@ -53,10 +53,10 @@ const LIES = [
 const lies = LIES.map(lie => Buffer.from(lie, 'hex'))
 
 describe.each(shapes)('%s v%i', (_name, version, table) => {
-  test('is refused when cut short at any byte, or followed by one', () => {
+  test('is rejected when truncated at any byte, or followed by a trailing byte', () => {
     for (const bytes of samples(table, version, 3)) {
       expect(accepts(table, version, bytes)).toBe(true)
-      // Long messages consist of records and text, where every cut is like the next.
+      // Long messages are mostly records and text, where all truncations behave alike.
       const step = Math.max(1, Math.floor(bytes.length / 200))
       for (let end = 0; end < bytes.length; end += step)
         assert.equal(accepts(table, version, bytes.subarray(0, end)), false)
@@ -64,7 +64,7 @@ describe.each(shapes)('%s v%i', (_name, version, table) => {
     }
   })
 
-  test('survives lies about lengths and counts at any byte', () => {
+  test('survives false lengths and counts at any byte', () => {
     for (const bytes of samples(table, version, 2)) {
       const step = Math.max(1, Math.floor(bytes.length / 60))
       for (let at = 0; at < bytes.length; at += step) {
@@ -104,14 +104,14 @@ function unsignedVarint(value: number): Buffer {
   return Buffer.concat(writer.chunks())
 }
 
-test('20 million tagged fields in a header are refused at the count (CVE-2026-111115)', () => {
+test('20 million tagged fields in a header are rejected at the count (CVE-2026-111115)', () => {
   const fields = Buffer.alloc(40_000_000)
   const header = Buffer.from('0003000900000001ffff', 'hex')
   const frame = Buffer.concat([header, unsignedVarint(20_000_000), fields])
   expect(bytesUntilRejection(frame, decodeRequestHeader)).toBe(frame.length - fields.length)
 })
 
-test('a count that the bytes allow is refused beyond the object budget (CVE-2026-111108)', () => {
+test('a count that the bytes allow is rejected beyond the object budget (CVE-2026-111108)', () => {
   const count = OBJECTS_MAX + 1
   const frame = Buffer.alloc(4 + count * 2)
   frame.writeInt32BE(count)
@@ -130,7 +130,7 @@ test('nested arrays share one budget', () => {
   expect(() => apis.fetch.request.decode(new WireReader(frame), 4)).toThrow(/object limit/)
 })
 
-test('a string or a record set is not made room for before its bytes are there', () => {
+test('no memory is allocated for the declared length of a string or record set', () => {
   const before = process.memoryUsage().arrayBuffers
   const produce = Buffer.from('ffff 0001 00000000 00000001 0000 00000001 00000000 7fffffff', 'hex')
   for (let round = 0; round < 1000; round++) {
@@ -139,7 +139,7 @@ test('a string or a record set is not made room for before its bytes are there',
   expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(16 << 20)
 })
 
-test('an offset or a time at the end of the 64-bit range is an answerable question', () => {
+test('an offset or timestamp at the end of the 64-bit range is clamped', () => {
   const request = fromHex('ffffffff 00000001 0001 74 00000001 00000000 7fffffffffffffff')
   const decoded = apis.listOffsets.request.decode(new WireReader(request), 1)
   expect(decoded.topics[0]?.partitions[0]?.timestamp).toBe(Number.MAX_SAFE_INTEGER)

@@ -24,7 +24,7 @@ const anyInt64 = fc.oneof(
   fc.constantFrom(...edges, 2n ** 63n - 1n, -(2n ** 63n))
 )
 
-test('reads what BigInt reads and refuses what a number cannot hold', () => {
+test('reads what BigInt reads and rejects what a number cannot hold', () => {
   const bytes = Buffer.alloc(11)
   fc.assert(
     fc.property(anyInt64, fc.integer({ min: 0, max: 3 }), (value, offset) => {
@@ -51,6 +51,6 @@ test('writes what BigInt writes', () => {
   )
 })
 
-test.each([2 ** 53, -(2 ** 53), 0.5, Number.NaN, Number.POSITIVE_INFINITY])('refuses to write %d', value => {
+test.each([2 ** 53, -(2 ** 53), 0.5, Number.NaN, Number.POSITIVE_INFINITY])('rejects to write %d', value => {
   expect(() => writeInt64(Buffer.alloc(8), 0, value)).toThrow(EncodeError)
 })

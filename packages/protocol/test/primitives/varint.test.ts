@@ -5,7 +5,7 @@ import { unsignedVarintSize, varintSize, varlongSize } from '../../src/primitive
 import { WireReader } from '../../src/primitives/wire-reader.ts'
 import { WireWriter } from '../../src/primitives/wire-writer.ts'
 
-/** The dumb twin: seven bits at a time, in BigInt. */
+/** The reference implementation: seven bits at a time, in BigInt. */
 function slowVarint(unsigned: bigint): Buffer {
   const bytes: number[] = []
   let rest = unsigned
@@ -34,7 +34,7 @@ const anyInt53 = fc.oneof(
   fc.constantFrom(Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER)
 )
 
-test('unsigned varints are what BigInt makes of them', () => {
+test('unsigned varints match the BigInt reference', () => {
   fc.assert(
     fc.property(fc.oneof(fc.nat(), fc.nat(300), fc.constant(2 ** 31 - 1)), value => {
       const bytes = slowVarint(BigInt(value))
@@ -46,7 +46,7 @@ test('unsigned varints are what BigInt makes of them', () => {
   )
 })
 
-test('varints are what BigInt makes of them', () => {
+test('varints match the BigInt reference', () => {
   fc.assert(
     fc.property(anyInt32, value => {
       const bytes = slowVarint(zigZag(value, 32n))
@@ -58,7 +58,7 @@ test('varints are what BigInt makes of them', () => {
   )
 })
 
-test('varlongs are what BigInt makes of them', () => {
+test('varlongs match the BigInt reference', () => {
   fc.assert(
     fc.property(anyInt53, value => {
       const bytes = slowVarint(zigZag(value, 64n))
@@ -70,7 +70,7 @@ test('varlongs are what BigInt makes of them', () => {
   )
 })
 
-test('varlongs beyond 53 bits are refused', () => {
+test('varlongs beyond 53 bits are rejected', () => {
   const max = BigInt(Number.MAX_SAFE_INTEGER)
   fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), value => {

@@ -58,7 +58,7 @@ test.each([
   ['tag size beyond the frame', (): unknown => read('01 00 05 00').skipTaggedFields()],
   ['trailing byte', (): unknown => read('00').finish()],
   ['skip beyond the end', (): unknown => read('00').skip(2)]
-])('%s is refused', (_name, run) => {
+])('%s is rejected', (_name, run) => {
   expect(run).toThrow(DecodeError)
 })
 

@@ -47,7 +47,7 @@ test.each([
   ['uuid with bits to spare', (writer: WireWriter): void => writer.uuid(`${'A'.repeat(21)}B`)],
   ['an unpaired surrogate', (writer: WireWriter): void => writer.string('\ud800')],
   ['string of 32768 bytes', (writer: WireWriter): void => writer.compactString('x'.repeat(32_768))]
-])('%s is refused', (_name, write) => {
+])('%s is rejected', (_name, write) => {
   const writer = new WireWriter()
   expect(() => write(writer)).toThrow(EncodeError)
 })

@@ -31,7 +31,7 @@ function expectRefusal(batch: Buffer, errorName: string, rules: Partial<BatchRul
 
 const patch = (change: (copy: Buffer) => void): Buffer => changed(goodBatch(), change)
 
-describe('what is no batch', () => {
+describe('invalid framing', () => {
   test.each([0, 1, 11, 12, 60])('%i bytes', size => {
     expectRefusal(goodBatch().subarray(0, size), 'INVALID_RECORD')
   })
@@ -81,7 +81,7 @@ describe('limits', () => {
 })
 
 describe('the CRC', () => {
-  test('is compared before anything else is believed', () => {
+  test('is verified before the other fields are used', () => {
     const batch = goodBatch()
     batch[60] = 9
     expectRefusal(batch, 'CORRUPT_MESSAGE')
@@ -165,7 +165,7 @@ describe('header fields', () => {
     expectRefusal(goodBatch({ isTransactional: true }), 'INVALID_RECORD')
   })
 
-  test('timestamps that no number holds', () => {
+  test('timestamps outside the safe integer range', () => {
     for (const at of [27, 35]) {
       for (const timestamp of [2n ** 63n - 1n, -(2n ** 63n), 2n ** 53n, -(2n ** 53n)]) {
         const batch = patch(copy => copy.writeBigInt64BE(timestamp, at))
@@ -187,7 +187,7 @@ describe('compressed records', () => {
     expectRefusal(batch, 'MESSAGE_TOO_LARGE', { maxMessageBytes: 2 ** 30 })
   })
 
-  test.each(CODED)('%s: nothing, a cut stream, garbage in front or behind', codec => {
+  test.each(CODED)('%s: empty, truncated, or with leading or trailing garbage', codec => {
     const good = goodBatch({ codec })
     const records = good.subarray(61)
     const broken = [
@@ -204,7 +204,7 @@ describe('compressed records', () => {
     }
   })
 
-  test.each(CODED)('%s: records compressed twice are no records', codec => {
+  test.each(CODED)('%s: doubly compressed records are invalid', codec => {
     const good = goodBatch({ codec })
     const twice = compress(codec, good.subarray(61))
     const batch = changed(Buffer.concat([good.subarray(0, 61), twice]), copy => copy.writeInt32BE(copy.length - 12, 8))
@@ -262,7 +262,7 @@ describe('records', () => {
     expect(refusal.recordErrors).toEqual([{ index: 3, message: expect.stringContaining('record 3: ') }])
   })
 
-  test('a timestamp far from what a number holds', () => {
+  test('a timestamp far outside the safe integer range', () => {
     // delta 2^63 − 1 and −2^63
     for (const delta of ['feffffffffffffffff01', 'ffffffffffffffffff01']) {
       const refusal = refusalOf(one(`1e 00 ${delta} 00 01 01 00`))
@@ -271,14 +271,14 @@ describe('records', () => {
   })
 })
 
-describe('random damage', () => {
+describe('random corruption', () => {
   const rules = [
     RULES,
     { ...RULES, timestampType: 'LogAppendTime' as const },
     { ...RULES, checkRecords: false, isCompacted: true }
   ]
 
-  test('ends in acceptance or in a refusal, never in anything else', () => {
+  test('is accepted or rejected, and causes no other error', () => {
     const flips = fc.array(fc.record({ at: fc.nat(10_000), value: fc.nat(255) }), { minLength: 1, maxLength: 5 })
     const kept = fc.record({ from: fc.nat(3), to: fc.nat(60) })
     fc.assert(

@@ -15,7 +15,7 @@ import {
 } from '../../src/records/index.ts'
 import { anyRecords, batchOf, expected, NOW_MS, record, validate } from './batches.ts'
 
-test('sizes are known before', () => {
+test('sizes are predicted exactly', () => {
   fc.assert(
     fc.property(anyRecords, records => {
       const builder = new RecordBatchBuilder()
@@ -31,7 +31,7 @@ test('sizes are known before', () => {
   )
 })
 
-test('timestamp deltas go as far as timestamps', () => {
+test('timestamp deltas cover the whole timestamp range', () => {
   fc.assert(
     fc.property(fc.array(fc.maxSafeNat(), { minLength: 1, maxLength: 5 }), timestamps => {
       const records = timestamps.map(timestamp => record({ timestamp }))

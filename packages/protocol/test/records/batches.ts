@@ -33,7 +33,7 @@ export function validate(batch: Buffer, rules: Partial<BatchRules> = {}): BatchS
   return validateBatch(batch, 0, batch.length, { ...RULES, ...rules })
 }
 
-/** The refusal that `batch` gets; fails when it gets none. */
+/** The error with which `batch` is rejected. Fails if it is accepted. */
 export function refusalOf(batch: Buffer, rules: Partial<BatchRules> = {}): BatchRefused {
   try {
     validate(batch, rules)
@@ -54,13 +54,13 @@ export function batchOf(records: readonly RecordInput[], options: BatchOptions =
   return builder.build(options)
 }
 
-/** A batch of three records that is right in every way. */
+/** A valid batch of three records. */
 export function goodBatch(options: BatchOptions = {}): Buffer {
   const headers = [{ key: 'trace', value: Buffer.from('1') }]
   return batchOf([record(), record({ key: null, headers }), record({ value: null, timestamp: NOW_MS + 5 })], options)
 }
 
-/** `change` made to a copy of the batch, with the CRC right again. */
+/** Applies `change` to a copy of the batch, and recomputes the CRC. */
 export function changed(batch: Buffer, change: (copy: Buffer) => void): Buffer {
   const copy = Buffer.from(batch)
   change(copy)
@@ -91,7 +91,7 @@ const anyRecord: fc.Arbitrary<RecordInput> = fc.record({
 
 export const anyRecords = fc.array(anyRecord, { minLength: 1, maxLength: 80 })
 
-/** What reading the records back must give. */
+/** The expected result of reading the records back. */
 export function expected(records: readonly RecordInput[], baseOffset = 0): BatchRecord[] {
   return records.map(({ key, value, headers, timestamp }, index) => ({
     offset: baseOffset + index,

@@ -12,7 +12,7 @@ interface Verdict {
   readonly errors: readonly { readonly index: number; readonly message: string }[]
 }
 
-/** The dumb twin: every record in full, one after the other, without a look at what is usual. */
+/** The reference implementation: parses every record in full, without a fast path. */
 function slowly(bytes: Buffer, rules: RecordRules): Omit<Verdict, 'errors'> & { readonly faults: readonly number[] } {
   const cursor = new RecordCursor(bytes, 0, bytes.length)
   const faults: number[] = []
@@ -67,7 +67,7 @@ const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.nat(255), fc.constantFrom(
   maxLength: 3
 })
 
-test('records are judged as by a look at each of them in full, whatever their bytes are', () => {
+test('validation matches the reference implementation on any bytes', () => {
   const around = fc.integer({ min: -50, max: 50 })
   fc.assert(
     fc.property(anyRecords, edits, fc.boolean(), around, (records, changes, isKeyRequired, shift) => {

@@ -22,7 +22,7 @@ async function* cut(bytes: Buffer, sizes: readonly number[]): AsyncGenerator<Buf
   }
 }
 
-/** What came of it: the errors and the largest timestamp, or that these are no records. */
+/** The validation result: the errors and the largest timestamp, or that the records are malformed. */
 async function verdict(check: RecordCheck, run: () => unknown): Promise<unknown> {
   try {
     await run()
@@ -32,7 +32,7 @@ async function verdict(check: RecordCheck, run: () => unknown): Promise<unknown>
   return [check.errors, check.errorCount, check.hasTimestampError, check.maxTimestamp]
 }
 
-test('wherever the parts are cut, and whatever is wrong', async () => {
+test('streaming validation gives the same result for any chunk boundaries and any corruption', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 90 }), { minLength: 1, maxLength: 6 })
   const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { maxLength: 2 })
   const seen = new Set<string>()

@@ -47,7 +47,7 @@ describe('batches of real clients', () => {
   })
 })
 
-test('what we build of the same records is byte for byte what Java builds', () => {
+test('the builder produces the same bytes as the Java client', () => {
   const java = read(resolve(folder, 'java-4.3.1-zstd.hex'))
   const ours = batchOf(sent, { producerId: 4711, producerEpoch: 3, baseSequence: 17, leaderEpoch: 5 })
   expect(readProducerId(java, 0)).toBe(4711)

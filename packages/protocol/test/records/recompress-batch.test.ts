@@ -24,7 +24,7 @@ test('a batch of that codec is not touched', () => {
   expect(recompressBatch(batch, 'gzip', LIMIT)).toBe(batch)
 })
 
-test('bad and too large records are refused', () => {
+test('bad and too large records are rejected', () => {
   const corrupt = changed(goodBatch({ codec: 'zstd' }), copy => copy.fill(0, 61))
   expect(() => recompressBatch(corrupt, 'lz4', LIMIT)).toThrow(refusalOf(corrupt))
   const large = goodBatch({ codec: 'zstd' })

@@ -10,7 +10,7 @@ const all = Buffer.concat([
   goodBatch()
 ])
 
-test('batches in any pieces have as many records as in one', () => {
+test('the record count does not depend on chunk boundaries', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 200 })), sizes => {
       const counter = new RecordCounter()

@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { MalformedRecords, RecordCursor } from '../../src/records/record-cursor.ts'
 
-/** The dumb twin: zig-zag and seven bits at a time, in BigInt. */
+/** The reference implementation: zigzag and seven bits at a time, in BigInt. */
 function slowVarint(value: bigint, bits: bigint): Buffer {
   const bytes: number[] = []
   let rest = BigInt.asUintN(Number(bits), (value << 1n) ^ (value >> (bits - 1n)))
@@ -27,7 +27,7 @@ const int64 = fc.oneof(
 )
 const tail = fc.uint8Array({ maxLength: 3 }).map(bytes => Buffer.from(bytes))
 
-describe('numbers are what BigInt makes of them', () => {
+describe('values match the BigInt reference', () => {
   test('varint', () => {
     fc.assert(
       fc.property(int32, tail, (value, after) => {
@@ -51,8 +51,8 @@ describe('numbers are what BigInt makes of them', () => {
   })
 })
 
-describe('what does not end in time', () => {
-  test('is refused where the bytes end, whatever follows them in the buffer', () => {
+describe('an unterminated varint', () => {
+  test('is rejected where the bytes end, whatever follows them in the buffer', () => {
     fc.assert(
       fc.property(int64, fc.nat(9), (value, cut) => {
         const bytes = slowVarint(value, 64n)
@@ -64,7 +64,7 @@ describe('what does not end in time', () => {
     )
   })
 
-  test('is refused when it has more bits than the number', () => {
+  test('is rejected when it has more bits than the number', () => {
     expect(() => cursorOver(Buffer.from('8080808010', 'hex')).varint()).toThrow('more than 32 bits')
     expect(() => cursorOver(Buffer.from('808080808000', 'hex')).varint()).toThrow('more than 32 bits')
     expect(cursorOver(Buffer.from('ffffffff0f', 'hex')).varint()).toBe(-(2 ** 31))

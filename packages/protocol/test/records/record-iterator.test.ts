@@ -34,7 +34,7 @@ test('the visitor may stop', () => {
   expect(seen).toEqual([0, 1])
 })
 
-test('one view stands for all records, a record taken from it stays', () => {
+test('the view is reused, and toRecord returns a stable record', () => {
   const views = new Set<unknown>()
   const kept: unknown[] = []
   forEachRecord(goodBatch(), {}, one => {
@@ -68,8 +68,8 @@ describe('compaction', () => {
   })
 })
 
-describe('damage', () => {
-  test('has a name', () => {
+describe('corruption', () => {
+  test('throws a typed error', () => {
     expect(() => readRecords(batchAround(Buffer.from('0e000000010100', 'hex'), 1))).toThrow(MalformedRecords)
     expect(() => readRecords(changed(goodBatch(), copy => copy.writeInt16BE(6, 21)))).toThrow(CorruptCompressedData)
     expect(() => readRecords(changed(goodBatch(), copy => copy.writeInt16BE(4, 21)))).toThrow(CorruptCompressedData)
@@ -77,12 +77,12 @@ describe('damage', () => {
     expect(() => readRecords(big, { decompressedBytesMax: 1000 })).toThrow(DecompressedTooLarge)
   })
 
-  test('never ends in anything but these errors', () => {
+  test('throws no other errors', () => {
     const flips = fc.array(fc.record({ at: fc.nat(10_000), value: fc.nat(255) }), { minLength: 1, maxLength: 4 })
     fc.assert(
       fc.property(flips, fc.constantFrom(...CODECS), (bytes, codec) => {
         const batch = goodBatch({ codec })
-        // Not the length, magic and count: who reads a log has checked those.
+        // The length, magic and count stay intact, because log readers have already checked them.
         for (const { at, value } of bytes) batch[61 + (at % (batch.length - 61))] = value
         try {
           readRecords(batch)

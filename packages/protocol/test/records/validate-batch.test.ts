@@ -16,7 +16,7 @@ import {
   validate
 } from './batches.ts'
 
-test('LZ4 that stops Java consumers is refused, and it is said why', () => {
+test('LZ4 that Java consumers cannot read is rejected with the reason', () => {
   const records = goodBatch().subarray(61)
   const packed = Buffer.concat([header(0x40, 0x40), stored(records), end])
   const batch = changed(batchAround(packed, 3), copy => copy.writeInt16BE(3, 21))
@@ -24,12 +24,12 @@ test('LZ4 that stops Java consumers is refused, and it is said why', () => {
     error: { name: 'INVALID_RECORD' },
     message: expect.stringContaining('Java')
   })
-  // What was stored before this was known can still be read.
+  // Such batches can still be read if they are already stored.
   expect(readRecords(batch)).toHaveLength(3)
 })
 
-describe('a batch that is right', () => {
-  test('is summed up', () => {
+describe('a valid batch', () => {
+  test('is summarized', () => {
     const batch = goodBatch({
       producerId: 2 ** 40,
       producerEpoch: 3,
@@ -103,7 +103,7 @@ describe('the header is corrected in place', () => {
     }
   })
 
-  test('not of a batch that is about to be compressed by another codec', () => {
+  test('except in a batch that will be recompressed', () => {
     const batch = goodBatch()
     const summary = validate(batch, { timestampType: 'LogAppendTime', targetCodec: 'zstd' })
     expect(summary.logAppendTimeMs).toBe(NOW_MS)
@@ -133,9 +133,9 @@ describe('record timestamps', () => {
     expect(refusal.message).toContain(`${NOW_MS - 1000} … ${NOW_MS + 100}`)
   })
 
-  test('none at all (−1) is allowed anywhere, others from before 1970 where the topic takes them', () => {
+  test('−1 is always allowed, and other negative timestamps if the topic allows them', () => {
     expect(validate(batchOf([record({ timestamp: -1 })]), rules).maxTimestamp).toBe(-1)
-    // The year 1, which is what some languages have for no time.
+    // The year 1, which is the zero time in some languages.
     const old = batchOf([record({ timestamp: -62_135_596_800_000 })])
     expect(refusalOf(old, rules).error.name).toBe('INVALID_TIMESTAMP')
     expect(validate(old)).toMatchObject({ baseTimestamp: -62_135_596_800_000, maxTimestamp: -1 })
@@ -147,7 +147,7 @@ describe('record timestamps', () => {
     expect(validate(batch, { ...rules, timestampType: 'LogAppendTime' }).maxTimestamp).toBe(NOW_MS)
   })
 
-  test('are judged by the header when records are not looked at', () => {
+  test('are validated from the header when record checks are off', () => {
     const batch = batchOf([record({ timestamp: NOW_MS + 101 })])
     expect(refusalOf(batch, { ...rules, checkRecords: false }).error.name).toBe('INVALID_TIMESTAMP')
     expect(validate(batch, { checkRecords: false }).maxTimestamp).toBe(NOW_MS + 101)

@@ -6,7 +6,7 @@ import { batchOf, goodBatch, record } from './batches.ts'
 const batches = [goodBatch(), batchOf([record()], { codec: 'zstd' }), batchOf([record(), record()])]
 const all = Buffer.concat(batches)
 
-test('whole batches are walked and counted wherever the buffer is cut', () => {
+test('whole batches are walked and counted wherever the buffer is truncated', () => {
   for (let cut = 0; cut <= all.length; cut++) {
     const seen: [number, number][] = []
     const end = walkBatches(all.subarray(0, cut), (at, sizeBytes) => {
@@ -35,7 +35,7 @@ test('the visitor may stop', () => {
   expect(end).toBe(batches[0]?.length)
 })
 
-test('any bytes end the walk, none make it spin', () => {
+test('the walk terminates on any input', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), bytes => {
       const buffer = Buffer.from(bytes)

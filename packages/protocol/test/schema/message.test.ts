@@ -68,7 +68,7 @@ test('unknown tagged fields are skipped and not kept', () => {
   expect(decode(`${body}03 0002beef 0304 00000009 0700`, 2)).toEqual(known)
 })
 
-test('a tagged field may have more than we know of, but not less', () => {
+test('a tagged field may be longer than expected, but not shorter', () => {
   const body = '00 ffff 01 01 ff'
   expect(decode(`${body}01 0305 0000000900`, 2)).toMatchObject({ late: 9 })
   expect(() => decode(`${body}01 0303 000000`, 2)).toThrow(DecodeError)
@@ -87,7 +87,7 @@ test('fields that the version lacks decode to their fallback', () => {
   })
 })
 
-test('a value that the version cannot carry is refused unless ignorable', () => {
+test('a value that the version cannot carry is rejected unless ignorable', () => {
   expect(hex({ kind: 0, places: [], quiet: 'dropped' }, 0)).toBe(hex({ kind: 0, places: [] }, 0))
   expect(() => hex({ kind: 0, places: [], added: 1 }, 0)).toThrow(/added: version 0 lacks this field .*versions 1\+/)
   expect(() => hex({ kind: 0, places: [], gone: 'x' }, 2)).toThrow(EncodeError)
@@ -95,7 +95,7 @@ test('a value that the version cannot carry is refused unless ignorable', () => 
   expect(hex({ kind: 0, places: [], leader: { id: -1 } }, 1)).toBe(hex({ kind: 0, places: [] }, 1))
 })
 
-test('errors name the place', () => {
+test('errors include the field path', () => {
   expect(() =>
     hex(
       {
@@ -110,7 +110,7 @@ test('errors name the place', () => {
   ).toThrow('Sample v0.places[1].port: 1099511627776 is not a value of int32, −2^31 … 2^31 − 1')
 })
 
-test('versions outside the table are refused', () => {
+test('versions outside the table are rejected', () => {
   expect(() => hex({ kind: 0, places: [] }, 4)).toThrow(RangeError)
   expect(() => decode('00', -1)).toThrow(RangeError)
 })

@@ -1,6 +1,6 @@
 // Reads and writes ASN.1 in DER, as far as certificates need it.
 
-/** One value: its tag, its length and what it holds. */
+/** Encodes one DER value: tag, length and content. */
 export function der(tag: number, ...content: readonly Uint8Array[]): Buffer {
   const body = Buffer.concat(content)
   return Buffer.concat([Buffer.from([tag]), lengthOf(body.length), body])
@@ -12,7 +12,7 @@ export const octets = (bytes: Uint8Array): Buffer => der(0x04, bytes)
 export const utf8 = (text: string): Buffer => der(0x0c, Buffer.from(text, 'utf8'))
 export const yes = (): Buffer => der(0x01, Buffer.from([0xff]))
 
-/** Not negative; `bytes` is big-endian. */
+/** Encodes a non-negative INTEGER from big-endian bytes. */
 export function integer(bytes: Uint8Array): Buffer {
   const first = bytes.findIndex(byte => byte !== 0)
   const shortest = first === -1 ? Buffer.from([0]) : bytes.subarray(first)
@@ -23,13 +23,13 @@ export function bits(bytes: Uint8Array, unusedBits = 0): Buffer {
   return der(0x03, Buffer.from([unusedBits]), bytes)
 }
 
-/** `2.5.29.19`. */
+/** Encodes an object identifier such as `2.5.29.19`. */
 export function oid(text: string): Buffer {
   const [first = 0, second = 0, ...rest] = text.split('.').map(Number)
   return der(0x06, Buffer.from([first * 40 + second, ...rest.flatMap(base128)]))
 }
 
-/** As certificates have it: two digits for the year until 2049 (RFC 5280). */
+/** Encodes UTCTime until 2049 and GeneralizedTime from 2050 (RFC 5280). */
 export function time(atMs: number): Buffer {
   const digits = new Date(atMs).toISOString().replaceAll(/[-:T]|\.\d+/g, '')
   const isShort = digits < '2050'
@@ -55,7 +55,7 @@ export interface DerElement {
   readonly whole: Buffer
 }
 
-/** The values that follow each other in `bytes`, which OpenSSL has validated before. */
+/** Splits `bytes` into consecutive DER values. The input must already have been validated by OpenSSL. */
 export function elementsOf(bytes: Buffer): DerElement[] {
   const found: DerElement[] = []
   for (let at = 0; at < bytes.length; ) {

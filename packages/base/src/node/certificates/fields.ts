@@ -11,7 +11,7 @@ const NO_EXPIRY_MS = Date.UTC(9999, 11, 31, 23, 59, 59)
 function partsOf(certificate: Buffer) {
   const [signed, ...signature] = elementsOf((elementsOf(certificate)[0] as DerElement).content)
   const fields = elementsOf((signed as DerElement).content)
-  // The serial number, the algorithm and the issuer precede them.
+  // The serial number, the algorithm and the issuer precede these two fields.
   const [validity, subject] = fields.slice(fields[0]?.tag === VERSION_TAG ? 4 : 3) as [DerElement, DerElement]
   return { fields, validity, subject, signature }
 }
@@ -20,7 +20,7 @@ export function subjectFieldOf(certificate: Buffer): DerElement {
   return partsOf(certificate).subject
 }
 
-/** Null: the certificate has no subject key identifier. */
+/** Null if the certificate has no subject key identifier. */
 export function keyIdentifierOf(certificate: Buffer): Buffer | null {
   const wrapper = partsOf(certificate).fields.find(({ tag }) => tag === EXTENSIONS_TAG)
   const [list] = wrapper === undefined ? [] : elementsOf(wrapper.content)
@@ -29,7 +29,7 @@ export function keyIdentifierOf(certificate: Buffer): Buffer | null {
   return value === undefined ? null : (elementsOf(value.content)[0]?.content ?? null)
 }
 
-/** For trust anchors only: the result has an invalid signature, which nobody checks on an anchor. */
+/** For trust anchors only: the result has an invalid signature, which is not verified on an anchor. */
 export function withoutExpiry(certificate: X509Certificate): X509Certificate {
   const { fields, validity, signature } = partsOf(certificate.raw)
   const endless = sequence((elementsOf(validity.content)[0] as DerElement).whole, time(NO_EXPIRY_MS))

@@ -12,7 +12,7 @@ import { isIP } from 'node:net'
 import { bits, der, integer, octets, oid, sequence, set, time, utf8, yes } from './der.ts'
 import { keyIdentifierOf, subjectFieldOf } from './fields.ts'
 
-/** Both as PEM. */
+/** A private key and its certificate, both PEM-encoded. */
 export interface KeyAndCertificate {
   readonly key: string
   readonly certificate: string
@@ -20,9 +20,9 @@ export interface KeyAndCertificate {
 
 export interface CertificateWish {
   readonly commonName: string
-  /** Null: it signs itself, and then others. */
+  /** The issuing CA. Null creates a self-signed root CA. */
   readonly authority: KeyAndCertificate | null
-  /** DNS names and addresses under which clients reach the server that shows it. */
+  /** The DNS names and IP addresses for the subject alternative name extension. */
   readonly hosts?: readonly string[]
   /** With `authority`: the certificate is an intermediate CA. */
   readonly isIntermediate?: boolean
@@ -31,10 +31,10 @@ export interface CertificateWish {
 }
 
 const DAY_MS = 86_400_000
-/** Clocks of clients may be behind. */
+/** Certificates are backdated to tolerate clock skew. */
 const EARLIER_MS = DAY_MS
 
-/** By the type of the signing key. */
+/** The signature algorithm for each type of signing key. */
 const SIGNATURES: Readonly<Record<string, { readonly algorithm: Buffer; readonly hash: string | null }>> = {
   ec: { algorithm: sequence(oid('1.2.840.10045.4.3.2')), hash: 'sha256' },
   rsa: { algorithm: sequence(oid('1.2.840.113549.1.1.11'), der(0x05)), hash: 'sha256' },
@@ -46,7 +46,7 @@ const ORGANIZATION = '2.5.4.10'
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
-/** With a new P-256 key, which every client and every Java since 7 can verify. */
+/** Creates a certificate with a new P-256 key, which all clients support, including Java 7 and later. */
 export function makeCertificate(wish: CertificateWish): KeyAndCertificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
   const spki = publicKey.export({ type: 'spki', format: 'der' })
@@ -81,7 +81,7 @@ function extensions(
   keys: { readonly own: Buffer; readonly issuer: Buffer | null }
 ): readonly Buffer[] {
   const isAuthority = authority === null || isIntermediate
-  // Signs certificates and lists of revoked ones, or signs handshakes.
+  // keyCertSign and cRLSign for a CA, otherwise digitalSignature.
   const usage = isAuthority ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
   const all = [
     extension('2.5.29.19', isAuthority ? sequence(yes()) : sequence(), true),
@@ -104,7 +104,7 @@ function hostName(host: string): Buffer {
 
 function addressBytes(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number))
-  // The URL parser writes an address of IPv4 inside of one of IPv6 in hexadecimal, too.
+  // The URL parser normalizes an IPv4 address embedded in an IPv6 address to hexadecimal.
   const plain = new URL(`http://[${address.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)
   const [head = '', tail = ''] = plain.split('::')
   const groups = (text: string): string[] => text.split(':').filter(group => group !== '')
@@ -122,7 +122,7 @@ function keyId(spki: Buffer): Buffer {
   return createHash('sha1').update(spki).digest()
 }
 
-/** Positive, and of 127 bits that nobody can foresee. */
+/** A positive, random 127-bit serial number. */
 function serialNumber(): Buffer {
   const bytes = randomBytes(16)
   bytes[0] = ((bytes[0] as number) & 0x7f) | 0x40

@@ -4,23 +4,23 @@ import { isIP } from 'node:net'
 import { type KeyAndCertificate, makeCertificate } from './make-certificate.ts'
 
 export interface PeerWish {
-  /** That all brokers of the cluster trust, as `streambus start --secure` makes it. */
+  /** The cluster CA, as created by `streambus start --secure`. */
   readonly authority: KeyAndCertificate
   readonly brokerId: number
-  /** Names and addresses under which the others reach it. */
+  /** The DNS names and IP addresses at which other brokers reach this one. */
   readonly hosts: readonly string[]
   readonly nowMs: number
 }
 
 const DAY_MS = 86_400_000
-/** Short, because nobody has to do anything for the next one. */
+/** The validity is short because renewal is automatic. */
 const DAYS = 30
-/** Long enough to notice that renewing fails. */
+/** Renewal starts this long before expiry, which leaves time to notice failures. */
 const LEFT_MS_MIN = 10 * DAY_MS
-/** No host name has a space: the certificate of a listener is never that of a peer. */
+/** Host names have no spaces, so a listener certificate cannot pass as a peer certificate. */
 const PEER = /^CN=peer (\d+)$/m
 
-/** The current one while it is good for some time yet, else a new one with a new key. To be asked once a day or so. */
+/** Returns `current`, or a new key and certificate if it needs renewal. Call about once a day. */
 export function peerCertificate(current: KeyAndCertificate | null, wish: PeerWish): KeyAndCertificate {
   if (current !== null && isGood(new X509Certificate(current.certificate), wish)) return current
   const { authority, brokerId, hosts, nowMs: fromMs } = wish
@@ -28,8 +28,8 @@ export function peerCertificate(current: KeyAndCertificate | null, wish: PeerWis
 }
 
 /**
- * Which broker has shown this certificate; null: it is none of this cluster, or has run out. To be asked at both ends
- * of a connection between brokers, after a handshake in which both have proved that they have the key.
+ * Returns the broker id in a peer certificate, or null if it is expired or not from this cluster's CA. Both ends of an
+ * inter-broker connection must call this after the mTLS handshake.
  */
 export function peerIdOf(
   certificate: X509Certificate,

@@ -7,7 +7,7 @@ export interface KeyEntry {
 }
 
 export interface Keystore {
-  /** Null: the store has no private key. Of several, the first. Throws KeystoreError when the password is wrong. */
+  /** Returns the first private key entry, or null. Throws KeystoreError if the password is wrong. */
   keyEntry(keyPassword: string): KeyEntry | null
   /** As in Java: the trusted certificate entries and the leaf of each key entry, but not the rest of its chain. */
   readonly trustAnchors: readonly string[]

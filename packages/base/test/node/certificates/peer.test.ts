@@ -25,11 +25,11 @@ test.each([
 ])('a certificate that %s is renewed: %j, %s', (_, changed, isRenewed) => {
   const next = peerCertificate(own, { ...wish, ...changed })
   expect(next !== own).toBe(isRenewed)
-  // What was renewed is good.
+  // The renewed certificate needs no further renewal.
   expect(peerCertificate(next, { ...wish, ...changed })).toBe(next)
 })
 
-test('a peer is known by its certificate, and nobody else is one', () => {
+test('only a valid peer certificate yields a broker id', () => {
   expect(idOf(own)).toBe(3)
   expect(idOf(own, { nowMs: nowMs + 31 * DAY_MS })).toBeNull()
   expect(idOf(own, { authority: others.certificate })).toBeNull()
@@ -44,7 +44,7 @@ test('a peer is known by its certificate, and nobody else is one', () => {
   expect(idOf(peerCertificate(null, { ...wish, authority: others }))).toBeNull()
 })
 
-test('two brokers know each other by them', async () => {
+test('two brokers authenticate each other with peer certificates', async () => {
   const other = peerCertificate(null, { ...wish, brokerId: 4 })
   const ca = authority.certificate
   const trust = { ca, requestCert: true, rejectUnauthorized: true }

@@ -15,9 +15,9 @@ export interface GroupDescription {
   readonly type: GroupType
   readonly state: string
   readonly protocolType: string
-  /** What assigns: a protocol of the members or an assignor here. Empty while the members have not agreed on one. */
+  /** The classic protocol name or the server-side assignor. Empty until one is selected. */
   readonly protocol: string
-  /** The epoch, of a group of the consumer protocol. */
+  /** The generation of a classic group, or the epoch of a consumer protocol group. */
   readonly generation: number
   readonly members: readonly MemberDescription[]
 }
@@ -29,11 +29,11 @@ export interface MemberDescription {
   readonly clientHost: string
   readonly metadata: Buffer
   readonly assignment: Buffer
-  /** By topic, what a consumer was assigned; null for other protocols. */
+  /** A consumer's assigned partitions by topic; null for other protocol types. */
   readonly owned: ReadonlyMap<string, readonly number[]> | null
 }
 
-/** As it is now. What members say of themselves is told only of a stable group, as in Kafka. */
+/** As in Kafka, the protocol and member metadata are included only for a stable group. */
 export function describeClassic(group: ClassicGroup): GroupDescription {
   const isStable = group.state === 'Stable'
   return {
@@ -55,7 +55,7 @@ export function describeClassic(group: ClassicGroup): GroupDescription {
   }
 }
 
-/** What is only told of groups of the consumer protocol. */
+/** The details of a consumer protocol group, for ConsumerGroupDescribe. */
 export interface ConsumerDescription {
   readonly groupId: string
   readonly state: string
@@ -76,7 +76,7 @@ export interface ConsumerMemberDescription {
   readonly subscribedRegex: string
   readonly assigned: readonly NamedAssignment[]
   readonly target: readonly NamedAssignment[]
-  /** It speaks the classic protocol. */
+  /** The member uses the classic protocol. */
   readonly isClassic: boolean
 }
 
@@ -94,7 +94,6 @@ export function namedAssignment(partitions: TopicPartitions, topics: GroupTopics
   })
 }
 
-/** As it is now. */
 export function describeConsumer(group: ConsumerGroup, topics: GroupTopics): ConsumerDescription {
   return {
     groupId: group.groupId,
@@ -118,7 +117,7 @@ export function describeConsumer(group: ConsumerGroup, topics: GroupTopics): Con
   }
 }
 
-/** The same shape for groups of both types, for people. */
+/** Describes a classic or consumer protocol group in one common format. */
 export function overview(group: ClassicGroup | ConsumerGroup, topics: GroupTopics): GroupDescription {
   if (group.type === 'classic') return describeClassic(group)
   return {
@@ -140,7 +139,7 @@ export function overview(group: ClassicGroup | ConsumerGroup, topics: GroupTopic
   }
 }
 
-/** Until it has given them up, it reads also what it was told to give up. */
+/** A member still consumes the partitions that are pending revocation. */
 function heldBy({ assigned, pendingRevocation }: ConsumerMember): TopicPartitions {
   return union(assigned, pendingRevocation)
 }

@@ -7,11 +7,11 @@ import type { GroupSettings } from './group-settings.ts'
 import type { Expired, OffsetVerbs } from './offsets/offset-verbs.ts'
 import { Tombstones } from './offsets/tombstones.ts'
 
-/** Offsets and groups looked at in one turn, which all shards may have at the same time. */
+/** The offsets and groups that a shard scans per event loop turn. All shards may scan in the same turn. */
 const SEEN_MAX = 2_000
 /**
- * A group whose last offset was deleted by hand stays for so long: whoever cleans up deletes it next, and should find
- * it. As long as with Kafka's defaults.
+ * A group whose last offset was deleted manually is kept this long, so that a following DeleteGroups finds it. This
+ * matches Kafka's defaults.
  */
 const BARE_MS = 600_000
 const EXPIRY = 'expiry'
@@ -21,26 +21,26 @@ export interface ExpiryOptions<G extends Group> {
   readonly settings: () => GroupSettings
   readonly probe: GroupProbe
   readonly offsets: OffsetVerbs
-  /** Lives on while groups come and go. */
+  /** Returns an iterator that stays valid while groups are added and removed. */
   readonly groups: () => Iterator<G>
-  /** What makes the group unknown is committed. */
+  /** Called once the group's tombstones are committed. */
   readonly forget: (group: G) => void
 }
 
-/** One round looks at every group, in as many turns as it takes; the next one follows after the setting's interval. */
+/** Scans all groups over several event loop turns, every `offsets.retention.check.interval.ms`. */
 export class Expiry<G extends Group> {
   readonly #options: ExpiryOptions<G>
-  /** When a round has first seen that a group has neither members nor offsets. */
+  /** When a scan first found each group without members and offsets. */
   readonly #bareSinceMs = new WeakMap<G, number>()
   #left: Iterator<G> | null = null
-  /** More of its offsets are over than fitted in the last decision. */
+  /** A group whose expired offsets did not all fit in the last batch. */
   #unfinished: G | null = null
 
   constructor(options: ExpiryOptions<G>) {
     this.#options = options
   }
 
-  /** Begins with a pause. */
+  /** Schedules the next scan after one check interval. */
   start(): void {
     const { timers, settings } = this.#options
     timers.setSweep(EXPIRY, settings().expiryCheckMs, nowMs => this.#step(nowMs))

@@ -25,9 +25,9 @@ export interface GroupSummary {
 }
 
 export interface FetchedOffset extends TopicPartition {
-  /** Null: nothing is committed. */
+  /** Null if the partition has no committed offset. */
   readonly committed: CommittedOffset | null
-  /** A transaction that has not ended may commit another one. */
+  /** An open transaction has a pending offset commit for this partition. */
   readonly isUnstable: boolean
 }
 
@@ -36,10 +36,7 @@ export interface GroupCoordinatorOptions {
   readonly patterns: LazyPatterns
 }
 
-/**
- * The groups whose coordinator this broker is, as requests see them. Answers are given once all that they rest on is
- * committed. Rejects with CoordinatorError.
- */
+/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
 export class GroupCoordinator {
   readonly share: ShareCoordinator
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
@@ -51,10 +48,7 @@ export class GroupCoordinator {
     this.share = new ShareCoordinator(runtime, options.topics)
   }
 
-  /**
-   * Resolves when the rebalance that this leads to has come as far as the member's share in it. A refusal is an answer,
-   * too.
-   */
+  /** Resolves when the join phase ends. A CoordinatorError becomes a response with its error code. */
   join(groupId: string, request: JoinRequest): Promise<JoinAnswer> {
     const { promise, resolve, reject } = Promise.withResolvers<JoinAnswer>()
     this.#runtime
@@ -68,7 +62,7 @@ export class GroupCoordinator {
     const { promise, resolve, reject } = Promise.withResolvers<SyncAnswer>()
     this.#runtime
       .decide(groupId, (shard, nowMs) => shard.sync(groupId, request, resolve, nowMs))
-      // Answered already when the decision was one that could fail later.
+      // If the assignment could not be committed, the promise already has an error response.
       .catch(reject)
     return promise
   }
@@ -77,7 +71,7 @@ export class GroupCoordinator {
     return this.#runtime.decide(groupId, shard => shard.heartbeat(groupId, member, generation))
   }
 
-  /** An error for each, in their order. */
+  /** Resolves with one error code per member, in request order. */
   leave(groupId: string, leavers: readonly Leaver[]): Promise<readonly ErrorName[]> {
     return this.#runtime.decide(groupId, (shard, nowMs) => shard.leave(groupId, leavers, nowMs))
   }
@@ -94,14 +88,14 @@ export class GroupCoordinator {
       .catch((error: unknown) => insteadOfTooLarge(error, 'INVALID_REQUEST'))
   }
 
-  /** An error for each, in their order. */
+  /** Resolves with one error code per partition, in request order. */
   commitOffsets(groupId: string, caller: OffsetCaller, request: CommitRequest): Promise<readonly ErrorName[]> {
     return this.#runtime
       .decide(groupId, (shard, nowMs) => shard.commitOffsets(groupId, caller, { ...request, nowMs }))
       .catch((error: unknown) => insteadOfTooLarge(error, 'INVALID_COMMIT_OFFSET_SIZE'))
   }
 
-  /** What the group's partition knows of a producer's transaction; null while the group is not led here. */
+  /** The producer's transaction state in the group's offsets partition; null if this broker is not its leader. */
   transactionOf(
     groupId: string,
     producerId: number
@@ -109,7 +103,7 @@ export class GroupCoordinator {
     return this.#runtime.transactionOf(groupId, producerId)
   }
 
-  /** What is committed for each of `wanted`; with null for all that the group has. */
+  /** Returns the committed offsets of the given partitions, or all of the group's offsets for null. */
   fetchOffsets(
     groupId: string,
     caller: OffsetCaller,
@@ -129,7 +123,7 @@ export class GroupCoordinator {
     })
   }
 
-  /** An error for each, in their order. */
+  /** Resolves with one error code per partition, in request order. */
   deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): Promise<readonly ErrorName[]> {
     return this.#runtime.decide(groupId, shard => shard.deleteOffsets(groupId, partitions))
   }
@@ -139,7 +133,7 @@ export class GroupCoordinator {
     if (!isGone) return this.deleteGroup(groupId)
   }
 
-  /** Null: there is no such classic group. */
+  /** Resolves with null if no classic group has this id. */
   describe(groupId: string): Promise<GroupDescription | null> {
     return this.#runtime.decide(groupId, shard => {
       const group = shard.find(groupId)
@@ -147,7 +141,7 @@ export class GroupCoordinator {
     })
   }
 
-  /** Null: there is no such group of the consumer protocol. */
+  /** Resolves with null if no consumer protocol group has this id. */
   describeConsumer(groupId: string): Promise<ConsumerDescription | null> {
     return this.#runtime.decide(groupId, shard => {
       const group = shard.find(groupId)
@@ -155,7 +149,7 @@ export class GroupCoordinator {
     })
   }
 
-  /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while a part of them is not known yet. */
+  /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly GroupSummary[]> {
     const { answers, isLoading } = await this.#runtime.decideAll(shard => {
       const answer = [...shard.groups()].map(({ groupId, protocolTypeName, stateName, type }): GroupSummary => {
@@ -168,13 +162,13 @@ export class GroupCoordinator {
   }
 }
 
-/** What of a rejection a client hears. Throws what is no refusal: a bug. */
+/** Returns the error name of a CoordinatorError. Any other error is a bug, and is rethrown. */
 export function errorNameOf(error: unknown): ErrorName {
   if (error instanceof CoordinatorError) return error.errorName
   throw error
 }
 
-/** Rethrows; what does not fit in a batch has another name in each API. */
+/** Rethrows `error`, with RECORD_LIST_TOO_LARGE replaced by the API's own error code. */
 function insteadOfTooLarge(error: unknown, errorName: ErrorName): never {
   const isTooLarge = error instanceof CoordinatorError && error.errorName === 'RECORD_LIST_TOO_LARGE'
   throw isTooLarge ? new CoordinatorError(errorName, error.message) : error

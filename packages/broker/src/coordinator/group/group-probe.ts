@@ -1,5 +1,5 @@
 // Interface through which groups report rebalances, members and offset commits.
-/** Why a rebalance began; a label of a metric, so there are few. */
+/** Why a rebalance started. It is a metric label, so the set must stay small. */
 export type RebalanceReason =
   | 'member_joined'
   | 'member_rejoined'
@@ -14,7 +14,7 @@ export type RebalanceReason =
   | 'protocol_changed'
   | 'forced'
 
-/** What is said of a member. */
+/** Identifies the member in an event. */
 export interface ReportedMember {
   readonly memberId: string
   readonly instanceId: string | null
@@ -23,10 +23,9 @@ export interface ReportedMember {
 
 export type MemberEvent = 'joined' | 'left' | 'expired' | 'fenced'
 
-/** What groups report. */
 export interface GroupProbe {
   rebalanceStarted(groupId: string, generation: number, reason: RebalanceReason): void
-  /** `tookMs`: from its start until the assignment was stored. */
+  /** `tookMs` is the time from the start of the rebalance until the assignment was stored. */
   rebalanceEnded(groupId: string, generation: number, of: { reason: RebalanceReason; tookMs: number }): void
   member(groupId: string, event: MemberEvent, member: ReportedMember): void
   offsetsCommitted(groupId: string, count: number): void

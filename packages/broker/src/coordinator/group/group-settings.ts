@@ -1,7 +1,7 @@
 // Types for the settings that the group coordinator uses.
-/** Settings of the group coordinator, as they are in force at the moment of the call. */
+/** A snapshot of the group coordinator's settings. */
 export interface GroupSettings {
-  /** `group.min.session.timeout.ms`, `group.max.session.timeout.ms`: what classic members may ask for. */
+  /** `group.min.session.timeout.ms` and `group.max.session.timeout.ms`, which apply to classic members. */
   readonly sessionTimeoutMinMs: number
   readonly sessionTimeoutMaxMs: number
   /** `group.initial.rebalance.delay.ms`. */
@@ -18,13 +18,13 @@ export interface GroupSettings {
   readonly consumer: ConsumerSettings
 }
 
-/** What a group of the consumer protocol may have of its own, else as the broker has it. */
+/** The group-level configs of a consumer protocol group, which default to the broker's. */
 export interface GroupTiming {
   /** `consumer.session.timeout.ms`. */
   readonly sessionTimeoutMs: number
-  /** `consumer.heartbeat.interval.ms`: members are told. */
+  /** `consumer.heartbeat.interval.ms`, which is sent to the members. */
   readonly heartbeatIntervalMs: number
-  /** `consumer.assignment.interval.ms`: from one target to the next, at least. */
+  /** `consumer.assignment.interval.ms`: the minimum time between two target assignments. */
   readonly assignmentIntervalMs: number
 }
 

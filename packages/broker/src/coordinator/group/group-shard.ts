@@ -45,7 +45,7 @@ export interface GroupShardOptions {
 
 export interface CommitRequest {
   readonly commits: readonly Commit[]
-  /** −1: as the broker does. */
+  /** −1 selects the broker's offset retention. */
   readonly retentionMs: number
   /** The offsets take effect when this transaction is committed. */
   readonly transaction?: TransactionalWrite
@@ -121,7 +121,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     }
   }
 
-  /** What it was to commit takes effect now, or never. */
+  /** Applies the transaction's pending offsets on commit, and discards them on abort. */
   transactionEnded(producerId: number, isCommit: boolean, nowMs: number): void {
     for (const record of this.#pending.end(producerId, isCommit)) {
       this.#replayOffset(record)
@@ -131,7 +131,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   loaded(nowMs: number): void {
     this.#isLoaded = true
-    // What only has offsets is a group, too.
+    // Offsets without a group record belong to an empty classic group.
     for (const groupId of this.store.groupIds()) if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
     for (const group of this.#groups.values()) {
       if (group.type === 'classic') this.#classic.loaded(group, nowMs)
@@ -165,7 +165,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       return nothing()
     }
     if (present === undefined) return this.#classic.join(this.#findOrCreate(groupId, nowMs), request, reply, nowMs)
-    // An empty group becomes what its first member is; until that has joined its offsets age as they did.
+    // An empty group takes the protocol of its first member. The conversion must not restart offset retention.
     const group = ClassicGroup.emptySince(groupId, present.emptySinceMs)
     this.#groups.set(groupId, group)
     const records = [...present.tombstones(), group.toRecord(() => Buffer.alloc(0))]
@@ -193,12 +193,12 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#consumer.classicMembers.leave(group, leavers, nowMs)
   }
 
-  /** For the testkit: no request leads here. */
+  /** Used only by the testkit. */
   forceRebalance(group: ClassicGroup, nowMs: number): Decided<void> {
     return this.#classic.forceRebalance(group, nowMs)
   }
 
-  /** Joins, goes on or leaves, by the request's member epoch. Throws CoordinatorError. */
+  /** The member epoch selects a join, a regular heartbeat or a leave. Throws CoordinatorError. */
   consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): Decided<HeartbeatAnswer> {
     const { verbs } = this.#consumer
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
@@ -212,7 +212,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return { ...decision, records: [...records, ...decision.records] }
   }
 
-  /** An error for each commit, in their order. Throws CoordinatorError when the caller may not commit. */
+  /** Responds with one error code per partition. Throws CoordinatorError if the caller may not commit. */
   commitOffsets(
     groupId: string,
     caller: OffsetCaller,
@@ -232,15 +232,15 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /**
-   * The offsets of a group by topic and partition, as they are now; empty for an unknown one. Throws
-   * CoordinatorError when the caller may not see them.
+   * The group's offsets by topic and partition; empty for an unknown group. Throws CoordinatorError if the member id or
+   * epoch is invalid.
    */
   offsetsOf(groupId: string, caller: OffsetCaller): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
     this.#groups.get(groupId)?.checkFetch(caller)
     return this.store.of(groupId)
   }
 
-  /** A transaction that has not ended may commit another offset. */
+  /** Whether an open transaction has a pending offset commit for the partition. */
   isUnstable(groupId: string, topic: string, partition: number): boolean {
     return this.#pending.has(groupId, topic, partition)
   }
@@ -251,12 +251,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#offsets.delete(group, partitions)
   }
 
-  /** The offsets of these topics go, whatever state their groups are in; once for every deletion. */
+  /** Deletes all groups' offsets for these topics. Called once per topic deletion. */
   topicsDeleted(topics: ReadonlySet<string>): Decided<void> {
     return this.#orphans.topicsDeleted(topics)
   }
 
-  /** False: some of its offsets are gone, the others take another call. `withMembers` is for the testkit's reset. */
+  /**
+   * Responds with false if the tombstones need another batch, and so another call. `withMembers` is for the testkit.
+   */
   deleteGroup(groupId: string, { withMembers = false } = {}): Decided<boolean> {
     const group = this.#existing(groupId)
     if (!withMembers) group.checkDeletion()
@@ -290,7 +292,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     }
     const group = ClassicGroup.fromRecord(groupId, value)
     this.#groups.set(groupId, group)
-    // All other records of classic groups are held already when they are written.
+    // After loading, only a downgrade gets here: other classic group records are applied before they are written.
     if (this.#isLoaded) this.#classic.loaded(group, group.stateSinceMs)
   }
 
@@ -328,7 +330,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return group
   }
 
-  /** The group as it will be once `records` are written. */
+  /** Creates or upgrades a consumer protocol group, and returns it with the records that store the conversion. */
   #asConsumer(groupId: string, nowMs: number): { group: ConsumerGroup; records: readonly GroupRecord[] } {
     const group = this.#newConsumerGroup(groupId)
     const present = this.#classicGroup(groupId)
@@ -350,14 +352,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return group
   }
 
-  /** The group that a request of a classic member names. */
+  /** Finds the group for a classic protocol request, or throws UNKNOWN_MEMBER_ID. */
   #member(groupId: string): ClassicGroup | ConsumerGroup {
     const group = this.#classicGroup(groupId) ?? this.#consumerGroup(groupId)
     if (group !== undefined) return group
     throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} does not exist`)
   }
 
-  /** Unless somebody has come meanwhile. Of a group that is stored its tombstones have been replayed. */
+  /** Drops an expired group unless a member has joined since. Tombstones have already removed a stored group. */
   #forget(group: AnyGroup): void {
     const present = this.#groups.get(group.groupId)
     if (present !== undefined && (present !== group || !group.isUnused)) return

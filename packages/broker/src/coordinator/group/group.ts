@@ -4,46 +4,46 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 
 export type GroupType = 'classic' | 'consumer' | 'share'
 
-/** Who commits or fetches offsets, as the request says. */
+/** The member fields of an offset commit or fetch request. */
 export interface OffsetCaller {
-  /** Empty: not as a member. */
+  /** Empty if the client is not a group member. */
   readonly memberId: string
   readonly instanceId: string | null
-  /** Generation of a classic member, epoch of the others; negative: not as a member. */
+  /** The classic generation or the member epoch; negative if the client is not a group member. */
   readonly epoch: number
   readonly apiVersion: number
-  /** The offsets are committed with a transaction, whose producer need not say which member it is. */
+  /** True for TxnOffsetCommit, in which the member fields are optional. */
   readonly isTransactional?: boolean
 }
 
 /** Whether an offset of this partition may be committed. */
 export type CommitJudge = (topicId: string, partition: number) => ErrorName
 
-/** What the offsets of a group need to know of it, whatever its type. Checks throw CoordinatorError. */
+/** The `check` methods throw CoordinatorError. */
 export interface Group {
   readonly type: GroupType
   readonly groupId: string
-  /** As Kafka's tools print it. */
+  /** The group state as Kafka's tools print it. */
   readonly stateName: string
   readonly isEmpty: boolean
-  /** It is written to the log that the group exists. */
+  /** The log has a record for this group. */
   readonly isStored: boolean
-  /** It has no members, and nobody is about to join. */
+  /** The group has no members or pending members, so it may expire. */
   readonly isUnused: boolean
   readonly memberCount: number
   /** Empty for a group that only keeps offsets. */
   readonly protocolTypeName: string
-  /** What assigns: chosen by the members, or on the server. Empty while there is none. */
+  /** The classic protocol name or the server-side assignor. Empty until one is selected. */
   readonly protocolName: string
-  /** True when it may be. */
+  /** Also true if a consumer's subscription cannot be decoded. */
   isSubscribedTo(topic: string): boolean
-  /** Null: all may be committed. Else each partition is judged by itself. */
+  /** Returns a validator for each partition, or null if all partitions may be committed. */
   checkCommit(caller: OffsetCaller): CommitJudge | null
   checkFetch(caller: OffsetCaller): void
   checkOffsetDeletion(): void
   checkDeletion(): void
-  /** From when on an offset that was committed at `commitMs` ages; null: it does not at present. Wall time. */
+  /** The wall time at which retention starts for an offset committed at `commitMs`; null if it cannot expire now. */
   agingSinceMs(commitMs: number): number | null
-  /** The records that make the group unknown. */
+  /** The records that delete the group. */
   tombstones(): readonly GroupRecord[]
 }

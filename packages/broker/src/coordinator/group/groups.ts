@@ -26,9 +26,9 @@ export interface GroupsOptions {
   readonly partitions: Pick<PartitionSet, 'leader'>
   readonly clock: Clock
   readonly prng: Prng
-  /** Settings in force now. */
+  /** Returns the current broker settings. */
   readonly settings: () => ConfigValues
-  /** Receives every commit, for the lag. */
+  /** Receives every offset commit, to compute consumer lag. */
   readonly listener: GroupListener
   readonly patterns: LazyPatterns
   readonly probe: GroupProbe
@@ -36,7 +36,7 @@ export interface GroupsOptions {
   readonly pendingLeadership?: PendingLeadership
 }
 
-/** The group coordinator of this broker over the partitions that it leads, and what there is to see of its groups. */
+/** This broker's group coordinator, with read-only views of its groups. */
 export class Groups {
   readonly coordinator: GroupCoordinator
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
@@ -78,12 +78,12 @@ export class Groups {
     })
   }
 
-  /** Whoever waits gets the error, which should make clients try again. */
+  /** Fails pending requests with `error`, which should be retriable. */
   close(error: ErrorName): void {
     this.runtime.close(error)
   }
 
-  /** Null also for a share group. */
+  /** Returns null for a share group, an unknown group, or a group that another broker coordinates. */
   describe(groupId: string): GroupDescription | null {
     const group = this.runtime.shardOf(groupId)?.find(groupId)
     return group === undefined || group.type === 'share' ? null : overview(group, this.#topics)
@@ -94,7 +94,7 @@ export class Groups {
     for (const { share } of this.runtime.shards()) for (const group of share.groups()) yield share.snapshot(group)
   }
 
-  /** Null: there is no such share group, or its shard is not active on this broker. */
+  /** Null if there is no such share group, or its shard is not active on this broker. */
   shareGroup(groupId: string): ShareGroupSnapshot | null {
     const share = this.runtime.shardOf(groupId)?.share
     const group = share?.find(groupId)
@@ -108,7 +108,7 @@ export class Groups {
     for (const { share } of this.runtime.shards()) share.states.sweepIfNeeded()
   }
 
-  /** In the same turn as their deletion, so that no commit for a topic of the same name comes between. */
+  /** Deletes the offsets of deleted topics synchronously, before a commit for a recreated topic can arrive. */
   #forgetDeleted(changed: ReadonlySet<string>): void {
     const deleted = new Set<string>()
     for (const name of changed) if (this.#topics.topicByName(name) === undefined) deleted.add(name)

@@ -24,26 +24,26 @@ export type GroupEvent =
 export type TimelineEvent = GroupEvent & {
   /** Increases with every event. It is at least `timeMs`, so the order holds across restarts and coordinators. */
   readonly id: number
-  /** Wall time. */
+  /** The wall time of the event. */
   readonly timeMs: number
 }
 
 export interface TimelineLimits {
   readonly eventsPerGroup: number
-  /** Over all groups. */
+  /** The limit across all groups. */
   readonly eventsMax: number
 }
 
 export const TIMELINE_LIMITS: TimelineLimits = { eventsPerGroup: 200, eventsMax: 20_000 }
 
-/** The newest events of each group, bounded per group and over all of them; the oldest goes first. */
+/** Keeps a bounded number of events per group and in total, and evicts the oldest first. */
 export class GroupTimelines {
   readonly #limits: TimelineLimits
   /** Event id → its group; in the order of the ids. */
   readonly #order = new Map<number, string>()
-  /** Oldest first. */
+  /** Each group's events, oldest first. */
   readonly #groups = new Map<string, TimelineEvent[]>()
-  /** Null until `markChanged`: without a store, nothing takes the changes. */
+  /** The groups with unsaved changes. Null until a history store calls `markChanged`. */
   #changed: Set<string> | null = null
   #nextId = 1
 
@@ -81,7 +81,7 @@ export class GroupTimelines {
     return (this.#groups.get(group) ?? []).filter(({ id }) => id > afterId)
   }
 
-  /** The group was deleted. */
+  /** Drops the events of a deleted group. */
   forget(group: string): void {
     for (const { id } of this.#groups.get(group) ?? []) this.#order.delete(id)
     this.#groups.delete(group)
@@ -131,7 +131,7 @@ export class GroupTimelines {
 
   #noteChange(group: string): void {
     this.#changed?.add(group)
-    // The store is failing. It compares everything when it is reopened.
+    // The history store is failing, so bound the set. The store compares all groups when it reopens.
     if ((this.#changed?.size ?? 0) > 2 * this.#limits.eventsMax) this.#changed?.clear()
   }
 

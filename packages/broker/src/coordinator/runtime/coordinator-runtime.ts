@@ -12,7 +12,7 @@ import { type HostOptions, ShardHost } from './shard-host.ts'
 export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<HostOptions<S, R>, 'leadership'> {
   /** The internal topic, one shard for each partition. */
   readonly topic: string
-  /** How many partitions it has; 0 when it does not exist. */
+  /** The internal topic's partition count; 0 if it does not exist. */
   readonly partitionCount: () => number
   /** The leadership of a partition of the coordinator's topic, or an error name if this broker is not its leader. */
   readonly leader: (index: number) => Leadership | ErrorName
@@ -26,8 +26,8 @@ export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<H
 export type PendingLeadership = (topic: string, index: number) => Promise<unknown> | null
 
 /**
- * The shards of one coordinator on this broker, a host for each partition of its internal topic that is led here.
- * Keys, such as group ids, belong to the partition that Kafka would choose.
+ * Keeps a ShardHost for each partition of the internal topic that this broker leads. Keys, such as group ids, map to
+ * partitions as in Kafka.
  */
 export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   readonly #options: RuntimeOptions<S, R>
@@ -45,14 +45,14 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return partitionFor(key, this.#options.partitionCount())
   }
 
-  /** Loads the shards of all partitions that are led here, and lets go of the others; after every change of them. */
+  /** Loads the shards of the partitions that this broker now leads, and unloads the others. */
   adopt(): void {
     const count = this.#options.partitionCount()
     for (let index = 0; index < count; index++) this.#hostOf(index)
     for (const index of this.#hosts.keys()) if (index >= count) this.#resign(index)
   }
 
-  /** Rejects with CoordinatorError, or with what the decision threw. */
+  /** Runs an operation on the key's shard. Rejects with CoordinatorError, or with the error that `run` throws. */
   decide<T>(key: string, run: (shard: S, nowMs: number) => Decision<R, T>): Promise<T> {
     const host = this.#hostOfKey(key)
     if (host !== undefined) return host.decide(run)
@@ -64,7 +64,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return pending?.then(retry, retry) ?? Promise.reject(this.#noHost())
   }
 
-  /** The same for every shard; those that are not active are left out, and `isLoading` says so. */
+  /** Runs an operation on every active shard. `isLoading` reports whether a loading shard was skipped. */
   async decideAll<T>(run: (shard: S, nowMs: number) => Decision<R, T>): Promise<{ answers: T[]; isLoading: boolean }> {
     if (this.#isClosed) throw this.#noHost()
     const hosts = [...this.#hosts.values()]
@@ -80,7 +80,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     await Promise.all([...this.#hosts.values()].filter(host => !host.isFailed).map(host => host.catchUp()))
   }
 
-  /** What the partition of a key knows of a producer's transaction; null: it is not led here. */
+  /** The producer's transaction state in the key's partition; null if this broker is not its leader. */
   transactionOf(key: string, producerId: number): ReturnType<Log['transactionOf']> | null {
     const host = this.#hosts.get(this.partitionOf(key))
     return host?.leadership.replica.log.transactionOf(producerId) ?? null
@@ -93,17 +93,17 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     await host.endTransaction(marker)
   }
 
-  /** Every shard on this broker, those that are loading as soon as they are loaded; see ShardHost.tell. */
+  /** Runs an operation on every shard without waiting for it; see ShardHost.schedule. */
   tellAll(run: (shard: S, nowMs: number) => Decision<R, void>): void {
     for (const host of this.#hosts.values()) host.tell(run)
   }
 
-  /** The shard that a key belongs to, for what only looks; null while it is not active, or is elsewhere. */
+  /** The key's shard, for read-only use; null unless it is active on this broker. */
   shardOf(key: string): S | null {
     return this.#hosts.get(this.partitionOf(key))?.shard ?? null
   }
 
-  /** The shards that are active, for what only looks. */
+  /** The active shards, for read-only use. */
   *shards(): IterableIterator<S> {
     for (const { shard } of this.#hosts.values()) if (shard !== null) yield shard
   }
@@ -113,7 +113,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return [...this.#hosts].filter(([, { shard }]) => shard !== null).map(([index]) => index)
   }
 
-  /** Shards on this broker, by what keeps some of them from being active. */
+  /** Counts this broker's shards: all, loading and failed. */
   counts(): { readonly shards: number; readonly loading: number; readonly failed: number } {
     let loading = 0
     let failed = 0
@@ -124,7 +124,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return { shards: this.#hosts.size, loading, failed }
   }
 
-  /** Whoever waits gets the error, which should make clients try again. */
+  /** Fails pending requests with `error`, which should be retriable. */
   close(error: ErrorName): void {
     this.#isClosed = true
     for (const host of this.#hosts.values()) host.close(error)
@@ -136,7 +136,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     return index < 0 ? undefined : this.#hostOf(index)
   }
 
-  /** Loading, in turns with everything else, when it is new. */
+  /** Returns the partition's host. After a leadership change it creates one, and starts a time-sliced load. */
   #hostOf(index: number): ShardHost<S, R> | undefined {
     const present = this.#hosts.get(index)
     const leadership = this.#isClosed ? 'NOT_COORDINATOR' : this.#options.leader(index)
@@ -155,10 +155,10 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   }
 
   #noHost(): CoordinatorError {
-    // Not a failure: clients look for the coordinator again, as they do when it has moved.
+    // NOT_COORDINATOR makes clients send FindCoordinator again.
     if (this.#isClosed) return new CoordinatorError('NOT_COORDINATOR', 'the broker is stopping')
     const { topic, partitionCount } = this.#options
-    // Whoever looks for the coordinator creates it.
+    // The client's next FindCoordinator request creates the topic.
     if (partitionCount() === 0) return new CoordinatorError('NOT_COORDINATOR', `${topic} does not exist yet`)
     return new CoordinatorError(
       'NOT_COORDINATOR',
@@ -167,7 +167,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   }
 }
 
-/** The partition of an internal topic that Kafka would choose; −1 when it has none. */
+/** Maps a key to a partition of an internal topic as Kafka does; −1 if the topic has no partitions. */
 export function partitionFor(key: string, partitionCount: number): number {
   return partitionCount === 0 ? -1 : (hashCode(key) & 0x7fff_ffff) % partitionCount
 }

@@ -9,7 +9,7 @@ export interface InternalTopicSettings {
   readonly segmentBytes: number
 }
 
-/** A compacted topic of the broker's own; made when somebody first asks for its coordinator. */
+/** A compacted internal topic, created by the first FindCoordinator request. */
 export class InternalTopic {
   readonly name: string
   readonly #controller: Commands
@@ -22,18 +22,18 @@ export class InternalTopic {
     this.#settings = settings
   }
 
-  /** 0 when it does not exist. */
+  /** 0 if the topic does not exist. */
   get partitionCount(): number {
     return this.#controller.image.topicByName(this.name)?.partitions.length ?? 0
   }
 
-  /** The broker that coordinates what belongs to a key; −1: none does now. */
+  /** The broker id of the key's coordinator; −1 if it has none. */
   coordinatorOf(key: string): number {
     const partitions = this.#controller.image.topicByName(this.name)?.partitions ?? []
     return partitions[partitionFor(key, partitions.length)]?.leader ?? -1
   }
 
-  /** NONE when it is there now. */
+  /** Creates the topic if needed. Resolves with NONE once it exists. */
   async ensure(): Promise<ErrorName> {
     // The image has the topic before its partitions are open, so concurrent callers also wait for the creation.
     if (this.#creation === null && this.partitionCount > 0) return 'NONE'

@@ -1,9 +1,9 @@
 // Holds back responses until their records are committed or a timeout has passed.
 import type { Clock, Timer } from '@streambus/base'
 
-/** Waits until everything below its offset is committed. One of the two is called, once. */
+/** A response that waits for the high watermark to reach `endOffset`. Exactly one callback is called. */
 export interface PendingAnswer {
-  /** Where the log ended when it was decided. */
+  /** The log end offset when the response was computed. */
   readonly endOffset: number
   committed(): void
   timedOut(): void
@@ -11,11 +11,11 @@ export interface PendingAnswer {
 
 interface Entry {
   readonly answer: PendingAnswer
-  /** Monotonic. */
+  /** The deadline on the monotonic clock. */
   readonly dueMs: number
 }
 
-/** Answers in the order in which they were decided, which is that of their offsets and of their deadlines. */
+/** A FIFO queue, which is therefore ordered by both offset and deadline. */
 export class PendingAnswers {
   readonly #clock: Clock
   readonly #timeoutMs: () => number
@@ -47,7 +47,7 @@ export class PendingAnswers {
     this.#tidy()
   }
 
-  /** Nobody knows whether what they wait for will ever be committed. */
+  /** Times out all responses. Their records may or may not be committed later. */
   failAll(): void {
     const entries = this.#entries.slice(this.#head)
     this.#entries = []

@@ -26,8 +26,8 @@ export interface ReplayOptions<R> {
 }
 
 /**
- * Every record of the log in order, from its start to where it ends now; a step for each read. Throws LogCorrupt,
- * DiskError, and what `onRecord` throws.
+ * Replays the log up to its current end, and yields after each read. Throws LogCorrupt, DiskError, or the error of
+ * `onRecord`.
  */
 export function* replayLog<R>(options: ReplayOptions<R>): Generator<void, void> {
   const { replica } = options

@@ -19,17 +19,17 @@ import {
 } from './shard.ts'
 import { Timers } from './timers.ts'
 
-/** A timer whose decision could not be written decides again after this time. */
+/** The backoff before a timer fires again after its records could not be written. */
 const TIMER_RETRY_MS = 500
 
-/** What a host reports. */
+/** Receives a shard's events, for logs and metrics. */
 export interface HostProbe {
   loaded(partition: number, tookMs: number, records: number): void
-  /** A record was left out, because it is damaged (`error`) or of a kind that this version does not know. */
+  /** A record was skipped because it is corrupt (`error` is set) or has an unknown type. */
   skipped(partition: number, offset: number, error: Error | null): void
   /** The log could not be read: the shard is not available. */
   loadFailed(partition: number, error: Error): void
-  /** A decision of a timer threw what no verb may throw. */
+  /** A background operation threw an error other than CoordinatorError. */
   bug(error: unknown): void
 }
 
@@ -38,27 +38,26 @@ export interface HostOptions<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership
   readonly clock: Clock
   readonly format: RecordFormat<R>
-  /** `epoch`: of the leadership that the shard rests on. */
+  /** `epoch` is the partition's leader epoch, which is also the coordinator epoch. */
   readonly createShard: (timers: ShardTimers<R>, epoch: number) => S
-  /** How long an answer waits for its records to be committed. */
+  /** How long a response waits for its records to be committed. */
   readonly commitTimeoutMs: () => number
   readonly probe: HostProbe
 }
 
-/** A timer that a time skip affects. */
+/** A timer that fires earlier when a test skips time. */
 interface AgingTimer<R> {
   readonly decide: TimerDecision<R>
   readonly delayMs: number
-  /** Null for a sweep. */
+  /** Null for a periodic expiry scan. */
   readonly deadline: Deadline | null
 }
 
 type State = 'loading' | 'active' | 'failed' | 'closed'
 
 /**
- * A shard and the partition that its records are in: loads it, writes what it decides, holds back answers until what
- * they rest on is committed. A record is appended before it is replayed, and appends are synchronous, so there is
- * never anything to take back.
+ * Defers each response until the log is committed up to the state that it reflects. Records are appended synchronously
+ * before they are replayed, so a failed append needs no rollback.
  */
 export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership
@@ -69,9 +68,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly #builder = new RecordBatchBuilder()
   readonly #shard: S
   #state: State = 'loading'
-  /** What is decided as soon as the log is read. */
+  /** The operations to run as soon as the shard is loaded. */
   #awaiting: (() => void)[] = []
-  /** Where the log ended after the last decision that wrote. */
+  /** The log end offset after the last append. */
   #endOffset = 0
 
   constructor(options: HostOptions<S, R>) {
@@ -94,7 +93,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     options.leadership.watch(this)
   }
 
-  /** Null while it is loading or gone; for what only looks, such as metrics. */
+  /** The shard, for read-only use such as metrics; null unless it is active. */
   get shard(): S | null {
     return this.#state === 'active' ? this.#shard : null
   }
@@ -103,12 +102,12 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     return this.#state === 'loading'
   }
 
-  /** Its log could not be read. */
+  /** True if the shard's log could not be read. */
   get isFailed(): boolean {
     return this.#state === 'failed'
   }
 
-  /** Reads the log in steps; until the last of them requests are refused. */
+  /** Replays the log in steps. Requests get COORDINATOR_LOAD_IN_PROGRESS until it finishes. */
   *load(): Generator<void, void> {
     const { clock, format, probe } = this.#options
     const { replica } = this.leadership
@@ -140,7 +139,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     for (const decide of this.#awaiting.splice(0)) decide()
   }
 
-  /** Rejects with CoordinatorError, or with what the decision threw. */
+  /** Runs an operation and commits its records. Rejects with CoordinatorError, or with the error that `run` throws. */
   async decide<T>(run: (shard: S, nowMs: number) => Decision<R, T>): Promise<T> {
     this.#checkActive()
     try {
@@ -154,14 +153,14 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     }
   }
 
-  /** Groups and transactions may have gone on elsewhere, unknown to this broker. */
+  /** Guards against a stale response: another broker may have become the coordinator without this one knowing. */
   async #confirm(): Promise<void> {
     if ((await this.leadership.confirmLeadership()) !== null) throw notCoordinator()
   }
 
   /**
-   * For what nobody waits for: decided now, or before anything else when it is loading, or never when it is loaded
-   * elsewhere. What cannot be written is for the shard to try again.
+   * Runs an operation without waiting for its result. A loading shard runs it right after the load, and an unloaded
+   * shard drops it. The shard itself must retry a failed write.
    */
   tell(run: (shard: S, nowMs: number) => Decision<R, void>): void {
     if (this.#state === 'loading') {
@@ -175,8 +174,8 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   }
 
   /**
-   * Ends a transaction that has records here. Resolves when that is committed; rejects with CoordinatorError, or
-   * AppendRefused for a marker that another one has overtaken.
+   * Appends a transaction marker, and resolves when it is committed. Rejects with CoordinatorError, or with
+   * `AppendRefused` for a stale marker.
    */
   endTransaction(marker: EndMarker): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -204,7 +203,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     await this.decide(nothing)
   }
 
-  /** Nothing is decided here any more; whoever waits gets the error. */
+  /** Unloads the shard and fails its pending requests. */
   close(error: ErrorName): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
@@ -267,7 +266,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     })
   }
 
-  /** Returns the wall time that is written with them. */
+  /** Appends the records as one batch, and returns their timestamp. */
   #append(records: readonly R[], transaction: TransactionalWrite | undefined): number {
     const { clock, format } = this.#options
     const { refusal } = this.leadership.replica.directory
@@ -327,13 +326,13 @@ function notCoordinator(): CoordinatorError {
   return new CoordinatorError('NOT_COORDINATOR', 'this broker is not the coordinator')
 }
 
-/** Refusals after which a client looks for the coordinator by itself. */
+/** The errors after which a client sends FindCoordinator again. */
 const ASKS_AGAIN: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'])
 
 /** Errors that an append of transactional records can return. */
 const PRODUCER_ERRORS: ReadonlySet<string> = new Set(['INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE'])
 
-/** What of an append's failures a client hears. */
+/** Maps an append failure to the error that the client receives. */
 function refusedBy(error: unknown): CoordinatorError {
   if (error instanceof CoordinatorError) return error
   if (error instanceof AppendRefused && PRODUCER_ERRORS.has(error.errorName)) {

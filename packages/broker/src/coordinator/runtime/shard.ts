@@ -1,21 +1,23 @@
 // Interface of a coordinator shard, which holds the state of one partition and decides what to write to it.
 import type { ErrorName } from '@streambus/protocol'
 
-/** What a shard wants to happen; nothing of it has happened yet. */
+/** The result of a shard operation, like Kafka's CoordinatorResult: records to append, and a response. */
 export interface Decision<R, T> {
-  /** Written as one batch: all of them or none. */
+  /** Appended atomically, as one batch. */
   readonly records: readonly R[]
   /** The records belong to a transaction of this producer, and take effect when it is committed. */
   readonly transaction?: TransactionalWrite
-  /** Given once everything that was written up to now is committed, so that no answer speaks of what may be lost. */
+  /** The response. It is sent once all records so far are committed, so it never reveals state that may be lost. */
   readonly answer: T
-  /** Nothing is written, and a newer coordinator may know better: the answer waits until it is sure that none does. */
+  /**
+   * For reads that must not be stale: the response waits until this broker has confirmed that it is still the leader.
+   */
   readonly isLatest?: true
-  /** The shard holds already what the records say: they are not replayed. */
+  /** The shard has already applied the records, so they are not replayed. */
   readonly isApplied?: boolean
-  /** Called before the answer is given. */
+  /** Called after the commit, before the response is sent. */
   readonly committed?: () => void
-  /** Instead of `committed`: the records were not written, or are not committed yet after too long a time. */
+  /** Called instead of `committed` if the append fails or the commit times out. */
   readonly failed?: (error: ErrorName) => void
 }
 
@@ -27,8 +29,8 @@ export interface TransactionalWrite {
 }
 
 /**
- * One internal partition's share of a coordinator: decides what records to write, and holds what they add up to.
- * Synchronous, without I/O and without a clock. Verbs throw CoordinatorError.
+ * The coordinator's state machine for one partition of its internal topic. Its operations are synchronous, use no I/O
+ * or clock, and throw CoordinatorError.
  */
 export interface CoordinatorShard<R> {
   /**
@@ -40,19 +42,19 @@ export interface CoordinatorShard<R> {
   transactionEnded?(producerId: number, isCommit: boolean, nowMs: number): void
   /** The log is replayed: the shard may set its timers. */
   loaded(nowMs: number): void
-  /** Nothing is decided here any more: whoever waits for an answer gets the error. Timers are cancelled already. */
+  /** Must fail pending requests with `error`. The shard's timers are already cancelled. */
   unloaded(error: ErrorName): void
 }
 
 export type TimerDecision<R> = (nowMs: number) => Decision<R, void>
 
-/** Due when what happened at the wall time `sinceMs` is `afterMs` old. */
+/** A deadline `afterMs` after the wall time `sinceMs`. */
 export interface Deadline {
   readonly sinceMs: number
   readonly afterMs: number
 }
 
-/** Timers of a shard, by key. What they decide is written like the decision of a request. */
+/** A shard's timers by key. The records that a timer returns are written like those of a request. */
 export interface ShardTimers<R> {
   /** Replaces the timer of that key. Counts real time only, as a session or rebalance timeout must. */
   set(key: string, delayMs: number, decide: TimerDecision<R>): void
@@ -69,13 +71,13 @@ export interface ShardTimers<R> {
 /** How a shard's records are stored. */
 export interface RecordFormat<R> {
   encode(record: R): { readonly key: Buffer; readonly value: Buffer | null }
-  /** Null for what this version does not know. Throws for what is damaged. */
+  /** Returns null for an unknown record type, and throws for a corrupt record. */
   decode(key: Buffer, value: Buffer | null): R | null
 }
 
 const NOTHING: Decision<never, void> = { records: [], answer: undefined }
 
-/** Nothing to write, nothing to say. */
+/** A result without records or a response. */
 export function nothing(): Decision<never, void> {
   return NOTHING
 }

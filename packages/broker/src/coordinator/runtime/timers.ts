@@ -2,17 +2,16 @@
 import type { Clock, Timer } from '@streambus/base'
 
 interface Entry {
-  /** Monotonic. */
+  /** The deadline on the monotonic clock. */
   dueMs: number
   run: () => void
-  /** When the clock will call, which may be before `dueMs`. */
+  /** When the underlying timer fires, which may be before `dueMs`. */
   callMs: number
   timer: Timer
 }
 
 /**
- * Timers by key. A heartbeat moves a timer that is set back by a whole session: that costs an assignment, and the clock
- * is asked again only when it calls too early.
+ * Timers by key. Postponing one only updates its deadline; the underlying timer is rescheduled when it fires too early.
  */
 export class Timers {
   readonly #clock: Clock

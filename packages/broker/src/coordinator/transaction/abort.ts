@@ -6,7 +6,7 @@ import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import type { Transactions } from './transactions.ts'
 
-/** Both resolve with false if the transaction is no longer open, and reject with CoordinatorError. */
+/** Both handlers resolve with false if the transaction is no longer open, and reject with CoordinatorError. */
 export function abortHandlers(
   transactions: Pick<Transactions, 'coordinator' | 'markers' | 'hanging'>,
   partitions: Pick<PartitionSet, 'leader'>,

@@ -6,13 +6,13 @@ export const HOLD_MS_MAX = 10_000
 /** Markers that take longer wait for an offline partition; other transactions must not wait with them. */
 export const DRAIN_MS_MAX = 2_000
 
-/** There is at most one hold of each kind at a time. */
+/** A hold is a period in which new commit markers are delayed. At most one hold of each kind exists at a time. */
 export interface HoldKind {
   readonly holdMsMax: number
   readonly drainMsMax: number
   /**
-   * After `drainMsMax` it is enough that all earlier commits have begun, because the holder completes them in its copy.
-   * They then do not end during the hold, so their producers cannot open another transaction.
+   * After `drainMsMax`, earlier commits need only have started their markers, because the backup completes them in its
+   * copy. They stay incomplete during the hold, so their producers cannot open another transaction.
    */
   readonly allowsPendingMarkers?: boolean
 }
@@ -41,7 +41,7 @@ interface Delayed {
 
 export class CommitHold {
   readonly #clock: Pick<Clock, 'after'>
-  /** Oldest first, like `#delayed`. */
+  /** The active holds, oldest first. */
   #holds: readonly Hold[] = []
   #delayed: Delayed[] = []
   #nextNumber = 0
@@ -62,7 +62,7 @@ export class CommitHold {
     })
   }
 
-  /** Null: no commit of this id is delayed. Resolves when its markers begin, or with false on `close`. */
+  /** Resolves with true when the id's delayed markers start, or false on `close`. Null if none are delayed. */
   whenFreed(transactionalId: string): Promise<boolean> | null {
     return this.#delayed.findLast(each => each.transactionalId === transactionalId)?.freed.promise ?? null
   }
@@ -88,7 +88,7 @@ export class CommitHold {
     return isDrained ? 'held' : 'not-drained'
   }
 
-  /** False: this hold has expired, or was never taken. */
+  /** Returns false if the hold has expired or never existed. */
   release(id: string): boolean {
     const hold = this.#holds.find(each => each.id === id)
     if (hold === undefined) return false

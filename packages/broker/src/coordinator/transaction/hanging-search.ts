@@ -1,22 +1,22 @@
-// Finds transactions that hang in partitions led here when other brokers coordinate some of the transactional ids.
+// Finds hanging transactions: those that are open in a partition but unknown to every transaction coordinator.
 import type { Clock } from '@streambus/base'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { HangingTransaction } from './hanging.ts'
 
-/** A transaction hangs for ever, and brokers have other things to do. */
+/** The minimum interval between searches. A hanging transaction stays open, so detection is not urgent. */
 const LOOK_MS = 5_000
 
-/** What the coordinator of one broker knows of producers. */
+/** One coordinator's response about the open transactions of some producers. */
 export interface KnownPlaces {
   /** The __transaction_state partitions whose transactional ids this coordinator knows. */
   readonly shards: readonly number[]
-  /** Where the producers have transactions open; see `placeOf`. */
+  /** The partitions of the producers' open transactions, as keys from `placeOf`. */
   readonly places: readonly string[]
 }
 
 export interface HangingSearchOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** Open in a partition that is led here, and unknown to the coordinator of this broker. */
+  /** The transactions that are open in this broker's leader partitions, but unknown to its own coordinator. */
   readonly suspects: () => readonly HangingTransaction[]
   /** How many partitions __transaction_state has. */
   readonly shardCount: () => number
@@ -32,14 +32,14 @@ export function placeOf(topic: string, partition: number, producerId: number): s
 export class HangingSearch {
   readonly #options: HangingSearchOptions
   #lookedMs = Number.NEGATIVE_INFINITY
-  /** By place and first offset: nobody knew them at the latest look. */
+  /** The keys of the transactions that no coordinator knew in the last search. */
   #unknown: ReadonlySet<string> = new Set()
 
   constructor(options: HangingSearchOptions) {
     this.#options = options
   }
 
-  /** As of the latest look, which this begins when it is time for one. */
+  /** Returns the result of the last search, and starts a new search if one is due. */
   find(): readonly HangingTransaction[] {
     const { clock, suspects, bug } = this.#options
     const found = suspects()
@@ -47,7 +47,7 @@ export class HangingSearch {
       this.#lookedMs = clock.monotonicMs()
       this.#look(found).catch(bug)
     }
-    // One that was just ending has ended by now.
+    // This excludes transactions that were merely completing during the search.
     return found.filter(each => this.#unknown.has(nameOf(each)))
   }
 
@@ -57,7 +57,7 @@ export class HangingSearch {
       const answers = await ask([...new Set(found.map(({ producerId }) => producerId))])
       const shards = new Set(answers.flatMap(each => each.shards))
       const known = new Set(answers.flatMap(({ places }) => places))
-      // While one is moving, its transactions are known to nobody.
+      // During a coordinator failover, no broker reports that shard's transactions.
       const unknown = shards.size < shardCount() ? [] : found.filter(each => !known.has(whereOf(each)))
       this.#unknown = new Set(unknown.map(nameOf))
     } catch (error) {

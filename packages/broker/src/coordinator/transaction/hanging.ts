@@ -2,7 +2,7 @@
 import type { Replica } from '../../replica/replica.ts'
 import { isEnding, type Partitions, type Transaction } from './transaction.ts'
 
-/** One that its coordinator does not know, as the partition sees it. */
+/** A partition's view of an open transaction that its coordinator does not know. */
 export interface HangingTransaction {
   readonly topic: string
   readonly partition: number
@@ -10,13 +10,13 @@ export interface HangingTransaction {
   readonly producerEpoch: number
   /** Coordinator epoch of the producer's last marker in the partition; the abort marker must not have a lower one. */
   readonly coordinatorEpoch: number
-  /** Readers of committed records stop here. */
+  /** The transaction's first offset, at which read_committed consumers are blocked. */
   readonly firstOffset: number
-  /** Timestamp of its last record. */
+  /** The timestamp of the transaction's last record. */
   readonly lastTimestampMs: number
 }
 
-/** `transactions`: all that are coordinated. A producer has one at a time, and its coordinator knows where. */
+/** Yields the open transactions in `partitions` that are missing from the coordinator's `transactions`. */
 export function* hangingIn(
   partitions: Iterable<Pick<Replica, 'topic' | 'index' | 'log'>>,
   transactions: Iterable<Transaction>

@@ -1,4 +1,4 @@
-// Writes the markers that tell each partition how a transaction has ended.
+// Writes the commit or abort markers of a transaction to its partitions.
 import type { Clock, Timer } from '@streambus/base'
 import { DiskError } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
@@ -20,15 +20,15 @@ export interface MarkerWriterOptions {
   /** The group coordinator, because offset commits also take part in transactions. */
   readonly offsets: { endTransaction(partition: number, marker: EndMarker): Promise<void> }
   readonly probe: Pick<TransactionProbe, 'markerFailed' | 'phaseEnded'>
-  /** Whether the epoch is still that of the id's coordinator. */
+  /** Whether this broker is still the id's coordinator in that epoch. */
   readonly isCurrent: (transactionalId: string, coordinatorEpoch: number) => boolean
-  /** Whether that coordinator has committed the log that it has loaded. */
+  /** Whether all records that the coordinator loaded in that epoch are committed. */
   readonly isLoadCommitted: (transactionalId: string, coordinatorEpoch: number) => boolean
-  /** Null: this broker is alone. */
+  /** Omitted on a single broker. */
   readonly others?: OtherBrokers
 }
 
-/** `failed` may go better the next time. A number: the partition knows a newer coordinator, of this epoch. */
+/** `failed` is retriable. A number is the newer coordinator epoch that fenced the marker. */
 export type MarkerResult = 'done' | 'failed' | number
 
 interface Place {
@@ -40,7 +40,7 @@ export interface PendingCommit extends Place {
   readonly producerId: number
 }
 
-/** Ends transactions in their partitions, again and again until it is done: an open one holds back its readers. */
+/** Retries each marker until it is written, because an open transaction blocks read_committed consumers. */
 export class MarkerWriter {
   readonly #options: MarkerWriterOptions
   readonly #retries = new Set<Timer>()
@@ -101,7 +101,7 @@ export class MarkerWriter {
       const result = await this.#attemptWhereItIsLed(place, own)
       if (result === 'done' || (typeof result === 'number' && !isCurrent())) return
       if (typeof result === 'number') {
-        // No coordinator has had that epoch: a client has made it up, or __transaction_state has begun anew.
+        // This coordinator is current, so a client sent the higher epoch, or __transaction_state was recreated.
         own = { ...marker, coordinatorEpoch: result }
         continue
       }
@@ -122,13 +122,13 @@ export class MarkerWriter {
     }
   }
 
-  /** For a coordinator that knows of the topic: while this broker does not, it is starting, and its logs are closed. */
+  /** Serves a remote coordinator. An unknown topic is retriable, because this broker may still be starting. */
   async attemptForOther(place: Place, marker: EndMarker): Promise<MarkerResult> {
     const leader = this.#options.partitions.leader(place.topic, place.index)
     return leader === 'UNKNOWN_TOPIC_OR_PARTITION' ? 'failed' : this.attempt(place, marker)
   }
 
-  /** In a partition that is led here. `done`: also when the producer has another epoch by now. */
+  /** Writes a marker to a local leader partition. A stale producer epoch also counts as `done`. */
   async attempt(place: Place, marker: EndMarker): Promise<MarkerResult> {
     try {
       await this.end(place, marker)
@@ -152,7 +152,7 @@ export class MarkerWriter {
    */
   async end({ topic, index }: Place, marker: EndMarker): Promise<void> {
     const leader = this.#options.partitions.leader(topic, index)
-    // Its records went with the topic.
+    // The topic was deleted, and the transaction's records with it.
     if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return
     if (typeof leader === 'string')
       throw new CoordinatorError(leader, `this broker is not the leader of ${topic}-${index}`)
@@ -165,7 +165,7 @@ export class MarkerWriter {
     })
   }
 
-  /** Between two attempts. Never ends once this is closed. */
+  /** Waits for the retry backoff. Never resolves after `close`. */
   pause(): Promise<void> {
     return new Promise(resolve => {
       if (this.#isClosed) return

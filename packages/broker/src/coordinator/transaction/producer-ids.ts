@@ -6,10 +6,7 @@ export interface ProducerIdBlock {
   readonly count: number
 }
 
-/**
- * Hands out producer ids that never repeat, also not after a crash: the controller commits a whole block before any
- * id of it is used, and what was left of a block when the process ended is skipped.
- */
+/** The controller commits a whole block before any of its ids is used, and a restart skips the rest of the block. */
 export class ProducerIds {
   readonly #allocateBlock: () => Promise<ProducerIdBlock>
   #next = 0

@@ -11,7 +11,7 @@ import type { Partitions, ProducerName, Transaction, TransactionChange } from '.
 import type { TransactionProbe } from './transaction-probe.ts'
 import type { AddRequest, InitRequest, Pause, TransactionShard } from './transaction-shard.ts'
 
-/** How long a request waits for the end of the transaction before; then its client tries again. */
+/** How long a request waits for the previous transaction to complete before it gets CONCURRENT_TRANSACTIONS. */
 const ENDING_MS_MAX = 1_000
 
 export interface TransactionCoordinatorOptions {
@@ -19,17 +19,14 @@ export interface TransactionCoordinatorOptions {
   readonly producerIds: ProducerIds
   readonly hold: Pick<CommitHold, 'whenFreed'>
   readonly probe: Pick<TransactionProbe, 'phaseEnded'>
-  /** Where the offsets of groups are. */
+  /** Locates a group's partition of __consumer_offsets. */
   readonly groups: {
     readonly topic: Pick<InternalTopic, 'ensure'>
     readonly runtime: { partitionOf(key: string): number }
   }
 }
 
-/**
- * The transactional ids whose coordinator this broker is, as requests see them. Answers are given once all that they
- * rest on is committed. Rejects with CoordinatorError.
- */
+/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
 export class TransactionCoordinator {
   readonly #runtime: CoordinatorRuntime<TransactionShard, TransactionChange>
   readonly #options: TransactionCoordinatorOptions
@@ -42,14 +39,14 @@ export class TransactionCoordinator {
     this.#options = options
   }
 
-  /** Fences whoever had the id before. */
+  /** Handles InitProducerId, which fences the previous producer of the transactional id. */
   async init(transactionalId: string, request: Omit<InitRequest, 'newProducerId'>): Promise<ProducerName> {
     return this.#withProducerId(newProducerId =>
       this.#decide(transactionalId, (shard, nowMs) => shard.init(transactionalId, { ...request, newProducerId }, nowMs))
     )
   }
 
-  /** `version`: of the client's protocol, see Transaction. */
+  /** `version` is the client's transaction protocol version. */
   async addPartitions(
     transactionalId: string,
     producer: ProducerName,
@@ -60,7 +57,7 @@ export class TransactionCoordinator {
     )
   }
 
-  /** The transaction will commit offsets of this group. */
+  /** Adds the group's partition of __consumer_offsets to the transaction. */
   async addOffsets(
     transactionalId: string,
     producer: ProducerName,
@@ -70,7 +67,7 @@ export class TransactionCoordinator {
     await this.addPartitions(transactionalId, producer, { partitions: this.#offsetsOf(groupId), version })
   }
 
-  /** Whether the producer may write to the partitions in its transaction. */
+  /** Rejects unless the partitions belong to the producer's ongoing transaction. */
   async verify(transactionalId: string, producer: ProducerName, partitions: Partitions): Promise<void> {
     await this.#runtime.decide(transactionalId, shard => shard.verify(transactionalId, producer, partitions))
   }
@@ -79,7 +76,7 @@ export class TransactionCoordinator {
     await this.verify(transactionalId, producer, this.#offsetsOf(groupId))
   }
 
-  /** Resolves when the decision is final; readers learn of it a little later. */
+  /** Handles EndTxn. Resolves when PrepareCommit or PrepareAbort is committed; the markers follow. */
   async end(transactionalId: string, producer: ProducerName, isCommit: boolean): Promise<void> {
     const { clock, probe } = this.#options
     const beganMs = clock.monotonicMs()
@@ -87,7 +84,7 @@ export class TransactionCoordinator {
     probe.phaseEnded('prepare', clock.monotonicMs() - beganMs)
   }
 
-  /** The same for clients with an epoch for each transaction. Resolves with what the producer goes on with. */
+  /** Handles EndTxn with an epoch bump (KIP-890). Resolves with the producer's next id and epoch. */
   async endWithEpoch(transactionalId: string, producer: ProducerName, isCommit: boolean): Promise<ProducerName> {
     const { clock, probe } = this.#options
     const beganMs = clock.monotonicMs()
@@ -100,14 +97,14 @@ export class TransactionCoordinator {
     return next
   }
 
-  /** Null: there is no such id. */
+  /** Resolves with null for an unknown transactional id. */
   describe(transactionalId: string): Promise<Transaction | null> {
     return this.#disclose(transactionalId, shard => {
       return { records: [], answer: shard.find(transactionalId) ?? null }
     })
   }
 
-  /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while a part of them is not known yet. */
+  /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly Transaction[]> {
     const { answers, isLoading } = await this.#runtime.decideAll(shard => {
       return { records: [], answer: [...shard.transactions()] }
@@ -121,8 +118,8 @@ export class TransactionCoordinator {
   }
 
   /**
-   * For a response that may reveal a commit. A client acts on it, for example by committing an offset, and a backup
-   * that holds the commit would have that offset without the transaction.
+   * Delays a response that may reveal a commit while a backup holds that commit's markers. Otherwise the client could
+   * act on it, for example by committing an offset, and the backup would have that offset without the transaction.
    */
   async #disclose<T>(
     transactionalId: string,
@@ -153,7 +150,7 @@ export class TransactionCoordinator {
       throw new CoordinatorError('NOT_COORDINATOR', `this broker is no longer the coordinator of ${transactionalId}`)
   }
 
-  /** Takes a producer id only for who needs one. */
+  /** Allocates a producer id only if `run` needs one, and then calls it again. */
   async #withProducerId<T>(run: (newProducerId: number | null) => Promise<T | 'needs-id'>): Promise<T> {
     const answer = await run(null)
     if (answer !== 'needs-id') return answer
@@ -166,7 +163,7 @@ export class TransactionCoordinator {
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', `${OFFSETS_TOPIC} does not exist yet`)
   }
 
-  /** Waits while the transaction before is about to end: that takes less than a client's next attempt. */
+  /** Waits for the previous transaction to complete, which is faster than a client retry. */
   async #decide<T>(
     transactionalId: string,
     run: (shard: TransactionShard, nowMs: number) => Decision<TransactionChange, T>
@@ -186,7 +183,7 @@ export class TransactionCoordinator {
     }
   }
 
-  /** False: not in time. */
+  /** Resolves with false on timeout. */
   #hasEnded(transactionalId: string, timeoutMs: number): Promise<boolean> {
     return new Promise(resolve => {
       const timer = this.#options.clock.after(timeoutMs, () => resolve(false))

@@ -1,5 +1,4 @@
 // Interface through which the transaction coordinator reports to the metrics.
-/** What ended a transaction that was not committed. */
 export type AbortReason = 'client' | 'timeout' | 'fenced' | 'coordinator'
 
 /** A state of a transactional id, by Kafka's names. */
@@ -13,7 +12,6 @@ export type TransactionState =
   | 'PrepareEpochFence'
   | 'Dead'
 
-/** What the transaction coordinator reports. */
 export interface TransactionProbe {
   /** The first partition was added. */
   started(): void
@@ -26,16 +24,16 @@ export interface TransactionProbe {
    * Reports a phase of ending a transaction: the decision is durable (prepare), or all markers are written (markers).
    */
   phaseEnded(phase: 'prepare' | 'markers', durationMs: number): void
-  /** A transactional batch was refused, because its transaction is not known. */
+  /** A transactional batch was rejected because its partition is not in an ongoing transaction. */
   verificationFailed(): void
 }
 
-/** The transactions that are coordinated here, at one moment. */
+/** A snapshot of this coordinator's transactions, for metrics. */
 export interface TransactionCounts {
   readonly byState: ReadonlyMap<TransactionState, number>
-  /** How long the oldest open one has been open; 0: none is. */
+  /** The age of the oldest ongoing transaction; 0 if there is none. */
   readonly oldestOpenMs: number
-  /** Open in a partition, and unknown to their coordinator. */
+  /** The number of transactions that are open in a partition but unknown to their coordinator. */
   readonly hanging: number
   readonly markersPending: number
 }

@@ -18,9 +18,9 @@ import {
 } from './transaction.ts'
 import type { AbortReason, TransactionProbe } from './transaction-probe.ts'
 
-/** Until it is looked again whether a decision is committed that was not in time. */
+/** The interval at which a timed-out PrepareCommit or PrepareAbort record is checked again. */
 const RETRY_MS = 500
-/** Ids that expire in one decision, and what they may come to: they have to fit in a batch. */
+/** These limits make the tombstones of expired transactional ids fit in one batch. */
 const EXPIRED_MAX = 1_000
 const EXPIRED_CHARACTERS_MAX = 100_000
 const EXPIRY = 'expiry'
@@ -35,45 +35,45 @@ export interface TransactionShardOptions {
   readonly timers: ShardTimers<TransactionChange>
   readonly settings: () => TransactionSettings
   readonly probe: TransactionProbe
-  /** The end of a transaction is decided for good: it has to be told to its partitions. */
+  /** Called when PrepareCommit or PrepareAbort is committed, so that the markers can be written. */
   readonly onDecided: (transaction: Transaction) => void
 }
 
 export interface InitRequest {
   readonly timeoutMs: number
-  /** What the producer has now, when it goes on (KIP-360). */
+  /** The producer's current id and epoch, if it requests an epoch bump (KIP-360). */
   readonly current: ProducerName | null
-  /** Used when the id is new or has run out of epochs; null: not fetched yet. */
+  /** Used if the transactional id is new or its epoch is exhausted; null if not allocated yet. */
   readonly newProducerId: number | null
 }
 
 export interface AddRequest {
   readonly partitions: Partitions
-  /** See Transaction. */
+  /** The client's transaction protocol version. */
   readonly version: number
   readonly nowMs: number
 }
 
 export interface EndRequest {
   readonly isCommit: boolean
-  /** Used when the present one has run out of epochs; null: not fetched yet. */
+  /** Used if the producer epoch is exhausted; null if not allocated yet. */
   readonly newProducerId: number | null
   readonly nowMs: number
 }
 
 /**
- * `ending`: the previous transaction has to end first, and is about to. `needs-id`: again, please, with a new producer
- * id.
+ * Why an operation must be repeated. `ending`: the previous transaction is still completing. `needs-id`: the caller
+ * must allocate a producer id.
  */
 export type Pause = 'ending' | 'needs-id'
 
 type Decided<T> = Decision<TransactionChange, T>
 
-/** The transactional ids of one partition of `__transaction_state`. Verbs throw CoordinatorError. */
+/** Operations throw CoordinatorError. */
 export class TransactionShard implements CoordinatorShard<TransactionChange> {
   readonly #options: TransactionShardOptions
   readonly #transactions = new Map<string, Transaction>()
-  /** Why transactions that are about to end were aborted. */
+  /** The abort reasons of the transactions in PrepareAbort, by transactional id. */
   readonly #reasons = new Map<string, AbortReason>()
   readonly #whenEnded = new Map<string, (() => void)[]>()
   /** The decisions that `onDecided` was called for. */
@@ -112,14 +112,14 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     this.#transactions.clear()
   }
 
-  /** `done` is called when the id's transaction is not about to end any more. */
+  /** Calls `done` once the transaction is no longer in PrepareCommit or PrepareAbort. */
   whenEnded(transactionalId: string, done: () => void): void {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return done()
     this.#whenEnded.set(transactionalId, [...(this.#whenEnded.get(transactionalId) ?? []), done])
   }
 
-  /** A producer begins: whoever had the id before is fenced, and what it has left open is aborted. */
+  /** Handles InitProducerId: fences the previous producer and aborts its open transaction. */
   init(transactionalId: string, request: InitRequest, nowMs: number): Decided<ProducerName | Pause> {
     const { timeoutMs, current, newProducerId } = request
     const timeoutMaxMs = this.#options.settings().timeoutMaxMs
@@ -138,7 +138,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       current !== null &&
       current.producerEpoch === resumedEpoch &&
       (current.producerId === producerId || current.producerId === previousProducerId)
-    // First, because the producer may name what it goes on with already.
+    // This precedes the fencing check, because the producer may already use its next id and epoch.
     if (isEnding(present)) return said('ending')
     if (current !== null && !isRetry) checkProducer(present, current, 'PRODUCER_FENCED')
     if (present.state === 'Ongoing') {
@@ -156,7 +156,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return write({ ...fresh, ...next, previousProducerId: producerId, ...resumed }, next)
   }
 
-  /** The first of them begins the transaction. */
+  /** Adds partitions to the transaction, and starts it if none is ongoing. */
   add(transactionalId: string, producer: ProducerName, request: AddRequest): Decided<'added' | Pause> {
     const { partitions, version, nowMs } = request
     if (this.#isAwaitedBy(producer, transactionalId)) return said('ending')
@@ -172,7 +172,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     }
   }
 
-  /** Whether records of this producer may be written to the partitions now: one that nobody ends would hang. */
+  /** Checks that the partitions are in the ongoing transaction. A write to any other would create a hanging one. */
   verify(transactionalId: string, producer: ProducerName, partitions: Partitions): Decided<void> {
     const present = this.#existing(transactionalId, producer)
     if (present.state === 'Ongoing' && hasAll(present.partitions, partitions)) return nothing()
@@ -180,7 +180,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     throw refused('INVALID_TXN_STATE', `these partitions were not added to the transaction of ${transactionalId}`)
   }
 
-  /** Once the answer is given, the decision is final. */
+  /** Handles EndTxn. The outcome is final once the response is sent. */
   end(transactionalId: string, producer: ProducerName, isCommit: boolean, nowMs: number): Decided<'ended' | Pause> {
     const present = this.#existing(transactionalId, producer)
     const { state } = present
@@ -188,15 +188,15 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       if (!isCommit) return this.#abort(present, { nowMs, reason: 'client', answer: 'ended' })
       return this.#decide({ ...present, state: 'PrepareCommit', updatedMs: nowMs }, 'ended')
     }
-    // The answer to an earlier request was lost.
+    // The request is a retry after a lost response.
     if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return said('ended')
     if (state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')) return said('ended')
     throw refused('INVALID_TXN_STATE', `the transaction of ${transactionalId} is in state ${state}`)
   }
 
   /**
-   * The same for clients that get a new epoch for each transaction (KIP-890), so that nothing of one can get into the
-   * next. The answer: what the producer goes on with.
+   * Handles EndTxn with an epoch bump (KIP-890), which keeps late writes out of the next transaction. Responds with the
+   * producer's next id and epoch.
    */
   endWithEpoch(transactionalId: string, producer: ProducerName, request: EndRequest): Decided<ProducerName | Pause> {
     const { isCommit, newProducerId, nowMs } = request
@@ -228,7 +228,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return this.#decide(transaction, successorOf(transaction))
   }
 
-  /** This state is committed in the log. If it is a decision and still current, its markers begin, once. */
+  /** Called with a committed state. Starts the markers, once, if it is the current PrepareCommit or PrepareAbort. */
   decided(transaction: Transaction): void {
     const isCurrent = this.#transactions.get(transaction.transactionalId) === transaction
     if (!isCurrent || !isEnding(transaction) || this.#reported.has(transaction)) return
@@ -236,7 +236,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     this.#options.onDecided(transaction)
   }
 
-  /** All partitions know how the transaction has ended. */
+  /** Writes CompleteCommit or CompleteAbort after all markers are written. */
   complete({ transactionalId, producerId, producerEpoch }: Transaction, nowMs: number): Decided<void> {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return nothing()
@@ -266,12 +266,12 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return { records: [{ transactionalId, transaction: null }], answer: undefined }
   }
 
-  /** Unless its own producer wants it, the same record shuts out what that one still sends. */
+  /** Unless the producer requested the abort, the same record bumps the epoch to fence it. */
   #abort<T>(present: Transaction, of: { nowMs: number; reason: AbortReason; answer: T }): Decided<T> {
     const { nowMs: updatedMs, reason, answer } = of
     this.#reasons.set(present.transactionalId, reason)
-    // With another instance one more than the producer would have got by ending it, so that nobody takes this for that.
-    // After a timeout just that: the producer aborts what is aborted, and goes on.
+    // With KIP-890, fencing bumps by 2, so that the old producer's EndTxn is not mistaken for a retry. A timeout bumps
+    // by 1, so that the producer's own abort succeeds as a retry and it can continue.
     const step = present.version >= 2 && reason === 'fenced' ? 2 : 1
     const producerEpoch =
       reason === 'client' ? present.producerEpoch : Math.min(present.producerEpoch + step, LAST_EPOCH)
@@ -281,7 +281,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   #decide<T>(transaction: Transaction, answer: T): Decided<T> {
     const { timers } = this.#options
     const committed = (): void => this.decided(transaction)
-    // Written, perhaps, and not committed in time: then it is final once that is made up for.
+    // The record may be in the log although its commit timed out. The markers must start once it is committed.
     const failed = (): void => {
       timers.set(`decided ${transaction.transactionalId}`, RETRY_MS, () => ({ ...nothing(), committed, failed }))
     }
@@ -330,7 +330,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return { records, answer: undefined }
   }
 
-  /** The producer has ended the transaction and begins the next one, but not all partitions know. */
+  /** Whether the producer is starting its next transaction while the markers of the previous one are pending. */
   #isAwaitedBy({ producerId, producerEpoch }: ProducerName, transactionalId: string): boolean {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return false
@@ -355,7 +355,7 @@ const NOTHING_BEGUN = {
   nextProducerId: -1
 } as const
 
-/** `error`: for another producer id. */
+/** Throws `error` for a wrong producer id, and PRODUCER_FENCED for a wrong epoch. */
 function checkProducer(present: Transaction, { producerId, producerEpoch }: ProducerName, error: ErrorName): void {
   const { transactionalId } = present
   if (producerId !== present.producerId) {

@@ -6,12 +6,12 @@ import type { TransactionCoordinator } from './transaction-coordinator.ts'
 
 const NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const
 
-/** Each has the transactional id as its first argument, and rejects with CoordinatorError. */
+/** Each method takes the transactional id first, and rejects with CoordinatorError. */
 export type TransactionStarts = Pick<TransactionCoordinator, (typeof NAMES)[number]>
 
 type Verb = (transactionalId: string, ...args: unknown[]) => Promise<void>
 
-/** `coordinatorOf`: the other broker that coordinates an id; null: this one, or none does. */
+/** `coordinatorOf` returns the id of a remote coordinator, or null if the coordinator is local or unavailable. */
 export function startsAnywhere(
   own: TransactionCoordinator,
   others: OtherBrokers,
@@ -29,7 +29,7 @@ export function startsAnywhere(
   return Object.fromEntries(verbs) as unknown as TransactionStarts
 }
 
-/** The same for other brokers, which know a refusal by its name only. */
+/** The RPC handlers for remote partition leaders. Errors cross the connection by name only. */
 export function startServices(own: TransactionCoordinator): Services {
   return new Map(
     NAMES.map(name => {

@@ -2,7 +2,7 @@
 import type { TransactionRecord, TransactionValue } from '@streambus/protocol/transaction-records'
 import type { TransactionState } from './transaction-probe.ts'
 
-/** Kafka's numbers of the states. */
+/** Each state's index is its stored value in Kafka. */
 const STATES = [
   'Empty',
   'Ongoing',
@@ -18,9 +18,9 @@ export function isTransactionState(text: string): text is TransactionState {
   return STATES.some(state => state === text)
 }
 
-/** An epoch that is never given to a producer: the next one gets another producer id. */
+/** A producer that reaches this epoch gets a new producer id instead of another bump. */
 const EXHAUSTED_EPOCH = 32_766
-/** Given to markers only. */
+/** Only markers use this epoch. */
 export const LAST_EPOCH = 32_767
 
 export interface ProducerName {
@@ -31,29 +31,29 @@ export interface ProducerName {
 /** Partition indexes by topic. */
 export type Partitions = ReadonlyMap<string, ReadonlySet<number>>
 
-/** What the latest record of a transactional id says. Replaced, never changed. */
+/** The immutable state of a transactional id, from its latest record. */
 export interface Transaction extends ProducerName {
   readonly transactionalId: string
-  /** −1: it had no other one. */
+  /** The producer id before the last epoch exhaustion; −1 if there was none. */
   readonly previousProducerId: number
   readonly timeoutMs: number
   readonly state: TransactionState
   readonly partitions: Partitions
-  /** Wall time; −1: no transaction has begun. */
+  /** The wall time at which the transaction started; −1 if none has. */
   readonly startedMs: number
   readonly updatedMs: number
   /**
-   * The epoch with which the producer itself has asked for the present one: when it asks again, the answer was lost.
-   * −1: another instance has asked, or the broker has started since. Not stored.
+   * The epoch from which the producer requested its last bump, used to recognize an InitProducerId retry. It is −1 if a
+   * new instance caused the bump, and after a reload, because it is not stored.
    */
   readonly resumedEpoch: number
   /** The client's transaction protocol version; from 2 on, each transaction has its own epoch (KIP-890). */
   readonly version: number
-  /** What follows when the present id has run out of epochs, once the transaction has ended; −1: the same goes on. */
+  /** The producer id to use after this transaction if the epoch is exhausted; otherwise −1. */
   readonly nextProducerId: number
 }
 
-/** The records of a transaction coordinator: an id and what it has come to; null: it has expired. */
+/** A decoded record of __transaction_state. A null transaction is a tombstone. */
 export interface TransactionChange {
   readonly transactionalId: string
   readonly transaction: Transaction | null
@@ -63,7 +63,7 @@ export function toRecord({ transactionalId, transaction }: TransactionChange): T
   return { transactionalId, value: transaction === null ? null : valueOf(transaction) }
 }
 
-/** One for all: most transactional ids have no transaction open. */
+/** A shared empty map, because most transactional ids have no open transaction. */
 export const NO_PARTITIONS: Partitions = new Map()
 
 export function fromRecord({ transactionalId, value }: TransactionRecord): TransactionChange {
@@ -85,18 +85,18 @@ export function fromRecord({ transactionalId, value }: TransactionRecord): Trans
   return { transactionalId, transaction }
 }
 
-/** What the producer has to use once the transaction has ended. */
+/** The producer id and epoch to use after the transaction completes. */
 export function successorOf({ producerId, producerEpoch, nextProducerId }: Transaction): ProducerName {
   return nextProducerId < 0 ? { producerId, producerEpoch } : { producerId: nextProducerId, producerEpoch: 0 }
 }
 
-/** Whether `producer` has ended this transaction already, and asks again because the answer was lost (KIP-890). */
+/** Whether this producer has already ended the transaction, so that its EndTxn is a retry (KIP-890). */
 export function hasEndedAs(transaction: Transaction, { producerId, producerEpoch }: ProducerName): boolean {
   const { state, version, previousProducerId, nextProducerId } = transaction
   if (version < 2 || state === 'Ongoing' || state === 'Empty') return false
   const isRotated = transaction.producerEpoch === 0 && producerId === previousProducerId
   if (isRotated) return isExhausted(producerEpoch)
-  // The last epoch without a successor means that somebody else has ended it.
+  // The last epoch without a next producer id means that the coordinator aborted the transaction.
   if (transaction.producerEpoch === LAST_EPOCH && nextProducerId < 0) return false
   return producerId === transaction.producerId && producerEpoch + 1 === transaction.producerEpoch
 }
@@ -105,7 +105,7 @@ export function isExhausted(epoch: number): boolean {
   return epoch >= EXHAUSTED_EPOCH
 }
 
-/** Its end is decided, and not yet known everywhere. */
+/** Whether the outcome is decided, but the markers are not all written yet. */
 export function isEnding({ state }: Pick<Transaction, 'state'>): boolean {
   return state === 'PrepareCommit' || state === 'PrepareAbort'
 }

@@ -30,7 +30,7 @@ export interface TransactionsOptions {
   readonly partitions: PartitionSet
   readonly groups: Pick<Groups, 'runtime' | 'topic'>
   readonly clock: Clock
-  /** Settings in force now. */
+  /** Returns the current broker settings. */
   readonly settings: () => ConfigValues
   readonly probe: TransactionProbe
   readonly hostProbe: HostProbe
@@ -38,10 +38,9 @@ export interface TransactionsOptions {
   readonly others?: OtherBrokers
 }
 
-/** The transaction coordinator of this broker over the partitions that it leads. */
 export class Transactions {
   readonly coordinator: TransactionCoordinator
-  /** For partitions that are led here, whoever coordinates the transaction. */
+  /** Routes the requests of local partition leaders to the transaction's coordinator, on any broker. */
   readonly starts: TransactionStarts
   readonly producerIds: ProducerIds
   readonly topic: InternalTopic
@@ -131,7 +130,7 @@ export class Transactions {
     })
   }
 
-  /** Where producers have transactions open according to this broker. */
+  /** The partitions of these producers' open transactions, according to this coordinator. */
   #placesOf(producerIds: readonly number[]): KnownPlaces {
     const wanted = new Set(producerIds)
     const places: string[] = []
@@ -144,7 +143,7 @@ export class Transactions {
     return { shards: this.runtime.activePartitions(), places }
   }
 
-  /** For brokers that coordinate transactions whose partitions are led here, or the other way round. */
+  /** The RPC handlers for remote coordinators and partition leaders. */
   services(): Services {
     return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
       ...startServices(this.coordinator),
@@ -153,7 +152,7 @@ export class Transactions {
     ])
   }
 
-  /** What there is to see of the transactions that are coordinated here. */
+  /** Summarizes this coordinator's transactions for metrics. */
   counts(): TransactionCounts {
     const byState = new Map<TransactionState, number>()
     let oldestMs = Number.POSITIVE_INFINITY
@@ -167,12 +166,12 @@ export class Transactions {
     return { byState, oldestOpenMs, hanging: this.hanging().length, markersPending: this.markers.pendingCount }
   }
 
-  /** Every id that is coordinated here and loaded. */
+  /** The state of every transactional id in the active shards. */
   *all(): IterableIterator<Transaction> {
     for (const shard of this.runtime.shards()) yield* shard.transactions()
   }
 
-  /** In partitions led here. None while some ids are known to nobody: their transactions would look the same. */
+  /** The hanging transactions in local leader partitions. Empty while a shard is unavailable, to avoid false alarms. */
   hanging(): readonly HangingTransaction[] {
     const { shards, loading, failed } = this.runtime.counts()
     if (loading > 0 || failed > 0) return []
@@ -184,7 +183,7 @@ export class Transactions {
     return [...hangingIn(led, this.all())]
   }
 
-  /** After a time skip. Also waits for the markers of the transactions that are ending. */
+  /** Expires state after a test has skipped time, and waits for the resulting markers. */
   async catchUp(): Promise<void> {
     await this.runtime.catchUp()
     const ended = [...this.runtime.shards()].flatMap(shard =>
@@ -195,7 +194,7 @@ export class Transactions {
     await Promise.all(ended)
   }
 
-  /** Read before a hold begins: a shard that loads later may have a commit with only some of its markers. */
+  /** Call before a commit hold begins: a shard that loads later may have a commit with only some of its markers. */
   loadedShards(): { partitionIndex: number; leaderEpoch: number }[] {
     this.runtime.adopt()
     return this.runtime.activePartitions().flatMap(partitionIndex => {
@@ -204,7 +203,7 @@ export class Transactions {
     })
   }
 
-  /** Whoever waits gets the error, which should make clients try again. */
+  /** Fails pending requests with `error`, which should be retriable. */
   close(error: ErrorName): void {
     this.hold.close()
     this.markers.close()
@@ -219,7 +218,7 @@ export class Transactions {
     while (isCurrent() && !(await this.#isComplete(transaction))) await this.markers.pause()
   }
 
-  /** Null: this broker is not the id's coordinator in that epoch. */
+  /** Null if this broker is not the id's coordinator in that epoch. */
   #leadershipOf(transactionalId: string, coordinatorEpoch: number): Leadership | null {
     const leader = this.#partitions.leader(TRANSACTIONS_TOPIC, this.runtime.partitionOf(transactionalId))
     return typeof leader !== 'string' && leader.epoch === coordinatorEpoch ? leader : null
@@ -231,7 +230,7 @@ export class Transactions {
       return true
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
-      // Its next coordinator begins with writing the markers again.
+      // The next coordinator writes the markers again when it loads the shard.
       return error.errorName === 'NOT_COORDINATOR'
     }
   }

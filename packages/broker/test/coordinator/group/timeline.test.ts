@@ -9,7 +9,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ group: fc.constantFrom('a', 'b', 'c'), forget: fc.constant(true) }) }
 )
 
-test('of each group the newest events are kept, and of all groups together the newest', () => {
+test('the newest events are kept, per group and in total', () => {
   const limits = fc.record({
     eventsPerGroup: fc.integer({ min: 1, max: 6 }),
     eventsMax: fc.integer({ min: 1, max: 12 })
@@ -46,7 +46,7 @@ test('of each group the newest events are kept, and of all groups together the n
   )
 })
 
-test('a rebalance has a reason and a duration; names of clients are cut', () => {
+test('a rebalance has a reason and a duration, and long client names are truncated', () => {
   const timelines = new GroupTimelines()
   const long = 'x'.repeat(300)
   timelines.add('g', 5, { kind: 'expired', memberId: long, clientId: long, instanceId: long })
@@ -60,7 +60,7 @@ test('a rebalance has a reason and a duration; names of clients are cut', () => 
   ])
 })
 
-test('what was handed out does not change any more', () => {
+test('returned events are not changed later', () => {
   const timelines = new GroupTimelines({ eventsPerGroup: 1, eventsMax: 10 })
   timelines.add('g', 1, { kind: 'left', memberId: 'm', ...member })
   const before = timelines.eventsOf('g')

@@ -15,7 +15,7 @@ function open(timeoutMs = 5_000) {
   return { clock, pending, said, push }
 }
 
-test('answers are given in order, as far as the high watermark has come', () => {
+test('responses complete in order, up to the high watermark', () => {
   const { pending, said, push } = open()
   for (const offset of [1, 3, 3, 7]) push(offset)
   pending.advance(2)
@@ -25,7 +25,7 @@ test('answers are given in order, as far as the high watermark has come', () => 
   expect([said.at(-1), pending.isEmpty]).toEqual(['7 committed', true])
 })
 
-test('what is not committed in time is told so, once, each by its own time', () => {
+test('each uncommitted response times out once, at its own deadline', () => {
   const { clock, pending, said, push } = open()
   push(1)
   clock.advance(3_000)
@@ -39,7 +39,7 @@ test('what is not committed in time is told so, once, each by its own time', () 
   expect(clock.timerCount).toBe(0)
 })
 
-test('nothing is left behind: neither a timer nor memory', () => {
+test('no timer or memory is leaked', () => {
   const { clock, pending, said, push } = open()
   for (let offset = 1; offset <= 1_000; offset++) {
     push(offset)
@@ -50,7 +50,7 @@ test('nothing is left behind: neither a timer nor memory', () => {
   expect(clock.timerCount).toBe(0)
 })
 
-test('who answers may decide the next thing at once', () => {
+test('a callback may defer another response', () => {
   const clock = new ManualClock()
   const pending = new PendingAnswers(clock, () => 1_000)
   const said: number[] = []

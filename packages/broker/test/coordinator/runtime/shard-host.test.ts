@@ -26,7 +26,7 @@ class Shard implements CoordinatorShard<string> {
   }
 }
 
-/** Over a partition that is empty. */
+/** Opens a host on an empty partition. */
 async function openHost() {
   const plane = await openDataPlane()
   await plane.createTopic('internal')
@@ -48,7 +48,7 @@ async function openHost() {
   return { shard, host, bugs, load }
 }
 
-test('what a shard is told while its log is read it hears once it has all of it, in order', async () => {
+test('operations scheduled during loading run in order after it', async () => {
   const { shard, host, load } = await openHost()
   host.tell(each => each.tell('first'))
   host.tell(each => each.tell('second'))
@@ -58,7 +58,7 @@ test('what a shard is told while its log is read it hears once it has all of it,
   expect(shard.said).toEqual(['loaded', 'first', 'second', 'third'])
 })
 
-test('what a shard is told that goes away is never heard', async () => {
+test('scheduled operations are dropped when the shard is unloaded', async () => {
   const { shard, host, load } = await openHost()
   host.tell(each => each.tell('first'))
   host.close('NOT_COORDINATOR')
@@ -67,7 +67,7 @@ test('what a shard is told that goes away is never heard', async () => {
   expect(shard.said).toEqual(['unloaded'])
 })
 
-test('a telling that is refused is no bug, any other error is', async () => {
+test('a scheduled operation reports any error but CoordinatorError as a bug', async () => {
   const { host, bugs, load } = await openHost()
   load()
   host.tell(() => {

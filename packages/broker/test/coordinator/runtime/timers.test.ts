@@ -44,7 +44,7 @@ test('each timer fires once, when its last delay is over, unless it was cancelle
   )
 })
 
-test('a timer that is put off again and again asks the clock once per delay, not once per call', () => {
+test('a repeatedly postponed timer is rescheduled once per delay, not once per call', () => {
   const clock = new ManualClock()
   let asked = 0
   const counting = {

@@ -5,7 +5,7 @@ import { CoordinatorError } from '../../../src/rpc/coordinator-error.ts'
 
 const OPEN = { topic: 't', partition: 1, producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, lastTimestampMs: 0 }
 
-test('what no coordinator of the cluster knows hangs, and nothing does while one of them cannot say', async () => {
+test('a transaction hangs if no coordinator knows it, and only if all coordinators respond', async () => {
   const clock = new ManualClock()
   let found = [
     { ...OPEN, firstOffset: 5 },
@@ -35,7 +35,7 @@ test('what no coordinator of the cluster knows hangs, and nothing does while one
   ]
   expect(await look()).toEqual([5])
   expect(asked).toEqual([[7, 8]])
-  // One transaction later it is another one.
+  // The producer's next transaction is not considered hanging.
   found = [{ ...OPEN, firstOffset: 9 }]
   expect(search.find()).toEqual([])
   expect(await look()).toEqual([9])

@@ -2,20 +2,20 @@
 /** Topic id → partition numbers, ascending. Topics without partitions are left out. */
 export type MemberAssignment = ReadonlyMap<string, readonly number[]>
 
-/** What a member wants, with names and patterns resolved. */
+/** A member's subscription, with topic names and regexes resolved to topic ids. */
 export interface MemberSubscription {
   readonly instanceId: string | null
   readonly rackId: string | null
-  /** Members that subscribe alike may share one set: it is compared faster. */
+  /** Members with equal subscriptions may share one set, which makes comparison faster. */
   readonly subscribedTopicIds: ReadonlySet<string>
 }
 
 export interface MemberSpec extends MemberSubscription {
-  /** The target that it has at present: what a sticky assignor keeps. */
+  /** The member's current target assignment, which a sticky assignor tries to keep. */
   readonly owned: MemberAssignment
 }
 
-/** The number of partitions of a topic by its id; a topic that is not there has none. A Map is one. */
+/** Partition counts by topic id; undefined for an unknown topic. A Map satisfies this interface. */
 export interface PartitionCounts {
   get(topicId: string): number | undefined
 }
@@ -27,16 +27,16 @@ export interface AssignmentSpec {
 }
 
 /**
- * Who gets which partition. Each partition of a subscribed topic goes to exactly one of its subscribers. Pure, and
- * the order of the maps does not matter. Kafka's names: `group.remote.assignor` of a consumer.
+ * Assigns each partition of a subscribed topic to exactly one subscriber. It is a pure function that does not depend on
+ * map order. Consumers select it by `name`, in `group.remote.assignor`.
  */
 export interface PartitionAssignor {
   readonly name: string
-  /** An entry for every member, also for those that get nothing. */
+  /** Returns an entry for every member, even if its assignment is empty. */
   assign(spec: AssignmentSpec): ReadonlyMap<string, MemberAssignment>
 }
 
-/** The order of members, topics and instances, as Java compares strings. */
+/** Orders member, topic and instance ids as Java compares strings. */
 export function byId(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
 }

@@ -2,15 +2,14 @@
 import type { Ledger } from './ledger.ts'
 
 /**
- * Steps of the search over all of its rounds, about 50 ms: a group in which thousands of chains are needed is left less
- * balanced than it might be rather than stalling its coordinator. What is found does not depend on the clock.
+ * The search stops after this many steps (about 50 ms), because a less balanced group is better than a stalled
+ * coordinator. Counting steps instead of time keeps the result deterministic.
  */
 const STEPS_MAX = 5_000_000
 
 /**
- * Shifts slots along chains of members until no chain from a more loaded to a less loaded one (by two or more) is left,
- * which is the best balance there is: a slot moves from the first to the second, one of another pool from the second to
- * the third, and so on.
+ * A chain is a series of moves: member A gives a slot to B, B gives a slot of another pool to C, and so on. Applies
+ * chains until none leads to a member with at least two slots fewer than the first. The balance is then optimal.
  */
 export function shiftAlongChains(ledger: Ledger): void {
   const search = new ChainSearch(ledger)
@@ -20,7 +19,7 @@ export function shiftAlongChains(ledger: Ledger): void {
 }
 
 interface Link {
-  /** Who gives, −1 at the start of a chain. */
+  /** The index of the previous link, whose member gives up a slot; −1 at the start of a chain. */
   readonly from: number
   readonly pool: number
   readonly to: number
@@ -29,9 +28,9 @@ interface Link {
 class ChainSearch {
   steps = 0
   readonly #ledger: Ledger
-  /** Slots by pool, by member. */
+  /** Each member's slots, by pool. */
   readonly #held: Map<number, number[]>[]
-  /** Members and pools from which no chain leads to a member with little enough load: none will, whatever moves. */
+  /** Members and pools from which no chain reaches an underloaded member. Later moves cannot change that. */
   readonly #doneMembers = new Set<number>()
   readonly #donePools = new Set<number>()
 
@@ -43,7 +42,7 @@ class ChainSearch {
     }
   }
 
-  /** Relieves one of the members with load `level` of a slot; false if none of them can be. */
+  /** Moves one slot away from a member that has `level` slots. Returns false if no chain allows it. */
   shiftOneFrom(level: number): boolean {
     const chain: Link[] = []
     const members = new Set(this.#doneMembers)

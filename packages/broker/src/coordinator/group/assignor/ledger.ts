@@ -5,15 +5,15 @@ import { poolsOf } from './pools.ts'
 /** The owner value of an unassigned partition. */
 export const NOBODY = -1
 
-/** A stretch of slots. */
+/** A range of slots. A slot is a partition's index among all subscribed partitions. */
 interface Slots {
   readonly first: number
-  /** The first that is not in it. */
+  /** The exclusive end of the range. */
   readonly end: number
 }
 
 export interface SlotPool extends Slots {
-  /** Numbers of the members that may have these slots, ascending. */
+  /** The indexes of the members that subscribe to these slots, ascending. */
   readonly subscribers: readonly number[]
 }
 
@@ -22,8 +22,8 @@ interface SlotTopic extends Slots {
 }
 
 /**
- * An assignment in the making. Members are numbers in the order of their ids, partitions are numbered through pool by
- * pool and topic by topic ("slots"): the result does not depend on the order of the maps, and needs little memory.
+ * An assignment under construction. Members are indexed in id order, and partitions are numbered consecutively as
+ * "slots", by pool and topic. This makes the result independent of map order and needs little memory.
  */
 export class Ledger {
   readonly memberIds: readonly string[]
@@ -34,7 +34,7 @@ export class Ledger {
   readonly loads: Int32Array
   readonly #owners: Int32Array
 
-  /** Holds what the members own and still subscribe to; of two owners of one partition the first by id has it. */
+  /** Starts with the partitions that members own and still subscribe to. If two own a partition, the lower id wins. */
   constructor({ members, partitionCounts }: AssignmentSpec) {
     this.memberIds = [...members.keys()].sort(byId)
     const specs = this.memberIds.map(id => members.get(id) as MemberSpec)
@@ -66,7 +66,7 @@ export class Ledger {
     return this.#owners[slot] as number
   }
 
-  /** Hands a slot to `member`, or to NOBODY. */
+  /** Assigns a slot to `member`, which may be NOBODY. */
   give(slot: number, member: number): void {
     const before = this.owner(slot)
     if (before !== NOBODY) this.loads[before] = this.load(before) - 1

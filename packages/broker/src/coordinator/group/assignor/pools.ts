@@ -1,23 +1,23 @@
 // Combines topics that have the same subscribers, so that their partitions are assigned together.
 import { byId } from './assignor.ts'
 
-/** Topics that the same members subscribe to: for sharing their partitions they are one. */
+/** A set of topics with identical subscribers, whose partitions are balanced together. */
 export interface Pool {
-  /** In the order of the ids. */
+  /** The pool's topic ids, sorted. */
   readonly topicIds: readonly string[]
-  /** Numbers of members, ascending; at least one. */
+  /** The indexes of the subscribed members, ascending. Never empty. */
   readonly subscribers: readonly number[]
 }
 
 interface Split {
-  /** Number of the split before; 0: none. */
+  /** The index of the parent split; 0 for the root. */
   readonly before: number
   readonly members: readonly number[]
 }
 
 /**
- * The pools of a group whose members, in some order of their own, have these subscriptions. Costs as many steps as the
- * different sets have topics: a set that thousands of members share costs once. Pools are in the order of their topics.
+ * Groups topics into pools, ordered by topic id. `subscriptions` has one set per member index. The cost is the total
+ * size of the distinct sets, so a set that thousands of members share is processed once.
  */
 export function poolsOf(subscriptions: readonly ReadonlySet<string>[]): Pool[] {
   const membersOf = new Map<ReadonlySet<string>, number[]>()

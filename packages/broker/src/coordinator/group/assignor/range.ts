@@ -10,9 +10,9 @@ interface Seat {
 }
 
 /**
- * Kafka's `range`: each topic in contiguous ranges, in the order of the members, larger ones first. Topics with equally
- * many partitions and the same subscribers are co-partitioned. Static members come first, by instance id, so that they
- * keep their place when they come back under another member id (KIP-848). What members own does not count.
+ * Splits each topic into contiguous ranges in member order, larger ranges first. Topics with the same partition count
+ * and subscribers are co-partitioned. Static members come first, by instance id, so that they keep their ranges when
+ * they rejoin with a new member id (KIP-848). The current assignment is ignored.
  */
 export const rangeAssignor: PartitionAssignor = { name: 'range', assign }
 
@@ -40,7 +40,7 @@ function bySeat(a: Seat, b: Seat): number {
   return byId(a.memberId, b.memberId)
 }
 
-/** The ranges of those that get one; the rest of the members get none. */
+/** Splits the partitions into at most `members` non-empty ranges. */
 function rangesOf(partitions: number, members: number): number[][] {
   const larger = partitions % members
   let next = 0

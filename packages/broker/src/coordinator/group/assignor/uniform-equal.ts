@@ -2,8 +2,8 @@
 import { type Ledger, NOBODY } from './ledger.ts'
 
 /**
- * Shares all slots among all members, for groups in which everybody may have everything. Loads differ by one at most,
- * and as many slots as that allows stay where they are. Topics are spread: a member gets some of each, not all of one.
+ * Balances a group whose members all have the same subscription. Partition counts differ by at most one, as few
+ * partitions as possible move, and each topic is spread across the members.
  */
 export function shareEqually(ledger: Ledger): void {
   const quotas = quotasOf(ledger)
@@ -11,7 +11,7 @@ export function shareEqually(ledger: Ledger): void {
   dealOut(ledger, quotas)
 }
 
-/** Those that have more than the smaller share get the larger ones first: each of them keeps one slot more. */
+/** Computes each member's partition count. The remainder goes first to members above the minimum, to avoid moves. */
 function quotasOf({ loads, slots }: Ledger): Int32Array {
   const smaller = Math.floor(slots / loads.length)
   let larger = slots % loads.length
@@ -26,9 +26,9 @@ function quotasOf({ loads, slots }: Ledger): Int32Array {
   return quotas
 }
 
-/** Takes what is above the quota from the topics of which a member has most. */
+/** Unassigns a member's partitions above its quota, starting with the topics of which it has the most. */
 function releaseSurplus(ledger: Ledger, quotas: Int32Array): void {
-  /** By member: its slots, and which of its topic's each is. */
+  /** Each member's slots, with their rank among that member's slots of the same topic. */
   const held = ledger.memberIds.map(() => [] as { slot: number; turn: number }[])
   for (const { first, end } of ledger.topics) {
     const turns = new Map<number, number>()

@@ -6,8 +6,8 @@ import { type Ledger, NOBODY, type SlotPool } from './ledger.ts'
 const PASSES_MAX = 16
 
 /**
- * Shares slots where members subscribe to different topics: what is free goes to the least loaded subscribers, then
- * pools are balanced one by one, and then along chains of members (A gives to B, so that B may give to C).
+ * Gives unassigned slots to the least loaded subscribers, then balances each pool, and finally balances across pools
+ * along chains of members (A gives to B, so that B can give to C).
  */
 export function shareAmongSubscribers(ledger: Ledger): void {
   const pools = hardestFirst(ledger)
@@ -20,7 +20,7 @@ export function shareAmongSubscribers(ledger: Ledger): void {
   shiftAlongChains(ledger)
 }
 
-/** Many slots for each subscriber first, then few subscribers: the easy pools even out what these leave. */
+/** Sorts pools by most slots per subscriber, then by fewest subscribers. Later pools even out the imbalance. */
 function hardestFirst({ pools }: Ledger): SlotPool[] {
   const density = ({ first, end, subscribers }: SlotPool) => (end - first) / subscribers.length
   return pools.toSorted((a, b) => {
@@ -35,7 +35,7 @@ function shareFree(ledger: Ledger, { first, end, subscribers }: SlotPool): void 
   }
 }
 
-/** True if something moved. */
+/** Balances one pool. Returns true if a slot moved. */
 function balance(ledger: Ledger, { first, end, subscribers }: SlotPool): boolean {
   const held = new Map<number, number[]>()
   for (let slot = first; slot < end; slot++) {
@@ -54,7 +54,7 @@ function balance(ledger: Ledger, { first, end, subscribers }: SlotPool): boolean
   return moved
 }
 
-/** The member with the least load, again and again; each must have got one more slot before the next is asked for. */
+/** Repeatedly yields the least loaded member. The caller must give it one slot before taking the next. */
 function* leastLoaded({ loads }: Ledger, members: readonly number[]): Generator<number> {
   const load = (at: number) => loads[order[at] as number] as number
   const order = members.toSorted((a, b) => (loads[a] as number) - (loads[b] as number) || a - b)
@@ -64,7 +64,7 @@ function* leastLoaded({ loads }: Ledger, members: readonly number[]): Generator<
   }
 }
 
-/** The holder with the most load that still has slots; each must have lost one before the next is asked for. */
+/** Repeatedly yields the most loaded member with slots in `held`. The caller must take one slot from it each time. */
 function* mostLoaded({ loads }: Ledger, held: ReadonlyMap<number, readonly number[]>): Generator<number> {
   const load = (at: number) => loads[order[at] as number] as number
   const order = [...held.keys()].sort((a, b) => (loads[b] as number) - (loads[a] as number) || a - b)

@@ -7,15 +7,15 @@ import { ClassicMember, type MemberProtocol } from './classic-member.ts'
 import { subscribedTopics } from './subscription.ts'
 
 /**
- * Empty: no members, perhaps offsets. PreparingRebalance: members are joining. CompletingRebalance: all have joined,
- * the leader has not assigned yet. Stable: everybody can have the assignment.
+ * Empty: no members, but possibly offsets. PreparingRebalance: waiting for JoinGroup requests. CompletingRebalance:
+ * waiting for the leader's assignment. Stable: the assignment is stored.
  */
 export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
 
 /** The protocol type of groups whose members assign topic partitions among themselves. */
 const CONSUMER = 'consumer'
 
-/** A classic group: its members and what they have agreed on. Knows no timers and decides nothing. */
+/** Holds state only. Request handling is in ClassicVerbs, and timers are in Rebalance. */
 export class ClassicGroup implements Group {
   readonly type = 'classic'
   readonly groupId: string
@@ -24,21 +24,21 @@ export class ClassicGroup implements Group {
   protocolType: string | null = null
   protocol: string | null = null
   leaderId: string | null = null
-  /** Wall time. */
+  /** The wall time of the last state transition. */
   stateSinceMs: number
-  /** In the order in which they joined. */
+  /** The members by id, in join order. */
   readonly members = new Map<string, ClassicMember>()
-  /** They were told their ids and have to join once more with them. */
+  /** Members that received MEMBER_ID_REQUIRED and must rejoin with their new id. */
   readonly pendingMembers = new Set<string>()
-  /** They have joined the generation, and have not asked for their assignment. */
+  /** Members of the current generation that have not sent SyncGroup yet. */
   readonly pendingSync = new Set<string>()
-  /** Somebody new came during the initial delay, so it is made longer. */
+  /** A member joined during the initial rebalance delay, which extends the delay. */
   hasNewMember = false
   isStored = false
   readonly #memberIdOf = new Map<string, string>()
   #state: ClassicState = 'Empty'
   #previousState: ClassicState = 'Empty'
-  /** Null: cannot be told, so every topic counts. */
+  /** The subscribed topics. Null if they are unknown, in which case every topic counts as subscribed. */
   #topics: ReadonlySet<string> | null = null
 
   constructor(groupId: string, nowMs: number) {
@@ -78,7 +78,7 @@ export class ClassicGroup implements Group {
     return this.protocolType ?? ''
   }
 
-  /** The longest that a member may take to join again. */
+  /** The largest rebalance timeout of any member. */
   get rebalanceTimeoutMs(): number {
     let longestMs = 0
     for (const { rebalanceTimeoutMs } of this.members.values()) longestMs = Math.max(longestMs, rebalanceTimeoutMs)
@@ -117,7 +117,7 @@ export class ClassicGroup implements Group {
     this.leaderId ??= member.memberId
   }
 
-  /** Also of a pending member. */
+  /** Removes a member or a pending member. */
   remove(memberId: string): void {
     const member = this.members.get(memberId)
     this.members.delete(memberId)
@@ -127,7 +127,7 @@ export class ClassicGroup implements Group {
     if (this.leaderId === memberId) this.leaderId = firstKey(this.members)
   }
 
-  /** The same member under another id, at the same place. The old one's parked answers are the caller's. */
+  /** Gives a static member a new id and keeps its join order. The caller must fail the old id's pending requests. */
   replaceStatic(member: ClassicMember, newMemberId: string): void {
     const { memberId, instanceId } = member
     assert(
@@ -143,7 +143,7 @@ export class ClassicGroup implements Group {
     if (this.leaderId === memberId) this.leaderId = newMemberId
   }
 
-  /** Whether somebody with these protocols can be in the group with the others. */
+  /** Whether a member with these protocols is compatible with the current members. */
   supports(protocolType: string, protocols: readonly MemberProtocol[]): boolean {
     if (protocolType === '' || protocols.length === 0) return false
     if (this.members.size === 0) return true
@@ -164,7 +164,7 @@ export class ClassicGroup implements Group {
     return selected
   }
 
-  /** The leader stays if it has joined again; else it is somebody who has. False: nobody has. */
+  /** Keeps the leader if it has rejoined, or else elects a member that has. Returns false if no member has rejoined. */
   electJoinedLeader(): boolean {
     if (this.leaderId !== null && this.members.get(this.leaderId)?.joinReply != null) return true
     for (const { memberId, joinReply } of this.members.values()) {
@@ -175,7 +175,7 @@ export class ClassicGroup implements Group {
     return false
   }
 
-  /** All who will be in it have joined. */
+  /** Starts the next generation, at the end of the join phase. */
   beginGeneration(nowMs: number): void {
     this.generation++
     this.protocol = this.members.size === 0 ? null : this.selectProtocol()
@@ -211,7 +211,7 @@ export class ClassicGroup implements Group {
   }
 
   checkCommit({ memberId, instanceId, epoch, isTransactional = false }: OffsetCaller): null {
-    // Tools, and consumers that choose their partitions themselves.
+    // Admin clients and consumers with manual assignment commit without a generation.
     if (epoch < 0 && this.isEmpty) return null
     if (epoch >= 0 || memberId !== '' || instanceId !== null) {
       this.memberFor(memberId, instanceId)
@@ -227,7 +227,7 @@ export class ClassicGroup implements Group {
   }
 
   checkFetch(): void {
-    // Whoever knows the group may see its offsets.
+    // A classic group does not validate the member in OffsetFetch.
   }
 
   checkOffsetDeletion(): void {
@@ -242,12 +242,12 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * KIP-211: offsets age from when the group became empty, or from a later commit, as of a tool; those of a topic
-   * nobody subscribes to, from the commit.
+   * KIP-211: retention starts when the group becomes empty, or at a later commit. For a topic without subscribers it
+   * starts at the commit.
    */
   agingSinceMs(commitMs: number): number | null {
     if (this.protocolType === null || this.protocolType === '') return commitMs
-    // Records of old versions do not say since when: −1.
+    // `stateSinceMs` is −1 if the group was loaded from an old record version.
     if (this.isEmpty) return Math.max(this.stateSinceMs, commitMs)
     return this.protocolType === CONSUMER && this.#state === 'Stable' && this.#topics !== null ? commitMs : null
   }
@@ -256,7 +256,7 @@ export class ClassicGroup implements Group {
     return [{ kind: 'classic-group', groupId: this.groupId, value: null }]
   }
 
-  /** The generation as it is stored, with these assignments. */
+  /** Builds the group metadata record of the current generation, with the given assignments. */
   toRecord(assignmentOf: (member: ClassicMember) => Buffer): GroupRecord {
     const members = [...this.members.values()].map(member => ({
       memberId: member.memberId,
@@ -279,7 +279,7 @@ export class ClassicGroup implements Group {
     return { kind: 'classic-group', groupId: this.groupId, value }
   }
 
-  /** One that had members until then, of whatever protocol. */
+  /** Creates the classic replacement of a group that became empty at `emptySinceMs`. */
   static emptySince(groupId: string, emptySinceMs: number): ClassicGroup {
     const group = new ClassicGroup(groupId, emptySinceMs)
     group.protocolType = CONSUMER

@@ -5,7 +5,7 @@ import { randomUuid } from '../../../metadata/uuid.ts'
 
 export interface MemberProtocol {
   readonly name: string
-  /** Means something to the members only. */
+  /** Protocol metadata, which is opaque to the broker. */
   readonly metadata: Buffer
 }
 
@@ -13,10 +13,10 @@ export type JoinAnswer = Input<JoinGroupResponse>
 export type SyncAnswer = Input<SyncGroupResponse>
 
 const EMPTY = Buffer.alloc(0)
-/** Characters of the part of a member's id that says who it is: with the rest it fits in a string of the protocol. */
+/** Limits the prefix of a member id, so that the whole id fits in a protocol string. */
 const WHO_MAX = 255
 
-/** As Kafka makes it: who it is, and what no other one has. */
+/** Builds a member id as Kafka does: the instance id or client id, then a UUID. */
 export function newMemberId(
   { instanceId, clientId }: Pick<ClassicMember, 'instanceId' | 'clientId'>,
   prng: Prng
@@ -24,7 +24,6 @@ export function newMemberId(
   return `${(instanceId ?? clientId).slice(0, WHO_MAX)}-${randomUuid(prng)}`
 }
 
-/** A member of a classic group. */
 export class ClassicMember {
   memberId: string
   readonly instanceId: string | null
@@ -32,13 +31,13 @@ export class ClassicMember {
   readonly clientHost: string
   sessionTimeoutMs: number
   rebalanceTimeoutMs: number
-  /** The most preferred first. */
+  /** The supported protocols, in order of preference. */
   protocols: readonly MemberProtocol[]
-  /** Empty while there is none. */
+  /** Empty until the leader has sent an assignment. */
   assignment: Buffer = EMPTY
-  /** Its first join is still parked. */
+  /** True while the member's first JoinGroup request is pending. */
   isNew = false
-  /** Parked answers: the other members have not come yet, or the leader's assignment is not stored yet. */
+  /** The callbacks of the member's pending JoinGroup and SyncGroup requests. */
   joinReply: ((answer: JoinAnswer) => void) | null = null
   syncReply: ((answer: SyncAnswer) => void) | null = null
 

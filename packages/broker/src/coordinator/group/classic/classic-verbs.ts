@@ -25,7 +25,7 @@ export interface SyncRequest {
   readonly generation: number
   readonly memberId: string
   readonly instanceId: string | null
-  /** Null: the client does not say. */
+  /** Null if the request omits it. */
   readonly protocolType: string | null
   readonly protocol: string | null
   readonly assignments: ReadonlyMap<string, Buffer>
@@ -39,12 +39,11 @@ export interface Leaver {
 type JoinReply = (answer: JoinAnswer) => void
 type SyncReply = (answer: SyncAnswer) => void
 
-/** From this version on a member without an id gets one first (KIP-394): lost joins leave nothing behind. */
+/** From this JoinGroup version, a new member must first obtain an id, so a lost response leaks no member (KIP-394). */
 export const KNOWN_MEMBER_ID_VERSION = 4
-/** From this version on a leader can be told not to assign (KIP-814). */
+/** From this JoinGroup version, the response can make the leader skip the assignment (KIP-814). */
 const SKIP_ASSIGNMENT_VERSION = 9
 
-/** What the members of a classic group ask for: join, sync, heartbeat, leave. */
 export class ClassicVerbs {
   readonly #options: RebalanceOptions & { readonly prng: Prng }
   readonly #rebalance: Rebalance
@@ -58,7 +57,7 @@ export class ClassicVerbs {
     return this.#rebalance.memberChanged(group, { reason: 'forced', nowMs })
   }
 
-  /** `reply` is called once, now or when the others have joined. */
+  /** `reply` is called once, immediately or when the join phase ends. */
   join(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): Step {
     const { memberId, protocolType, protocols } = request
     if (!this.#hasRoomFor(group, memberId)) {
@@ -102,7 +101,7 @@ export class ClassicVerbs {
     }
   }
 
-  /** Throws CoordinatorError; REBALANCE_IN_PROGRESS has counted as a heartbeat all the same. */
+  /** Throws CoordinatorError. The session is extended even if the error is REBALANCE_IN_PROGRESS. */
   heartbeat(group: ClassicGroup, { memberId, instanceId }: Leaver, generation: number): void {
     const member = group.memberFor(memberId, instanceId)
     group.checkGeneration(generation)
@@ -112,13 +111,13 @@ export class ClassicVerbs {
     }
   }
 
-  /** A commit is a sign of life, too. */
+  /** An offset commit extends the member's session, like a heartbeat. */
   committed(group: ClassicGroup, memberId: string): void {
     const member = group.members.get(memberId)
     if (member !== undefined && group.state !== 'CompletingRebalance') this.#rebalance.touch(group, member)
   }
 
-  /** The error of each, in their order. */
+  /** Responds with one error code per member, in request order. */
   leave(group: ClassicGroup, leavers: readonly Leaver[], nowMs: number): Decision<GroupRecord, readonly ErrorName[]> {
     let hasLeft = false
     const answer = leavers.map(leaver => {
@@ -134,8 +133,8 @@ export class ClassicVerbs {
   }
 
   /**
-   * The group comes from the log: everybody has a full session to show up in. Members without a leader were of the
-   * consumer protocol: everybody has to say what he can.
+   * Gives every member of a loaded group a full session timeout. A group with members but no leader was downgraded from
+   * the consumer protocol, and must rebalance.
    */
   loaded(group: ClassicGroup, nowMs: number): void {
     for (const member of group.members.values()) this.#rebalance.touch(group, member)
@@ -144,7 +143,7 @@ export class ClassicVerbs {
     assert(records.length === 0, 'a group with members that have not joined waits for them')
   }
 
-  /** The group goes from memory: whoever waits gets the error. */
+  /** Cancels the group's timers and fails its pending requests with `error`. */
   forget(group: ClassicGroup, error: ErrorName): void {
     this.#rebalance.forget(group)
     for (const member of group.members.values()) {
@@ -158,7 +157,7 @@ export class ClassicVerbs {
     return this.#rebalance.memberChanged(group, { reason: 'member_left', nowMs })
   }
 
-  /** Tools take static members out by their instance ids alone. */
+  /** Admin clients remove static members by instance id, without a member id. */
   #resolve(group: ClassicGroup, { memberId, instanceId }: Leaver): { memberId: string; errorName: ErrorName } {
     if (memberId === '') {
       const staticId = instanceId === null ? undefined : group.staticMemberId(instanceId)
@@ -174,7 +173,7 @@ export class ClassicVerbs {
     }
   }
 
-  /** While members are joining, those count who have: when the limit was lowered, the last to come are turned away. */
+  /** During the join phase only rejoined members count, so a lowered group.max.size rejects the last ones to rejoin. */
   #hasRoomFor(group: ClassicGroup, memberId: string): boolean {
     const { membersMax } = this.#options.settings()
     const member = group.members.get(memberId)
@@ -216,7 +215,7 @@ export class ClassicVerbs {
       return nothing()
     }
     const isUnchanged = member.hasProtocols(protocols)
-    // The answer was lost, or the group has what the member would join it with. A leader may know of new partitions.
+    // An unchanged rejoin needs no rebalance, except from a stable group's leader, which may have seen new partitions.
     const isAnswered = group.state === 'CompletingRebalance' || (group.state === 'Stable' && !group.isLeader(memberId))
     if (isUnchanged && isAnswered) {
       reply(joinAnswer(group, member))
@@ -238,7 +237,7 @@ export class ClassicVerbs {
     return this.#rebalance.memberChanged(group, { reason: 'member_joined', nowMs })
   }
 
-  /** A static member was started again: it takes its place under a new id (KIP-345). */
+  /** Replaces a restarted static member, which gets a new member id (KIP-345). */
   #replaceStatic(
     group: ClassicGroup,
     member: ClassicMember,
@@ -258,7 +257,7 @@ export class ClassicVerbs {
     if (group.state !== 'Stable' || group.selectProtocol() !== group.protocol) {
       return this.#rebalance.memberChanged(group, cause)
     }
-    // Nothing changes for the others, so they need not know; but the new id has to outlive this broker.
+    // No rebalance is needed, but the new member id must be stored to survive a failover.
     const isLeader = group.isLeader(memberId)
     const canSkip = request.apiVersion >= SKIP_ASSIGNMENT_VERSION
     const answer = canSkip
@@ -268,7 +267,7 @@ export class ClassicVerbs {
       records: [group.toRecord(each => each.assignment)],
       answer: undefined,
       isApplied: true,
-      // A newer process may have taken the place meanwhile.
+      // A newer instance may have replaced this member in the meantime.
       committed: () => void (member.joinReply === reply && member.answerJoin(answer)),
       failed: error => void (member.joinReply === reply && member.answerJoin(joinFailure(error)))
     }

@@ -10,7 +10,7 @@ import type { ClassicMember, JoinAnswer } from './classic-member.ts'
 
 export type Step = Decision<GroupRecord, void>
 
-/** A first join that is parked: its member cannot send heartbeats, and its client may have given up long ago. */
+/** The timeout of a new member's pending JoinGroup. It cannot send heartbeats yet, so its client may be gone. */
 const NEW_MEMBER_JOIN_MS = 300_000
 const EMPTY = Buffer.alloc(0)
 
@@ -18,13 +18,13 @@ export interface RebalanceOptions {
   readonly timers: ShardTimers<GroupRecord>
   readonly settings: () => GroupSettings
   readonly probe: GroupProbe
-  /** The group of that id if it is a classic one: a timer may outlive the one that it was set for. */
+  /** Looks up a classic group. Timers use it because their group may have been deleted or converted. */
   readonly find: (groupId: string) => ClassicGroup | undefined
 }
 
 /**
- * The phases of a classic group's rebalance and the timers that drive them: join (until all are there or the longest
- * rebalance timeout is over), then sync (until all have asked for their assignment), beside the members' sessions.
+ * Drives the two phases of a rebalance. The join phase lasts until all members have rejoined or the rebalance timeout
+ * expires. The sync phase lasts until all members have sent SyncGroup.
  */
 export class Rebalance {
   readonly #options: RebalanceOptions
@@ -34,13 +34,13 @@ export class Rebalance {
     this.#options = options
   }
 
-  /** What an added, changed or lost member leads to. */
+  /** Starts or advances a rebalance after a member was added, updated or removed. */
   memberChanged(group: ClassicGroup, cause: Cause): Step {
     const canPrepare = group.state === 'Empty' || group.state === 'Stable' || group.state === 'CompletingRebalance'
     return canPrepare ? this.prepare(group, cause) : this.completeIfAllJoined(group, cause.nowMs)
   }
 
-  /** Everybody has to join again. */
+  /** Moves the group to PreparingRebalance, in which every member must rejoin. */
   prepare(group: ClassicGroup, { reason, nowMs }: Cause): Step {
     const { timers, settings, probe } = this.#options
     if (group.state === 'CompletingRebalance') this.failSyncs(group, 'REBALANCE_IN_PROGRESS')
@@ -50,21 +50,21 @@ export class Rebalance {
     this.#begun.set(group, { atMs: nowMs, reason })
     probe.rebalanceStarted(group.groupId, group.generation, reason)
     if (!isInitial) return this.#completeOrWait(group, nowMs)
-    // Who starts many members at once should not see a rebalance for each.
+    // The initial delay lets members that start together join in a single rebalance.
     const delayMs = settings().initialRebalanceDelayMs
     const leftMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0)
     timers.set(joinKey(group), delayMs, laterMs => this.#initialDelayOver(group.groupId, { delayMs, leftMs }, laterMs))
     return nothing()
   }
 
-  /** An initial rebalance ends with its delay, however many have joined. */
+  /** Ends the join phase early if all members have rejoined, except during the initial rebalance delay. */
   completeIfAllJoined(group: ClassicGroup, nowMs: number): Step {
     if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.haveAllJoined)
       return nothing()
     return this.#complete(group, nowMs)
   }
 
-  /** The leader has assigned and it is stored: everybody gets his share. */
+  /** Completes the pending SyncGroup requests once the leader's assignment is stored. */
   assigned(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>, nowMs: number): void {
     for (const member of group.members.values()) member.assignment = assignments.get(member.memberId) ?? EMPTY
     this.#answerSyncs(group, 'NONE')
@@ -86,18 +86,18 @@ export class Rebalance {
     if (group.pendingSync.size === 0) this.#options.timers.cancel(syncKey(group))
   }
 
-  /** A sign of life: the member's session begins anew. */
+  /** Restarts the member's session timeout. */
   touch(group: ClassicGroup, member: ClassicMember): void {
     this.#expectHeartbeat(group, member.memberId, member.isNew ? NEW_MEMBER_JOIN_MS : member.sessionTimeoutMs)
   }
 
-  /** Its id was given out; it has to join with it. */
+  /** Adds a pending member, which must rejoin with its new id within the session timeout. */
   expectJoin(group: ClassicGroup, memberId: string, sessionTimeoutMs: number): void {
     group.pendingMembers.add(memberId)
     this.#expectHeartbeat(group, memberId, sessionTimeoutMs)
   }
 
-  /** Takes the member out; a parked first join is answered, so that its client begins again. */
+  /** Removes the member and fails its pending requests with UNKNOWN_MEMBER_ID, so that its client rejoins. */
   remove(group: ClassicGroup, memberId: string): void {
     const { timers } = this.#options
     timers.cancel(sessionKey(group, memberId))
@@ -111,7 +111,7 @@ export class Rebalance {
     this.#options.timers.cancel(sessionKey(group, memberId))
   }
 
-  /** The group goes: no timer of it is left. */
+  /** Cancels all timers of the group. */
   forget(group: ClassicGroup): void {
     const { timers } = this.#options
     for (const memberId of [...group.members.keys(), ...group.pendingMembers])
@@ -144,7 +144,7 @@ export class Rebalance {
     return nothing()
   }
 
-  /** The join phase is over: who has not come is out, unless it is a static member, whose place is kept. */
+  /** Ends the join phase. Dynamic members that have not rejoined are removed; static members stay. */
   #complete(group: ClassicGroup, nowMs: number): Step {
     const { timers, probe } = this.#options
     timers.cancel(joinKey(group))
@@ -154,7 +154,7 @@ export class Rebalance {
       this.remove(group, member.memberId)
     }
     if (group.members.size > 0 && !group.electJoinedLeader()) {
-      // Static members only, and none of them has come: their sessions will end, or they come.
+      // Only static members remain and none has rejoined. Wait until one rejoins or their sessions expire.
       timers.set(joinKey(group), group.rebalanceTimeoutMs, laterMs => this.#joinTimeOver(group.groupId, laterMs))
       return nothing()
     }
@@ -178,7 +178,7 @@ export class Rebalance {
     return { records: [group.toRecord(() => EMPTY)], answer: undefined, isApplied: true }
   }
 
-  /** Members that have joined and never asked for their assignment hold partitions that nobody reads. */
+  /** Removes members that joined but never sent SyncGroup, because their partitions would not be consumed. */
   #syncTimeOver(groupId: string, generation: number, nowMs: number): Step {
     const group = this.#options.find(groupId)
     if (group === undefined || group.generation !== generation || group.pendingSync.size === 0) return nothing()
@@ -206,7 +206,7 @@ export class Rebalance {
       group.pendingMembers.delete(memberId)
       return this.completeIfAllJoined(group, nowMs)
     }
-    // The broker holds its request, so it is not the member who is silent.
+    // A member cannot send heartbeats while its JoinGroup or SyncGroup is pending.
     if (!member.isNew && (member.joinReply !== null || member.syncReply !== null)) return nothing()
     probe.member(groupId, 'expired', member)
     this.remove(group, memberId)
@@ -223,7 +223,7 @@ export class Rebalance {
     const names = error === 'NONE' ? { protocolType, protocolName: protocol } : {}
     for (const member of group.members.values()) {
       const { assignment } = member
-      // Its session was not watched while its request was held.
+      // The session timeout was not enforced while the request was pending.
       if (member.answerSync({ errorCode: Errors[error].code, ...names, assignment })) this.touch(group, member)
     }
   }
@@ -234,7 +234,7 @@ export interface Cause {
   readonly nowMs: number
 }
 
-/** The generation as a member is told of it; only the leader hears who else is in it. */
+/** Builds a successful JoinGroup response. Only the leader receives the member list. */
 export function joinAnswer(group: ClassicGroup, { memberId }: ClassicMember): JoinAnswer {
   return {
     errorCode: Errors.NONE.code,
@@ -267,7 +267,7 @@ function syncKey({ groupId }: ClassicGroup): string {
   return `sync ${groupId}`
 }
 
-// The member id first: it has no spaces to be mistaken for one between the two.
+// The member id comes first because it has no spaces, which keeps the key unambiguous.
 function sessionKey({ groupId }: ClassicGroup, memberId: string): string {
   return `session ${memberId} ${groupId}`
 }

@@ -2,15 +2,15 @@
 import { DecodeError } from '@streambus/protocol'
 import { decodeAssignment, decodeSubscription } from '@streambus/protocol/consumer-protocol'
 
-/** The topics in the metadata of a classic consumer. Null when it is something else: then they are not known. */
+/** The topics in a classic consumer's subscription; null if the metadata cannot be decoded. */
 export function subscribedTopics(metadata: Buffer): readonly string[] | null {
-  // The prefix of all versions, so that no version's later fields matter.
+  // Version 0 is a prefix of every later version, and includes the topics.
   return ifReadable(() => decodeSubscription(metadata, 0).topics)
 }
 
 /**
- * By topic, the partitions in the assignment of a classic consumer; none in no bytes, as while the group rebalances.
- * Null when it is something else.
+ * The partitions in a classic consumer's assignment, by topic. The assignment is empty during a rebalance. Returns null
+ * if it cannot be decoded.
  */
 export function assignedPartitions(assignment: Buffer): ReadonlyMap<string, readonly number[]> | null {
   if (assignment.length === 0) return new Map()

@@ -25,26 +25,26 @@ import {
 import { computeTarget } from './target-assignment.ts'
 import { NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
-/** Members of a group whose targets follow every change at once. */
+/** Above this member count, the interval between target assignments grows with the group. */
 const SMALL_GROUP = 100
 
 export interface AdvanceOptions {
   readonly topics: GroupTopics
   readonly timing: (groupId: string) => GroupTiming
-  /** By the name that most members ask for; the default when nobody asks. */
+  /** Looks up an assignor by name, and falls back to the default. */
   readonly assignorOf: (name: string) => PartitionAssignor
 }
 
-/** One member as the group knows it, and as it says it is now. */
+/** The change that one heartbeat makes to a member. */
 export interface MemberStep {
   /** The member before the heartbeat; a new member has only its id. */
   readonly before: ConsumerMember
   readonly after: ConsumerMember
-  /** The static member whose place it takes, with what that one had. */
+  /** The static member that this member replaces, if any. */
   readonly replaced: ConsumerMember | null
-  /** What the member says that it owns; null: it does not say. */
+  /** The partitions that the member reports as owned; null if the request omits them. */
   readonly owned: TopicPartitions | null
-  /** What the patterns match once this is written, and whether that is something else than before. */
+  /** The group's resolved regexes after this heartbeat. */
   readonly regexes: Regexes
   readonly isMatchChanged: boolean
   readonly nowMs: number
@@ -53,21 +53,20 @@ export interface MemberStep {
 export interface Advanced {
   readonly records: readonly GroupRecord[]
   readonly member: ConsumerMember
-  /** Why the group's epoch rises; null: it does not. */
+  /** Why the group epoch is bumped; null if it is unchanged. */
   readonly reason: RebalanceReason | null
-  /** Until the group's next target, which the member should then ask for; 0: it has the latest. */
+  /** The time until the next target assignment may be computed; 0 if the target is current. */
   readonly waitMs: number
 }
 
-/** The members with the step's one; put together when the first asks, because most heartbeats do not. */
+/** The group's members including the updated one. Computed lazily, because most heartbeats do not need it. */
 interface Members {
   readonly members: () => ReadonlyMap<string, ConsumerMember>
 }
 
 /**
- * One heartbeat's worth of progress (KIP-848): the group's epoch rises when a subscription or a topic has changed, a
- * higher epoch gets a new target, and the member takes a step towards its part of it. Pure but for the note which
- * version of the topics the group was checked against.
+ * Applies one heartbeat (KIP-848): bumps the group epoch if a subscription or topic has changed, computes a target
+ * assignment for a new epoch, and reconciles the member. Its only side effect is to set `group.checkedVersion`.
  */
 export function advance(options: AdvanceOptions, group: ConsumerGroup, step: MemberStep): Advanced {
   const { before, after, replaced, nowMs } = step
@@ -97,7 +96,7 @@ export function advance(options: AdvanceOptions, group: ConsumerGroup, step: Mem
   return { records, member, reason, waitMs }
 }
 
-/** The members once `after` is one of them. */
+/** The group's members after the update. */
 export function membersWith(group: ConsumerGroup, { after, replaced }: Pick<MemberStep, 'after' | 'replaced'>) {
   const members = new Map(group.members)
   if (replaced !== null) members.delete(replaced.memberId)
@@ -110,14 +109,14 @@ function groupEpoch(
   step: MemberStep & Members & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
 ): { epoch: number; reason: RebalanceReason | null; hash: number } {
   const { subscriptionChanged, isMatchChanged, isNew } = step
-  // A member that is in no epoch yet cannot be in 0: that is how it says that it joins.
+  // Epoch 0 means "joining" in a heartbeat, so a group with members must move past it.
   let isDue = subscriptionChanged || isMatchChanged || group.epoch === 0
   const { topicsVersion } = topics
   if (!isDue && group.checkedVersion === topicsVersion) return { epoch: group.epoch, reason: null, hash: 0 }
   const hash = metadataHash(subscribedNames(step.members().values(), step.regexes), topics)
   const haveTopicsChanged = hash !== group.metadataHash
   isDue ||= haveTopicsChanged
-  // Not before it is written: whoever comes next looks again.
+  // After a change the version stays unchecked, because the write may fail. The next heartbeat checks again.
   if (!isDue) group.checkedVersion = topicsVersion
   if (!isDue) return { epoch: group.epoch, reason: null, hash }
   const own: RebalanceReason = isNew ? 'member_joined' : 'subscription_changed'
@@ -126,8 +125,8 @@ function groupEpoch(
 }
 
 /**
- * A target costs as much as the group has members, and each of a thousand that join at once would need one: the larger
- * the group, the longer a target serves. A member of the classic protocol cannot wait.
+ * Rate-limits target assignments by group size. Their cost grows with the group, and a thousand simultaneous joins
+ * would otherwise compute one each. Classic protocol members cannot wait.
  */
 function untilNextTarget(
   { timing }: AdvanceOptions,
@@ -140,7 +139,7 @@ function untilNextTarget(
   return Math.max(0, assignedMs + Math.max(sizeMs, timing(groupId).assignmentIntervalMs) - nowMs)
 }
 
-/** Adds what changes to the records, and returns this member's target. */
+/** Computes a target assignment, appends its changes to `records`, and returns this member's target. */
 function newTarget(
   { topics, assignorOf }: AdvanceOptions,
   group: ConsumerGroup,

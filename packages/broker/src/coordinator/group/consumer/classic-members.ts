@@ -22,9 +22,8 @@ type Step = Decision<GroupRecord, void>
 const CONSUMER = 'consumer'
 
 /**
- * Members that speak the classic protocol in a group of the consumer protocol, as while a group is being moved from
- * one to the other: a join is a heartbeat with a subscription, a sync fetches the assignment, and who has to give up or
- * may get partitions is sent back to join (KIP-848).
+ * Serves classic members during an online migration (KIP-848). JoinGroup acts as a heartbeat with a subscription, and
+ * SyncGroup fetches the assignment. A member that must revoke or can receive partitions is made to rejoin.
  */
 export class ClassicMembers {
   readonly #options: ClassicMembersOptions
@@ -87,7 +86,7 @@ export class ClassicMembers {
     const [first] = classic.protocols
     if (protocolType !== null && protocolType !== CONSUMER) throw inconsistent(`type ${protocolType}`)
     if (protocolName !== null && protocolName !== first?.name) throw inconsistent(`name ${protocolName}`)
-    // Who gives up partitions has joined already; when it has done so it is sent to join once more.
+    // A revoking member needs its assignment first, and rejoins after the revocation.
     if (group.epoch > member.memberEpoch && member.state !== 'unrevoked') {
       lifetimes.expectJoin(group.groupId, member)
       throw rebalancing(group)
@@ -100,7 +99,7 @@ export class ClassicMembers {
     return { records: [], answer: undefined, committed }
   }
 
-  /** Throws CoordinatorError; REBALANCE_IN_PROGRESS has counted as a heartbeat all the same. */
+  /** Throws CoordinatorError. The session is extended even if the error is REBALANCE_IN_PROGRESS. */
   heartbeat(group: ConsumerGroup, leaver: Leaver, generation: number): void {
     const { lifetimes } = this.#options
     const { member } = classicMember(group, leaver, generation)
@@ -112,7 +111,7 @@ export class ClassicMembers {
     throw rebalancing(group)
   }
 
-  /** The error of each, in their order. */
+  /** Responds with one error code per member, in request order. */
   leave(group: ConsumerGroup, leavers: readonly Leaver[], nowMs: number): Decision<GroupRecord, readonly ErrorName[]> {
     const gone = new Set<ConsumerMember>()
     const answer = leavers.map((leaver): ErrorName => {
@@ -155,7 +154,9 @@ function joined(before: ConsumerMember, request: JoinRequest, subscription: Cons
   }
 }
 
-/** Tools take static members out by their instance ids alone. Null: no generation is said. */
+/**
+ * Finds and validates a classic member. Admin clients may give only an instance id. A null generation is not checked.
+ */
 function classicMember(group: ConsumerGroup, { memberId, instanceId }: Leaver, generation: number | null) {
   const staticId = memberId === '' && instanceId !== null ? group.staticMember(instanceId)?.memberId : undefined
   const id = staticId ?? memberId
@@ -178,7 +179,7 @@ function supports(group: ConsumerGroup, { protocolType, protocols }: JoinRequest
   return protocols.some(({ name }) => others.every(theirs => theirs.some(each => each.name === name)))
 }
 
-/** Whether some of its partitions are still with others. */
+/** Whether other members still own partitions of this member's target assignment. */
 function isWaiting(group: ConsumerGroup, { memberId, assigned }: ConsumerMember): boolean {
   for (const [topicId, partitions] of group.targetOf(memberId)) {
     const own = new Set(assigned.get(topicId))

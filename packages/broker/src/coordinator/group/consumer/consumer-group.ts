@@ -12,16 +12,16 @@ import { type ConsumerMember, newConsumerMember, withAssignment, withMetadata } 
 import { PartitionOwners } from './partition-owners.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
-/** The first version of OffsetCommit and OffsetFetch that knows members of the consumer protocol. */
+/** The first version of OffsetCommit and OffsetFetch that supports member epochs. */
 const MEMBER_EPOCH_VERSION = 9
 
-/** Empty: no members. Assigning: a target has to be computed. Reconciling: members are on their way to it. */
+/** Empty: no members. Assigning: the target assignment is stale. Reconciling: members are converging on it. */
 export type ConsumerState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable'
 
-/** All records of groups of the consumer protocol. */
+/** The record types of consumer protocol groups. */
 export type ConsumerRecord = Exclude<GroupRecord, OffsetRecord | ClassicGroupRecord | ShareRecord>
 
-/** What is known of the topics that match a regular expression. */
+/** The topics that a regular expression matched when it was last resolved. */
 export interface ResolvedRegex {
   readonly topics: readonly string[]
   /** The metadata version that this was resolved against. */
@@ -30,25 +30,25 @@ export interface ResolvedRegex {
 }
 
 /**
- * A group of the consumer protocol (KIP-848): what its records add up to. Three epochs move one after the other: the
- * group's, when a subscription or a topic changed; the assignment's, when the target for it is computed; each member's,
- * when it has given up what it must for that target. Changed by records alone.
+ * Only replayed records change a group. Three epochs advance in order: the group epoch when a subscription or topic
+ * changes, the assignment epoch when the target assignment is computed, and each member epoch when the member has
+ * revoked the partitions that are not in its target.
  */
 export class ConsumerGroup implements Group {
   readonly type = 'consumer'
   readonly isStored = true
   readonly groupId: string
-  /** The version of the topics that the group's epoch is known to be up to; −1: to none. Not in the records. */
+  /** The last `topicsVersion` at which the metadata hash was found current, or −1. Not persisted. */
   checkedVersion = -1
   readonly #members = new Map<string, ConsumerMember>()
   readonly #memberIdOf = new Map<string, string>()
   readonly #target = new Map<string, TopicPartitions>()
   readonly #regexes = new Map<string, ResolvedRegex>()
   readonly #owners = new PartitionOwners()
-  /** How many members want a topic by its name. */
+  /** Subscriber counts by topic name, without regex subscriptions. */
   readonly #subscribers = new Map<string, number>()
   #epoch = 0
-  /** Wall time at which that epoch was written. */
+  /** The wall time at which the group epoch was written. */
   #epochSinceMs = 0
   #metadataHash = 0
   #assignmentEpoch = 0
@@ -56,7 +56,7 @@ export class ConsumerGroup implements Group {
 
   readonly #defaultAssignor: () => string
 
-  /** `defaultAssignor`: of groups in which nobody asks for one. */
+  /** `defaultAssignor` applies if no member requests an assignor. */
   constructor(groupId: string, defaultAssignor: () => string) {
     this.groupId = groupId
     this.#defaultAssignor = defaultAssignor
@@ -66,7 +66,7 @@ export class ConsumerGroup implements Group {
     return this.#epoch
   }
 
-  /** Wall time, of a group without members: their removal was what last raised its epoch. */
+  /** The wall time at which an empty group lost its last member, which was also its last epoch bump. */
   get emptySinceMs(): number {
     return this.#epochSinceMs
   }
@@ -75,7 +75,7 @@ export class ConsumerGroup implements Group {
     return this.#assignmentEpoch
   }
 
-  /** Wall time of the target; 0: there was none, or it is not known. */
+  /** The wall time at which the target assignment was computed; 0 if unknown. */
   get assignedMs(): number {
     return this.#assignedMs
   }
@@ -138,12 +138,12 @@ export class ConsumerGroup implements Group {
     return this.#target.get(memberId) ?? NO_PARTITIONS
   }
 
-  /** The member epoch in which somebody holds the partition; −1: it is free. */
+  /** The member epoch of the partition's owner; −1 if it has no owner. */
   ownerEpoch(topicId: string, partition: number): number {
     return this.#owners.epochOf(topicId, partition)
   }
 
-  /** Every topic that somebody wants, by name or by a regular expression as it was resolved last. */
+  /** All topics that members subscribe to, by name or by resolved regex. */
   subscribedTopics(): ReadonlySet<string> {
     const topics = new Set(this.#subscribers.keys())
     for (const { subscribedRegex } of this.#members.values()) {
@@ -173,8 +173,8 @@ export class ConsumerGroup implements Group {
   }
 
   /**
-   * A commit in an older epoch counts for the partitions that the member has had since then or longer: the next epoch
-   * may have begun while the commit was under way (KIP-1251).
+   * Accepts an older member epoch for partitions that the member has owned since that epoch, because the epoch may have
+   * been bumped while the commit was in flight (KIP-1251).
    */
   checkCommit({ memberId, epoch, apiVersion, isTransactional = false }: OffsetCaller): CommitJudge | null {
     if (epoch < 0 && (this.isEmpty || (isTransactional && memberId === ''))) return null
@@ -196,13 +196,13 @@ export class ConsumerGroup implements Group {
   }
 
   checkFetch({ memberId, epoch }: OffsetCaller): void {
-    // Tools, and consumers that choose their partitions themselves.
+    // Admin clients and consumers with manual assignment send no member id or epoch.
     if (memberId === '' && epoch < 0) return
     this.#checkEpoch(this.memberFor(memberId), epoch)
   }
 
   checkOffsetDeletion(): void {
-    // Whether somebody reads a topic is known here, so each partition is judged by itself.
+    // The subscriptions are always known, so deletion is validated per partition.
   }
 
   checkDeletion(): void {
@@ -210,7 +210,7 @@ export class ConsumerGroup implements Group {
     throw new CoordinatorError('NON_EMPTY_GROUP', `group ${this.groupId} has members; stop them first`)
   }
 
-  /** As of classic groups. */
+  /** Offset retention starts as in classic groups (KIP-211). */
   agingSinceMs(commitMs: number): number {
     return this.isEmpty ? Math.max(this.emptySinceMs, commitMs) : commitMs
   }
@@ -232,7 +232,7 @@ export class ConsumerGroup implements Group {
     return records
   }
 
-  /** True when the group is gone with it. `writtenMs`: wall time. */
+  /** Applies a record written at the wall time `writtenMs`. Returns true if it deletes the group. */
   replay(record: ConsumerRecord, writtenMs: number): boolean {
     switch (record.kind) {
       case 'consumer-group':
@@ -253,7 +253,7 @@ export class ConsumerGroup implements Group {
         else this.#target.set(record.memberId, fromList(record.value.topicPartitions))
         return false
       case 'current-assignment': {
-        // After a compaction it may stand in front of the record of the member itself.
+        // After compaction, the assignment record may precede the member record.
         const member = this.#members.get(record.memberId) ?? newConsumerMember(record.memberId)
         if (record.value !== null || this.#members.has(record.memberId)) this.#put(withAssignment(member, record.value))
         return false
@@ -299,7 +299,7 @@ export class ConsumerGroup implements Group {
     this.#forgetInstance(member)
   }
 
-  /** A member with the same instance id may have taken its place already. */
+  /** Keeps the mapping if a newer member already has the instance id. */
   #forgetInstance({ instanceId, memberId }: ConsumerMember): void {
     if (instanceId !== null && this.#memberIdOf.get(instanceId) === memberId) this.#memberIdOf.delete(instanceId)
   }
@@ -313,7 +313,7 @@ export class ConsumerGroup implements Group {
   }
 }
 
-/** The assignor that most members ask for; empty: nobody asks for one. */
+/** The assignor that most members request; empty if none does. */
 export function preferredAssignor(members: Iterable<ConsumerMember>): string {
   const votes = new Map<string, number>()
   let preferred = ''

@@ -4,14 +4,13 @@ import type { MemberProtocol } from '../classic/classic-member.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
 /**
- * How far a member has come on its way to its target (KIP-848). Stable: it has it. Unrevoked: it must give up
- * partitions before it can go on. Unreleased: it is in the target's epoch, and waits for partitions that others still
- * hold. The numbers are those of Kafka's records.
+ * A member's reconciliation state (KIP-848). Stable: it has its target assignment. Unrevoked: it must revoke partitions
+ * first. Unreleased: it waits for other members to revoke partitions. The indexes are Kafka's stored values.
  */
 export const MEMBER_STATES = ['stable', 'unrevoked', 'unreleased'] as const
 export type MemberState = (typeof MEMBER_STATES)[number]
 
-/** A member of a group of the consumer protocol: what it has said of itself, and what it owns. Never changed. */
+/** An immutable snapshot of a member's metadata and current assignment. */
 export interface ConsumerMember {
   readonly memberId: string
   readonly instanceId: string | null
@@ -20,25 +19,25 @@ export interface ConsumerMember {
   readonly clientHost: string
   readonly rebalanceTimeoutMs: number
   readonly subscribedTopics: readonly string[]
-  /** Empty: none. */
+  /** Empty if the member has no regex subscription. */
   readonly subscribedRegex: string
-  /** Null: it leaves the choice to the broker. */
+  /** Null if the member requests no particular assignor. */
   readonly serverAssignor: string | null
   /** Set for a member that uses the classic protocol; null otherwise. */
   readonly classic: { readonly sessionTimeoutMs: number; readonly protocols: readonly MemberProtocol[] } | null
-  /** −2: it has left for a while and will be back as the same static member. */
+  /** −2 for a static member that has left temporarily. */
   readonly memberEpoch: number
-  /** The one before, which it goes on sending when the answer with the new one was lost. */
+  /** The previous member epoch, which the member still sends if the response with the new one was lost. */
   readonly previousEpoch: number
   readonly state: MemberState
   readonly assigned: TopicPartitions
-  /** It still holds them and has been told to give them up. */
+  /** The partitions that the member still owns but must revoke. */
   readonly pendingRevocation: TopicPartitions
-  /** The member epoch in which it got each of its partitions: commits of that epoch and later ones count (KIP-1251). */
+  /** The member epoch in which each partition was assigned. Commits from that epoch on are valid (KIP-1251). */
   readonly sinceEpochs: PartitionEpochs
 }
 
-/** By topic id and partition. */
+/** Epochs by topic id and partition. */
 export type PartitionEpochs = ReadonlyMap<string, ReadonlyMap<number, number>>
 
 const NO_EPOCHS: PartitionEpochs = new Map()
@@ -64,7 +63,7 @@ export function newConsumerMember(memberId: string): ConsumerMember {
   }
 }
 
-/** The member with what a member record says. */
+/** Applies a member metadata record. */
 export function withMetadata(member: ConsumerMember, value: ConsumerMemberValue): ConsumerMember {
   const { classicMemberMetadata: classic } = value
   return {
@@ -81,7 +80,7 @@ export function withMetadata(member: ConsumerMember, value: ConsumerMemberValue)
   }
 }
 
-/** The member with what a record of its current assignment says; null: as before its first one. */
+/** Applies a current assignment record. A tombstone resets the assignment. */
 export function withAssignment(member: ConsumerMember, value: CurrentAssignmentValue | null): ConsumerMember {
   if (value === null) {
     const none = { assigned: NO_PARTITIONS, pendingRevocation: NO_PARTITIONS, sinceEpochs: NO_EPOCHS }
@@ -98,7 +97,7 @@ export function withAssignment(member: ConsumerMember, value: CurrentAssignmentV
   }
 }
 
-/** The member with epochs for what it owns: of what it had before, those of `before`; of the rest, its own epoch. */
+/** Sets the assignment epochs: retained partitions keep those of `before`, and new ones get the member epoch. */
 export function withEpochs(member: ConsumerMember, before: ConsumerMember): ConsumerMember {
   const sinceEpochs = new Map<string, Map<number, number>>()
   for (const partitions of [member.assigned, member.pendingRevocation]) {
@@ -112,7 +111,7 @@ export function withEpochs(member: ConsumerMember, before: ConsumerMember): Cons
   return { ...member, sinceEpochs }
 }
 
-/** Records of old versions do not say: then only the epoch in which the member is counts. */
+/** Old record versions lack assignment epochs, which then default to the member epoch. */
 function epochsOf({ memberEpoch, assignedPartitions, partitionsPendingRevocation }: CurrentAssignmentValue) {
   const all = new Map<string, Map<number, number>>()
   for (const { topicId, partitions, assignmentEpochs } of [...assignedPartitions, ...partitionsPendingRevocation]) {

@@ -23,11 +23,10 @@ export interface ConsumerPartsOptions {
   readonly probe: GroupProbe
   readonly topics: GroupTopics
   readonly patterns: Patterns
-  /** The group of that id if it is of the consumer protocol. */
+  /** Looks up a consumer protocol group. */
   readonly find: (groupId: string) => ConsumerGroup | undefined
 }
 
-/** What decides about groups of the consumer protocol. */
 export interface ConsumerParts {
   readonly verbs: ConsumerVerbs
   readonly classicMembers: ClassicMembers
@@ -35,7 +34,6 @@ export interface ConsumerParts {
   readonly migration: Migration
 }
 
-/** By name; the first is the default where nothing else is set. */
 const ASSIGNORS: ReadonlyMap<string, PartitionAssignor> = new Map(
   [uniformAssignor, rangeAssignor].map(assignor => [assignor.name, assignor])
 )

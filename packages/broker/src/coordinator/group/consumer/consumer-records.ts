@@ -3,13 +3,12 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import { type ConsumerMember, MEMBER_STATES } from './consumer-member.ts'
 import { type TopicPartitions, toList } from './topic-partitions.ts'
 
-// What decisions about groups of the consumer protocol are written as; ConsumerGroup reads them.
 
 export function epochRecord(groupId: string, epoch: number, metadataHash: number): GroupRecord {
   return { kind: 'consumer-group', groupId, value: { epoch, metadataHash } }
 }
 
-/** What the member says of itself. */
+/** Builds the record of a member's metadata and subscription. */
 export function memberRecord(groupId: string, member: ConsumerMember): GroupRecord {
   const { memberId, instanceId, rackId, clientId, clientHost, classic } = member
   return {
@@ -33,7 +32,7 @@ export function memberRecord(groupId: string, member: ConsumerMember): GroupReco
   }
 }
 
-/** What the member owns, and how far it has come. */
+/** Builds the record of a member's current assignment and reconciliation state. */
 export function currentRecord(groupId: string, member: ConsumerMember): GroupRecord {
   const { memberId, memberEpoch, previousEpoch, state, assigned, pendingRevocation, sinceEpochs } = member
   const withEpochs = (partitions: TopicPartitions) =>
@@ -60,12 +59,11 @@ export function targetRecord(groupId: string, memberId: string, target: TopicPar
   return { kind: 'target-member', groupId, memberId, value: { topicPartitions } }
 }
 
-/** All targets of that epoch are written. */
+/** Builds the record that marks the target assignment of an epoch as complete. */
 export function targetEpochRecord(groupId: string, assignmentEpoch: number, nowMs: number): GroupRecord {
   return { kind: 'target-assignment', groupId, value: { assignmentEpoch, assignmentTimestamp: nowMs } }
 }
 
-/** The member is gone. */
 export function memberTombstones(groupId: string, memberId: string): GroupRecord[] {
   return [
     { kind: 'current-assignment', groupId, memberId, value: null },
@@ -74,7 +72,6 @@ export function memberTombstones(groupId: string, memberId: string): GroupRecord
   ]
 }
 
-/** Nobody uses the pattern any more. */
 export function regexTombstone(groupId: string, regularExpression: string): GroupRecord {
   return { kind: 'regex', groupId, regularExpression, value: null }
 }

@@ -26,7 +26,6 @@ export interface ConsumerVerbsOptions extends AdvanceOptions {
 
 type Beat = Decision<GroupRecord, HeartbeatAnswer>
 
-/** What members of the consumer protocol ask for: to join, to go on, to leave (KIP-848). */
 export class ConsumerVerbs {
   readonly #options: ConsumerVerbsOptions
 
@@ -34,7 +33,7 @@ export class ConsumerVerbs {
     this.#options = options
   }
 
-  /** `group` may be one that is not written yet. Throws CoordinatorError. */
+  /** `group` may be new and not stored yet. Throws CoordinatorError. */
   heartbeat(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): Beat {
     const { lifetimes, prng, timing, probe } = this.#options
     const memberId = request.memberId === '' ? randomUuid(prng) : request.memberId
@@ -59,7 +58,7 @@ export class ConsumerVerbs {
     const answer = {
       memberId,
       memberEpoch: member.memberEpoch,
-      // Who waits for a target comes back when there may be one.
+      // A member that waits for a target assignment sends its next heartbeat when one can be computed.
       heartbeatIntervalMs: waitMs > 0 ? Math.min(waitMs, heartbeatIntervalMs) : heartbeatIntervalMs,
       assignment: isFull(request) || !isSame(before.assigned, member.assigned) ? member.assigned : null
     }
@@ -78,7 +77,7 @@ export class ConsumerVerbs {
     const member = instanceId === null ? group.memberFor(memberId) : group.staticMemberFor(instanceId, memberId)
     const answer = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
     if (memberEpoch === STATIC_LEAVE_EPOCH) {
-      // Its partitions wait for it until its session is over.
+      // The static member keeps its partitions until its session expires.
       const away = { ...member, memberEpoch, pendingRevocation: NO_PARTITIONS }
       return { records: [currentRecord(group.groupId, away)], answer }
     }
@@ -99,7 +98,7 @@ export class ConsumerVerbs {
   }
 }
 
-/** `advance` for a member whose group may have patterns. */
+/** Refreshes the group's regex subscriptions if needed, then calls `advance`. */
 export function advanceMember(
   options: ConsumerVerbsOptions,
   group: ConsumerGroup,
@@ -128,8 +127,8 @@ export function checkRoom(
 }
 
 /**
- * A static member comes back under another id, with what it had, which it has had since then only: the id may be an
- * older one, whose commits are still under way.
+ * Gives a static member's assignment to its new member id. The assignment epochs are reset, because the id may have
+ * been used before and may still have commits in flight.
  */
 export function takeOver(
   present: ConsumerMember,
@@ -144,7 +143,7 @@ export function takeOver(
   return { before, replaced: present }
 }
 
-/** The answer with a new epoch may have been lost: then the member says so by what it owns. */
+/** Accepts the previous epoch if the member owns only assigned partitions: the last response may have been lost. */
 function checkEpoch(member: ConsumerMember, epoch: number, owned: ConsumerHeartbeat['owned']): void {
   const { memberEpoch, previousEpoch, assigned } = member
   if (epoch === memberEpoch) return
@@ -156,12 +155,12 @@ function checkEpoch(member: ConsumerMember, epoch: number, owned: ConsumerHeartb
   throw new CoordinatorError('FENCED_MEMBER_EPOCH', message)
 }
 
-/** What a member has said that says nothing of it when it joins. */
+/** The defaults of the fields that a joining member omits. */
 const UNSAID = { rackId: null, serverAssignor: null, subscribedTopics: [], subscribedRegex: '' } as const
 
 /**
- * The member as it says it is now; the same object when nothing is new. Who joins says everything: a process that takes
- * the place of another one has nothing to do with what that one asked for.
+ * Applies the heartbeat's fields to the member, and returns the same object if nothing changed. A joining member does
+ * not inherit the subscription of the static member that it replaces.
  */
 function withHeartbeat(before: ConsumerMember, request: ConsumerHeartbeat): ConsumerMember {
   const { rebalanceTimeoutMs, clientId, clientHost } = request

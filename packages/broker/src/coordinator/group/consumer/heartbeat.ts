@@ -3,15 +3,15 @@ import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { IsVisible } from './pattern-matching.ts'
 import type { TopicPartitions } from './topic-partitions.ts'
 
-/** Member epochs that are none (KIP-848). */
+/** The member epoch of a heartbeat that joins the group (KIP-848). */
 export const JOIN_EPOCH = 0
-/** A static member that will be back under the same instance id. */
+/** The member epoch with which a static member leaves temporarily. */
 export const STATIC_LEAVE_EPOCH = -2
 
-/** The version of ConsumerGroupHeartbeat from which on members choose their ids. */
+/** From this ConsumerGroupHeartbeat version, clients generate their member ids. */
 const OWN_MEMBER_ID_VERSION = 1
 
-/** What a member says with a heartbeat. Null, or −1: the same as in the last one. */
+/** A ConsumerGroupHeartbeat request. Null or −1 means that a field is unchanged since the last heartbeat. */
 export interface ConsumerHeartbeat {
   readonly apiVersion: number
   readonly clientId: string
@@ -23,7 +23,7 @@ export interface ConsumerHeartbeat {
   readonly rebalanceTimeoutMs: number
   readonly subscribedTopics: readonly string[] | null
   readonly subscribedRegex: string | null
-  /** Patterns match nothing else. Default: it may know of every topic. */
+  /** Limits regex matches to the topics that the principal may describe. Default: all topics. */
   readonly isVisible?: IsVisible | undefined
   readonly serverAssignor: string | null
   readonly owned: TopicPartitions | null
@@ -32,13 +32,13 @@ export interface ConsumerHeartbeat {
 export interface HeartbeatAnswer {
   readonly memberId: string
   readonly memberEpoch: number
-  /** 0 for who has left. */
+  /** 0 in the response to a leaving member. */
   readonly heartbeatIntervalMs: number
-  /** Null: as the member knows it. */
+  /** Null if the assignment is unchanged. */
   readonly assignment: TopicPartitions | null
 }
 
-/** After a join, or when the member says everything because it is not sure what was heard of it. */
+/** Whether the heartbeat sets all fields, as it does on a join or after a lost response. */
 export function isFull({
   memberEpoch,
   rebalanceTimeoutMs,
@@ -50,7 +50,7 @@ export function isFull({
   return rebalanceTimeoutMs !== -1 && (subscribedTopics !== null || subscribedRegex !== null) && owned !== null
 }
 
-/** Throws CoordinatorError for what no member may send, whatever the group is like. Kafka's words. */
+/** Throws CoordinatorError for a heartbeat that is invalid in any group. */
 export function checkHeartbeat(request: ConsumerHeartbeat, assignors: readonly string[]): void {
   const { memberId, memberEpoch, instanceId, serverAssignor, apiVersion } = request
   if (instanceId?.trim() === '') throw invalid("InstanceId can't be empty.")

@@ -2,7 +2,7 @@
 import type { Patterns } from './regex-refresh.ts'
 import { loadPatternCompiler, type PatternCompiler } from './subscription-regex.ts'
 
-/** The compiler of patterns, loaded once it is needed: most brokers never do. */
+/** Loads the regex compiler on first use, because most brokers never need it. */
 export class LazyPatterns implements Patterns {
   #compile: PatternCompiler | null = null
   #loading: Promise<PatternCompiler> | null = null

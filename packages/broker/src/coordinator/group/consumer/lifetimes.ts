@@ -14,9 +14,9 @@ export interface LifetimesOptions {
   readonly timing: (groupId: string) => GroupTiming
   readonly topics: GroupTopics
   readonly probe: GroupProbe
-  /** The group of that id if it is of the consumer protocol: a timer may outlive the one that it was set for. */
+  /** Looks up a consumer protocol group. Timers use it because their group may have been deleted or converted. */
   readonly find: (groupId: string) => ConsumerGroup | undefined
-  /** The records that make it a classic group, if it is to be one without these members; else null. */
+  /** The records that downgrade the group to classic when these members leave; null if no downgrade applies. */
   readonly downgrade: (
     group: ConsumerGroup,
     without: readonly ConsumerMember[],
@@ -35,20 +35,17 @@ type Watch = (typeof WATCHES)[number]
 type Step = Decision<GroupRecord, void>
 type Watched = Pick<ConsumerMember, 'memberId' | 'classic'>
 
-/**
- * How long the members of groups of the consumer protocol live: their sessions, the time to give up partitions, and
- * for those that speak the classic protocol the time to join and to sync.
- */
+/** Enforces the session and revocation timeouts, and for classic members also the join and sync timeouts. */
 export class Lifetimes {
   readonly #options: LifetimesOptions
-  /** Rebalances under way, by group. */
+  /** The rebalances in progress, by group id. */
   readonly #begun = new Map<string, { readonly atMs: number; readonly reason: RebalanceReason }>()
 
   constructor(options: LifetimesOptions) {
     this.#options = options
   }
 
-  /** The group comes from the log, or was a classic one: everybody has a full session, and no deadline from before. */
+  /** Restarts the timeouts of all members after the group was loaded or upgraded. */
   loaded(group: ConsumerGroup): void {
     for (const member of group.members.values()) {
       this.#forget(group.groupId, member.memberId)
@@ -56,25 +53,25 @@ export class Lifetimes {
     }
   }
 
-  /** A sign of life: the member's session begins anew. */
+  /** Restarts the member's session timeout. */
   touch(groupId: string, member: Watched): void {
     const timeoutMs = member.classic?.sessionTimeoutMs ?? this.#options.timing(groupId).sessionTimeoutMs
     this.#watch('session', groupId, member.memberId, { timeoutMs, reason: 'member_expired' })
   }
 
-  /** It has been told to give up partitions that others wait for. */
+  /** Starts the timeout within which the member must revoke its partitions. */
   expectRevocation(groupId: string, { memberId, memberEpoch, rebalanceTimeoutMs }: ConsumerMember): void {
     const isLate = (member: ConsumerMember) => member.memberEpoch === memberEpoch && member.state === 'unrevoked'
     this.#watch('revoke', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'revocation_timeout', isLate })
   }
 
-  /** A classic member has been told to join again. */
+  /** Starts the timeout within which a classic member must rejoin. */
   expectJoin(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
     if (this.#options.timers.has(key('join', groupId, memberId))) return
     this.#watch('join', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'member_expired' })
   }
 
-  /** A classic member has joined, and has to ask for its assignment. */
+  /** Starts the timeout within which a classic member must send SyncGroup. */
   expectSync(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
     this.#options.timers.cancel(key('join', groupId, memberId))
     this.#watch('sync', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'sync_timeout' })
@@ -84,7 +81,7 @@ export class Lifetimes {
     this.#options.timers.cancel(key('sync', groupId, memberId))
   }
 
-  /** The others share what these members had. */
+  /** Removes the members, so that their partitions are reassigned. */
   remove(group: ConsumerGroup, members: readonly ConsumerMember[], { event, reason, nowMs }: Removal): Step {
     const { downgrade, probe } = this.#options
     const { groupId } = group
@@ -97,20 +94,22 @@ export class Lifetimes {
         for (const member of members) probe.member(groupId, event, member)
         this.progressed(groupId, reason, nowMs)
       },
-      // They are still members.
+      // The removal was not committed, so their timeouts must run again.
       failed: () => {
         for (const member of members) this.#watchAgain(groupId, member)
       }
     }
   }
 
-  /** Records of the group are committed; with a `reason` its epoch has risen. */
+  /**
+   * Reports the start or end of a rebalance to the probe. A non-null `reason` means that the group epoch was bumped.
+   */
   progressed(groupId: string, reason: RebalanceReason | null, nowMs: number): void {
     const { find, probe } = this.#options
     const group = find(groupId)
     const epoch = group?.epoch ?? 0
     if (reason !== null) {
-      // A rebalance that another one overtakes ends with it.
+      // Overlapping rebalances are timed as one.
       if (!this.#begun.has(groupId)) this.#begun.set(groupId, { atMs: nowMs, reason })
       probe.rebalanceStarted(groupId, epoch, reason)
     }
@@ -159,7 +158,7 @@ export class Lifetimes {
   }
 }
 
-// The member id first: classic groups have keys of their own, and no member id has a space to be mistaken for one.
+// The prefix avoids the timer keys of classic groups. The member id precedes the group id because it has no spaces.
 function key(kind: Watch, groupId: string, memberId: string): string {
   return `consumer ${kind} ${memberId} ${groupId}`
 }

@@ -20,8 +20,8 @@ export interface MigrationOptions {
 const CONSUMER = 'consumer'
 
 /**
- * Groups change their type while they have members: when the first member of the consumer protocol joins a classic
- * group, and when the last one leaves (KIP-848, `group.consumer.migration.policy`).
+ * Upgrades a classic group when the first consumer protocol member joins, and downgrades it when the last one leaves
+ * (KIP-848, `group.consumer.migration.policy`).
  */
 export class Migration {
   readonly #options: MigrationOptions
@@ -31,8 +31,8 @@ export class Migration {
   }
 
   /**
-   * The records that make a group of the consumer protocol of a classic one: everybody keeps what he has, and
-   * continues in the epoch that is his generation. Null: the group may not or cannot become one.
+   * Returns the records that convert a classic group to the consumer protocol, or null if that is disabled or
+   * impossible. Members keep their assignments, and the generation becomes their epoch.
    */
   upgrade(group: ClassicGroup, nowMs: number): readonly GroupRecord[] | null {
     const { migrationPolicy, membersMax } = this.#options.settings().consumer
@@ -53,16 +53,16 @@ export class Migration {
         ...members.map(member => currentRecord(groupId, member))
       ]
     } catch (error) {
-      // Somebody speaks another protocol under this name.
+      // A member's metadata is not in the format of the "consumer" protocol type.
       if (error instanceof DecodeError) return null
       throw error
     }
   }
 
   /**
-   * The records that make a classic group of what is left without these members, and with `by` who takes the place of
-   * the first of them, if all of those speak the classic protocol; else null. The classic group begins with a
-   * rebalance, because its members may be on different ways: it has no leader yet, which says so over a restart, too.
+   * Returns the records that convert the group to classic after removing `without` and adding the replacement `by`, or
+   * null if no downgrade applies. The members may be mid-reconciliation, so the classic group must rebalance first. It
+   * is stored without a leader, which triggers that rebalance even after a restart.
    */
   downgrade(
     group: ConsumerGroup,
@@ -82,7 +82,7 @@ export class Migration {
     for (const member of members) classicGroup.add(toClassic(member), CONSUMER)
     classicGroup.protocol = classicGroup.selectProtocol()
     classicGroup.leaderId = null
-    // Not the target: what it gives to one may still be in the hands of another.
+    // Use the current assignment, because partitions in a member's target may still have another owner.
     const assigned = new Map(members.map(member => [member.memberId, member.assigned]))
     const assignmentOf = ({ memberId }: ClassicMember): Buffer =>
       encodeAssignment({ partitions: byTopicName(assigned.get(memberId) ?? NO_PARTITIONS, topics) })
@@ -112,8 +112,8 @@ export class Migration {
 }
 
 /**
- * A leader may have given a partition to several members; here it has one owner. The others learn it soon. What
- * somebody had when he joined, and nobody was given, he may still be about to give up (KIP-429).
+ * Gives each partition one owner, because a classic leader may have assigned it to several members. A partition that a
+ * member owned when it joined and that is now unassigned stays pending revocation (KIP-429).
  */
 function withoutDoubles(members: readonly ConsumerMember[]): ConsumerMember[] {
   const taken = new Set<string>()

@@ -3,9 +3,8 @@ import type { TopicPartitions as NamedPartitions } from '@streambus/protocol/con
 import type { GroupTopics } from './subscriptions.ts'
 import type { TopicPartitions } from './topic-partitions.ts'
 
-// Classic members speak of topics by name, groups of the consumer protocol by id.
 
-/** What exists of these partitions, each once. */
+/** Converts the topic names of classic members to topic ids, and drops duplicate and unknown partitions. */
 export function byTopicId(list: readonly NamedPartitions[], topics: GroupTopics): TopicPartitions {
   const all = new Map<string, readonly number[]>()
   for (const { topic: name, partitions } of list) {
@@ -18,7 +17,7 @@ export function byTopicId(list: readonly NamedPartitions[], topics: GroupTopics)
   return all
 }
 
-/** Topics that are gone are left out. */
+/** Converts topic ids to names, and drops deleted topics. */
 export function byTopicName(partitions: TopicPartitions, topics: GroupTopics): NamedPartitions[] {
   const list: NamedPartitions[] = []
   for (const [topicId, numbers] of partitions) {

@@ -3,18 +3,18 @@ import type { ConsumerMember } from './consumer-member.ts'
 import type { TopicPartitions } from './topic-partitions.ts'
 
 /**
- * Which partitions of a group are held by somebody, and since which member epoch: the guard against two owners. A
- * partition that a member must give up is held until it says that it has.
+ * Maps each owned partition to its owner's member epoch. A partition that is pending revocation stays owned until the
+ * member acknowledges the revocation.
  */
 export class PartitionOwners {
   readonly #epochs = new Map<string, Map<number, number>>()
 
-  /** −1: free. */
+  /** The member epoch of the partition's owner; −1 if it has no owner. */
   epochOf(topicId: string, partition: number): number {
     return this.#epochs.get(topicId)?.get(partition) ?? -1
   }
 
-  /** Replaces what the member held. */
+  /** Updates the ownership after a member was added, changed or removed. */
   replace(before: ConsumerMember | null, after: ConsumerMember | null): void {
     if (before !== null) {
       this.#release(before.assigned, before.memberEpoch)
@@ -26,7 +26,7 @@ export class PartitionOwners {
     }
   }
 
-  /** Only what is still held in that epoch: records of another member may have taken it over in the meantime. */
+  /** Releases only the partitions still owned in `epoch`, because another member's record may have taken them over. */
   #release(partitions: TopicPartitions, epoch: number): void {
     for (const [topicId, numbers] of partitions) {
       const held = this.#epochs.get(topicId)

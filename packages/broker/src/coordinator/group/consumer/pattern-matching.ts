@@ -4,7 +4,7 @@ import type { PatternCompiler, TopicPattern } from './subscription-regex.ts'
 
 /** Names matched in one turn of the event loop: each takes microseconds, the worst half a millisecond. */
 const MATCHES_PER_TURN = 200
-/** What a compilation counts for. */
+/** The cost of compiling a pattern, counted in matches. */
 const COMPILATION = 50
 
 export interface MatchingOptions {
@@ -12,13 +12,12 @@ export interface MatchingOptions {
   readonly names: readonly string[]
   readonly version: number
   readonly compile: PatternCompiler
-  /** Whether whoever asks may know of the topic. */
+  /** Whether the principal may describe the topic. */
   readonly isVisible: IsVisible
 }
 
 export type IsVisible = (topic: string) => boolean
 
-/** Finds what each of several patterns matches, in turns. */
 export class PatternMatching {
   /** The metadata version that the topic names come from. */
   readonly version: number
@@ -27,7 +26,7 @@ export class PatternMatching {
   readonly #compile: PatternCompiler
   readonly #isVisible: IsVisible
   readonly #found = new Map<string, string[]>()
-  /** Being matched. */
+  /** The pattern that is being matched. */
   #pattern: TopicPattern | null = null
   #at = 0
 
@@ -39,12 +38,12 @@ export class PatternMatching {
     this.#isVisible = of.isVisible
   }
 
-  /** By pattern, the names that match, in order; complete when `advance` has said so. */
+  /** The sorted matching topic names by pattern. Complete once `advance` has returned true. */
   get found(): ReadonlyMap<string, readonly string[]> {
     return this.#found
   }
 
-  /** Works for one turn. True when all is done. */
+  /** Does one event loop turn's worth of matching. Returns true when finished. */
   advance(): boolean {
     let left = MATCHES_PER_TURN
     while (this.#pattern !== null || this.#found.size < this.#texts.length) {
@@ -62,7 +61,7 @@ export class PatternMatching {
     try {
       this.#pattern = this.#compile(text)
     } catch (error) {
-      // It was accepted once, by another version of the syntax: it matches nothing.
+      // A stored pattern that this version cannot compile matches no topic.
       if (!(error instanceof CoordinatorError)) throw error
     }
     return COMPILATION

@@ -2,33 +2,33 @@
 import type { ConsumerMember, MemberState } from './consumer-member.ts'
 import { isSame, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
-/** How far a member has come. */
+/** The fields of a member that reconciliation changes. */
 export type MemberProgress = Pick<
   ConsumerMember,
   'memberEpoch' | 'previousEpoch' | 'state' | 'assigned' | 'pendingRevocation'
 >
 
 export interface Goal {
-  /** The assignment epoch of the group, and what this member shall have in it. */
+  /** The group's assignment epoch, to which `target` belongs. */
   readonly targetEpoch: number
   readonly target: TopicPartitions
-  /** Partitions of other topics are taken away at once, also while the target still has them. */
+  /** Partitions of other topics are revoked immediately, even if the target still includes them. */
   readonly subscribedTopicIds: ReadonlySet<string>
-  /** It asks for other topics than before, and the target may not be up to that yet. */
+  /** The member's subscription has changed, and the target may not reflect that yet. */
   readonly subscriptionChanged: boolean
   /**
-   * What the member says that it owns; null: it does not say. Requests of one member must come in the order in which it
-   * sent them: an old one that says that nothing is owned would free what the member has got since.
+   * The partitions that the member reports as owned; null if omitted. A member's requests must be processed in order,
+   * because a stale empty list would release partitions that it has received since.
    */
   readonly owned: TopicPartitions | null
-  /** The epoch of whoever holds the partition, or must still give it up; −1: it is free. */
+  /** The member epoch of the partition's owner, even if revocation is pending; −1 if it has no owner. */
   readonly ownerEpoch: (topicId: string, partition: number) => number
 }
 
 /**
- * The member one step nearer to its target, or the same object if it cannot move (KIP-848). Two rules keep a partition
- * from having two owners: a member stays in its epoch until it no longer reports what it was told to give up, and it
- * gets a partition only once nobody holds it. To be called with every heartbeat and after every new target. Pure.
+ * Returns the member one step closer to its target, or the same object if it cannot advance (KIP-848). Two rules
+ * prevent double ownership: a member keeps its epoch until it acknowledges a revocation, and it receives only
+ * partitions without an owner. This pure function is called on every heartbeat and after every new target.
  */
 export function reconcile<M extends MemberProgress>(member: M, goal: Goal): M {
   switch (member.state) {
@@ -47,7 +47,7 @@ interface Parts {
   readonly kept: number[]
   readonly revoked: number[]
   readonly granted: number[]
-  /** Some are still with others. */
+  /** Other members still own some of the target partitions. */
   readonly isHeld: boolean
 }
 
@@ -59,7 +59,7 @@ function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: Goal): numb
   return Math.min(memberEpoch + 1, targetEpoch)
 }
 
-/** `memberEpoch`: the one in which it is if it has to give up something before it can be in the target's. */
+/** `memberEpoch` is the member's epoch if it must revoke partitions before it can move to the target epoch. */
 function towardsTarget<M extends MemberProgress>(member: M, goal: Goal, memberEpoch = member.memberEpoch): M {
   const kept = new Map<string, readonly number[]>()
   const revoked = new Map<string, readonly number[]>()
@@ -84,7 +84,7 @@ function partsOf(topicId: string, member: MemberProgress, { target, subscribedTo
   const had = member.assigned.get(topicId) ?? []
   const known = new Set(had)
   const missing = [...wanted].filter(partition => !known.has(partition))
-  // What it has just given up and gets back is still in its own name.
+  // A partition that the member has just revoked is still registered to it, so it can get that partition back.
   const givenUp = new Set(member.pendingRevocation.get(topicId))
   const isFree = (partition: number) => givenUp.has(partition) || ownerEpoch(topicId, partition) === -1
   const granted = missing.filter(isFree)
@@ -96,7 +96,7 @@ function partsOf(topicId: string, member: MemberProgress, { target, subscribedTo
   }
 }
 
-/** Takes away the topics that it no longer wants, in the epoch in which it is. */
+/** Revokes the partitions of unsubscribed topics without changing the member epoch. */
 function withoutUnwanted<M extends MemberProgress>(member: M, goal: Goal): M {
   const assigned = new Map(member.assigned)
   const revoked = new Map(member.pendingRevocation)
@@ -116,7 +116,7 @@ function withoutUnwanted<M extends MemberProgress>(member: M, goal: Goal): M {
   return moved(member, { state: member.state, memberEpoch, assigned, pendingRevocation: member.pendingRevocation })
 }
 
-/** Also if it does not say. */
+/** Whether the member may still own any of `partitions`. True if it did not report its partitions. */
 function mayOwn(owned: TopicPartitions | null, partitions: TopicPartitions): boolean {
   if (owned === null) return true
   for (const [topicId, numbers] of owned) {
@@ -126,7 +126,7 @@ function mayOwn(owned: TopicPartitions | null, partitions: TopicPartitions): boo
   return false
 }
 
-/** Every step ends what was valid before: a member that is told something new in its epoch knows that epoch. */
+/** Any change also updates `previousEpoch`, so the epoch before that is no longer accepted. */
 function moved<M extends MemberProgress>(member: M, to: Omit<MemberProgress, 'previousEpoch'>): M {
   const isThere =
     member.state === to.state &&

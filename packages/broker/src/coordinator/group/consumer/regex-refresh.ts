@@ -10,12 +10,12 @@ import { type GroupTopics, metadataHash, type Regexes, subscribedNames } from '.
 
 /** The compiler is loaded when the first group needs it. */
 export interface Patterns {
-  /** Null: not loaded yet. */
+  /** Null until the compiler is loaded. */
   readonly compile: PatternCompiler | null
   load(): Promise<PatternCompiler>
 }
 
-/** Who may know of which topic changes with the access rules. */
+/** Includes the ACL version, because ACLs decide which topics a regex may match. */
 export type MatchedTopics = GroupTopics & { readonly acls?: { readonly version: number } }
 
 export interface RegexOptions {
@@ -23,21 +23,21 @@ export interface RegexOptions {
   readonly topics: MatchedTopics
   readonly patterns: Patterns
   readonly find: (groupId: string) => ConsumerGroup | undefined
-  /** The group's epoch rises, because its patterns match other topics. */
+  /** Called when the group epoch is bumped because the matching topics have changed. */
   readonly changed: (group: ConsumerGroup, nowMs: number) => void
 }
 
-/** What a heartbeat does to the patterns of its group. */
+/** The effect of one heartbeat on the group's resolved regexes. */
 export interface RegexStep {
   readonly records: readonly GroupRecord[]
-  /** As it is once the records are written. */
+  /** The resolved regexes after `records` are applied. */
   readonly regexes: Regexes
   readonly isChanged: boolean
 }
 
-/** New topics are looked for at most this often; a new pattern is resolved at once. Kafka's number. */
+/** The minimum interval between refreshes, as in Kafka. A new regex is resolved immediately. */
 const REFRESH_MIN_MS = 10_000
-/** Until the compiler is loaded. */
+/** The poll interval while the compiler is loading. */
 const LOAD_POLL_MS = 20
 
 interface Continued {
@@ -52,9 +52,9 @@ interface Refresh {
 }
 
 /**
- * Which topics the patterns of a group match: decided anew when a member brings a pattern that nobody had, and when
- * topics came or went, or access rules changed. A few hundred topics are matched at once, more of them in slices. As in
- * Kafka, a pattern matches for the whole group what the member may know of that has it looked at.
+ * Resolves a group's regexes when a member adds a new one, or when topics or ACLs change. More than a few hundred
+ * topics are matched over several event loop turns. As in Kafka, the ACLs of the member that triggers the refresh apply
+ * to the whole group.
  */
 export class RegexRefresh {
   readonly #options: RegexOptions
@@ -65,7 +65,7 @@ export class RegexRefresh {
     this.#options = options
   }
 
-  /** For the heartbeat of a member that becomes `after`; `members`: the group with it. */
+  /** Refreshes the regexes during a heartbeat. `members` already includes the heartbeat's changes. */
   step(
     group: ConsumerGroup,
     members: ReadonlyMap<string, ConsumerMember>,
@@ -86,7 +86,7 @@ export class RegexRefresh {
     return { records, regexes: group.regexes, isChanged: false }
   }
 
-  /** Nothing is to be done for a heartbeat of a member that keeps this pattern; empty: it has none. */
+  /** Whether the regex `text` needs no refresh. An empty string means that the member has no regex. */
   isUpToDate(group: ConsumerGroup, text: string, nowMs: number): boolean {
     return text === '' || (group.regexes.has(text) && !this.#isOutdated(group, nowMs))
   }
@@ -107,7 +107,7 @@ export class RegexRefresh {
     return topicsVersion + (acls?.version ?? 0)
   }
 
-  /** Null: not possible yet. */
+  /** Returns null while the compiler is loading. */
   #begin(wanted: ReadonlySet<string>, isVisible: IsVisible): PatternMatching | null {
     const { patterns, topics } = this.#options
     const { compile } = patterns
@@ -147,7 +147,7 @@ export class RegexRefresh {
     return { records, answer: undefined }
   }
 
-  /** The patterns that match something else than what is known of them. */
+  /** Returns the regexes whose matching topics have changed. */
   #resolve(group: ConsumerGroup, { found, version }: PatternMatching, nowMs: number): [string, ResolvedRegex][] {
     const resolved: [string, ResolvedRegex][] = []
     for (const [text, topics] of found) {
@@ -155,13 +155,13 @@ export class RegexRefresh {
       const isSame = known?.length === topics.length && known.every((name, i) => name === topics[i])
       if (!isSame) resolved.push([text, { topics, version, resolvedMs: nowMs }])
     }
-    // Not before it is written: whoever comes next looks again.
+    // A refresh with changes is not remembered, because its write may fail. The next heartbeat checks again.
     if (resolved.length === 0) this.#last.set(group, { version, atMs: nowMs })
     return resolved
   }
 }
 
-/** Tombstones of the patterns that nobody uses any more. */
+/** Builds tombstones for the regexes that no member subscribes to. */
 export function unused(group: ConsumerGroup, wanted: ReadonlySet<string>): GroupRecord[] {
   return [...group.regexes.keys()].filter(text => !wanted.has(text)).map(text => regexTombstone(group.groupId, text))
 }

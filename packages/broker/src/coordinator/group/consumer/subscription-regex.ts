@@ -11,8 +11,8 @@ export type PatternCompiler = (text: string, limits?: PatternLimits) => TopicPat
 const SHOWN_MAX = 100
 
 /**
- * The compiler; what it compiles with is loaded with the first call (7 ms), because few groups need it. It throws
- * CoordinatorError INVALID_REGULAR_EXPRESSION, saying what is wrong.
+ * Loads RE2 on the first call (7 ms), because few groups need it. The returned compiler throws CoordinatorError with
+ * INVALID_REGULAR_EXPRESSION and the reason.
  */
 export async function loadPatternCompiler(): Promise<PatternCompiler> {
   const re2 = await import('re2js')
@@ -25,7 +25,6 @@ export async function loadPatternCompiler(): Promise<PatternCompiler> {
   }
 }
 
-/** Kafka's words. */
 function refused(text: string, why: string): CoordinatorError {
   const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text
   const message = `SubscribedTopicRegex \`${shown}\` is not a valid regular expression: ${why}.`

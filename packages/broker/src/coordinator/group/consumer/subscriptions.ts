@@ -6,11 +6,11 @@ import type { MemberSubscription } from '../assignor/assignor.ts'
 import type { ResolvedRegex } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 
-/** What groups need to know of topics. `topicsVersion` grows with every topic that comes, goes or gets partitions. */
+/** The topic metadata that groups use. `topicsVersion` increases when a topic is created, deleted or expanded. */
 export type GroupTopics = Pick<MetadataImage, 'topicByName' | 'topicById' | 'topics' | 'topicsVersion' | 'wasDeleted'>
 export type Regexes = ReadonlyMap<string, ResolvedRegex>
 
-/** Every topic that somebody wants, by name or by a pattern. */
+/** All topics that members subscribe to, by name or by resolved regex. */
 export function subscribedNames(members: Iterable<ConsumerMember>, regexes: Regexes): Set<string> {
   const names = new Set<string>()
   for (const { subscribedTopics, subscribedRegex } of members) {
@@ -21,8 +21,8 @@ export function subscribedNames(members: Iterable<ConsumerMember>, regexes: Rege
 }
 
 /**
- * Another number when one of the topics comes, goes, is made anew or gets partitions: then the target is out of date.
- * Below 2^53; 0 when there are no topics.
+ * A hash that changes when one of the topics is created, deleted, recreated or expanded, which makes the target
+ * assignment stale. It is below 2^53, and 0 without topics.
  */
 export function metadataHash(names: Iterable<string>, topics: GroupTopics): number {
   const parts: string[] = []
@@ -35,7 +35,7 @@ export function metadataHash(names: Iterable<string>, topics: GroupTopics): numb
   return (hashCode(text) & 0x1f_ffff) * 2 ** 32 + (crc32c(Buffer.from(text)) >>> 0)
 }
 
-/** The ids of the topics that a member wants and that exist. */
+/** The ids of the existing topics that a member subscribes to. */
 export function topicIdsOf(
   { subscribedTopics, subscribedRegex }: Pick<ConsumerMember, 'subscribedTopics' | 'subscribedRegex'>,
   regexes: Regexes,
@@ -51,7 +51,7 @@ export function topicIdsOf(
   return ids
 }
 
-/** What assignors are told of the members; those that subscribe alike share one set. */
+/** Builds the assignor's input. Members with equal subscriptions share one set. */
 export function subscriptionsOf(
   members: ReadonlyMap<string, ConsumerMember>,
   regexes: Regexes,

@@ -12,9 +12,9 @@ export interface TargetInput {
   readonly assignor: PartitionAssignor
   /** All members that the group will have, by id. */
   readonly members: ReadonlyMap<string, MemberSubscription>
-  /** The target at present, by member id; members without one, and targets of members that are gone, are in order. */
+  /** The current target by member id. It may lack new members and include departed ones. */
   readonly target: ReadonlyMap<string, TopicPartitions>
-  /** Id of a static member that has come back → the id under which it left: it gets that target, if it has none yet. */
+  /** Maps a rejoined static member's new id to its old id, whose target it inherits if it has none. */
   readonly replaced: ReadonlyMap<string, string>
   readonly partitionCounts: PartitionCounts
 }
@@ -22,13 +22,13 @@ export interface TargetInput {
 export interface TargetOutput {
   /** Every member's target assignment. An unchanged assignment keeps its object identity. */
   readonly target: ReadonlyMap<string, TopicPartitions>
-  /** The part of `target` to write: members whose target is another one than before, or the first one they have. */
+  /** The entries of `target` that are new or changed, and must be written. */
   readonly changed: ReadonlyMap<string, TopicPartitions>
   /** Members that had a target and are gone. */
   readonly removed: readonly string[]
 }
 
-/** Who shall have what, from who wants what and who should have had what (KIP-848). Pure. */
+/** Computes the new target assignment from the subscriptions and the previous target (KIP-848). A pure function. */
 export function computeTarget(input: TargetInput): TargetOutput {
   const { assignor, members, target, partitionCounts } = input
   const specs = new Map<string, MemberSpec>()
@@ -55,7 +55,7 @@ function ownedBy(memberId: string, { members, target, replaced }: TargetInput): 
   const own = target.get(memberId)
   if (own !== undefined) return own
   const before = replaced.get(memberId)
-  // Still a member: then it keeps what it has itself.
+  // If the old id is still a member, it keeps its target.
   if (before === undefined || members.has(before)) return NO_PARTITIONS
   return target.get(before) ?? NO_PARTITIONS
 }

@@ -7,15 +7,15 @@ export interface GroupPartition {
   readonly partition: number
 }
 
-/** Hears of every committed offset, in the order of the log. Called in the middle of a replay: must not throw. */
+/** Receives every offset change in log order. It is called during replay, so it must not throw. */
 export interface OffsetListener {
-  /** Written, or read from the log at a start (`isLive` is false). `before`: what it replaces. */
+  /** `isLive` is false while the shard is loading. `before` is the previous offset. */
   offsetStored(
     of: GroupPartition,
     offset: CommittedOffset,
     how: { readonly isLive: boolean; readonly before: CommittedOffset | undefined }
   ): void
-  /** By a request, with its group, or because it has expired. */
+  /** The offset was deleted or has expired. */
   offsetDeleted(of: GroupPartition): void
 }
 

@@ -1,13 +1,12 @@
 // Keeps the committed offsets of groups in memory.
-/** What a group has committed for a partition. */
 export interface CommittedOffset {
   readonly offset: number
   /** Leader epoch of the last consumed record; −1 if unknown. */
   readonly leaderEpoch: number
   readonly metadata: string
-  /** Wall time. */
+  /** The wall time of the commit. */
   readonly commitMs: number
-  /** −1: the broker's retention counts. Clients up to version 4 of OffsetCommit could choose. Wall time. */
+  /** The expiry wall time that a client set with OffsetCommit v4 or older; −1 for the broker's retention. */
   readonly expireMs: number
 }
 
@@ -19,7 +18,6 @@ export class OffsetStore {
   readonly #groups = new Map<string, ByTopic>()
   #count = 0
 
-  /** How many offsets there are. */
   get count(): number {
     return this.#count
   }
@@ -32,7 +30,7 @@ export class OffsetStore {
     return this.#groups.has(groupId)
   }
 
-  /** By topic, then partition. Empty for a group without offsets. */
+  /** The group's offsets by topic and partition. */
   of(groupId: string): ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>> {
     return this.#groups.get(groupId) ?? NONE
   }

@@ -16,7 +16,7 @@ export interface Commit {
   readonly partition: number
   readonly offset: number
   readonly leaderEpoch: number
-  /** Null is stored as an empty text, as Kafka does. */
+  /** Null is stored as an empty string, as in Kafka. */
   readonly metadata: string | null
 }
 
@@ -28,7 +28,7 @@ export interface TopicPartition {
 export interface Expired {
   readonly expiredCount: number
   readonly keptCount: number
-  /** There are more, and no room for them. */
+  /** More offsets have expired than fit in the batch. */
   readonly isCut: boolean
 }
 
@@ -40,7 +40,7 @@ export interface OffsetOptions {
   readonly probe: GroupProbe
 }
 
-/** What is done with the offsets of a group once it was found to allow it. */
+/** The caller must first validate the request against the group. */
 export class OffsetVerbs {
   readonly #options: OffsetOptions
 
@@ -48,7 +48,7 @@ export class OffsetVerbs {
     this.#options = options
   }
 
-  /** `retentionMs`: as the client wishes, −1 as the broker does. The answer: an error for each, in their order. */
+  /** Responds with one error code per partition. A `retentionMs` of −1 selects the broker's retention. */
   commit(
     groupId: string,
     commits: readonly Commit[],
@@ -78,7 +78,7 @@ export class OffsetVerbs {
     return { records, answer, ...(records.length > 0 ? { committed } : {}) }
   }
 
-  /** The answer: an error for each. Offsets that do not exist count as deleted. */
+  /** Responds with one error code per partition. Deleting a missing offset succeeds. */
   delete(group: Group, partitions: readonly TopicPartition[]): Decision<GroupRecord, readonly ErrorName[]> {
     const { store } = this.#options
     const records: GroupRecord[] = []
@@ -92,7 +92,7 @@ export class OffsetVerbs {
     return { records, answer }
   }
 
-  /** Tombstones of the offsets of a group, also of open transactions; `isCut`: there is no room for all. */
+  /** One batch of tombstones for the group's offsets, including pending transactional ones. */
   deletion(groupId: string): { readonly records: readonly GroupRecord[]; readonly isCut: boolean } {
     const { store, pending } = this.#options
     const tombstones = new Tombstones()
@@ -109,7 +109,7 @@ export class OffsetVerbs {
     return { records, isCut: false }
   }
 
-  /** Adds those of the offsets whose time is over (KIP-211). */
+  /** Adds tombstones for the group's expired offsets (KIP-211). */
   expire(group: Group, nowMs: number, tombstones: Tombstones): Expired {
     const { store, pending } = this.#options
     const { groupId } = group
@@ -118,7 +118,7 @@ export class OffsetVerbs {
     for (const [topic, partitions] of store.of(groupId)) {
       const isNeeded = group.isSubscribedTo(topic)
       for (const [partition, offset] of partitions) {
-        // A tombstone would also end the offset that a transaction is about to put in its place.
+        // A tombstone would also delete the pending offset of an open transaction.
         const isKept = isNeeded || !this.#isOver(group, offset, nowMs) || pending.has(groupId, topic, partition)
         if (isKept) {
           keptCount++

@@ -5,7 +5,7 @@ import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
 import { Tombstones } from './tombstones.ts'
 
-/** Until tombstones that could not be written, on a disk that is full, are tried again. */
+/** The backoff after tombstones could not be written, for example on a full disk. */
 const RETRY_MS = 500
 const SWEEP = 'orphaned-offsets'
 
@@ -13,13 +13,13 @@ interface Orphan {
   readonly groupId: string
   readonly topic: string
   readonly partition: number
-  /** A later commit is for another topic of the same name: it stays. Of an open transaction: its record. */
+  /** The committed or pending offset to delete. A later commit belongs to a recreated topic, and is kept. */
   readonly committed: CommittedOffset | OffsetRecord
 }
 
 /**
- * Offsets of topics that were deleted, until their tombstones are written. As in Kafka, only who hears of a deletion
- * acts on it: what a broker that died before has left expires with its group.
+ * Tracks the offsets of deleted topics until their tombstones are written. As in Kafka, only the coordinator that sees
+ * the deletion acts on it. If it crashes first, the offsets remain until they expire.
  */
 export class OrphanedOffsets {
   readonly #store: OffsetStore
@@ -47,7 +47,7 @@ export class OrphanedOffsets {
     return this.#sweep()
   }
 
-  /** What was written before is not in the store any more; what was not is tried again. */
+  /** Writes tombstones for the orphaned offsets that still exist, and schedules a retry. */
   #sweep(): Decision<GroupRecord, void> {
     const open = new Set<Orphan['committed']>(this.#orphans.length === 0 ? [] : this.#pending.open())
     this.#orphans = this.#orphans.filter(

@@ -10,7 +10,7 @@ interface Pending {
 /** Offsets of transactions that have not ended, by producer and then by group, topic and partition. */
 export class PendingOffsets {
   readonly #byProducer = new Map<number, Map<string, Pending>>()
-  /** The latest that was committed while others were pending. */
+  /** For each key, the log order of the last change that took effect while transactions were open. */
   readonly #settled = new Map<string, number>()
   #order = 0
 
@@ -20,7 +20,7 @@ export class PendingOffsets {
     pending.set(keyOf(record), { record, order: ++this.#order })
   }
 
-  /** A commit outside of transactions, or a deletion: what is pending was meant for the time before. */
+  /** Notes a non-transactional commit or a deletion, which supersedes earlier pending offsets of its partition. */
   overtaken(record: OffsetRecord): void {
     if (this.#byProducer.size > 0) this.#settled.set(keyOf(record), ++this.#order)
   }
@@ -40,7 +40,7 @@ export class PendingOffsets {
     return records
   }
 
-  /** Those that take effect if their transactions are committed. */
+  /** The pending offsets that take effect if their transactions commit. */
   *open(): Generator<OffsetRecord, void> {
     for (const pending of this.#byProducer.values()) {
       for (const [key, { record, order }] of pending) if (!this.#isOvertaken(key, order)) yield record

@@ -1,10 +1,10 @@
 // Collects the records that delete committed offsets or share state, up to the size of one batch.
 import type { GroupRecord } from '@streambus/protocol/group-records'
 
-/** In one decision, so that it fits in a batch and nobody waits long. */
+/** These limits make the tombstones fit in one batch, and keep the event loop responsive. */
 const COUNT_MAX = 1_000
 const BYTES_MAX = 128 * 1024
-/** At most, of a tombstone without its names; and of each UTF-16 unit of a name. */
+/** Upper bounds for a tombstone's fixed overhead, and for the UTF-8 bytes per UTF-16 unit of its names. */
 const FRAME_BYTES = 32
 const UNIT_BYTES = 3
 
@@ -12,7 +12,7 @@ export class Tombstones {
   readonly records: GroupRecord[] = []
   #bytes = 0
 
-  /** False: there is no room, the rest is for the next batch. */
+  /** Returns false, and adds nothing, if the batch is full. */
   add(groupId: string, topic: string, partition: number): boolean {
     return this.addRecord(tombstone(groupId, topic, partition), topic)
   }

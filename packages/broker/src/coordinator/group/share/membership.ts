@@ -24,9 +24,9 @@ export interface ShareHeartbeat {
   readonly memberEpoch: number
   readonly clientId: string
   readonly clientHost: string
-  /** Null: unchanged. */
+  /** Null if unchanged since the last heartbeat. */
   readonly rackId: string | null
-  /** Null: unchanged. */
+  /** Null if unchanged since the last heartbeat. */
   readonly subscribedTopics: readonly string[] | null
 }
 
@@ -53,7 +53,7 @@ export class Membership {
     for (const memberId of members.keys()) this.#touch(groupId, memberId)
   }
 
-  /** `group` may be one that is not written yet. */
+  /** `group` may be new and not stored yet. */
   heartbeat(group: ShareGroup, request: ShareHeartbeat, nowMs: number): Decision<GroupRecord, HeartbeatAnswer> {
     const { memberId, memberEpoch } = request
     const { groupId } = group
@@ -174,7 +174,7 @@ function missingTopicIntervalMs(waitedMs: number): number {
   return Math.min(max, Math.max(min, Math.floor(waitedMs / 4)))
 }
 
-/** The length keeps ids with spaces apart. */
+/** The length prefix keeps the key unambiguous when ids contain spaces. */
 function sessionKey(groupId: string, memberId: string): string {
   return `share session ${groupId.length} ${groupId} ${memberId}`
 }

@@ -18,7 +18,7 @@ const TOO_MANY_PARTITIONS =
   'The state of these partitions does not fit in one batch of __consumer_offsets. ' +
   'Name fewer topics at once, or raise max.message.bytes of that topic.'
 
-/** Methods resolve once all that they rest on is committed, and reject with CoordinatorError. */
+/** Methods resolve once the state behind their response is committed, and reject with CoordinatorError. */
 export class ShareCoordinator {
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #image: Pick<MetadataImage, 'protocolVersion'>

@@ -41,7 +41,7 @@ const NEW_MEMBER = {
   assigned: NO_PARTITIONS
 } as const
 
-/** Only records change it. The state of its partitions is in the ShareStateStore. */
+/** Only replayed records change a group. The state of its share partitions is in ShareStateStore. */
 export class ShareGroup implements Group {
   readonly type = 'share'
   readonly isStored = true
@@ -75,7 +75,7 @@ export class ShareGroup implements Group {
     return this.#members.size === 0
   }
 
-  /** A group with state does not expire, because its unfinished jobs would be lost. */
+  /** A group with share state does not expire, because its unacknowledged records would be lost. */
   get isUnused(): boolean {
     return this.isEmpty && this.#states.topicsOf(this.groupId).size === 0
   }

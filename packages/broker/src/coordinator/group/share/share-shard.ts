@@ -23,17 +23,17 @@ export interface ShareGroupSnapshot {
   readonly epoch: number
   readonly assignor: string
   readonly members: readonly ShareMember[]
-  /** By topic name and partition. Topics that are not in this broker's metadata are left out. */
+  /** Sorted by topic name and partition. Topics that are not in this broker's metadata are left out. */
   readonly partitions: readonly (SharePartitionState & { readonly topic: string })[]
 }
 
 export interface StartOffsets {
   readonly topic: TopicImage
-  /** By partition. */
+  /** Start offsets by partition. */
   readonly offsets: ReadonlyMap<number, number>
 }
 
-/** Methods that decide throw CoordinatorError. */
+/** Methods that return a Decision throw CoordinatorError. */
 export class ShareShard {
   readonly store = new ShareStateStore()
   readonly states: StateVerbs
@@ -121,7 +121,7 @@ export class ShareShard {
     return { records: states.map(progressTombstone), answer: found, ...(found.size === 0 && { isLatest: true }) }
   }
 
-  /** The tombstones of a group's partitions; `isCut`: more remain. The sweep deletes their pages. */
+  /** One batch of tombstones for the group's share partitions. The background sweep deletes their pages. */
   deletion(groupId: string): ReturnType<typeof firstBatch> {
     const batch = firstBatch(Array.from(this.store.partitionsOf(groupId), progressTombstone))
     if (batch.records.length > 0) this.states.sweepSoon()

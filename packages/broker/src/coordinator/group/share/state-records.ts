@@ -13,7 +13,7 @@ export function progressRecord(state: SharePartitionState): ShareProgressRecord 
   return { kind: 'share-progress', groupId, topicId, partition, value }
 }
 
-/** Initializes or resets a partition: it has no owner and no unfinished jobs. */
+/** Initializes or resets a share partition: it has no owner and no in-flight records. */
 export function startRecord(id: SharePartitionId, offset: number): ShareProgressRecord {
   const progress = { startOffset: offset, nextOffset: offset, unfinishedCount: 0, leaderEpoch: -1 }
   return progressRecord({ ...id, progress, ownerId: null, sequence: 0 })
@@ -29,7 +29,7 @@ export function pageRecord(id: SharePartitionId, { slot, bytes }: SharePage): Sh
   return { kind: 'share-page', groupId, topicId, partition, slot, value }
 }
 
-/** The first tombstones that fit in one batch; `isCut`: more remain. */
+/** The first tombstones that fit in one batch. */
 export function firstBatch(all: Iterable<ShareProgressRecord | SharePageRecord>): {
   readonly records: readonly GroupRecord[]
   readonly isCut: boolean
@@ -41,8 +41,8 @@ export function firstBatch(all: Iterable<ShareProgressRecord | SharePageRecord>)
 }
 
 /**
- * Initializes the partitions of `topic` for which the group has no state. Those that appeared while the group consumed
- * or awaited the topic start at 0, or their first jobs would be skipped (KAFKA-20742).
+ * Initializes the partitions of `topic` for which the group has no state. Those created while the group subscribed to
+ * the topic start at 0, or their first records would be skipped (KAFKA-20742).
  */
 export function missingStarts(store: ShareStateStore, group: ShareGroup, topic: TopicImage): ShareProgressRecord[] {
   const { groupId } = group

@@ -4,7 +4,7 @@ import type { SharePartitionId, ShareProgress } from '../../../rpc/share-state.t
 
 export interface SharePartitionState extends SharePartitionId {
   readonly progress: ShareProgress
-  /** Null: no leader has loaded the state since it was initialized or reset. */
+  /** Identifies the leader's load of the state, for fencing. Null if not loaded since it was initialized or reset. */
   readonly ownerId: string | null
   /** The sequence of the owner's last write; 0: none. */
   readonly sequence: number
@@ -15,8 +15,8 @@ type Partitions = Map<number, SharePartitionState>
 const NONE: ReadonlyMap<never, never> = new Map<never, never>()
 
 /**
- * Pages count only while their partition has an owner. So a single record resets or deletes a partition atomically,
- * although the tombstones of its pages may need many batches. Until then those pages are obsolete.
+ * A page stores up to 64 in-flight records, and is valid only while its share partition has an owner. So one record
+ * resets or deletes a share partition atomically, although the tombstones of its obsolete pages may need many batches.
  */
 export class ShareStateStore {
   /** By group id, topic id and partition. */
@@ -27,7 +27,7 @@ export class ShareStateStore {
     return this.#states.keys()
   }
 
-  /** By topic id and partition. */
+  /** The group's share partitions by topic id and partition. */
   topicsOf(groupId: string): ReadonlyMap<string, ReadonlyMap<number, SharePartitionState>> {
     return this.#states.get(groupId) ?? NONE
   }
@@ -40,7 +40,7 @@ export class ShareStateStore {
     return this.#states.get(groupId)?.get(topicId)?.get(partition)
   }
 
-  /** By slot, in no order; obsolete pages included. */
+  /** The share partition's pages by slot number, including obsolete ones. */
   pagesOf(id: SharePartitionId): ReadonlyMap<number, Uint8Array> {
     return this.#pages.get(keyOf(id))?.bySlot ?? NONE
   }

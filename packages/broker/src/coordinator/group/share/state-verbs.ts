@@ -1,4 +1,4 @@
-// Decides the loads and writes of share state by partition leaders, and deletes the state that is obsolete.
+// Serves partition leaders' loads and writes of share state, and deletes obsolete state.
 import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
@@ -26,7 +26,7 @@ export class StateVerbs {
     this.#options = options
   }
 
-  /** Null: this decision deletes obsolete pages, which an owner would revive. Decide again. */
+  /** Responds with null if obsolete pages must be deleted first, because a new owner would revive them. Call again. */
   load(request: ShareLoad): Decision<GroupRecord, ShareLoaded | null> {
     const { ownerId, fromSlot } = request
     const state = this.#options.store.get(request)

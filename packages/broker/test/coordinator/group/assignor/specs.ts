@@ -9,12 +9,12 @@ import type {
 
 export type Assignments = ReadonlyMap<string, MemberAssignment>
 
-/** A plain member; what matters is given. */
+/** A member with default fields. */
 export function member(topics: Iterable<string>, more: Partial<MemberSpec> = {}): MemberSpec {
   return { instanceId: null, rackId: null, subscribedTopicIds: new Set(topics), owned: new Map(), ...more }
 }
 
-/** The members with `assignments` as what they own. */
+/** The members, with `assignments` as their owned partitions. */
 export function owning(spec: AssignmentSpec, assignments: Assignments): AssignmentSpec {
   const nextMembers = [...spec.members].map(
     ([id, each]) => [id, { ...each, owned: assignments.get(id) ?? new Map() }] as const
@@ -32,7 +32,7 @@ export const partitionCounts = fc
   .array(fc.nat(7), { minLength: 5, maxLength: 5 })
   .map(counts => new Map(TOPICS.map((topic, i) => [topic, counts[i] as number])))
 
-/** What members own is anything, also what does not exist, is not subscribed to or is owned twice. */
+/** Arbitrary owned partitions, including nonexistent, unsubscribed and duplicate ones. */
 const junkOwned = fc
   .array(fc.tuple(fc.constantFrom(...TOPICS, 'gone'), fc.uniqueArray(fc.nat(9), { maxLength: 5 })), { maxLength: 4 })
   .map(list => new Map(list.map(([topic, partitions]) => [topic, partitions.sort((a, b) => a - b)])))
@@ -61,7 +61,7 @@ export const equalSpec: fc.Arbitrary<AssignmentSpec> = fc
   .subarray(TOPICS)
   .chain(topics => fc.record({ members: members(anyMember(fc.constant(topics))), partitionCounts }))
 
-/** Fails unless each partition of each subscribed topic is exactly one subscriber's, and nothing else is anybody's. */
+/** Asserts that exactly the subscribed partitions are assigned, each to one subscriber. */
 export function expectValid(
   { members: groupMembers, partitionCounts: counts }: AssignmentSpec,
   assignments: Assignments
@@ -89,7 +89,7 @@ export function loadOf(assignment: MemberAssignment | undefined): number {
   return load
 }
 
-/** Partitions that were somebody's and are now somebody else's, or came to somebody anew. */
+/** The partitions that have a new owner. */
 export function gained(before: Assignments, after: Assignments): number {
   let count = 0
   for (const [id, assignment] of after) {

@@ -10,7 +10,7 @@ function loadsOf(spec: AssignmentSpec): number[] {
   return [...assign(spec).values()].map(loadOf)
 }
 
-/** The squares of all loads, the smallest sum that any assignment has: by trying each one. */
+/** The minimum sum of squared loads over all assignments, by brute force. */
 function bestSquares({ members, partitionCounts }: AssignmentSpec): number {
   const list = [...members.values()]
   const slots = [...(partitionCounts as Map<string, number>)].flatMap(([topic, count]) => {
@@ -58,7 +58,7 @@ describe('any group', () => {
     )
   })
 
-  test('keeps what it has when nothing changes', () => {
+  test('keeps its assignment when nothing changes', () => {
     fc.assert(
       fc.property(fc.oneof(equalSpec, mixedSpec), spec => {
         const first = assign(spec)
@@ -93,7 +93,7 @@ describe('equal subscriptions', () => {
     )
   })
 
-  /** Each member keeps what it has up to the smaller share, and as many as there are larger shares one more. */
+  /** Each member keeps up to the minimum quota, and the remainder lets some keep one more. */
   function mostKept(members: ReadonlyMap<string, MemberSpec>, total: number): number {
     if (members.size === 0) return 0
     const smaller = Math.floor(total / members.size)
@@ -102,7 +102,7 @@ describe('equal subscriptions', () => {
     return loads.reduce((sum, load) => sum + Math.min(load, smaller), larger)
   }
 
-  test('a joiner gets what the others have too much of, and only that moves', () => {
+  test('only surplus partitions move to a new member', () => {
     const counts = new Map([['orders', 12]])
     const three = new Map(['a', 'b', 'c'].map(id => [id, member(['orders'])]))
     const before = assign({ members: three, partitionCounts: counts })
@@ -115,7 +115,7 @@ describe('equal subscriptions', () => {
     expect(gained(before, after)).toBe(3)
   })
 
-  test('everybody gets some of each topic', () => {
+  test('every member gets partitions of each topic', () => {
     const members = new Map(['a', 'b'].map(id => [id, member(['x', 'y'])]))
     const before = assign({
       members,

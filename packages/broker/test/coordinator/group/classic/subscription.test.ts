@@ -5,29 +5,29 @@ import { assignedPartitions, subscribedTopics } from '../../../../src/coordinato
 const OTHER = Buffer.from('opaque')
 
 describe('the topics of a classic consumer', () => {
-  test('are known whatever its version put behind them', () => {
+  test('are decoded regardless of the fields that follow', () => {
     const metadata = encodeSubscription({ version: 3, topics: ['a', 'b'], rackId: 'r' })
     expect(subscribedTopics(metadata)).toEqual(['a', 'b'])
-    // Cut where version 1 begins.
+    // Truncated where the fields of version 1 begin.
     expect(
       subscribedTopics(metadata.subarray(0, encodeSubscription({ version: 0, topics: ['a', 'b'] }).length))
     ).toEqual(['a', 'b'])
   })
 
-  test('are not known of anything else', () => {
+  test('are null for other data', () => {
     expect(subscribedTopics(OTHER)).toBeNull()
     expect(subscribedTopics(Buffer.alloc(0))).toBeNull()
   })
 })
 
 describe('the partitions of a classic consumer', () => {
-  test('are those of its assignment; none in no bytes', () => {
+  test('are decoded from its assignment, which may be empty', () => {
     const partitions = [{ topic: 'a', partitions: [2, 0] }]
     expect(assignedPartitions(encodeAssignment({ partitions }))).toEqual(new Map([['a', [2, 0]]]))
     expect(assignedPartitions(Buffer.alloc(0))).toEqual(new Map())
   })
 
-  test('are not known of anything else', () => {
+  test('are null for other data', () => {
     expect(assignedPartitions(OTHER)).toBeNull()
   })
 })

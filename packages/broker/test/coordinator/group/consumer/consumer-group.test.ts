@@ -78,7 +78,7 @@ test("Kafka's records of a group lead from nothing to stable to empty", () => {
     expect(group.targetOf(only.memberId)).toEqual(only.assigned)
     expect([group.ownerEpoch(TOPIC, 0), group.ownerEpoch(TOPIC, 2)]).toEqual([2, -1])
   }
-  // A member that has just been written is in epoch 0, as everything else; its end begins with its assignment.
+  // The records that remove a member, starting with its assignment.
   expect(states).toEqual(['Stable', 'Assigning', 'Reconciling', 'Stable', 'Reconciling', 'Empty'])
 })
 
@@ -104,14 +104,14 @@ test('a static member that was replaced keeps its place under the new id', () =>
   expect(group.staticMember('i')).toBeUndefined()
 })
 
-test('commits: in an epoch in which the member had the partition, and not in versions that do not know of epochs', () => {
+test('a commit needs an epoch in which the member owned the partition, and a version with member epochs', () => {
   const group = new ConsumerGroup('g', () => 'uniform')
   const commit = (memberId: string, epoch: number, apiVersion = 9) =>
     group.checkCommit({ memberId, instanceId: null, epoch, apiVersion })
   expect(() => commit('', -1)).not.toThrow()
   for (const record of [member('a', ['t']), owns('a', 3, { assigned: [0] })]) group.replay(record, 0)
   expect(commit('a', 3)).toBeNull()
-  // Records of old versions do not say since when.
+  // Old record versions have no assignment epochs.
   expect(commit('a', 2)?.(TOPIC, 0)).toBe('STALE_MEMBER_EPOCH')
   expect(() => commit('a', 4)).toThrow(expect.objectContaining({ errorName: 'STALE_MEMBER_EPOCH' }))
   expect(() => commit('b', 3)).toThrow(expect.objectContaining({ errorName: 'UNKNOWN_MEMBER_ID' }))
@@ -119,7 +119,7 @@ test('commits: in an epoch in which the member had the partition, and not in ver
   expect(() => commit('a', 3, 8)).toThrow(expect.objectContaining({ errorName: 'UNSUPPORTED_VERSION' }))
 })
 
-/** Who holds what, in a dumb table; a partition is given to somebody only when nobody holds it. */
+/** A reference model of ownership, in which only unowned partitions are assigned. */
 interface Row {
   epoch: number
   assigned: number[]
@@ -134,7 +134,7 @@ const step = fc.record({
   topic: fc.constantFrom('t', 'u', 'v')
 })
 
-test('owners and subscribers are those of a dumb table, whatever members do; tombstones leave nothing', () => {
+test('owners and subscribers match a reference model, and tombstones remove all state', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const group = new ConsumerGroup('g', () => 'uniform')

@@ -35,7 +35,7 @@ interface Seat {
   topics: readonly string[]
 }
 
-/** The coordinator's side, as small as it can be: heartbeats in, one assignment per heartbeat out. */
+/** A minimal coordinator, which returns one assignment per heartbeat. */
 export class GroupModel {
   readonly seats = new Map<string, Seat>()
   readonly counts: Map<string, number>
@@ -46,7 +46,7 @@ export class GroupModel {
     this.counts = new Map(counts)
   }
 
-  /** Null: unknown or fenced, start again. `late`: the target is computed later, as with a group busy with others. */
+  /** Returns null for an unknown or fenced member. `late` postpones the target assignment, as in a busy group. */
   heartbeat(id: string, { epoch, owned, topics, isFull }: Request, late: boolean): Answer | null {
     const seat = this.seats.get(id) ?? (epoch === 0 ? { progress: NEW, topics: [] } : undefined)
     if (seat === undefined || !knows(seat.progress, epoch, owned)) return null
@@ -93,7 +93,7 @@ export class GroupModel {
     this.target = computeTarget(input).target
   }
 
-  /** "topic-partition" of all that `id` holds or has yet to give up. */
+  /** The member's assigned and pending-revocation partitions, as "topic-partition". */
   held(id: string): string[] {
     const progress = this.seats.get(id)?.progress
     return progress === undefined ? [] : [...names(progress.assigned), ...names(progress.pendingRevocation)]
@@ -110,7 +110,7 @@ export class GroupModel {
 }
 
 function knows({ memberEpoch, previousEpoch, assigned }: MemberProgress, epoch: number, owned: TopicPartitions | null) {
-  // A join whose answer was lost.
+  // A join whose response was lost.
   if (epoch === 0) return true
   return epoch === memberEpoch || (epoch === previousEpoch && owned !== null && includesAll(assigned, owned))
 }
@@ -119,19 +119,19 @@ export function names(partitions: TopicPartitions): string[] {
   return [...partitions].flatMap(([topic, numbers]) => numbers.map(number => `${topic}-${number}`))
 }
 
-/** A consumer as it should be: one request at a time, says what it owns when that changes, and all after a fault. */
+/** A correct consumer: one request in flight, owned partitions sent on change, and a full heartbeat after a fault. */
 export class ClientModel {
   readonly id: string
   topics: readonly string[]
   epoch = 0
-  /** What it consumes. */
+  /** The partitions that the client consumes. */
   owned: TopicPartitions = NONE
   request: Request | null = null
   answer: Answer | null | undefined
-  /** What it was told to have and does not have yet. */
+  /** The assignment that the client has received but not yet applied. */
   #goal: TopicPartitions | null = null
   #hasTold = false
-  /** The next request says everything, or at least what is owned. */
+  /** Whether the next request must send all fields, or at least the owned partitions. */
   #mustTell: 'all' | 'owned' | null = 'all'
 
   constructor(id: string, topics: readonly string[]) {
@@ -157,16 +157,16 @@ export class ClientModel {
     if (answer.assignment !== null) this.#goal = answer.assignment
   }
 
-  /** The request or its answer did not arrive. */
+  /** The request or its response did not arrive. */
   fail(): void {
     this.request = null
     this.answer = undefined
     this.#mustTell = 'all'
-    // The next answer says again what it shall have: the coordinator may have heard, and gone on.
+    // The coordinator may have processed the request, so the next response must repeat the assignment.
     this.#goal = null
   }
 
-  /** First it gives up, in a later step it takes. */
+  /** The client revokes first, and takes new partitions in a later step. */
   settle(): void {
     if (this.#goal === null) return
     const goal = new Set(names(this.#goal))
@@ -179,15 +179,15 @@ export class ClientModel {
       this.owned = rest
       return
     }
-    // What it has said to own is what the coordinator goes by until it has answered.
+    // The owned partitions must not change while a request that reports them is in flight.
     if (this.#hasTold) return
     this.owned = this.#goal
     this.#goal = null
-    // Also if it is what was told before: that it has come this far is news.
+    // The client acknowledges the assignment even if its owned partitions are unchanged.
     this.#mustTell ??= 'owned'
   }
 
-  /** It was fenced. */
+  /** Resets the client after it was fenced. */
   restart(): void {
     this.fail()
     this.owned = NONE

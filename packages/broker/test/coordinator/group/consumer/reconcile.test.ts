@@ -27,7 +27,7 @@ describe('one step', () => {
     )
   })
 
-  test('it stays in its epoch until it reports that it has given up what it must', () => {
+  test('a member keeps its epoch until it acknowledges the revocation', () => {
     const asked = reconcile(at({ assigned: of(1, 2, 3) }), towards(of(1, 4)))
     expect(asked).toEqual(at({ previousEpoch: 5, state: 'unrevoked', assigned: of(1), pendingRevocation: of(2, 3) }))
     expect(reconcile(asked, towards(of(1, 4)))).toBe(asked)
@@ -37,13 +37,13 @@ describe('one step', () => {
     )
   })
 
-  test('what it does not own any more when it is told to give it up is given up', () => {
+  test('a partition that the member no longer owns is revoked immediately', () => {
     expect(reconcile(at({ assigned: of(1, 2) }), towards(of(1), { owned: of(1) }))).toEqual(
       at({ memberEpoch: 6, previousEpoch: 5, assigned: of(1) })
     )
   })
 
-  test('it waits for what others hold, takes what comes free, and is the same object while nothing does', () => {
+  test('a member gets partitions as others release them, and is unchanged until then', () => {
     const held = new Set([2, 3])
     const ownerEpoch = (_: string, partition: number) => (held.has(partition) ? 5 : -1)
     const waiting = reconcile(at({}), towards(of(1, 2, 3), { ownerEpoch }))
@@ -58,21 +58,21 @@ describe('one step', () => {
     )
   })
 
-  test('it gets back what it has just given up, though the books still have it there', () => {
+  test('a member can get back a partition that it has just revoked', () => {
     const member = at({ state: 'unrevoked', assigned: of(1), pendingRevocation: of(2) })
     expect(reconcile(member, towards(of(1, 2), { owned: of(1), ownerEpoch: () => 5 }))).toEqual(
       at({ memberEpoch: 6, previousEpoch: 5, assigned: of(1, 2) })
     )
   })
 
-  test('a newer target may take more away when the first is given up, and ends the epoch of that', () => {
+  test('a newer target can start a second revocation, in a new epoch', () => {
     const member = at({ state: 'unrevoked', assigned: of(1), pendingRevocation: of(2) })
     expect(reconcile(member, towards(of(3), { owned: of(1), targetEpoch: 7 }))).toEqual(
       at({ memberEpoch: 6, previousEpoch: 5, state: 'unrevoked', assigned: of(), pendingRevocation: of(1) })
     )
   })
 
-  test('topics that it no longer wants go before the target knows', () => {
+  test('unsubscribed topics are revoked before the target changes', () => {
     const other = { subscribedTopicIds: new Set(['u']), subscriptionChanged: true, targetEpoch: 5 }
     const member = at({ assigned: of(1, 2) })
     expect(reconcile(member, towards(of(1, 2), other))).toEqual(
@@ -87,7 +87,7 @@ describe('one step', () => {
     expect(reconcile(member, towards(of(1, 2), reordered))).toBe(member)
   })
 
-  test('a stale target gives nothing of a topic that is not wanted', () => {
+  test('a stale target assigns no partition of an unsubscribed topic', () => {
     const waiting = at({ state: 'unreleased' })
     const goal = towards(of(1), { subscribedTopicIds: new Set(['u']), targetEpoch: 5 })
     expect(reconcile(waiting, goal)).toEqual(at({ previousEpoch: 5 }))
@@ -96,7 +96,7 @@ describe('one step', () => {
 
 const TOPICS = ['a', 'b', 'c']
 
-/** A group with its clients, moved by numbers: who, and what it does. */
+/** A group and its clients, driven by random numbers that select a client and an action. */
 class Churn {
   readonly group = new GroupModel(TOPICS.map((topic, i) => [topic, 2 * i + 1]))
   readonly clients = new Map<string, ClientModel>()
@@ -123,7 +123,7 @@ class Churn {
     client.request = null
   }
 
-  /** No partition is held twice, and nobody consumes what it does not hold. */
+  /** No partition has two owners, and each client consumes only its own partitions. */
   check(): void {
     const held = [...this.group.seats.keys()].flatMap(id => this.group.held(id))
     expect(held.length).toBe(new Set(held).size)
@@ -138,13 +138,13 @@ class Churn {
     this.clients.set(id, new ClientModel(id, someTopics(how)))
   }
 
-  /** It leaves, or dies and its session ends. */
+  /** The client leaves, or crashes and its session expires. */
   #stop({ id }: ClientModel): void {
     this.clients.delete(id)
     this.group.remove(id)
   }
 
-  /** It did not give up in time. What it does until it hears of it is nobody's: its commits are refused. */
+  /** The revocation timed out. The fenced client's consumption does not count, because its commits are rejected. */
   #fence(client: ClientModel): void {
     this.group.remove(client.id)
     client.restart()
@@ -158,7 +158,7 @@ function someTopics(how: number): string[] {
 describe('a group', () => {
   const steps = fc.array(fc.tuple(fc.nat(16), fc.nat(4), fc.nat(7)), { maxLength: 120, size: 'max' })
 
-  test('never gives a partition to two members, and comes to its target once all is quiet', () => {
+  test('never gives a partition to two members, and converges on its target', () => {
     fc.assert(
       fc.property(steps, list => {
         const churn = new Churn()
@@ -176,7 +176,7 @@ describe('a group', () => {
     )
   })
 
-  /** Three heartbeats each would do; a lost answer and a fenced member cost one more. */
+  /** Three heartbeats each would do; a lost response and a fenced member cost one more. */
   function quiet(churn: Churn): void {
     for (let round = 0; round < 8; round++) {
       for (const client of churn.clients.values()) {

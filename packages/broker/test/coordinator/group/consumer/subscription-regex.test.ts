@@ -35,13 +35,13 @@ describe('matching', () => {
     expect(matchingTopics(compile('(?i)ORDERS(?P<region>-\\w+)?'), topics)).toEqual(['orders', 'orders-eu'])
   })
 
-  test('repetitions side by side add up, they do not multiply', () => {
+  test('the sizes of consecutive repetitions add up instead of multiplying', () => {
     const uuid = '[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}'
     const name = 'uploads-of-customer-0189f7e2-5d3b-7c41-9a6e-1b2c3d4e5f60'
     expect(matchingTopics(compile(`uploads-of-customer-${uuid}`), [name, 'uploads'])).toEqual([name])
   })
 
-  test('patterns that both know mean the same as in JavaScript', () => {
+  test('patterns that are also valid in JavaScript match the same names', () => {
     const atom = fc.constantFrom('a', 'b', '.', '[ab]', '[^a]', '\\.', '\\w', '\\d', '(a|b-)', '(?:ab)')
     const piece = fc.tuple(atom, fc.constantFrom('', '*', '+', '?', '{2}', '{1,3}', '*?')).map(parts => parts.join(''))
     const pattern = fc.array(fc.array(piece, { maxLength: 4 }), { minLength: 1, maxLength: 3 })
@@ -56,13 +56,13 @@ describe('matching', () => {
     )
   })
 
-  test('what takes other engines forever does not take long', () => {
+  test('patterns with catastrophic backtracking stay fast', () => {
     expect(matchingTopics(compile('(a+)+$'), [`${'a'.repeat(248)}!`, 'aaa'])).toEqual(['aaa'])
   })
 })
 
-describe('refused', () => {
-  test('what is not RE2, in words that name it', () => {
+describe('rejected', () => {
+  test('invalid RE2 syntax, with the reason', () => {
     expect(complaint('orders-(')).toBe(
       'SubscribedTopicRegex `orders-(` is not a valid regular expression: ' +
         'error parsing regexp: missing closing ): `orders-(`.'
@@ -74,14 +74,14 @@ describe('refused', () => {
     }
   })
 
-  test('what is too long, without being shown in full', () => {
+  test('an overlong pattern, which the message truncates', () => {
     const message = complaint('a'.repeat(1_048_576))
     expect(message).toContain('it has 1048576 characters, at most 4096 are allowed')
     expect(message.length).toBeLessThan(300)
     expect(compile('a'.repeat(4096 - 3)).matches('a')).toBe(false)
   })
 
-  test('what is too large when compiled, before it is compiled if it is much too large', () => {
+  test('a pattern whose program is too large, before compilation in extreme cases', () => {
     expect(complaint('x{1000}'.repeat(500))).toContain('its repetitions {n,m} are too large')
     expect(complaint(`((?:${'ab'.repeat(100)}){31}){32}`)).toContain('its repetitions {n,m} are too large')
     expect(complaint('(?:x?){1000}(?:y?){1000}(?:z?){1000}')).toMatch(
@@ -91,7 +91,7 @@ describe('refused', () => {
     expect(compile('[a-z]{1,100}-[a-z.]{1,100}').matches('orders-eu')).toBe(true)
   })
 
-  test('whatever a client sends is compiled or refused', () => {
+  test('whatever a client sends is compiled or rejected', () => {
     const scrap = fc.string({ unit: fc.constantFrom(...'ab.*+?|()[]{}^$\\-,:<>=!P0129pLQEz'.split('')), maxLength: 30 })
     fc.assert(
       fc.property(fc.oneof(scrap, fc.string({ unit: 'binary' })), fc.string({ maxLength: 20 }), (text, name) => {

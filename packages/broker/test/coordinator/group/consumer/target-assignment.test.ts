@@ -21,8 +21,8 @@ function compute(members: Record<string, MemberSubscription>, more: Partial<Targ
   })
 }
 
-describe('who is written', () => {
-  test('everybody at first, also those that get nothing', () => {
+describe('the changed targets', () => {
+  test('initially include all members, even those without partitions', () => {
     const { target, changed, removed } = compute({ a: ORDERS, b: ON_LEAVE })
     expect(target).toEqual(
       new Map([
@@ -34,14 +34,14 @@ describe('who is written', () => {
     expect(removed).toEqual([])
   })
 
-  test('nobody when nothing changes, and the objects are the same', () => {
+  test('are empty when nothing changes, and targets keep their identity', () => {
     const before = compute({ a: ORDERS, b: ORDERS, c: ON_LEAVE }).target
     const { target, changed, removed } = compute({ a: ORDERS, b: ORDERS, c: ON_LEAVE }, { target: before })
     expect(changed.size + removed.length).toBe(0)
     for (const [memberId, partitions] of before) expect(target.get(memberId)).toBe(partitions)
   })
 
-  test('those that gain or lose something, and who is gone', () => {
+  test('include members that gain or lose partitions, and departed members are listed', () => {
     const before = new Map([
       ['a', of(0, 1)],
       ['b', of(2)],
@@ -59,14 +59,14 @@ describe('who is written', () => {
   })
 })
 
-describe('a static member that has come back', () => {
+describe('a rejoined static member', () => {
   const before = new Map([
     ['a', of(1, 3)],
     ['old', of(0, 2)]
   ])
   const replaced = new Map([['new', 'old']])
 
-  test('has the target of its former self', () => {
+  test('inherits the target of its old member id', () => {
     const { target, changed, removed } = compute({ a: ORDERS, new: ORDERS }, { target: before, replaced })
     expect(target).toEqual(
       new Map([
@@ -78,7 +78,7 @@ describe('a static member that has come back', () => {
     expect(removed).toEqual(['old'])
   })
 
-  test('takes nothing from a former self that is still a member, and keeps a target that it has already', () => {
+  test('inherits nothing if the old id is still a member, or if it already has a target', () => {
     const both = compute({ a: ORDERS, old: ORDERS, new: ORDERS }, { target: before, replaced })
     expect(both.target.get('old')).toEqual(of(0))
     const again = new Map([...before, ['new', of(0, 2)]] as const)

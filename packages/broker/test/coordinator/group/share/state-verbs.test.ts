@@ -20,7 +20,7 @@ const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const IDS = ['a', 'a 0'].map(groupId => ({ groupId, topicId: TOPIC_ID, partition: 0 }))
 const [ID] = IDS as [SharePartitionId]
 
-/** The verbs and the store over a log of encoded records. */
+/** The manager and the store over a log of encoded records. */
 class Shard {
   log: ReturnType<typeof encodeGroupRecord>[] = []
   readonly deletedTopics = new Set<string>()
@@ -60,7 +60,7 @@ class Shard {
     return answer
   }
 
-  /** False: no sweep was due. */
+  /** False if no sweep was due. */
   sweepOnce(): boolean {
     const sweep = this.#sweep
     this.#sweep = null
