@@ -1,10 +1,30 @@
-// Compresses and decompresses bytes with a codec chosen by name, with a limit on the output.
+// The compression codecs: their names and ids, and compression and decompression with an output limit.
 import { unreachable } from '@streambus/base'
-import type { CodecName } from './codec-name.ts'
-import { gunzip, gzip } from './gzip.ts'
+import { gunzip, gzip, zstdCompress, zstdDecompress } from './zlib.ts'
 import { lz4Compress, lz4Decompress } from './lz4.ts'
 import { snappyCompress, snappyDecompress } from './snappy.ts'
-import { zstdCompress, zstdDecompress } from './zstd.ts'
+
+/**
+ * Codecs in the order of their numbers in a batch's attributes (0–4). `none` is what topic configs call
+ * `uncompressed`.
+ */
+export const CODEC_NAMES = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
+
+export type CodecName = (typeof CODEC_NAMES)[number]
+
+/** Returns undefined for an unknown codec id. */
+export function codecName(id: number): CodecName | undefined {
+  return CODEC_NAMES[id]
+}
+
+export function codecId(name: CodecName): number {
+  return CODEC_NAMES.indexOf(name)
+}
+
+/**
+ * No stored batch decompresses to more than this, whatever the broker's limit. Readers may treat more as corruption.
+ */
+export const UNPACKED_BYTES_MAX = 1024 * 1024 * 1024
 
 /** Compresses as Kafka's clients do, so that all of them can read the result. `none` returns the bytes themselves. */
 export function compress(codec: CodecName, bytes: Buffer): Buffer {

@@ -3,7 +3,7 @@ import { apiByKey } from '../api.ts'
 import { STRING_BYTES_MAX, type WireReader } from '../primitives/wire-reader.ts'
 import { type MessagePart, WireWriter } from '../primitives/wire-writer.ts'
 import type { ApiSchema, Input } from '../schema/index.ts'
-import { FRAME_LENGTH_BYTES } from './frame-length.ts'
+import { FRAME_LENGTH_BYTES } from './framer.ts'
 
 /** The protocol's limit. Code that retains client ids beyond a request should truncate them. */
 export const CLIENT_ID_BYTES_MAX = STRING_BYTES_MAX

@@ -2,16 +2,16 @@
 import { WireReader } from '../primitives/wire-reader.ts'
 import { type MessagePart, WireWriter } from '../primitives/wire-writer.ts'
 import type { ApiSchema, Input, MessageCodec } from '../schema/index.ts'
-import { withLength } from './request-frame.ts'
-
-const API_VERSIONS_KEY = 18
+import { withLength, type RequestHeader } from './request-frame.ts'
+import { Errors } from '../errors.ts'
+import { apiVersionsApi } from '../messages/18-api-versions.ts'
 
 /**
  * Response header v1 has tagged fields. ApiVersions always uses header v0, so that a client can read the response to a
  * version that the broker does not support (KIP-511).
  */
 function hasTaggedHeader(api: ApiSchema<unknown, unknown>, version: number): boolean {
-  return api.key !== API_VERSIONS_KEY && version >= api.response.flexibleFrom
+  return api.key !== apiVersionsApi.key && version >= api.response.flexibleFrom
 }
 
 export interface ResponseFrame<Res> {
@@ -82,4 +82,26 @@ export function decodeResponse<Res>(
   const body = api.response.decode(reader, version)
   reader.finish()
   return { correlationId, body }
+}
+
+/** Whether this is an ApiVersions request from a newer client, whose body cannot be decoded. */
+export function isApiVersionsAboveMax(header: RequestHeader): boolean {
+  return header.apiKey === apiVersionsApi.key && header.apiVersion > apiVersionsApi.accepted.max
+}
+
+/**
+ * Encodes the response to such a request: v0, UNSUPPORTED_VERSION, and only the version range of ApiVersions itself.
+ * Clients then retry within that range (KIP-511). franz-go rejects any other partial list.
+ */
+export function encodeApiVersionsFallback(correlationId: number): Buffer[] {
+  const { key, versions } = apiVersionsApi
+  return encodeResponseFrame({
+    api: apiVersionsApi,
+    version: 0,
+    correlationId,
+    body: {
+      errorCode: Errors.UNSUPPORTED_VERSION.code,
+      apiKeys: [{ apiKey: key, minVersion: versions.min, maxVersion: versions.max }]
+    }
+  })
 }

@@ -1,11 +1,11 @@
-// Builds a record batch from single records, as a producer does.
+// Builds record batches: from single records as a producer does, as transaction markers, or with another codec.
 import { assert } from '@streambus/base'
-import { compress } from '../compression/codec.ts'
-import { type CodecName, codecId } from '../compression/codec-name.ts'
-import { varintSize } from '../primitives/varint.ts'
+import { compress, type CodecName, codecId } from '../compression/codec.ts'
+import { varintSize } from '../primitives/wire-writer.ts'
 import * as header from './batch-header.ts'
 import { type RecordInput, RecordWriter, recordBodyBytes } from './record-writer.ts'
 import type { BatchSummary } from './validate-batch.ts'
+import { decompressOrRefuse } from './invalid-record-error.ts'
 
 /** Every client reads gzip, but on a larger batch it blocks the event loop for too long. */
 const GZIP_BYTES_MAX = 2 * 1024 * 1024
@@ -136,4 +136,24 @@ export function buildEndMarker({ isCommit, coordinatorEpoch, timestamp, ...produ
   value.writeInt32BE(coordinatorEpoch, 2)
   const builder = new RecordBatchBuilder().append({ key, value, headers: [], timestamp })
   return builder.build({ ...producer, isTransactional: true, isControl: true })
+}
+
+/**
+ * The same batch with its records compressed by `codec`, for topics whose `compression.type` is not the producer's.
+ * `batch` is one whole, validated batch and is not changed. Offsets, timestamps, producer and type stay; validate the
+ * result again, because its size is another. Throws `BatchRefused` when the records do not decompress or exceed
+ * `decompressedBytesMax`.
+ */
+export function recompressBatch(batch: Buffer, codec: CodecName, decompressedBytesMax: number): Buffer {
+  const from = header.readCodec(batch, 0)
+  if (from === codec || from === undefined) return batch
+  const records = compress(codec, decompressOrRefuse(from, batch.subarray(header.RECORDS_START), decompressedBytesMax))
+  const result = Buffer.allocUnsafe(header.HEADER_BYTES + records.length)
+  batch.copy(result, 0, 0, header.HEADER_BYTES)
+  records.copy(result, header.RECORDS_START)
+  result.writeInt32BE(result.length - header.PREFIX_BYTES, header.LENGTH_AT)
+  const attributes = header.readAttributes(batch, 0) & ~header.CODEC_BITS
+  result.writeInt16BE(attributes | codecId(codec), header.ATTRIBUTES_AT)
+  header.recomputeCrc(result, 0, result.length)
+  return result
 }

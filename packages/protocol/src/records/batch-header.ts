@@ -1,6 +1,6 @@
 // Positions of the fields in a record batch's header, and functions that read and change them in place.
 import { crc32c } from '@streambus/base'
-import { type CodecName, codecName } from '../compression/codec-name.ts'
+import { type CodecName, codecName } from '../compression/codec.ts'
 
 /**
  * Kafka's record batch, format 2 (magic 2): where its fields are and how to read and stamp them in place. Accessors

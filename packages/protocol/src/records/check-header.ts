@@ -1,8 +1,8 @@
 // Checks the header and checksum of a producer's batch, without looking at its records.
-import type { CodecName } from '../compression/codec-name.ts'
+import type { CodecName } from '../compression/codec.ts'
 import { type ErrorCode, Errors } from '../errors.ts'
 import * as header from './batch-header.ts'
-import { BatchRefused } from './batch-refused.ts'
+import { BatchRefused } from './invalid-record-error.ts'
 
 /** Kafka accepts zstd from Produce v7 (KIP-110), because older consumers cannot read it. */
 const ZSTD_API_VERSION_MIN = 7

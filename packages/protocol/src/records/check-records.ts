@@ -1,6 +1,6 @@
 // Checks every record of a batch against the rules of its topic, and lists those at fault.
 import { NONE } from './batch-header.ts'
-import type { RecordError } from './batch-refused.ts'
+import type { RecordError } from './invalid-record-error.ts'
 import type { RecordCursor } from './record-cursor.ts'
 
 export interface RecordRules {

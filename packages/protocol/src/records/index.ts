@@ -1,16 +1,9 @@
-export { compress, decompress } from '../compression/codec.ts'
-export { CODEC_NAMES, type CodecName, codecId, codecName } from '../compression/codec-name.ts'
+export { compress, decompress, CODEC_NAMES, type CodecName, codecId, codecName, UNPACKED_BYTES_MAX } from '../compression/codec.ts'
 export { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
 export { DELAY_HEADER, ORIGIN_HEADER } from '../share.ts'
-export {
-  type BatchOptions,
-  buildEndMarker,
-  type EndMarker,
-  RecordBatchBuilder,
-  summaryOfBuilt
-} from './batch-builder.ts'
+export { type BatchOptions, buildEndMarker, type EndMarker, RecordBatchBuilder, summaryOfBuilt, recompressBatch } from './batch-builder.ts'
 export * from './batch-header.ts'
-export { BatchRefused, type RecordError, UnpacksTooLarge } from './batch-refused.ts'
+export { BatchRefused, type RecordError, UnpacksTooLarge } from './invalid-record-error.ts'
 export type { Pause } from './check-parts.ts'
 export {
   type DeadLetterOrigin,
@@ -20,8 +13,7 @@ export {
 } from './dead-letter-headers.ts'
 export { IndexedBatch } from './indexed-batch.ts'
 export { murmur2, partitionForKey } from './key-partition.ts'
-export { recompressBatch } from './recompress-batch.ts'
-export { RecordCounter } from './record-counter.ts'
+export { RecordCounter, countRecords, walkBatches } from './walk-batches.ts'
 export { MalformedRecords } from './record-cursor.ts'
 export {
   type BatchRecord,
@@ -32,6 +24,4 @@ export {
   readRecords
 } from './record-iterator.ts'
 export type { RecordInput } from './record-writer.ts'
-export { UNPACKED_BYTES_MAX } from './unpacked-limit.ts'
 export { type BatchRules, type BatchSummary, checkLargeBatch, validateBatch } from './validate-batch.ts'
-export { countRecords, walkBatches } from './walk-batches.ts'

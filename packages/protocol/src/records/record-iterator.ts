@@ -1,9 +1,8 @@
 // Iterates over the records of a batch, through one reused view or as separate objects.
-import { decompress } from '../compression/codec.ts'
+import { decompress, UNPACKED_BYTES_MAX } from '../compression/codec.ts'
 import { CorruptCompressedData } from '../compression/compression-error.ts'
 import * as header from './batch-header.ts'
 import { RecordCursor } from './record-cursor.ts'
-import { UNPACKED_BYTES_MAX } from './unpacked-limit.ts'
 
 export interface RecordHeader {
   readonly key: string

@@ -1,5 +1,5 @@
 // Writes records one after the other into a growing buffer.
-import { varintSize, varlongSize } from '../primitives/varint.ts'
+import { varintSize, varlongSize } from '../primitives/wire-writer.ts'
 
 export interface RecordInput {
   readonly key?: Uint8Array | null | undefined

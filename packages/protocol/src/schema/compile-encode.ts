@@ -1,10 +1,8 @@
 // Compiles a message table into an encoder for one version.
 import { EncodeError, located } from '../primitives/codec-error.ts'
 import { type RecordBytes, WireWriter } from '../primitives/wire-writer.ts'
-import type { Shape } from './compile-decode.ts'
+import { type Shape, minimumBytes } from './compile-decode.ts'
 import type { FieldSpec, PrimitiveKind, ValueType } from './field.ts'
-import { isFallback } from './is-fallback.ts'
-import { minimumBytes } from './minimum-bytes.ts'
 import { type Members, structEncoder } from './struct-codec.ts'
 import { formatVersions, includesVersion } from './versions.ts'
 
@@ -200,4 +198,16 @@ const COMPACT: Primitives = {
   string: (writer, value) => writer.compactNullableString(value as string | null),
   bytes: (writer, value) => writer.compactNullableBytes(value as Buffer | null),
   records: (writer, value) => writer.compactRecords(value as RecordBytes | null)
+}
+
+/** Whether a value is omitted or equals its field's default. */
+export function isFallback(field: FieldSpec, value: unknown): boolean {
+  if (value === undefined || value === field.fallback) return true
+  if (value === null || field.fallback === null) return false
+  const { type } = field
+  if (type.kind === 'array') return (value as readonly unknown[]).length === 0
+  if (type.kind === 'bytes') return (value as Buffer).length === 0
+  if (type.kind !== 'struct') return false
+  const members = value as Readonly<Record<string, unknown>>
+  return type.fields.every(member => isFallback(member, members[member.name]))
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { lz4Compress } from '../../src/compression/lz4.ts'
-import { lz4ProblemForJava } from '../../src/compression/lz4-for-java.ts'
+import { lz4ProblemForJava } from '../../src/compression/lz4-format.ts'
 import { largeInput } from './inputs.ts'
 import { end, header, stored, uint32 } from './lz4-frames.ts'
 

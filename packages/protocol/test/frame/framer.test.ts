@@ -1,7 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { FrameError } from '../../src/frame/frame-length.ts'
-import { Framer } from '../../src/frame/framer.ts'
+import { FrameError, Framer } from '../../src/frame/framer.ts'
 
 const MAX = 70_000
 

@@ -1,6 +1,5 @@
 // Writes the commit or abort markers of a transaction to its partitions.
-import type { Clock, Timer } from '@streambus/base'
-import { DiskError } from '@streambus/base'
+import { type Clock, type Timer, DiskError } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'

@@ -1,6 +1,5 @@
 // Runs the rebalances of classic groups, and the timers for them and for the members' sessions.
-import type { ErrorName } from '@streambus/protocol'
-import { Errors } from '@streambus/protocol'
+import { type ErrorName, Errors } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { GroupProbe, RebalanceReason } from '../group-probe.ts'

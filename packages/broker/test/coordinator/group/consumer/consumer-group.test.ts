@@ -78,7 +78,7 @@ test("Kafka's records of a group lead from nothing to stable to empty", () => {
     expect(group.targetOf(only.memberId)).toEqual(only.assigned)
     expect([group.ownerEpoch(TOPIC, 0), group.ownerEpoch(TOPIC, 2)]).toEqual([2, -1])
   }
-  // The records that remove a member, starting with its assignment.
+  // A new member is Stable because all epochs are still 0. Its removal starts with the tombstone of its assignment.
   expect(states).toEqual(['Stable', 'Assigning', 'Reconciling', 'Stable', 'Reconciling', 'Empty'])
 })
 

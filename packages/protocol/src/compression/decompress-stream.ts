@@ -1,0 +1,57 @@
+// Decompresses large batches part by part, so that they neither fill the memory nor block the event loop. gzip and
+// zstd work in the thread pool, lz4 and snappy here, a block at a time.
+import type { Transform } from 'node:stream'
+import type { CodecName } from './codec.ts'
+import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
+import { asCompressionError, zlib, ZSTD_FRAMES_MAX } from './zlib.ts'
+import { lz4Blocks } from './lz4.ts'
+import { snappyBlocks } from './snappy.ts'
+
+const PART_BYTES = 256 * 1024
+
+/**
+ * `bytes` must not change during the iteration. Throws like `decompress`, after yielding the chunks before the limit or
+ * the corruption. For LZ4 it reads one frame of independent blocks.
+ */
+export async function* unpackInParts(codec: CodecName, bytes: Buffer, bytesMax: number): AsyncGenerator<Buffer, void> {
+  if (codec === 'none') return yield bytes
+  let bytesLeft = bytesMax
+  for await (const part of partsFrom(codec, bytes)) {
+    bytesLeft -= part.length
+    if (bytesLeft < 0) throw new DecompressedTooLarge(codec, bytesMax)
+    yield part
+  }
+}
+
+function partsFrom(codec: CodecName, bytes: Buffer): Iterable<Buffer> | AsyncIterable<Buffer> {
+  if (codec === 'lz4') return lz4Blocks(bytes)
+  if (codec === 'snappy') return snappyBlocks(bytes)
+  return codec === 'gzip' ? gzipParts(bytes) : zstdParts(bytes)
+}
+
+async function* gzipParts(bytes: Buffer): AsyncGenerator<Buffer, void> {
+  const stream = zlib().createGunzip({ chunkSize: PART_BYTES })
+  yield* partsOf('gzip', stream, bytes)
+  if (stream.bytesWritten !== bytes.length)
+    throw new CorruptCompressedData('gzip', 'trailing bytes after the end of the stream')
+}
+
+/** Node stops after the first frame. */
+async function* zstdParts(bytes: Buffer): AsyncGenerator<Buffer, void> {
+  let at = 0
+  for (let frames = 0; at < bytes.length; frames++) {
+    if (frames === ZSTD_FRAMES_MAX) throw new CorruptCompressedData('zstd', `more than ${ZSTD_FRAMES_MAX} frames`)
+    const stream = zlib().createZstdDecompress({ chunkSize: PART_BYTES })
+    yield* partsOf('zstd', stream, bytes.subarray(at))
+    at += stream.bytesWritten
+  }
+}
+
+async function* partsOf(codec: CodecName, stream: Transform, bytes: Buffer): AsyncGenerator<Buffer, void> {
+  stream.end(bytes)
+  try {
+    for await (const part of stream) yield part as Buffer
+  } catch (error) {
+    throw asCompressionError(codec, error, Number.POSITIVE_INFINITY)
+  }
+}

@@ -1,0 +1,96 @@
+// Compresses and decompresses gzip and zstd through node:zlib.
+import type * as zlibModule from 'node:zlib'
+import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
+
+type Zlib = typeof zlibModule
+
+let loaded: Zlib | undefined
+
+/** Loads node:zlib on first use, because loading takes 2 ms. */
+export function zlib(): Zlib {
+  loaded ??= process.getBuiltinModule('node:zlib')
+  return loaded
+}
+
+/** The result of a synchronous zlib call with `info`. `bytesWritten` is the input consumed. */
+export interface Outcome {
+  readonly buffer: Buffer
+  readonly engine: { readonly bytesWritten: number }
+}
+
+/** Sizes zlib's output chunks: large ones need less concatenation, and small ones waste less on a small batch. */
+export function outputChunkBytes(inputBytes: number, outputBytesMax: number): number {
+  return Math.min(Math.max(inputBytes * 4, 4096), Math.max(outputBytesMax, 4096), 1024 * 1024)
+}
+
+export function gzip(bytes: Buffer): Buffer {
+  return zlib().gzipSync(bytes)
+}
+
+/** Decompresses one or more gzip members (RFC 1952), and rejects trailing bytes. */
+export function gunzip(bytes: Buffer, outputBytesMax: number): Buffer {
+  const { buffer, engine } = gunzipLeading(bytes, outputBytesMax)
+  // Node ignores trailing zeros as padding.
+  if (engine.bytesWritten !== bytes.length)
+    throw new CorruptCompressedData('gzip', 'trailing bytes after the end of the stream')
+  if (buffer.length > outputBytesMax) throw new DecompressedTooLarge('gzip', outputBytesMax)
+  return buffer
+}
+
+function gunzipLeading(bytes: Buffer, outputBytesMax: number): Outcome {
+  try {
+    return zlib().gunzipSync(bytes, {
+      maxOutputLength: Math.max(outputBytesMax, 1),
+      chunkSize: outputChunkBytes(bytes.length, outputBytesMax),
+      info: true
+    }) as unknown as Outcome
+  } catch (error) {
+    throw asCompressionError('gzip', error, outputBytesMax)
+  }
+}
+
+/** Maps a node:zlib error to DecompressedTooLarge or CorruptCompressedData. */
+export function asCompressionError(codec: string, error: unknown, outputBytesMax: number): unknown {
+  if (!(error instanceof Error)) return error
+  const code = String((error as NodeJS.ErrnoException).code)
+  if (code === 'ERR_BUFFER_TOO_LARGE') return new DecompressedTooLarge(codec, outputBytesMax)
+  const isBadInput = code.startsWith('Z_') || code.startsWith('ZSTD_')
+  return isBadInput ? new CorruptCompressedData(codec, error.message, error) : error
+}
+
+/** Clients write one frame per batch. Each frame needs a new decoder, so the limit prevents a denial of service. */
+export const ZSTD_FRAMES_MAX = 64
+
+export function zstdCompress(bytes: Buffer): Buffer {
+  return zlib().zstdCompressSync(bytes)
+}
+
+/** Decompresses one or more zstd frames (RFC 8878), and rejects trailing bytes. */
+export function zstdDecompress(bytes: Buffer, outputBytesMax: number): Buffer {
+  const frames: Buffer[] = []
+  let outputBytes = 0
+  let at = 0
+  // Node stops after the first frame and ignores what follows, frames and garbage alike.
+  do {
+    if (frames.length === ZSTD_FRAMES_MAX)
+      throw new CorruptCompressedData('zstd', `more than ${ZSTD_FRAMES_MAX} frames`)
+    const { buffer, engine } = decompressFrame(bytes.subarray(at), outputBytesMax)
+    at += engine.bytesWritten
+    outputBytes += buffer.length
+    if (outputBytes > outputBytesMax) throw new DecompressedTooLarge('zstd', outputBytesMax)
+    frames.push(buffer)
+  } while (at < bytes.length)
+  return frames.length === 1 ? (frames[0] as Buffer) : Buffer.concat(frames, outputBytes)
+}
+
+function decompressFrame(bytes: Buffer, outputBytesMax: number): Outcome {
+  try {
+    return zlib().zstdDecompressSync(bytes, {
+      maxOutputLength: Math.max(outputBytesMax, 1),
+      chunkSize: outputChunkBytes(bytes.length, outputBytesMax),
+      info: true
+    }) as unknown as Outcome
+  } catch (error) {
+    throw asCompressionError('zstd', error, outputBytesMax)
+  }
+}

@@ -1,0 +1,72 @@
+// Message tables of ExportMetadata (1000) and HoldCommits (1001). They are not Kafka APIs: `streambus backup --cluster`
+// uses them.
+import { api, array, boolean, bytes, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
+
+export const exportMetadataRequest = message({
+  name: 'ExportMetadataRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: [boolean('includeRecords')]
+})
+export type ExportMetadataRequest = Message<typeof exportMetadataRequest>
+
+/** Partitions are in index order. `records` are the encoded metadata records, secrets included; empty if not wanted. */
+export const exportMetadataResponse = message({
+  name: 'ExportMetadataResponse',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    string('clusterId'),
+    array('brokerIds', 'int32'),
+    array('topics', [
+      string('name'),
+      uuid('topicId'),
+      boolean('isCompacted'),
+      int64('deleteRetentionMs'),
+      int32('segmentBytes'),
+      array('partitions', [int32('leaderId'), int32('leaderEpoch')])
+    ]),
+    bytes('records')
+  ]
+})
+export type ExportMetadataResponse = Message<typeof exportMetadataResponse>
+
+export const exportMetadataApi = api({
+  key: 1000,
+  name: 'ExportMetadata',
+  request: exportMetadataRequest,
+  response: exportMetadataResponse
+})
+
+/** Begins or releases a hold on the commit markers of one transaction coordinator. The client chooses `holdId`. */
+export const holdCommitsRequest = message({
+  name: 'HoldCommitsRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: [string('holdId'), boolean('release')]
+})
+export type HoldCommitsRequest = Message<typeof holdCommitsRequest>
+
+/** `shards`: the partitions of `__transaction_state` that this broker had loaded when the hold began. */
+export const holdCommitsResponse = message({
+  name: 'HoldCommitsResponse',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    array('shards', [int32('partitionIndex'), int32('leaderEpoch')])
+  ]
+})
+export type HoldCommitsResponse = Message<typeof holdCommitsResponse>
+
+export const holdCommitsApi = api({
+  key: 1001,
+  name: 'HoldCommits',
+  request: holdCommitsRequest,
+  response: holdCommitsResponse
+})

@@ -1,0 +1,146 @@
+// Message tables of ElectLeaders (43), UpdateFeatures (57), DescribeCluster (60) and UnregisterBroker (64).
+import { api, array, int8, int16, int32, type Message, message, string, boolean } from '../schema/index.ts'
+
+/** Null partitions mean all. `electionType` 0 elects the preferred replica, 1 any live one where there is no leader. */
+export const electLeadersRequest = message({
+  name: 'ElectLeadersRequest',
+  versions: '0-2',
+  flexible: '2+',
+  fields: [
+    int8('electionType', { since: 1 }),
+    array('topicPartitions', [string('topic'), array('partitions', 'int32')], { nullable: '0+' }),
+    int32('timeoutMs', { fallback: 60_000 })
+  ]
+})
+export type ElectLeadersRequest = Message<typeof electLeadersRequest>
+
+export const electLeadersResponse = message({
+  name: 'ElectLeadersResponse',
+  versions: '0-2',
+  flexible: '2+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode', { since: 1 }),
+    array('replicaElectionResults', [
+      string('topic'),
+      array('partitionResult', [int32('partitionId'), int16('errorCode'), string('errorMessage', { nullable: '0+' })])
+    ])
+  ]
+})
+export type ElectLeadersResponse = Message<typeof electLeadersResponse>
+
+export const electLeadersApi = api({
+  key: 43,
+  name: 'ElectLeaders',
+  request: electLeadersRequest,
+  response: electLeadersResponse
+})
+
+/** Level 0 disables a feature. `upgradeType`: 1 upgrade, 2 safe downgrade, 3 unsafe downgrade. */
+export const updateFeaturesRequest = message({
+  name: 'UpdateFeaturesRequest',
+  versions: '0-2',
+  flexible: '0+',
+  fields: [
+    int32('timeoutMs', { fallback: 60_000 }),
+    array('featureUpdates', [
+      string('feature'),
+      int16('maxVersionLevel'),
+      boolean('allowDowngrade', { until: 0 }),
+      int8('upgradeType', { since: 1, fallback: 1 })
+    ]),
+    boolean('validateOnly', { since: 1 })
+  ]
+})
+export type UpdateFeaturesRequest = Message<typeof updateFeaturesRequest>
+
+/** All features have changed, or none. */
+export const updateFeaturesResponse = message({
+  name: 'UpdateFeaturesResponse',
+  versions: '0-2',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    array('results', [string('feature'), int16('errorCode'), string('errorMessage', { nullable: '0+' })], {
+      until: 1,
+      ignorable: true
+    })
+  ]
+})
+export type UpdateFeaturesResponse = Message<typeof updateFeaturesResponse>
+
+export const updateFeaturesApi = api({
+  key: 57,
+  name: 'UpdateFeatures',
+  request: updateFeaturesRequest,
+  response: updateFeaturesResponse
+})
+
+/** Endpoint types: 1 brokers, 2 controllers (KIP-919). */
+export const describeClusterRequest = message({
+  name: 'DescribeClusterRequest',
+  versions: '0-2',
+  flexible: '0+',
+  fields: [
+    boolean('includeClusterAuthorizedOperations'),
+    int8('endpointType', { since: 1, fallback: 1 }),
+    boolean('includeFencedBrokers', { since: 2 })
+  ]
+})
+export type DescribeClusterRequest = Message<typeof describeClusterRequest>
+
+/** The brokers, and −1 for a controller that is not known. */
+export const describeClusterResponse = message({
+  name: 'DescribeClusterResponse',
+  versions: '0-2',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+', fallback: null }),
+    int8('endpointType', { since: 1, fallback: 1 }),
+    string('clusterId'),
+    int32('controllerId', { fallback: -1 }),
+    array('brokers', [
+      int32('brokerId'),
+      string('host'),
+      int32('port'),
+      string('rack', { nullable: '0+', fallback: null }),
+      boolean('isFenced', { since: 2 })
+    ]),
+    int32('clusterAuthorizedOperations', { fallback: -2147483648 })
+  ]
+})
+export type DescribeClusterResponse = Message<typeof describeClusterResponse>
+
+export const describeClusterApi = api({
+  key: 60,
+  name: 'DescribeCluster',
+  request: describeClusterRequest,
+  response: describeClusterResponse
+})
+
+export const unregisterBrokerRequest = message({
+  name: 'UnregisterBrokerRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: [int32('brokerId')]
+})
+export type UnregisterBrokerRequest = Message<typeof unregisterBrokerRequest>
+
+export const unregisterBrokerResponse = message({
+  name: 'UnregisterBrokerResponse',
+  versions: '0',
+  flexible: '0+',
+  fields: [int32('throttleTimeMs', { fallback: 0 }), int16('errorCode'), string('errorMessage', { nullable: '0+' })]
+})
+export type UnregisterBrokerResponse = Message<typeof unregisterBrokerResponse>
+
+export const unregisterBrokerApi = api({
+  key: 64,
+  name: 'UnregisterBroker',
+  request: unregisterBrokerRequest,
+  response: unregisterBrokerResponse
+})

@@ -1,0 +1,55 @@
+// Message tables of SaslHandshake (17) and SaslAuthenticate (36).
+import { api, array, int16, type Message, message, string, bytes, int64 } from '../schema/index.ts'
+
+/** After version 0 the tokens follow without headers, after version 1 in SaslAuthenticate requests (KIP-152). */
+export const saslHandshakeRequest = message({
+  name: 'SaslHandshakeRequest',
+  versions: '0-1',
+  flexible: 'never',
+  fields: [string('mechanism')]
+})
+export type SaslHandshakeRequest = Message<typeof saslHandshakeRequest>
+
+export const saslHandshakeResponse = message({
+  name: 'SaslHandshakeResponse',
+  versions: '0-1',
+  flexible: 'never',
+  fields: [int16('errorCode'), array('mechanisms', 'string')]
+})
+export type SaslHandshakeResponse = Message<typeof saslHandshakeResponse>
+
+export const saslHandshakeApi = api({
+  key: 17,
+  name: 'SaslHandshake',
+  request: saslHandshakeRequest,
+  response: saslHandshakeResponse
+})
+
+export const saslAuthenticateRequest = message({
+  name: 'SaslAuthenticateRequest',
+  versions: '0-2',
+  flexible: '2+',
+  fields: [bytes('authBytes')]
+})
+export type SaslAuthenticateRequest = Message<typeof saslAuthenticateRequest>
+
+/** Version 1 says after how many ms the client has to authenticate again (KIP-368). */
+export const saslAuthenticateResponse = message({
+  name: 'SaslAuthenticateResponse',
+  versions: '0-2',
+  flexible: '2+',
+  fields: [
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    bytes('authBytes'),
+    int64('sessionLifetimeMs', { since: 1, fallback: 0, ignorable: true })
+  ]
+})
+export type SaslAuthenticateResponse = Message<typeof saslAuthenticateResponse>
+
+export const saslAuthenticateApi = api({
+  key: 36,
+  name: 'SaslAuthenticate',
+  request: saslAuthenticateRequest,
+  response: saslAuthenticateResponse
+})

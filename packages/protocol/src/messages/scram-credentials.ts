@@ -1,0 +1,71 @@
+// Message tables of DescribeUserScramCredentials (50) and AlterUserScramCredentials (51).
+import { api, array, int8, int16, int32, type Message, message, string, bytes } from '../schema/index.ts'
+
+export const describeUserScramCredentialsRequest = message({
+  name: 'DescribeUserScramCredentialsRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: [array('users', [string('name')], { nullable: '0+' })]
+})
+export type DescribeUserScramCredentialsRequest = Message<typeof describeUserScramCredentialsRequest>
+
+export const describeUserScramCredentialsResponse = message({
+  name: 'DescribeUserScramCredentialsResponse',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    int16('errorCode'),
+    string('errorMessage', { nullable: '0+' }),
+    array('results', [
+      string('user'),
+      int16('errorCode'),
+      string('errorMessage', { nullable: '0+' }),
+      array('credentialInfos', [int8('mechanism'), int32('iterations')])
+    ])
+  ]
+})
+export type DescribeUserScramCredentialsResponse = Message<typeof describeUserScramCredentialsResponse>
+
+export const describeUserScramCredentialsApi = api({
+  key: 50,
+  name: 'DescribeUserScramCredentials',
+  request: describeUserScramCredentialsRequest,
+  response: describeUserScramCredentialsResponse
+})
+
+/** The password stays with the client, which sends what SCRAM derives from it. */
+export const alterUserScramCredentialsRequest = message({
+  name: 'AlterUserScramCredentialsRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    array('deletions', [string('name'), int8('mechanism')]),
+    array('upsertions', [
+      string('name'),
+      int8('mechanism'),
+      int32('iterations'),
+      bytes('salt'),
+      bytes('saltedPassword')
+    ])
+  ]
+})
+export type AlterUserScramCredentialsRequest = Message<typeof alterUserScramCredentialsRequest>
+
+export const alterUserScramCredentialsResponse = message({
+  name: 'AlterUserScramCredentialsResponse',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    int32('throttleTimeMs', { fallback: 0 }),
+    array('results', [string('user'), int16('errorCode'), string('errorMessage', { nullable: '0+' })])
+  ]
+})
+export type AlterUserScramCredentialsResponse = Message<typeof alterUserScramCredentialsResponse>
+
+export const alterUserScramCredentialsApi = api({
+  key: 51,
+  name: 'AlterUserScramCredentials',
+  request: alterUserScramCredentialsRequest,
+  response: alterUserScramCredentialsResponse
+})
