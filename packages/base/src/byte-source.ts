@@ -1,4 +1,5 @@
-// Interface for bytes of known length that are read piece by piece, for example from a file.
+// Interfaces for reading files and sockets in chunks, into reused buffers.
+
 /** Bytes of known length that are read lazily in chunks, for example from a file. */
 export interface ByteSource {
   /** Total length of all pieces. */
@@ -9,4 +10,11 @@ export interface ByteSource {
   next(): Buffer
   /** Frees the buffers. Call only after all I/O on the chunks has completed. Idempotent. */
   release(): void
+}
+
+/** Node's `onread` socket option: reads into the caller's buffer instead of allocating 64 KiB for each read. */
+export interface ReadInto {
+  buffer(): Uint8Array
+  /** Called after `count` bytes were read into the last buffer. Returning false pauses the socket. */
+  callback(count: number): boolean
 }

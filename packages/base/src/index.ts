@@ -1,7 +1,7 @@
 export { AssertionError, assert, unreachable } from './assert.ts'
 export { BufferPool } from './buffer-pool.ts'
-export type { ByteSource } from './byte-source.ts'
-export type { Clock, Timer } from './clock.ts'
+export type { ByteSource, ReadInto } from './byte-source.ts'
+export { type Clock, type Timer, microtask, ageMs, skippedMs, type TimeSkip, type TimeSkips } from './clock.ts'
 export { crc32c } from './crc32c.ts'
 export {
   type DirectoryEntry,
@@ -20,9 +20,6 @@ export {
   syncedDirectory,
   syncedFile
 } from './disk.ts'
-export { microtask } from './microtask.ts'
 export type { Prng } from './prng.ts'
-export type { ReadInto } from './read-into.ts'
 export { delayMsAt, isFaultAt, mark, scaledBytes } from './simulation-points.ts'
-export { ageMs, skippedMs, type TimeSkip, type TimeSkips } from './time-skips.ts'
 export { decodeText, type TextDecoding, TextError, textDecoding } from './user-text.ts'

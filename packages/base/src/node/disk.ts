@@ -1,9 +1,8 @@
 // The real disk of this machine, accessed through Node's file system functions.
 import fs from 'node:fs'
-import { dirname, resolve, sep } from 'node:path'
+import { dirname, resolve, sep, basename, join } from 'node:path'
 import { type Disk, DiskError, type DiskFile } from '../disk.ts'
 import { lockFile } from './lock-file.ts'
-import { retryTransient } from './windows-retry.ts'
 
 const isWindows = (): boolean => process.platform === 'win32'
 
@@ -313,4 +312,51 @@ export const nodeDisk: Disk = {
       return { device, totalBytes: bsize * blocks, availableBytes: bsize * bavail, inodes }
     }),
   lock: path => attempt('lock', path, () => lockFile(path))
+}
+
+/** libuv's codes for access denied, a sharing violation, and a directory whose files are still being deleted. */
+const TRANSIENT_CODES: ReadonlySet<string | undefined> = new Set(['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY'])
+/** About one second in total, which is well below a broker's session timeout. */
+const DELAYS_MS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]
+
+/**
+ * Retries an operation that fails on Windows while a virus scanner or the search indexer has the file open. Blocks the
+ * thread between attempts, because callers rely on renames and deletions being synchronous.
+ */
+export function retryTransient<T>(run: () => T, sleep: (ms: number) => void = block): T {
+  for (const delayMs of DELAYS_MS) {
+    try {
+      return run()
+    } catch (error) {
+      if (!TRANSIENT_CODES.has((error as NodeJS.ErrnoException).code)) throw error
+      sleep(delayMs)
+    }
+  }
+  return run()
+}
+
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+}
+
+export interface Place {
+  /** The absolute path, with symlinks resolved as far as it exists. */
+  readonly path: string
+  /** Device and inode, which are equal even across bind mounts; null if the directory does not exist. */
+  readonly identity: string | null
+}
+
+/** Resolves a path, so that two paths to the same directory can be recognized. */
+export function placeOf(path: string): Place {
+  const stat = fs.statSync(path, { throwIfNoEntry: false, bigint: true })
+  return { path: realPath(resolve(path)), identity: stat === undefined ? null : `${stat.dev}:${stat.ino}` }
+}
+
+function realPath(path: string): string {
+  try {
+    return fs.realpathSync.native(path)
+  } catch {
+    const parent = dirname(path)
+    return parent === path ? path : join(realPath(parent), basename(path))
+  }
 }

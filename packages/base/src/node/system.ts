@@ -1,6 +1,23 @@
-// Reads the machine's memory size and processor count, and small files in /proc and /sys.
+// The real clock, random source and system information of this machine.
+import type { Clock } from '../clock.ts'
+import { after, monotonicMs, wallMs } from './real-timers.ts'
+import { randomBytes } from 'node:crypto'
+import type { Prng } from '../prng.ts'
 import fs from 'node:fs'
 import os from 'node:os'
+
+const DELAY_MS_MAX = 2 ** 31 - 1
+
+export const nodeClock: Clock = {
+  monotonicMs,
+  wallMs,
+  after: (delayMs, run) => after(Math.min(Math.max(delayMs, 0), DELAY_MS_MAX), run)
+}
+
+export const nodePrng: Prng = {
+  u32: () => randomBytes(4).readUInt32LE(0),
+  bytes: count => randomBytes(count)
+}
 
 /** Information from the operating system about the machine and this process. */
 export interface System {

@@ -1,6 +1,6 @@
 // Time slicing: splits long work, such as opening thousands of partitions, over several turns of the event loop. Use
 // `runSliced` and its variants when a caller waits for the work, and SlicedWork for background tasks.
-import type { Clock } from '../clock.ts'
+import type { Clock, Timer } from '../clock.ts'
 import type { DiskWork } from '../disk.ts'
 
 /** Long enough to create a typical topic within one turn. */
@@ -108,4 +108,70 @@ function isDoneInOneTurn(clock: Clock, work: Iterator<void, void>, budgetMs: num
   const untilMs = clock.monotonicMs() + budgetMs
   while (work.next().done !== true) if (clock.monotonicMs() >= untilMs) return false
   return true
+}
+
+/** The maximum length of one slice of background work. */
+const BACKGROUND_BUDGET_MS = 5
+/** The pause between slices, which limits background work to half of the time. */
+const BACKGROUND_PAUSE_MS = 5
+
+export interface SlicedWorkOptions {
+  readonly clock: Clock
+  /**
+   * Called with the error of a step, after which the rest of that task is dropped. If it throws, the process crashes.
+   */
+  readonly onError: (error: unknown) => void
+}
+
+/** A queue of background tasks that run one at a time, with pauses for client requests. Each task is a generator. */
+export class SlicedWork {
+  readonly #options: SlicedWorkOptions
+  readonly #queue = new Map<string, Generator<void, void>>()
+  #timer: Timer | null = null
+
+  constructor(options: SlicedWorkOptions) {
+    this.#options = options
+  }
+
+  /** Queues `work` unless a task with the same `key` is unfinished. No step runs before this returns. */
+  add(key: string, work: Generator<void, void>): void {
+    if (this.#queue.has(key)) return
+    this.#queue.set(key, work)
+    if (this.#timer === null) this.#plan(0)
+  }
+
+  /** Drops the unfinished tasks. */
+  stop(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    this.#queue.clear()
+  }
+
+  #plan(delayMs: number): void {
+    this.#timer = this.#options.clock.after(delayMs, () => {
+      this.#timer = null
+      this.#slice()
+      if (this.#queue.size > 0 && this.#timer === null) this.#plan(BACKGROUND_PAUSE_MS)
+    })
+  }
+
+  #slice(): void {
+    const { clock } = this.#options
+    const untilMs = clock.monotonicMs() + BACKGROUND_BUDGET_MS
+    for (const [key, work] of this.#queue) {
+      while (this.#step(work)) if (clock.monotonicMs() >= untilMs) return
+      this.#queue.delete(key)
+      if (clock.monotonicMs() >= untilMs) return
+    }
+  }
+
+  /** True while there is more to do. */
+  #step(work: Generator<void, void>): boolean {
+    try {
+      return work.next().done !== true
+    } catch (error) {
+      this.#options.onError(error)
+      return false
+    }
+  }
 }

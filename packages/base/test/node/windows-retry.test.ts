@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { retryTransient } from '../../src/node/windows-retry.ts'
+import { retryTransient } from '../../src/node/disk.ts'
 
 function outcome(code: string, failures: number): [result: string, waitedMs: number] {
   let waitedMs = 0

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { SlicedWork } from '../../src/scheduling/sliced-work.ts'
+import { SlicedWork } from '../../src/scheduling/time-slices.ts'
 
 /** A clock that tasks can advance from inside a timer callback. */
 class BusyClock extends ManualClock {

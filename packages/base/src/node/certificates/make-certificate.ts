@@ -1,4 +1,7 @@
 // Creates X.509 certificates: a CA, and the server and client certificates that it signs.
+// No dependency can do this. node:crypto and jose only read certificates. node-forge 1.4 writes only RSA keys and
+// signatures (`publicKeyToAsn1`, `cert.sign`) and cannot parse a CA with another key type, but these certificates have
+// P-256 keys and an EC, RSA or EdDSA issuer. Only the DER encoding is done here; node:crypto generates keys and signs.
 import {
   createHash,
   createPrivateKey,
