@@ -262,7 +262,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   deleteGroup(groupId: string, { withMembers = false } = {}): Decided<boolean> {
     const group = this.#existing(groupId)
     if (!withMembers) group.checkDeletion()
-    const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.deletion(groupId)]
+    const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]
     const records = [...offsets.records, ...shares.records]
     if (offsets.isCut || shares.isCut) return { records, answer: false }
     const committed = (): void => this.#options.probe.groupDeleted(groupId)

@@ -9,8 +9,7 @@ import { toList } from '../consumer/topic-partitions.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { ShareSettings } from '../group-settings.ts'
 import { memberTombstones, nextEpochRecord, type ShareGroup, type ShareMember } from './share-group.ts'
-import { missingStarts } from './state-records.ts'
-import type { ShareStateStore } from './state-store.ts'
+import type { StateVerbs } from '../share-state/share-state-manager.ts'
 
 export const MEMBER_ID_LENGTH_MAX = 36
 const LEAVE_EPOCH = -1
@@ -35,7 +34,7 @@ export interface MembershipOptions {
   readonly shareSettings: (groupId: string) => ShareSettings
   readonly topics: GroupTopics
   readonly probe: GroupProbe
-  readonly store: ShareStateStore
+  readonly states: Pick<StateVerbs, 'initialize'>
   /** A timer may outlive its group. */
   readonly find: (groupId: string) => ShareGroup | undefined
 }
@@ -89,7 +88,7 @@ export class Membership {
       nextEpochRecord(group),
       ...(described === null ? [] : [described]),
       { kind: 'share-assignment', groupId, memberId, value },
-      ...topics.flatMap(topic => missingStarts(this.#options.store, group, topic))
+      ...topics.flatMap(topic => this.#options.states.initialize(group, topic))
     ]
     const joined = { memberId, instanceId: null, clientId: request.clientId }
     const committed = (): void => {

@@ -8,7 +8,8 @@ import type { Decision } from '../../runtime/shard.ts'
 import type { HeartbeatAnswer } from '../consumer/heartbeat.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { ShareHeartbeat } from './membership.ts'
-import type { ShareGroupSnapshot, ShareShard, StartOffsets } from './share-shard.ts'
+import type { ShareGroupSnapshot, ShareShard } from './share-shard.ts'
+import type { StartOffsets } from '../share-state/share-state-manager.ts'
 
 const LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
 const VERSION_TOO_LOW =

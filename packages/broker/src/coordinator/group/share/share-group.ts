@@ -8,7 +8,7 @@ import type {
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from '../consumer/topic-partitions.ts'
 import type { Group } from '../group.ts'
-import type { ShareStateStore } from './state-store.ts'
+import type { ShareStateStore } from '../share-state/share-state-store.ts'
 
 export type MembershipRecord = ShareGroupRecord | ShareMemberRecord | ShareAssignmentRecord
 

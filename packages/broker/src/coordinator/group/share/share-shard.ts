@@ -1,17 +1,15 @@
-// The share groups of one shard: replays their records, and decides their heartbeats and offset administration.
+// The share groups of one shard: routes their records and requests to the membership or to the share state.
 import type { GroupRecord, ShareRecord } from '@streambus/protocol/group-records'
-import type { TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { type Decision, nothing } from '../../runtime/shard.ts'
 import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { Group } from '../group.ts'
 import { checkShareHeartbeat, Membership, type MembershipOptions, type ShareHeartbeat } from './membership.ts'
 import { nextEpochRecord, ShareGroup, type ShareMember } from './share-group.ts'
-import { firstBatch, missingStarts, progressTombstone, startRecord } from './state-records.ts'
-import { type SharePartitionState, ShareStateStore } from './state-store.ts'
-import { StateVerbs } from './state-verbs.ts'
+import { type StartOffsets, StateVerbs } from '../share-state/share-state-manager.ts'
+import { type SharePartitionState, ShareStateStore } from '../share-state/share-state-store.ts'
 
-export interface ShareShardOptions extends Omit<MembershipOptions, 'store' | 'find'> {
+export interface ShareShardOptions extends Omit<MembershipOptions, 'states' | 'find'> {
   /** The shard's groups of all types, which have one namespace. */
   readonly groups: Pick<Map<string, Group>, 'get' | 'set' | 'delete' | 'values'>
 }
@@ -27,12 +25,6 @@ export interface ShareGroupSnapshot {
   readonly partitions: readonly (SharePartitionState & { readonly topic: string })[]
 }
 
-export interface StartOffsets {
-  readonly topic: TopicImage
-  /** Start offsets by partition. */
-  readonly offsets: ReadonlyMap<number, number>
-}
-
 /** Methods that return a Decision throw CoordinatorError. */
 export class ShareShard {
   readonly store = new ShareStateStore()
@@ -43,7 +35,7 @@ export class ShareShard {
   constructor(options: ShareShardOptions) {
     this.#options = options
     this.states = new StateVerbs({ ...options, store: this.store })
-    this.#membership = new Membership({ ...options, store: this.store, find: groupId => this.find(groupId) })
+    this.#membership = new Membership({ ...options, states: this.states, find: groupId => this.find(groupId) })
   }
 
   find(groupId: string): ShareGroup | undefined {
@@ -102,30 +94,14 @@ export class ShareShard {
     const group = this.#existingOrNew(groupId)
     group.checkDeletion()
     if (starts.length === 0) return nothing()
-    const records = starts.flatMap(({ topic, offsets }) => [
-      // Left without state, the topic's other partitions would later count as added, and start at 0.
-      ...missingStarts(this.store, group, topic).filter(({ partition }) => !offsets.has(partition)),
-      ...Array.from(offsets, ([partition, offset]) => startRecord({ groupId, topicId: topic.id, partition }, offset))
-    ])
-    this.states.sweepSoon()
+    const records = this.states.reset(group, starts)
     return { records: [nextEpochRecord(group), ...records], answer: undefined }
   }
 
   /** Responds with the topics that had state. */
   deleteOffsets(groupId: string, topicIds: readonly string[]): Decision<GroupRecord, ReadonlySet<string>> {
     this.existing(groupId).checkDeletion()
-    const topics = this.store.topicsOf(groupId)
-    const found = new Set(topicIds.filter(topicId => topics.has(topicId)))
-    const states = [...this.store.partitionsOf(groupId)].filter(({ topicId }) => found.has(topicId))
-    this.states.sweepSoon()
-    return { records: states.map(progressTombstone), answer: found, ...(found.size === 0 && { isLatest: true }) }
-  }
-
-  /** One batch of tombstones for the group's share partitions. The background sweep deletes their pages. */
-  deletion(groupId: string): ReturnType<typeof firstBatch> {
-    const batch = firstBatch(Array.from(this.store.partitionsOf(groupId), progressTombstone))
-    if (batch.records.length > 0) this.states.sweepSoon()
-    return batch
+    return this.states.deleteTopics(groupId, topicIds)
   }
 
   /** A new group exists once its first record is written. */

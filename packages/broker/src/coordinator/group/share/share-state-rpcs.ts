@@ -1,27 +1,2 @@
-// Serves the RPCs by which a partition's leader loads and writes share state on the group's coordinator.
-import type { ErrorName } from '@streambus/protocol'
-import type { MetadataImage } from '../../../metadata/image.ts'
-import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { ShareLoad, ShareLoaded, ShareWrite } from '../../../rpc/share-state.ts'
-import type { RpcHandlers } from '../../../rpc/table.ts'
-import { errorNameOf } from '../group-coordinator.ts'
-import type { Groups } from '../groups.ts'
-
-export function shareStateHandlers(
-  { runtime }: Pick<Groups, 'runtime'>,
-  image: Pick<MetadataImage, 'topicById'>
-): RpcHandlers<'loadShareState' | 'writeShareStates'> {
-  const load = async (request: ShareLoad): Promise<ShareLoaded> => {
-    const { groupId, topicId, partition, leaderEpoch } = request
-    const loaded = await runtime.decide(groupId, ({ share }) => {
-      share.existing(groupId)
-      const knownEpoch = image.topicById(topicId)?.partitions[partition]?.leaderEpoch ?? -1
-      if (leaderEpoch >= knownEpoch) return share.states.load(request)
-      throw new CoordinatorError('FENCED_LEADER_EPOCH', `the leader epoch is ${knownEpoch}, not ${leaderEpoch}`)
-    })
-    return loaded ?? load(request)
-  }
-  const write = (request: ShareWrite): Promise<ErrorName> =>
-    runtime.decide(request.groupId, ({ share }) => share.states.write(request)).then(() => 'NONE', errorNameOf)
-  return { loadShareState: load, writeShareStates: writes => Promise.all(writes.map(write)) }
-}
+// SHIM
+export * from '../share-state/share-state-rpcs.ts'

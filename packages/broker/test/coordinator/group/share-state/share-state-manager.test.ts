@@ -2,9 +2,8 @@
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { progressTombstone, startRecord } from '../../../../src/coordinator/group/share/state-records.ts'
-import { ShareStateStore } from '../../../../src/coordinator/group/share/state-store.ts'
-import { StateVerbs } from '../../../../src/coordinator/group/share/state-verbs.ts'
+import { progressTombstone, startRecord, StateVerbs } from '../../../../src/coordinator/group/share-state/share-state-manager.ts'
+import { ShareStateStore } from '../../../../src/coordinator/group/share-state/share-state-store.ts'
 import type { Decision, TimerDecision } from '../../../../src/coordinator/runtime/shard.ts'
 import { CoordinatorError } from '../../../../src/rpc/coordinator-error.ts'
 import type {

@@ -1,0 +1,185 @@
+// Initializes, resets and deletes the state of share partitions, and serves their leaders' loads and writes.
+import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
+import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
+import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
+import type { ShareLoad, ShareLoaded, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
+import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
+import { Tombstones } from '../offsets/tombstones.ts'
+import type { Group } from '../group.ts'
+
+/** A load's response ends with the page that reaches this size. */
+const LOAD_BYTES_MAX = 256 * 1024
+const PAGE_FRAME_BYTES = 16
+const SWEEP = 'obsolete-share-state'
+
+export interface StateVerbsOptions {
+  readonly store: ShareStateStore
+  readonly timers: Pick<ShardTimers<GroupRecord>, 'set'>
+  readonly topics: Pick<MetadataImage, 'wasDeleted'>
+}
+
+type SubscribingGroup = Pick<Group, 'groupId' | 'isSubscribedTo'>
+
+export interface StartOffsets {
+  readonly topic: TopicImage
+  /** Start offsets by partition. */
+  readonly offsets: ReadonlyMap<number, number>
+}
+
+/** Methods throw CoordinatorError. */
+export class StateVerbs {
+  readonly #options: StateVerbsOptions
+
+  constructor(options: StateVerbsOptions) {
+    this.#options = options
+  }
+
+  /** Responds with null if obsolete pages must be deleted first, because a new owner would revive them. Call again. */
+  load(request: ShareLoad): Decision<GroupRecord, ShareLoaded | null> {
+    const { ownerId, fromSlot } = request
+    const state = this.#options.store.get(request)
+    if (state === undefined) {
+      const message = `share group ${request.groupId} has no state for this partition`
+      throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', message)
+    }
+    if (state.ownerId === ownerId) return { records: [], answer: this.#read(state, fromSlot), isLatest: true }
+    if (fromSlot > 0) throw fenced()
+    if (state.ownerId === null) {
+      const { records } = firstBatch(this.#pageTombstones(state))
+      if (records.length > 0) return { records, answer: null }
+    }
+    return { records: [progressRecord({ ...state, ownerId, sequence: 0 })], answer: this.#read(state, 0) }
+  }
+
+  write(write: ShareWrite): Decision<GroupRecord, void> {
+    const state = this.#options.store.get(write)
+    // An owner has one write in flight, so after a gap its state differs from the stored one.
+    if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fenced()
+    // A repeated write also appends, because the commit proves to the leader that it is not fenced.
+    if (write.sequence <= state.sequence) return { records: [progressRecord(state)], answer: undefined }
+    return { records: [...write.pages.map(page => pageRecord(write, page)), progressRecord(write)], answer: undefined }
+  }
+
+/**
+ * Initializes the partitions of `topic` for which the group has no state. Those created while the group subscribed to
+ * the topic start at 0, or their first records would be skipped (KAFKA-20742).
+ */
+initialize(group: SubscribingGroup, topic: TopicImage): ShareProgressRecord[] {
+  const { groupId } = group
+  const known = this.#options.store.topicsOf(groupId).get(topic.id)
+  const missing = [...topic.partitions.keys()].filter(partition => known?.has(partition) !== true)
+  if (missing.length === 0) return []
+  const offset = known !== undefined || group.isSubscribedTo(topic.name) ? 0 : -1
+  return missing.map(partition => startRecord({ groupId, topicId: topic.id, partition }, offset))
+}
+
+  /** Returns the records that set new start offsets and discard the in-flight records. */
+  reset(group: SubscribingGroup, starts: readonly StartOffsets[]): ShareProgressRecord[] {
+    const { groupId } = group
+    const records = starts.flatMap(({ topic, offsets }) => [
+      // Left without state, the topic's other partitions would later count as added, and start at 0.
+      ...this.initialize(group, topic).filter(({ partition }) => !offsets.has(partition)),
+      ...Array.from(offsets, ([partition, offset]) => startRecord({ groupId, topicId: topic.id, partition }, offset))
+    ])
+    this.sweepSoon()
+    return records
+  }
+
+  deleteTopics(groupId: string, topicIds: readonly string[]): Decision<GroupRecord, ReadonlySet<string>> {
+    const topics = this.#options.store.topicsOf(groupId)
+    const found = new Set(topicIds.filter(topicId => topics.has(topicId)))
+    const states = [...this.#options.store.partitionsOf(groupId)].filter(({ topicId }) => found.has(topicId))
+    this.sweepSoon()
+    return { records: states.map(progressTombstone), answer: found, ...(found.size === 0 && { isLatest: true }) }
+  }
+
+  /** One batch of tombstones for the group's share partitions. The background sweep deletes their pages. */
+  deletion(groupId: string): ReturnType<typeof firstBatch> {
+    const batch = firstBatch(Array.from(this.#options.store.partitionsOf(groupId), progressTombstone))
+    if (batch.records.length > 0) this.sweepSoon()
+    return batch
+  }
+
+  /** Deletes the state of deleted topics and the obsolete pages, one batch per turn of the event loop. */
+  sweepSoon(): void {
+    this.#options.timers.set(SWEEP, 0, () => {
+      const { records } = firstBatch(this.#obsolete())
+      if (records.length === 0) return nothing()
+      this.sweepSoon()
+      return { records, answer: undefined }
+    })
+  }
+
+  sweepIfNeeded(): void {
+    if (this.#obsolete().next().done !== true) this.sweepSoon()
+  }
+
+  *#obsolete(): Generator<ShareProgressRecord | SharePageRecord> {
+    const { store, topics } = this.#options
+    for (const groupId of store.groupIds()) {
+      for (const [topicId, partitions] of store.topicsOf(groupId)) {
+        // A topic that is only unknown may be newer than this broker's metadata.
+        if (topics.wasDeleted(topicId)) yield* Array.from(partitions.values(), progressTombstone)
+      }
+    }
+    for (const id of store.withObsoletePages()) yield* this.#pageTombstones(id)
+  }
+
+  *#pageTombstones(id: SharePartitionId): Generator<SharePageRecord> {
+    for (const slot of this.#options.store.pagesOf(id).keys()) yield pageRecord(id, { slot, bytes: null })
+  }
+
+  #read(state: SharePartitionState, fromSlot: number): ShareLoaded {
+    const { progress } = state
+    const bySlot = this.#options.store.pagesOf(state)
+    const slots = Int32Array.from(bySlot.keys()).filter(slot => slot >= fromSlot)
+    const pages: SharePage[] = []
+    let sizeBytes = 0
+    for (const slot of slots.sort()) {
+      if (sizeBytes >= LOAD_BYTES_MAX) return { progress, pages, nextSlot: slot }
+      const bytes = bySlot.get(slot) as Uint8Array
+      pages.push({ slot, bytes })
+      sizeBytes += PAGE_FRAME_BYTES + bytes.length
+    }
+    return { progress, pages, nextSlot: null }
+  }
+}
+
+function fenced(): CoordinatorError {
+  return new CoordinatorError('FENCED_STATE_EPOCH', 'the share state has another owner, or was reset or deleted')
+}
+
+function progressRecord(state: SharePartitionState): ShareProgressRecord {
+  const { groupId, topicId, partition, ownerId, sequence, progress } = state
+  const { startOffset, nextOffset, unfinishedCount, leaderEpoch } = progress
+  const value = { ownerId, sequence, startOffset, nextOffset, unfinishedCount, leaderEpoch }
+  return { kind: 'share-progress', groupId, topicId, partition, value }
+}
+
+/** Initializes or resets a share partition: it has no owner and no in-flight records. */
+function startRecord(id: SharePartitionId, offset: number): ShareProgressRecord {
+  const progress = { startOffset: offset, nextOffset: offset, unfinishedCount: 0, leaderEpoch: -1 }
+  return progressRecord({ ...id, progress, ownerId: null, sequence: 0 })
+}
+
+function progressTombstone({ groupId, topicId, partition }: SharePartitionId): ShareProgressRecord {
+  return { kind: 'share-progress', groupId, topicId, partition, value: null }
+}
+
+function pageRecord(id: SharePartitionId, { slot, bytes }: SharePage): SharePageRecord {
+  const { groupId, topicId, partition } = id
+  const value = bytes && { bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) }
+  return { kind: 'share-page', groupId, topicId, partition, slot, value }
+}
+
+/** The first tombstones that fit in one batch. */
+function firstBatch(all: Iterable<ShareProgressRecord | SharePageRecord>): {
+  readonly records: readonly GroupRecord[]
+  readonly isCut: boolean
+} {
+  const tombstones = new Tombstones()
+  const { records } = tombstones
+  for (const record of all) if (!tombstones.addRecord(record, record.topicId)) return { records, isCut: true }
+  return { records, isCut: false }
+}
