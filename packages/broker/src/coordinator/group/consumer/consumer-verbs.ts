@@ -122,7 +122,7 @@ export function checkRoom(
 ): void {
   const { membersMax } = settings().consumer
   if (group.members.size < membersMax || group.members.has(memberId)) return
-  const message = `The consumer group has reached its maximum capacity of ${membersMax} members.`
+  const message = `group ${group.groupId} is full: group.consumer.max.size is ${membersMax}`
   throw new CoordinatorError('GROUP_MAX_SIZE_REACHED', message)
 }
 
@@ -135,8 +135,7 @@ export function takeOver(
   { memberId, instanceId, isClassic = false }: { memberId: string; instanceId: string | null; isClassic?: boolean }
 ) {
   if (present.memberEpoch !== STATIC_LEAVE_EPOCH && !isClassic && present.classic === null) {
-    const who = `Static member ${memberId} with instance id ${instanceId}`
-    const message = `${who} cannot join the group because the instance id is owned by ${present.memberId} member.`
+    const message = `instance id ${instanceId} is in use: ${present.memberId} must leave before ${memberId} can join`
     throw new CoordinatorError('UNRELEASED_INSTANCE_ID', message)
   }
   const before = { ...present, memberId, memberEpoch: 0, previousEpoch: 0, sinceEpochs: new Map() }
@@ -148,10 +147,7 @@ function checkEpoch(member: ConsumerMember, epoch: number, owned: ConsumerHeartb
   const { memberEpoch, previousEpoch, assigned } = member
   if (epoch === memberEpoch) return
   if (epoch === previousEpoch && epoch < memberEpoch && owned !== null && includesAll(assigned, owned)) return
-  const than = epoch > memberEpoch ? 'greater' : 'smaller'
-  const message =
-    `The consumer group member has a ${than} member epoch (${epoch}) than the one known by the group coordinator ` +
-    `(${memberEpoch}). The member must abandon all its partitions and rejoin.`
+  const message = `member ${member.memberId} has epoch ${memberEpoch}, not ${epoch}: it is fenced and must rejoin`
   throw new CoordinatorError('FENCED_MEMBER_EPOCH', message)
 }
 
