@@ -107,7 +107,7 @@ function notLockable(path: string, cause: unknown): DiskError {
 }
 
 /** Describes the process that holds a lock. On Linux, /proc/locks lists those in this PID namespace. */
-export function kernelHolder(path: string): string {
+function kernelHolder(path: string): string {
   if (process.platform !== 'linux') return 'another process'
   const { ino } = fs.statSync(path)
   const lines = readText('/proc/locks').split('\n')
@@ -118,7 +118,7 @@ export function kernelHolder(path: string): string {
 }
 
 /** Describes the process named in a legacy lock file; null if it has exited. */
-export function namedHolder(path: string): string | null {
+function namedHolder(path: string): string | null {
   const [pid = '', started = ''] = readText(path).trim().split(' ')
   return /^[1-9]\d*$/.test(pid) && isAlive(Number(pid)) && startedAt(pid) === started ? `process ${pid}` : null
 }

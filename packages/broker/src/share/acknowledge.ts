@@ -1,7 +1,7 @@
 // Checks a member's acknowledgements for one partition, and applies all of them or none.
 import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
-import type { Job } from './job.ts'
-import type { JobQueue } from './job-queue.ts'
+import type { Job } from './in-flight-record.ts'
+import type { JobQueue } from './delivery-state.ts'
 
 const TYPES: ReadonlySet<number> = new Set(Object.values(AcknowledgeType))
 

@@ -5,9 +5,9 @@ import { type BatchRecord, readRecords } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import { isLoading, whenLoaded } from '../replica/across-tiers.ts'
 import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
-import type { Job } from './job.ts'
-import type { JobLog } from './job-log.ts'
-import type { JobQueue } from './job-queue.ts'
+import type { Job } from './in-flight-record.ts'
+import type { JobLog } from './share-log-reader.ts'
+import type { JobQueue } from './delivery-state.ts'
 import type { QueueName, QueueProbe } from './share-probe.ts'
 
 const LETTERS_MAX = 500

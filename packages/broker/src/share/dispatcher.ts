@@ -1,15 +1,13 @@
 // Reads records from the log into the delivery state, and chooses those that a member acquires.
 import { skippedMs } from '@streambus/base'
-import { DELAY_MS_MAX } from '@streambus/protocol'
-import { forEachRecord, type RecordView } from '@streambus/protocol/records'
+import { DELAY_MS_MAX, DELAY_HEADER } from '@streambus/protocol'
+import { forEachRecord, type RecordView, HEADER_BYTES, type IndexedBatch, type RecordHeader } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import type { ShareGroupSettings } from '../config/share-group.ts'
 import type { Replica } from '../replica/replica.ts'
-import { delayOf } from './delay-header.ts'
-import { fingerprint, type Job } from './job.ts'
-import type { JobLog, RecordPlace } from './job-log.ts'
-import type { JobQueue } from './job-queue.ts'
-import { type AcquiredRecords, PickedRecords } from './picked-records.ts'
+import { fingerprint, type Job } from './in-flight-record.ts'
+import type { JobLog, RecordPlace } from './share-log-reader.ts'
+import type { JobQueue } from './delivery-state.ts'
 import type { QueueProbe } from './share-probe.ts'
 
 /** Limits the bytes that one scan or acquisition reads. In a scan, each batch and record also costs STEP_BYTES. */
@@ -177,4 +175,64 @@ export class Dispatcher {
 function groupSizeFor({ deliveryCount }: Job, available: number, deliveryCountLimit: number): number {
   const halvings = deliveryCount - Math.ceil(deliveryCountLimit / 2) + 1
   return halvings <= 0 ? available : Math.max(1, Math.floor(available / 2 ** halvings))
+}
+
+interface AcquiredRange {
+  readonly firstOffset: number
+  lastOffset: number
+  readonly deliveryCount: number
+}
+
+export interface AcquiredRecords {
+  /** Batches with only the acquired records. */
+  readonly records: Buffer
+  readonly ranges: readonly AcquiredRange[]
+  readonly count: number
+}
+
+/** Collects acquired records, in ascending offset order, into batches and offset ranges. */
+class PickedRecords {
+  count = 0
+  #bytes = 0
+  readonly #ranges: AcquiredRange[] = []
+  readonly #parts: Buffer[] = []
+  #batch: IndexedBatch | null = null
+  #positions: number[] = []
+
+  bytesWith({ batch, position }: RecordPlace): number {
+    return this.#bytes + batch.sizeOf(position) + (batch === this.#batch ? 0 : HEADER_BYTES)
+  }
+
+  add({ offset, deliveryCount }: Job, place: RecordPlace): void {
+    this.#bytes = this.bytesWith(place)
+    this.count++
+    if (place.batch !== this.#batch) this.#closeBatch()
+    this.#batch = place.batch
+    this.#positions.push(place.position)
+    const last = this.#ranges.at(-1)
+    if (last?.lastOffset === offset - 1 && last.deliveryCount === deliveryCount) last.lastOffset = offset
+    else this.#ranges.push({ firstOffset: offset, lastOffset: offset, deliveryCount })
+  }
+
+  finish(): AcquiredRecords {
+    this.#closeBatch()
+    return { records: Buffer.concat(this.#parts), ranges: this.#ranges, count: this.count }
+  }
+
+  #closeBatch(): void {
+    if (this.#batch !== null) this.#parts.push(this.#batch.select(this.#positions))
+    this.#positions = []
+  }
+}
+
+const SHOWN_BYTES_MAX = 40
+
+/** The delay in milliseconds, or what is wrong with the header. The last of several headers counts, as in Kafka. */
+function delayOf(headers: readonly RecordHeader[]): number | { readonly problem: string } {
+  const value = headers.findLast(({ key }) => key === DELAY_HEADER)?.value
+  if (value === undefined || value === null) return 0
+  const text = value.toString('utf8', 0, SHOWN_BYTES_MAX)
+  const delayMs = value.length <= SHOWN_BYTES_MAX && /^\s*\d+(\.\d+)?\s*$/.test(text) ? Math.ceil(Number(text)) : null
+  if (delayMs !== null && delayMs <= DELAY_MS_MAX) return delayMs
+  return { problem: `${DELAY_HEADER} is ${JSON.stringify(text)}: must be decimal text from 0 to ${DELAY_MS_MAX}` }
 }

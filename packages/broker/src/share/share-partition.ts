@@ -1,5 +1,4 @@
 // A share partition on its leader: connects the delivery state machine to the clock, the log and the coordinator.
-
 import { ageMs, type Clock, type Prng, type Timer } from '@streambus/base'
 import { afterTurn, runSliced } from '@streambus/base/scheduling'
 import { AcknowledgeType } from '@streambus/protocol'
@@ -7,21 +6,20 @@ import { isUnreadable } from '@streambus/storage-log'
 import type { ShareGroupSettings } from '../config/share-group.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { DataAccessError } from '../partition-access/access-error.ts'
-import { isLoading, whenLoaded } from '../replica/across-tiers.ts'
+import { isLoading, whenLoaded, epochEnd, offsetForTimestamp } from '../replica/across-tiers.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
-import type { SharePartitionId } from '../rpc/share-state.ts'
+import type { SharePartitionId, ShareProgress } from '../rpc/share-state.ts'
 import { type AcknowledgementBatch, acknowledge, type ShareError } from './acknowledge.ts'
 import type { DeadLetterSink } from './dead-letter.ts'
 import { DeadLetterRelay } from './dead-letter-relay.ts'
 import { type Demand, Dispatcher, type Grant } from './dispatcher.ts'
-import { JobLog } from './job-log.ts'
-import { JobQueue, type QueueTime } from './job-queue.ts'
+import { JobLog, type WindowCache } from './share-log-reader.ts'
+import { JobQueue, type QueueTime } from './delivery-state.ts'
 import type { QueueProbe, QueueStats, ShareProbe } from './share-probe.ts'
-import { resumeOffset } from './start-offset.ts'
 import type { StateStore } from './state-client.ts'
 import { StateWriter } from './state-writer.ts'
-import type { WindowCache } from './window-cache.ts'
+import type { Replica } from '../replica/replica.ts'
 
 /** The maximum interval between checks of the wall clock and the settings. */
 const TICK_MS = 5_000
@@ -366,4 +364,20 @@ const EXPECTED: ReadonlySet<string> = new Set([
 function shareErrorOf(error: Error): ShareError {
   if (isUnreadable(error)) return { errorName: 'KAFKA_STORAGE_ERROR', message: 'the log cannot be read' }
   return { errorName: 'NOT_LEADER_OR_FOLLOWER', message: `the state of the queue is unavailable: ${error.message}` }
+}
+
+/** The offset at which reading resumes after the state is loaded. Throws log read errors (see `isUnreadable`). */
+function resumeOffset(replica: Replica, stored: ShareProgress, settings: ShareGroupSettings): number {
+  if (stored.startOffset < 0) return initialOffset(replica, settings)
+  // After an unclean election, other records can have the offsets of finished ones.
+  const endOffset = stored.leaderEpoch < 0 ? -1 : epochEnd(replica, stored.leaderEpoch).endOffset
+  return Math.min(stored.nextOffset, endOffset < 0 ? replica.log.logEndOffset : endOffset)
+}
+
+function initialOffset(replica: Replica, { offsetReset, isReadCommitted }: ShareGroupSettings): number {
+  if (offsetReset === 'earliest') return replica.clientLogStart
+  const endOffset = replica.endFor(isReadCommitted ? 'committed' : 'uncommitted')
+  if (offsetReset === 'latest') return endOffset
+  const found = offsetForTimestamp(replica, Math.max(0, replica.clock.wallMs() - offsetReset.durationMs))
+  return Math.min(found?.offset ?? endOffset, endOffset)
 }

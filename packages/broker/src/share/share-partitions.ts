@@ -7,7 +7,7 @@ import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { SharePartitionId } from '../rpc/share-state.ts'
 import { SharePartition, type SharePartitionOptions } from './share-partition.ts'
 import type { QueueStats } from './share-probe.ts'
-import { WindowCache } from './window-cache.ts'
+import { WindowCache } from './share-log-reader.ts'
 
 export interface SharePartitionsOptions
   extends Omit<SharePartitionOptions, 'id' | 'leadership' | 'cache' | 'onClosed'> {

@@ -54,17 +54,3 @@ export interface QueueStats {
   /** The age of the oldest record, counted from the end of its delay. Null: there is none, or all are delayed. */
   readonly oldestAgeMs: number | null
 }
-
-const nothing = (): void => {}
-
-export const SILENT_SHARE_PROBE: ShareProbe = {
-  opened: () => ({
-    delivered: nothing,
-    finished: nothing,
-    retried: nothing,
-    invalidDelay: nothing,
-    deadLetterFailed: nothing,
-    failed: nothing,
-    closed: nothing
-  })
-}

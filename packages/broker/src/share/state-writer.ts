@@ -1,7 +1,7 @@
 // Writes the changes of one share partition to its coordinator, with one write in flight.
 import type { DataAccessError } from '../partition-access/access-error.ts'
 import type { SharePartitionId, ShareProgress, ShareWrite } from '../rpc/share-state.ts'
-import type { JobQueue } from './job-queue.ts'
+import type { JobQueue } from './delivery-state.ts'
 import type { StateStore } from './state-client.ts'
 
 export interface StateWriterOptions {

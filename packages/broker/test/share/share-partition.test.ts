@@ -2,7 +2,7 @@
 import { DELAY_MS_MAX, errorByCode, type ShareFetchResponse } from '@streambus/protocol'
 import { readCodec } from '@streambus/protocol/records'
 import { describe, expect, test } from 'vitest'
-import { acksOf, firstOf, jobsIn, type NewJob, openQueueRig, plain, range, type Settings } from './queue-rig.ts'
+import { acksOf, firstOf, jobsIn, type NewJob, openQueueRig, plain, range, type Settings } from './share-fixture.ts'
 
 async function openWith(jobs: readonly NewJob[], settings: Settings = {}) {
   const rig = await openQueueRig(settings)

@@ -2,7 +2,7 @@
 import { errorByCode, type ShareFetchResponse } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { OPEN_ACCESS } from '../../src/security/access.ts'
-import { acksOf, firstOf, jobsIn, openQueueRig, plain, range, Worker } from './queue-rig.ts'
+import { acksOf, firstOf, jobsIn, openQueueRig, plain, range, Worker } from './share-fixture.ts'
 
 const errorOf = async (response: Promise<{ errorCode: number }>) => errorByCode((await response).errorCode).name
 const partitionErrorOf = (response: Promise<ShareFetchResponse>) => errorOf(response.then(firstOf))

@@ -112,7 +112,7 @@ const HASH_BITS = 14
 const HASH_MULTIPLIER = 0x9e3779b1
 
 /** Compresses at most 4 MiB greedily, with one match candidate per position, like the reference's fast mode. */
-export function compressBlock(bytes: Buffer): Buffer {
+function compressBlock(bytes: Buffer): Buffer {
   // Incompressible bytes grow by one in 255 and a token.
   const output = Buffer.allocUnsafe(bytes.length + Math.ceil(bytes.length / 255) + 16)
   const positions = new Int32Array(1 << HASH_BITS).fill(-1)

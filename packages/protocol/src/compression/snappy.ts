@@ -172,7 +172,7 @@ const LITERAL_SHORT_MAX = 59
  * native package; snappyjs only compresses here, because its decompressor does not end on some bad input. Throws
  * RangeError on bad input.
  */
-export function decompressSnappyBlock(block: Buffer, from: number, output: Buffer): void {
+function decompressSnappyBlock(block: Buffer, from: number, output: Buffer): void {
   let at = from
   let to = 0
   while (at < block.length) {

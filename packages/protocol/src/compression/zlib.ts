@@ -19,7 +19,7 @@ export interface Outcome {
 }
 
 /** Sizes zlib's output chunks: large ones need less concatenation, and small ones waste less on a small batch. */
-export function outputChunkBytes(inputBytes: number, outputBytesMax: number): number {
+function outputChunkBytes(inputBytes: number, outputBytesMax: number): number {
   return Math.min(Math.max(inputBytes * 4, 4096), Math.max(outputBytesMax, 4096), 1024 * 1024)
 }
 

@@ -1,11 +1,10 @@
 // Describes groups and their members for the APIs and tools that list or show them.
 import type { ClassicGroup } from './classic/classic-group.ts'
-import { assignedPartitions } from './classic/subscription.ts'
+import { assignedPartitions } from './classic/classic-member.ts'
 import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ConsumerMember } from './consumer/consumer-member.ts'
-import { byTopicName } from './consumer/named-partitions.ts'
+import { byTopicName, type TopicPartitions, union } from './consumer/topic-partitions.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
-import { type TopicPartitions, union } from './consumer/topic-partitions.ts'
 import type { GroupType } from './group.ts'
 
 const EMPTY = Buffer.alloc(0)

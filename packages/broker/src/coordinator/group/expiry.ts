@@ -4,7 +4,7 @@ import type { Decision, ShardTimers } from '../runtime/shard.ts'
 import type { Group } from './group.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings } from './group-settings.ts'
-import type { Expired, OffsetVerbs } from './offsets/offset-verbs.ts'
+import type { Expired, OffsetVerbs } from './offsets/offset-metadata-manager.ts'
 import { Tombstones } from './offsets/tombstones.ts'
 
 /** The offsets and groups that a shard scans per event loop turn. All shards may scan in the same turn. */

@@ -32,12 +32,3 @@ export interface GroupProbe {
   offsetsExpired(count: number): void
   groupDeleted(groupId: string): void
 }
-
-export const SILENT_GROUP_PROBE: GroupProbe = {
-  rebalanceStarted() {},
-  rebalanceEnded() {},
-  member() {},
-  offsetsCommitted() {},
-  offsetsExpired() {},
-  groupDeleted() {}
-}

@@ -1,4 +1,5 @@
 // Manages all groups and offsets that are stored in one partition of __consumer_offsets.
+import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import { type Prng, unreachable } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
@@ -12,20 +13,18 @@ import {
 } from '../runtime/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import type { JoinAnswer, SyncAnswer } from './classic/classic-member.ts'
-import { ClassicVerbs, type JoinRequest, type Leaver, type SyncRequest } from './classic/classic-verbs.ts'
+import { ClassicVerbs, type JoinRequest, type Leaver, type SyncRequest } from './classic/classic-group-manager.ts'
 import { joinFailure } from './classic/rebalance.ts'
 import { ConsumerGroup, type ConsumerRecord } from './consumer/consumer-group.ts'
 import { type ConsumerParts, consumerParts } from './consumer/consumer-parts.ts'
 import { type ConsumerHeartbeat, checkHeartbeat, type HeartbeatAnswer, JOIN_EPOCH } from './consumer/heartbeat.ts'
-import type { Patterns } from './consumer/regex-refresh.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { Expiry } from './expiry.ts'
 import type { OffsetCaller } from './group.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
-import type { OffsetListener } from './offsets/offset-listener.ts'
-import { type CommittedOffset, OffsetStore } from './offsets/offset-store.ts'
-import { type Commit, OffsetVerbs, type TopicPartition } from './offsets/offset-verbs.ts'
+import { type OffsetListener, type CommittedOffset, OffsetStore } from './offsets/offset-store.ts'
+import { type Commit, OffsetVerbs, type TopicPartition } from './offsets/offset-metadata-manager.ts'
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import { notConsumerGroup, type ShareGroup } from './share/share-group.ts'
@@ -40,7 +39,7 @@ export interface GroupShardOptions {
   readonly probe: GroupProbe
   readonly offsets: OffsetListener
   readonly topics: GroupTopics
-  readonly patterns: Patterns
+  readonly patterns: LazyPatterns
 }
 
 export interface CommitRequest {

@@ -5,7 +5,7 @@ import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import { PendingAnswers } from './pending-answers.ts'
+import { PendingAnswers } from './deferred-responses.ts'
 import { replayLog } from './replay-log.ts'
 import {
   type CoordinatorShard,

@@ -37,12 +37,3 @@ export interface TransactionCounts {
   readonly hanging: number
   readonly markersPending: number
 }
-
-export const SILENT_TRANSACTION_PROBE: TransactionProbe = {
-  started() {},
-  committed() {},
-  aborted() {},
-  markerFailed() {},
-  phaseEnded() {},
-  verificationFailed() {}
-}

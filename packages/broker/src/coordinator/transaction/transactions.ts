@@ -15,15 +15,14 @@ import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinat
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { HostProbe } from '../runtime/shard-host.ts'
 import { CommitHold } from './commit-hold.ts'
-import { type HangingTransaction, hangingIn } from './hanging.ts'
-import { HangingSearch, type KnownPlaces, placeOf } from './hanging-search.ts'
+import { type HangingTransaction, hangingIn, HangingSearch, type KnownPlaces, placeOf } from './hanging.ts'
 import { MarkerWriter } from './marker-writer.ts'
 import { ProducerIds } from './producer-ids.ts'
 import { fromRecord, isEnding, type Transaction, type TransactionChange, toRecord } from './transaction.ts'
 import { TransactionCoordinator } from './transaction-coordinator.ts'
 import type { TransactionCounts, TransactionProbe, TransactionState } from './transaction-probe.ts'
 import { TransactionShard } from './transaction-shard.ts'
-import { startServices, startsAnywhere, type TransactionStarts } from './transaction-starts.ts'
+import { startServices, startsAnywhere, type TransactionStarts } from './transaction-router.ts'
 
 export interface TransactionsOptions {
   readonly controller: Commands

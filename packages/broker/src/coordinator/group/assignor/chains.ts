@@ -1,5 +1,5 @@
 // Improves the balance of an assignment by moving partitions along chains of members.
-import type { Ledger } from './ledger.ts'
+import type { Ledger } from './assignment-builder.ts'
 
 /**
  * The search stops after this many steps (about 50 ms), because a less balanced group is better than a stalled

@@ -3,8 +3,7 @@ import { assert } from '@streambus/base'
 import type { ClassicGroupValue, GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { Group, OffsetCaller } from '../group.ts'
-import { ClassicMember, type MemberProtocol } from './classic-member.ts'
-import { subscribedTopics } from './subscription.ts'
+import { ClassicMember, type MemberProtocol, subscribedTopics } from './classic-member.ts'
 
 /**
  * Empty: no members, but possibly offsets. PreparingRebalance: waiting for JoinGroup requests. CompletingRebalance:

@@ -1,7 +1,8 @@
-// One member of a classic group, with its join and sync requests that still wait for a response.
+// A member of a classic group: its pending JoinGroup and SyncGroup requests, subscription and assignment.
 import type { Prng } from '@streambus/base'
-import type { Input, JoinGroupResponse, SyncGroupResponse } from '@streambus/protocol'
+import { type Input, type JoinGroupResponse, type SyncGroupResponse, DecodeError } from '@streambus/protocol'
 import { randomUuid } from '../../../metadata/uuid.ts'
+import { decodeAssignment, decodeSubscription } from '@streambus/protocol/consumer-protocol'
 
 export interface MemberProtocol {
   readonly name: string
@@ -86,5 +87,31 @@ export class ClassicMember {
     this.syncReply = null
     reply?.(answer)
     return reply !== null
+  }
+}
+
+/** The topics in a classic consumer's subscription; null if the metadata cannot be decoded. */
+export function subscribedTopics(metadata: Buffer): readonly string[] | null {
+  // Version 0 is a prefix of every later version, and includes the topics.
+  return ifReadable(() => decodeSubscription(metadata, 0).topics)
+}
+
+/**
+ * The partitions in a classic consumer's assignment, by topic. The assignment is empty during a rebalance. Returns null
+ * if it cannot be decoded.
+ */
+export function assignedPartitions(assignment: Buffer): ReadonlyMap<string, readonly number[]> | null {
+  if (assignment.length === 0) return new Map()
+  return ifReadable(() => {
+    return new Map(decodeAssignment(assignment).partitions.map(({ topic, partitions }) => [topic, partitions]))
+  })
+}
+
+function ifReadable<T>(read: () => T): T | null {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof DecodeError) return null
+    throw error
   }
 }

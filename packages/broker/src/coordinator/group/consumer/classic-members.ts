@@ -5,13 +5,13 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { type Decision, nothing } from '../../runtime/shard.ts'
 import { type JoinAnswer, newMemberId, type SyncAnswer } from '../classic/classic-member.ts'
-import { type JoinRequest, KNOWN_MEMBER_ID_VERSION, type Leaver, type SyncRequest } from '../classic/classic-verbs.ts'
+import { type JoinRequest, KNOWN_MEMBER_ID_VERSION, type Leaver, type SyncRequest } from '../classic/classic-group-manager.ts'
 import { joinFailure } from '../classic/rebalance.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { type ConsumerMember, newConsumerMember } from './consumer-member.ts'
-import { advanceMember, type ConsumerVerbsOptions, checkRoom, takeOver } from './consumer-verbs.ts'
+import { advanceMember, type ConsumerVerbsOptions, checkRoom, takeOver } from './consumer-group-manager.ts'
 import type { Migration } from './migration.ts'
-import { byTopicId, byTopicName } from './named-partitions.ts'
+import { byTopicId, byTopicName } from './topic-partitions.ts'
 
 export interface ClassicMembersOptions extends ConsumerVerbsOptions {
   readonly migration: Migration

@@ -1,4 +1,5 @@
 // Creates and connects the classes that manage consumer protocol groups.
+import type { LazyPatterns } from './subscription-regex.ts'
 import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { ShardTimers } from '../../runtime/shard.ts'
@@ -9,10 +10,10 @@ import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings, GroupTiming } from '../group-settings.ts'
 import { ClassicMembers } from './classic-members.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
-import { ConsumerVerbs } from './consumer-verbs.ts'
-import { Lifetimes } from './lifetimes.ts'
+import { ConsumerVerbs } from './consumer-group-manager.ts'
+import { Lifetimes } from './member-timeouts.ts'
 import { Migration } from './migration.ts'
-import { type Patterns, RegexRefresh } from './regex-refresh.ts'
+import { RegexRefresh } from './regex-refresh.ts'
 import type { GroupTopics } from './subscriptions.ts'
 
 export interface ConsumerPartsOptions {
@@ -22,7 +23,7 @@ export interface ConsumerPartsOptions {
   readonly prng: Prng
   readonly probe: GroupProbe
   readonly topics: GroupTopics
-  readonly patterns: Patterns
+  readonly patterns: LazyPatterns
   /** Looks up a consumer protocol group. */
   readonly find: (groupId: string) => ConsumerGroup | undefined
 }

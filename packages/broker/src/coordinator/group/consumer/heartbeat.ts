@@ -1,6 +1,6 @@
 // Types for consumer protocol heartbeats, and the checks that every heartbeat must pass.
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { IsVisible } from './pattern-matching.ts'
+import type { IsVisible } from './subscription-regex.ts'
 import type { TopicPartitions } from './topic-partitions.ts'
 
 /** The member epoch of a heartbeat that joins the group (KIP-848). */

@@ -8,9 +8,8 @@ import type { GroupSettings } from '../group-settings.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { type ConsumerMember, newConsumerMember, withEpochs } from './consumer-member.ts'
 import { currentRecord, epochRecord, memberRecord, targetEpochRecord, targetRecord } from './consumer-records.ts'
-import { byTopicId, byTopicName } from './named-partitions.ts'
+import { byTopicId, byTopicName, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 import type { GroupTopics } from './subscriptions.ts'
-import { NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
 export interface MigrationOptions {
   readonly settings: () => GroupSettings

@@ -1,19 +1,11 @@
 // Updates the topics that a group's regular expressions match when subscriptions or topics change.
+import { type LazyPatterns, type IsVisible, PatternMatching } from './subscription-regex.ts'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { ConsumerGroup, ResolvedRegex } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 import { epochRecord, regexTombstone } from './consumer-records.ts'
-import { type IsVisible, PatternMatching } from './pattern-matching.ts'
-import type { PatternCompiler } from './subscription-regex.ts'
 import { type GroupTopics, metadataHash, type Regexes, subscribedNames } from './subscriptions.ts'
-
-/** The compiler is loaded when the first group needs it. */
-export interface Patterns {
-  /** Null until the compiler is loaded. */
-  readonly compile: PatternCompiler | null
-  load(): Promise<PatternCompiler>
-}
 
 /** Includes the ACL version, because ACLs decide which topics a regex may match. */
 export type MatchedTopics = GroupTopics & { readonly acls?: { readonly version: number } }
@@ -21,7 +13,7 @@ export type MatchedTopics = GroupTopics & { readonly acls?: { readonly version: 
 export interface RegexOptions {
   readonly timers: ShardTimers<GroupRecord>
   readonly topics: MatchedTopics
-  readonly patterns: Patterns
+  readonly patterns: LazyPatterns
   readonly find: (groupId: string) => ConsumerGroup | undefined
   /** Called when the group epoch is bumped because the matching topics have changed. */
   readonly changed: (group: ConsumerGroup, nowMs: number) => void

@@ -1,4 +1,4 @@
-// Compiles the regular expressions of subscriptions, and rejects invalid ones with Kafka's error.
+// Compiles the regular expressions of subscriptions, and matches them against topic names.
 import { compilePattern, type NamePattern, PatternError, type PatternLimits } from '../../../config/name-pattern.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 
@@ -29,4 +29,99 @@ function refused(text: string, why: string): CoordinatorError {
   const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text
   const message = `SubscribedTopicRegex \`${shown}\` is not a valid regular expression: ${why}.`
   return new CoordinatorError('INVALID_REGULAR_EXPRESSION', message)
+}
+
+/** Loads the regex compiler on first use, because most brokers never need it. */
+export class LazyPatterns {
+  #compile: PatternCompiler | null = null
+  #loading: Promise<PatternCompiler> | null = null
+
+  /** Null until the compiler is loaded. */
+  get compile(): PatternCompiler | null {
+    return this.#compile
+  }
+
+  async load(): Promise<PatternCompiler> {
+    this.#loading ??= loadPatternCompiler()
+    return (this.#compile = await this.#loading)
+  }
+}
+
+/** Names matched in one turn of the event loop: each takes microseconds, the worst half a millisecond. */
+const MATCHES_PER_TURN = 200
+/** The cost of compiling a pattern, counted in matches. */
+const COMPILATION = 50
+
+export interface MatchingOptions {
+  readonly texts: Iterable<string>
+  readonly names: readonly string[]
+  readonly version: number
+  readonly compile: PatternCompiler
+  /** Whether the principal may describe the topic. */
+  readonly isVisible: IsVisible
+}
+
+export type IsVisible = (topic: string) => boolean
+
+/** Matches patterns against all topic names, in small steps that do not block the event loop. */
+export class PatternMatching {
+  /** The metadata version that the topic names come from. */
+  readonly version: number
+  readonly #texts: readonly string[]
+  readonly #names: readonly string[]
+  readonly #compile: PatternCompiler
+  readonly #isVisible: IsVisible
+  readonly #found = new Map<string, string[]>()
+  /** The pattern that is being matched. */
+  #pattern: TopicPattern | null = null
+  #at = 0
+
+  constructor(of: MatchingOptions) {
+    this.version = of.version
+    this.#texts = [...of.texts]
+    this.#names = of.names
+    this.#compile = of.compile
+    this.#isVisible = of.isVisible
+  }
+
+  /** The sorted matching topic names by pattern. Complete once `advance` has returned true. */
+  get found(): ReadonlyMap<string, readonly string[]> {
+    return this.#found
+  }
+
+  /** Does one event loop turn's worth of matching. Returns true when finished. */
+  advance(): boolean {
+    let left = MATCHES_PER_TURN
+    while (this.#pattern !== null || this.#found.size < this.#texts.length) {
+      if (left <= 0) return false
+      if (this.#pattern === null) left -= this.#begin()
+      else left -= this.#match(this.#pattern, left)
+    }
+    return true
+  }
+
+  #begin(): number {
+    const text = this.#texts[this.#found.size] as string
+    this.#found.set(text, [])
+    this.#at = 0
+    try {
+      this.#pattern = this.#compile(text)
+    } catch (error) {
+      // A stored pattern that this version cannot compile matches no topic.
+      if (!(error instanceof CoordinatorError)) throw error
+    }
+    return COMPILATION
+  }
+
+  #match(pattern: TopicPattern, most: number): number {
+    const names = this.#names.slice(this.#at, this.#at + most)
+    const found = this.#found.get(pattern.text)
+    for (const name of names) if (pattern.matches(name) && this.#isVisible(name)) found?.push(name)
+    this.#at += names.length
+    if (this.#at >= this.#names.length) {
+      found?.sort()
+      this.#pattern = null
+    }
+    return Math.max(1, names.length)
+  }
 }

@@ -1,4 +1,7 @@
-// Type for sets of partitions by topic id, with functions to compare and combine them.
+// Sets of partitions by topic id, with functions to compare, combine and convert them.
+import type { TopicPartitions as NamedPartitions } from '@streambus/protocol/consumer-protocol'
+import type { MetadataImage } from '../../../metadata/image.ts'
+
 /** Partition numbers, ascending, by topic id. */
 export type TopicPartitions = ReadonlyMap<string, readonly number[]>
 
@@ -46,4 +49,27 @@ export function union(a: TopicPartitions, b: TopicPartitions): TopicPartitions {
     )
   }
   return all
+}
+
+/** Converts the topic names of classic members to topic ids, and drops duplicate and unknown partitions. */
+export function byTopicId(list: readonly NamedPartitions[], topics: Pick<MetadataImage, 'topicByName'>): TopicPartitions {
+  const all = new Map<string, readonly number[]>()
+  for (const { topic: name, partitions } of list) {
+    const topic = topics.topicByName(name)
+    if (topic === undefined) continue
+    const numbers = new Set([...(all.get(topic.id) ?? []), ...partitions])
+    const present = [...numbers].filter(number => topic.partitions[number] !== undefined).sort((a, b) => a - b)
+    if (present.length > 0) all.set(topic.id, present)
+  }
+  return all
+}
+
+/** Converts topic ids to names, and drops deleted topics. */
+export function byTopicName(partitions: TopicPartitions, topics: Pick<MetadataImage, 'topicById'>): NamedPartitions[] {
+  const list: NamedPartitions[] = []
+  for (const [topicId, numbers] of partitions) {
+    const topic = topics.topicById(topicId)?.name
+    if (topic !== undefined) list.push({ topic, partitions: numbers })
+  }
+  return list
 }

@@ -1,4 +1,5 @@
-// Keeps the committed offsets of groups in memory.
+// Keeps the committed offsets of groups in memory, and defines the listeners for their changes.
+
 export interface CommittedOffset {
   readonly offset: number
   /** Leader epoch of the last consumed record; −1 if unknown. */
@@ -59,3 +60,26 @@ export class OffsetStore {
 }
 
 const NONE: ByTopic = new Map()
+
+export interface GroupPartition {
+  readonly group: string
+  readonly topic: string
+  readonly partition: number
+}
+
+/** Receives every offset change in log order. It is called during replay, so it must not throw. */
+export interface OffsetListener {
+  /** `isLive` is false while the shard is loading. `before` is the previous offset. */
+  offsetStored(
+    of: GroupPartition,
+    offset: CommittedOffset,
+    how: { readonly isLive: boolean; readonly before: CommittedOffset | undefined }
+  ): void
+  /** The offset was deleted or has expired. */
+  offsetDeleted(of: GroupPartition): void
+}
+
+export interface GroupListener extends OffsetListener {
+  /** The group was deleted, or moved to another coordinator. */
+  groupDeleted(groupId: string): void
+}

@@ -1,6 +1,6 @@
 import { encodeAssignment, encodeSubscription } from '@streambus/protocol/consumer-protocol'
 import { describe, expect, test } from 'vitest'
-import { assignedPartitions, subscribedTopics } from '../../../../src/coordinator/group/classic/subscription.ts'
+import { assignedPartitions, subscribedTopics } from '../../../../src/coordinator/group/classic/classic-member.ts'
 
 const OTHER = Buffer.from('opaque')
 

@@ -1,7 +1,7 @@
 // Random members, time and failovers in the middle of writes, against a ledger of what was confirmed.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { openQueueRig, type QueueRig, range, type Worker } from './queue-rig.ts'
+import { openQueueRig, type QueueRig, range, type Worker } from './share-fixture.ts'
 
 type Verb = 'accept' | 'release' | 'reject'
 type Step = (ledger: Ledger) => Promise<void> | void

@@ -2,7 +2,7 @@
 import { errorByCode } from '@streambus/protocol'
 import { ATTRIBUTES_AT, CONTROL_BIT, RECORDS_START, readBaseOffset, walkBatches } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
-import { firstOf, openQueueRig, plain, range } from './queue-rig.ts'
+import { firstOf, openQueueRig, plain, range } from './share-fixture.ts'
 
 test.each([
   ['the control flag', ATTRIBUTES_AT + 1, CONTROL_BIT],

@@ -11,7 +11,7 @@ import type { ConsumerGroup } from './consumer-group.ts'
 import { type ConsumerMember, newConsumerMember } from './consumer-member.ts'
 import { currentRecord } from './consumer-records.ts'
 import { type ConsumerHeartbeat, type HeartbeatAnswer, isFull, JOIN_EPOCH, STATIC_LEAVE_EPOCH } from './heartbeat.ts'
-import type { Lifetimes } from './lifetimes.ts'
+import type { Lifetimes } from './member-timeouts.ts'
 import type { RegexRefresh } from './regex-refresh.ts'
 import { includesAll, isSame, NO_PARTITIONS } from './topic-partitions.ts'
 

@@ -1,8 +1,8 @@
 // The in-flight records of a share partition by offset, in pages of up to 64, which are the unit of storage.
 import { assert } from '@streambus/base'
 import type { SharePage } from '../rpc/share-state.ts'
-import { decodePage, encodePage, type Job, PAGE_JOBS_MAX } from './job.ts'
-import { firstWhere } from './sorted.ts'
+import { decodePage, encodePage, type Job, PAGE_JOBS_MAX } from './in-flight-record.ts'
+import { firstWhere } from './binary-search.ts'
 
 /** Pages beyond this number stay encoded, where a record takes a tenth of the memory. */
 const DECODED_PAGES_MAX = 128

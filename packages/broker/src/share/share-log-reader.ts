@@ -1,23 +1,10 @@
 // Reads the records of a share partition from the leader's log, through a cache that all share partitions use.
-
-import {
-  BatchRefused,
-  computeCrc,
-  IndexedBatch,
-  isControl,
-  isTransactional,
-  MalformedRecords,
-  readBaseOffset,
-  readCrc,
-  readLastOffset,
-  readProducerId,
-  walkBatches
-} from '@streambus/protocol/records'
+import { BatchRefused, computeCrc, IndexedBatch, isControl, isTransactional, MalformedRecords, readBaseOffset, readCrc, readLastOffset, readProducerId, walkBatches } from '@streambus/protocol/records'
 import { LogCorrupt } from '@streambus/storage-log'
 import { localOffset, readRemote } from '../replica/across-tiers.ts'
 import { deletionRemedy, type Replica } from '../replica/replica.ts'
-import { firstWhere } from './sorted.ts'
-import type { Window, WindowCache } from './window-cache.ts'
+import { firstWhere } from './binary-search.ts'
+import type { RemoteBatches } from '../replica/remote-tier.ts'
 
 const READ_LIMITS = { bytesMax: 64 * 1024, minOneBatch: true }
 const WINDOWS_PER_LOG_MAX = 16
@@ -184,4 +171,48 @@ function isAborted(batch: Buffer, { aborted }: Window): boolean {
   if (!isTransactional(batch, 0)) return false
   const [producerId, offset] = [readProducerId(batch, 0), readLastOffset(batch, 0)]
   return aborted.some(each => each.producerId === producerId && each.firstOffset <= offset && offset <= each.lastOffset)
+}
+
+const CACHE_BYTES_MAX = 16 * 1024 * 1024
+
+/** The batches of one read. */
+export interface Window {
+  readonly fromOffset: number
+  readonly nextOffset: number
+  readonly batches: readonly Buffer[]
+  /** The last stable offset at the time of the read. */
+  readonly decidedOffset: number
+  /** The aborted transactions at the time of the read, because compaction later removes their index entries. */
+  readonly aborted: RemoteBatches['aborted']
+  readonly indexed: Map<Buffer, IndexedBatch>
+  /** All cached windows of the same reader. */
+  readonly siblings: Set<Window>
+  bytes: number
+}
+
+/**
+ * Caches the reads of all share partitions within one memory limit. Members acquire a batch in many small parts, and
+ * each part would otherwise read and decompress all of it.
+ */
+export class WindowCache {
+  readonly #windows = new Set<Window>()
+  #bytes = 0
+
+  /** Adds or enlarges a window, and evicts the oldest others. */
+  charge(window: Window, bytes: number): void {
+    this.#windows.add(window)
+    window.siblings.add(window)
+    window.bytes += bytes
+    this.#bytes += bytes
+    for (const oldest of this.#windows) {
+      if (this.#bytes <= CACHE_BYTES_MAX) return
+      if (oldest !== window) this.evict(oldest)
+    }
+  }
+
+  evict(window: Window): void {
+    this.#windows.delete(window)
+    window.siblings.delete(window)
+    this.#bytes -= window.bytes
+  }
 }

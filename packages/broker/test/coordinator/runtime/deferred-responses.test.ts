@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { PendingAnswers } from '../../../src/coordinator/runtime/pending-answers.ts'
+import { PendingAnswers } from '../../../src/coordinator/runtime/deferred-responses.ts'
 
 function open(timeoutMs = 5_000) {
   const clock = new ManualClock()

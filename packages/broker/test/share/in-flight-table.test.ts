@@ -1,10 +1,10 @@
 // The in-flight table, its pages and the heap, against simple models.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodePage, encodePage, fingerprint, type Job, PAGE_JOBS_MAX } from '../../src/share/job.ts'
-import { JobTable } from '../../src/share/job-table.ts'
+import { decodePage, encodePage, fingerprint, type Job, PAGE_JOBS_MAX } from '../../src/share/in-flight-record.ts'
+import { JobTable } from '../../src/share/in-flight-table.ts'
 import { OffsetHeap } from '../../src/share/offset-heap.ts'
-import { range } from './queue-rig.ts'
+import { range } from './share-fixture.ts'
 
 const orZero = (arbitrary: fc.Arbitrary<number>) => fc.oneof(fc.constant(0), arbitrary)
 const upTo48Bits = fc.integer({ min: 1, max: 2 ** 48 - 1 })

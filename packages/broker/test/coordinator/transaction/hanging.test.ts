@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { HangingSearch, type KnownPlaces, placeOf } from '../../../src/coordinator/transaction/hanging-search.ts'
+import { HangingSearch, type KnownPlaces, placeOf } from '../../../src/coordinator/transaction/hanging.ts'
 import { CoordinatorError } from '../../../src/rpc/coordinator-error.ts'
 
 const OPEN = { topic: 't', partition: 1, producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, lastTimestampMs: 0 }

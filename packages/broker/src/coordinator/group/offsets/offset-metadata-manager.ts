@@ -1,0 +1,141 @@
+// Commits, deletes and expires the offsets of a group.
+import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
+import type { GroupRecord } from '@streambus/protocol/group-records'
+import type { Decision, ShardTimers } from '../../runtime/shard.ts'
+import type { CommitJudge, Group } from '../group.ts'
+import type { GroupProbe } from '../group-probe.ts'
+import type { GroupSettings } from '../group-settings.ts'
+import type { CommittedOffset, OffsetStore } from './offset-store.ts'
+import type { PendingOffsets } from './pending-offsets.ts'
+import { Tombstones, tombstone } from './tombstones.ts'
+
+/** One partition of an offset commit. */
+export interface Commit {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  readonly offset: number
+  readonly leaderEpoch: number
+  /** Null is stored as an empty string, as in Kafka. */
+  readonly metadata: string | null
+}
+
+export interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface Expired {
+  readonly expiredCount: number
+  readonly keptCount: number
+  /** More offsets have expired than fit in the batch. */
+  readonly isCut: boolean
+}
+
+export interface OffsetOptions {
+  readonly timers: Pick<ShardTimers<GroupRecord>, 'ageMs'>
+  readonly store: OffsetStore
+  readonly pending: Pick<PendingOffsets, 'has' | 'open'>
+  readonly settings: () => GroupSettings
+  readonly probe: GroupProbe
+}
+
+/** The caller must first validate the request against the group. */
+export class OffsetVerbs {
+  readonly #options: OffsetOptions
+
+  constructor(options: OffsetOptions) {
+    this.#options = options
+  }
+
+  /** Responds with one error code per partition. A `retentionMs` of −1 selects the broker's retention. */
+  commit(
+    groupId: string,
+    commits: readonly Commit[],
+    of: { readonly judge: CommitJudge | null; readonly retentionMs: number; readonly nowMs: number }
+  ): Decision<GroupRecord, readonly ErrorName[]> {
+    const { settings, probe } = this.#options
+    const { metadataBytesMax } = settings()
+    const { judge, retentionMs, nowMs } = of
+    const records: GroupRecord[] = []
+    const answer = commits.map(({ topic, topicId, partition, offset, leaderEpoch, metadata }): ErrorName => {
+      const refusal = judge?.(topicId, partition) ?? 'NONE'
+      if (refusal !== 'NONE') return refusal
+      if (metadata !== null && metadata.length > metadataBytesMax) return 'OFFSET_METADATA_TOO_LARGE'
+      const expireTimestamp = retentionMs === -1 ? -1 : nowMs + retentionMs
+      const value = {
+        offset,
+        leaderEpoch,
+        metadata: metadata ?? '',
+        commitTimestamp: nowMs,
+        expireTimestamp,
+        topicId: ZERO_UUID
+      }
+      records.push({ kind: 'offset', groupId, topic, partition, value })
+      return 'NONE'
+    })
+    const committed = (): void => probe.offsetsCommitted(groupId, records.length)
+    return { records, answer, ...(records.length > 0 ? { committed } : {}) }
+  }
+
+  /** Responds with one error code per partition. Deleting a missing offset succeeds. */
+  delete(group: Group, partitions: readonly TopicPartition[]): Decision<GroupRecord, readonly ErrorName[]> {
+    const { store } = this.#options
+    const records: GroupRecord[] = []
+    const answer = partitions.map(({ topic, partition }): ErrorName => {
+      if (group.isSubscribedTo(topic)) return 'GROUP_SUBSCRIBED_TO_TOPIC'
+      if (store.get(group.groupId, topic, partition) !== undefined) {
+        records.push(tombstone(group.groupId, topic, partition))
+      }
+      return 'NONE'
+    })
+    return { records, answer }
+  }
+
+  /** One batch of tombstones for the group's offsets, including pending transactional ones. */
+  deletion(groupId: string): { readonly records: readonly GroupRecord[]; readonly isCut: boolean } {
+    const { store, pending } = this.#options
+    const tombstones = new Tombstones()
+    const { records } = tombstones
+    for (const [topic, partitions] of store.of(groupId)) {
+      for (const partition of partitions.keys()) {
+        if (!tombstones.add(groupId, topic, partition)) return { records, isCut: true }
+      }
+    }
+    for (const { topic, partition, ...of } of pending.open()) {
+      if (of.groupId !== groupId || store.get(groupId, topic, partition) !== undefined) continue
+      if (!tombstones.add(groupId, topic, partition)) return { records, isCut: true }
+    }
+    return { records, isCut: false }
+  }
+
+  /** Adds tombstones for the group's expired offsets (KIP-211). */
+  expire(group: Group, nowMs: number, tombstones: Tombstones): Expired {
+    const { store, pending } = this.#options
+    const { groupId } = group
+    let expiredCount = 0
+    let keptCount = 0
+    for (const [topic, partitions] of store.of(groupId)) {
+      const isNeeded = group.isSubscribedTo(topic)
+      for (const [partition, offset] of partitions) {
+        // A tombstone would also delete the pending offset of an open transaction.
+        const isKept = isNeeded || !this.#isOver(group, offset, nowMs) || pending.has(groupId, topic, partition)
+        if (isKept) {
+          keptCount++
+          continue
+        }
+        if (!tombstones.add(groupId, topic, partition)) return { expiredCount, keptCount, isCut: true }
+        expiredCount++
+      }
+    }
+    return { expiredCount, keptCount, isCut: false }
+  }
+
+  #isOver(group: Group, { commitMs, expireMs }: CommittedOffset, nowMs: number): boolean {
+    const sinceMs = group.agingSinceMs(commitMs)
+    if (sinceMs === null) return false
+    const { timers, settings } = this.#options
+    if (expireMs !== -1) return timers.ageMs(commitMs, nowMs) >= expireMs - commitMs
+    return timers.ageMs(sinceMs, nowMs) >= settings().offsetsRetentionMs
+  }
+}
