@@ -1,6 +1,6 @@
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { afterEach, expect, test, vi } from 'vitest'
-import { ConsumerGroup, ConsumerVerbs, GroupShard, Lifetimes, Migration } from './broker-parts.ts'
+import { ConsumerGroup, ConsumerGroupManager, GroupShard, MemberTimeouts, Migration } from './broker-parts.ts'
 import { firstFound, SEEDS_MAX } from './first-found.ts'
 import type { Belief } from './members/actor.ts'
 import { ConsumerMemberActor } from './members/consumer-member.ts'
@@ -56,9 +56,12 @@ test('a group whose epoch is lost', async () => {
 })
 
 test('a member that is told an epoch of before', async () => {
-  const { heartbeat } = ConsumerVerbs.prototype
+  const { heartbeat } = ConsumerGroupManager.prototype
   let count = 0
-  vi.spyOn(ConsumerVerbs.prototype, 'heartbeat').mockImplementation(function (this: ConsumerVerbs, ...args) {
+  vi.spyOn(ConsumerGroupManager.prototype, 'heartbeat').mockImplementation(function (
+    this: ConsumerGroupManager,
+    ...args
+  ) {
     const decision = heartbeat.apply(this, args)
     const { answer } = decision
     if (++count % 50 !== 0 || answer.memberEpoch < 2) return decision
@@ -73,9 +76,9 @@ test('a group that is gone after a restart', async () => {
 })
 
 test('heartbeats of any older epoch, whatever the member owns', async () => {
-  const { heartbeat } = ConsumerVerbs.prototype
-  vi.spyOn(ConsumerVerbs.prototype, 'heartbeat').mockImplementation(function (
-    this: ConsumerVerbs,
+  const { heartbeat } = ConsumerGroupManager.prototype
+  vi.spyOn(ConsumerGroupManager.prototype, 'heartbeat').mockImplementation(function (
+    this: ConsumerGroupManager,
     group,
     request,
     nowMs
@@ -102,10 +105,13 @@ test('a static member whose place is taken while it is there', async () => {
 })
 
 test('a member that is told the member id of another one', async () => {
-  const { heartbeat } = ConsumerVerbs.prototype
+  const { heartbeat } = ConsumerGroupManager.prototype
   let last = ''
   let count = 0
-  vi.spyOn(ConsumerVerbs.prototype, 'heartbeat').mockImplementation(function (this: ConsumerVerbs, ...args) {
+  vi.spyOn(ConsumerGroupManager.prototype, 'heartbeat').mockImplementation(function (
+    this: ConsumerGroupManager,
+    ...args
+  ) {
     const decision = heartbeat.apply(this, args)
     const memberId = ++count % 10 === 0 && last !== '' ? last : decision.answer.memberId
     last = decision.answer.memberId
@@ -115,24 +121,27 @@ test('a member that is told the member id of another one', async () => {
 })
 
 test('members that do not give up what they must, and stay', async () => {
-  vi.spyOn(Lifetimes.prototype, 'expectRevocation').mockImplementation(() => {})
+  vi.spyOn(MemberTimeouts.prototype, 'expectRevocation').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
 test('members that are not missed after a restart', async () => {
-  vi.spyOn(Lifetimes.prototype, 'loaded').mockImplementation(() => {})
+  vi.spyOn(MemberTimeouts.prototype, 'loaded').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
 test('members that are never missed', async () => {
-  vi.spyOn(Lifetimes.prototype, 'touch').mockImplementation(() => {})
+  vi.spyOn(MemberTimeouts.prototype, 'touch').mockImplementation(() => {})
   await expectFound('R17 settled')
 })
 
 test('an assignment that its member is never told', async () => {
-  const { heartbeat } = ConsumerVerbs.prototype
+  const { heartbeat } = ConsumerGroupManager.prototype
   let count = 0
-  vi.spyOn(ConsumerVerbs.prototype, 'heartbeat').mockImplementation(function (this: ConsumerVerbs, ...args) {
+  vi.spyOn(ConsumerGroupManager.prototype, 'heartbeat').mockImplementation(function (
+    this: ConsumerGroupManager,
+    ...args
+  ) {
     const decision = heartbeat.apply(this, args)
     const { answer } = decision
     if (answer.assignment === null || ++count % 5 !== 0) return decision

@@ -49,9 +49,9 @@ test('offsets that outlive their topic', async () => {
 })
 
 test('offsets that outlive a topic which was deleted while they were read from the log', async () => {
-  const { tell } = ShardHost.prototype
-  vi.spyOn(ShardHost.prototype, 'tell').mockImplementation(function (this: ShardHost<never, never>, run) {
-    if (!this.isLoading) tell.call(this, run)
+  const { schedule } = ShardHost.prototype
+  vi.spyOn(ShardHost.prototype, 'schedule').mockImplementation(function (this: ShardHost<never, never>, run) {
+    if (!this.isLoading) schedule.call(this, run)
   })
   await expectFound('R16 orphan')
 })
@@ -93,7 +93,7 @@ test('a member that the leader does not hear of', async () => {
     const { members } = this
     const [, second] = members.values()
     if (second === undefined || this.isLeader(second.memberId)) return
-    Object.defineProperty(second, 'answerJoin', {
+    Object.defineProperty(second, 'completeJoin', {
       configurable: true,
       value(this: typeof second, answer: Parameters<typeof second.answerJoin>[0]) {
         const reply = this.joinReply
@@ -156,7 +156,7 @@ test('a group that vanishes with its members', async () => {
 
 test('offsets that expire while the group has members', async () => {
   vi.spyOn(ClassicGroup.prototype, 'isSubscribedTo').mockReturnValue(false)
-  vi.spyOn(ClassicGroup.prototype, 'agingSinceMs').mockImplementation(commitMs => commitMs - 50_000)
+  vi.spyOn(ClassicGroup.prototype, 'retentionStartMs').mockImplementation(commitMs => commitMs - 50_000)
   await expectFound('R16')
 })
 

@@ -1,7 +1,7 @@
 export { AssertionError, assert, unreachable } from './assert.ts'
 export { BufferPool } from './buffer-pool.ts'
 export type { ByteSource, ReadInto } from './byte-source.ts'
-export { type Clock, type Timer, microtask, ageMs, skippedMs, type TimeSkip, type TimeSkips } from './clock.ts'
+export { ageMs, type Clock, microtask, skippedMs, type Timer, type TimeSkip, type TimeSkips } from './clock.ts'
 export { crc32c } from './crc32c.ts'
 export {
   type DirectoryEntry,

@@ -2,20 +2,20 @@
 // The broker's own files are plain UTF-8.
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'utf-32le' | 'utf-32be'
 
-interface Mark {
+interface Bom {
   readonly encoding: Encoding
   readonly bytes: readonly number[]
 }
 
 /** Byte-order marks (BOMs), longest first, because the UTF-32LE BOM starts with the UTF-16LE BOM. */
-const MARKS: readonly Mark[] = [
+const BOMS: readonly Bom[] = [
   { encoding: 'utf-32le', bytes: [0xff, 0xfe, 0, 0] },
   { encoding: 'utf-32be', bytes: [0, 0, 0xfe, 0xff] },
   { encoding: 'utf-8', bytes: [0xef, 0xbb, 0xbf] },
   { encoding: 'utf-16le', bytes: [0xff, 0xfe] },
   { encoding: 'utf-16be', bytes: [0xfe, 0xff] }
 ]
-const NO_MARK: Mark = { encoding: 'utf-8', bytes: [] }
+const NO_BOM: Bom = { encoding: 'utf-8', bytes: [] }
 /** Minimum fraction of Latin code units at which text without a BOM is detected as UTF-16. */
 const LATIN_SHARE_MIN = 0.25
 const EMPTY = new Uint8Array(0)
@@ -27,10 +27,10 @@ export class TextError extends Error {
 
 /** The whole of a text file as a string. Throws TextError. */
 export function decodeText(bytes: Uint8Array): string {
-  const mark = markOf(bytes, true) ?? NO_MARK
-  const encoding = mark === NO_MARK ? unmarkedEncoding(bytes) : mark.encoding
-  const content = bytes.subarray(mark.bytes.length)
-  const text = encoding === 'utf-8' ? decodeUtf8(content, mark.bytes.length) : new WideDecoder(encoding).end(content)
+  const bom = bomOf(bytes, true) ?? NO_BOM
+  const encoding = bom === NO_BOM ? detectEncoding(bytes) : bom.encoding
+  const content = bytes.subarray(bom.bytes.length)
+  const text = encoding === 'utf-8' ? decodeUtf8(content, bom.bytes.length) : new WideDecoder(encoding).end(content)
   // Some tools write the BOM twice.
   return text.replace(/^\uFEFF+/, '')
 }
@@ -47,43 +47,43 @@ export interface TextDecoding {
  * copying or validation.
  */
 export function textDecoding(): TextDecoding {
-  let mark: Mark | null = null
+  let bom: Bom | null = null
   let wide: WideDecoder | null = null
   /** The first bytes, buffered while they could be the start of a BOM. */
   let head = EMPTY
   const begin = (bytes: Uint8Array, isWhole: boolean): Uint8Array => {
-    mark = markOf(bytes, isWhole)
-    head = mark === null ? Uint8Array.from(bytes) : EMPTY
-    if (mark === null) return EMPTY
-    if (mark.encoding !== 'utf-8') wide = new WideDecoder(mark.encoding)
-    const content = mark === NO_MARK ? bytes : bytes.subarray(mark.bytes.length)
+    bom = bomOf(bytes, isWhole)
+    head = bom === null ? Uint8Array.from(bytes) : EMPTY
+    if (bom === null) return EMPTY
+    if (bom.encoding !== 'utf-8') wide = new WideDecoder(bom.encoding)
+    const content = bom === NO_BOM ? bytes : bytes.subarray(bom.bytes.length)
     return wide === null ? content : Buffer.from(wide.write(content))
   }
   return {
     write(chunk) {
-      if (mark === null) return begin(head.length === 0 ? chunk : Buffer.concat([head, chunk]), false)
+      if (bom === null) return begin(head.length === 0 ? chunk : Buffer.concat([head, chunk]), false)
       return wide === null ? chunk : Buffer.from(wide.write(chunk))
     },
     end() {
-      const rest = mark === null ? begin(head, true) : EMPTY
+      const rest = bom === null ? begin(head, true) : EMPTY
       return wide === null ? rest : Buffer.concat([rest, Buffer.from(wide.end(EMPTY))])
     }
   }
 }
 
-/** Returns the BOM that `bytes` starts with, NO_MARK, or null if more bytes are needed to decide. */
-function markOf(bytes: Uint8Array, isWhole: boolean): Mark | null {
-  for (const mark of MARKS) {
-    const known = Math.min(bytes.length, mark.bytes.length)
-    if (mark.bytes.slice(0, known).some((byte, at) => byte !== bytes[at])) continue
-    if (known === mark.bytes.length) return mark
+/** Returns the BOM that `bytes` starts with, NO_BOM, or null if more bytes are needed to decide. */
+function bomOf(bytes: Uint8Array, isWhole: boolean): Bom | null {
+  for (const bom of BOMS) {
+    const known = Math.min(bytes.length, bom.bytes.length)
+    if (bom.bytes.slice(0, known).some((byte, at) => byte !== bytes[at])) continue
+    if (known === bom.bytes.length) return bom
     if (!isWhole) return null
   }
-  return NO_MARK
+  return NO_BOM
 }
 
 /** Detects UTF-16 and UTF-32 by the zero bytes in their Latin characters. UTF-8 text normally has none. */
-function unmarkedEncoding(bytes: Uint8Array): Encoding {
+function detectEncoding(bytes: Uint8Array): Encoding {
   if (bytes.length % 2 !== 0 || !bytes.includes(0)) return 'utf-8'
   const zeros = [0, 0, 0, 0]
   for (let at = 0; at < bytes.length; at++) if (bytes[at] === 0) zeros[at % 4] = (zeros[at % 4] as number) + 1
@@ -97,16 +97,16 @@ function unmarkedEncoding(bytes: Uint8Array): Encoding {
   return even >= units * LATIN_SHARE_MIN && odd < even / 10 ? 'utf-16be' : 'utf-8'
 }
 
-function decodeUtf8(bytes: Uint8Array, markBytes: number): string {
+function decodeUtf8(bytes: Uint8Array, bomBytes: number): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
   } catch (error) {
     if (!(error instanceof TypeError)) throw error
-    throw new TextError(notUtf8(bytes, markBytes))
+    throw new TextError(notUtf8(bytes, bomBytes))
   }
 }
 
-function notUtf8(bytes: Uint8Array, markBytes: number): string {
+function notUtf8(bytes: Uint8Array, bomBytes: number): string {
   const at = firstInvalid(bytes)
   let start = at
   while (start > 0 && at - start < 20 && isWordByte(bytes[start - 1] as number)) start--
@@ -116,7 +116,7 @@ function notUtf8(bytes: Uint8Array, markBytes: number): string {
   const line = bytes.subarray(0, at).reduce((count, byte) => (byte === 0x0a ? count + 1 : count), 1)
   const value = (bytes[at] as number).toString(16).padStart(2, '0')
   return (
-    `not UTF-8 text: byte 0x${value} in line ${line} (offset ${at + markBytes}). ` +
+    `not UTF-8 text: byte 0x${value} in line ${line} (offset ${at + bomBytes}). ` +
     `In the code page Windows-1252 it would read "${word}": save the file as UTF-8`
   )
 }

@@ -20,25 +20,30 @@ export const QUEUE_BUGS: readonly Bug[] = [
     'queue.commit().then(error => ({ id, result: error ?? result }))',
     'Promise.resolve({ id, result })'
   ]),
-  bug('q3', 'the coordinator accepts writes from a replaced owner', 'coordinator/group/share/state-verbs.ts', [
-    'state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1',
-    'state === undefined'
-  ]),
+  bug(
+    'q3',
+    'the coordinator accepts writes from a replaced owner',
+    'coordinator/group/share-state/share-state-manager.ts',
+    ['state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1', 'state === undefined']
+  ),
   bug('q4', 'a job is finished before its dead letter is durable', 'share/dead-letter-relay.ts', [
     'await sink.write(name, letters)',
     '(void sink.write(name, letters), letters.map(() => null))'
   ]),
-  bug('q5', 'a failover releases the locks of a key-ordered group', 'share/job-queue.ts', [
-    'if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(job)',
+  bug('q5', 'a failover releases the locks of a key-ordered group', 'share/delivery-state.ts', [
+    'if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(record)',
     ''
   ]),
   bug('q6', 'a disconnect releases the locks of a key-ordered group', 'share/share-partition.ts', [
     ' || (isDisconnect && this.#settings.isKeyOrdered)',
     ''
   ]),
-  bug('q7', 'a failover ends the delay of a job', 'share/job.ts', ['flags & IS_DELAYED ? sinceMs : 0', '0']),
+  bug('q7', 'a failover ends the delay of a job', 'share/in-flight-record.ts', [
+    'flags & IS_DELAYED ? sinceMs : 0',
+    '0'
+  ]),
   bug('q8', 'a read_committed group gets aborted jobs', 'share/dispatcher.ts', [
-    'log.from(queue.nextOffset, settings().isReadCommitted)',
-    'log.from(queue.nextOffset, false)'
+    'log.from(delivery.nextOffset, settings().isReadCommitted)',
+    'log.from(delivery.nextOffset, false)'
   ])
 ]

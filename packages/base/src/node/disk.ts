@@ -1,6 +1,6 @@
 // The real disk of this machine, accessed through Node's file system functions.
 import fs from 'node:fs'
-import { dirname, resolve, sep, basename, join } from 'node:path'
+import { basename, dirname, join, resolve, sep } from 'node:path'
 import { type Disk, DiskError, type DiskFile } from '../disk.ts'
 import { lockFile } from './lock-file.ts'
 
@@ -52,7 +52,7 @@ function attempt<T>(operation: string, path: string, run: () => T): T {
 }
 
 /** Explains why mkdir failed although the parent directory exists. */
-function whyNoDirectory(path: string, code: string): string | null {
+function mkdirFailureReason(path: string, code: string): string | null {
   if (code === 'ENOENT') return 'its parent exists, but a directory cannot be created in it'
   if (code === 'EACCES') return `${userName()} may not write to ${dirname(path)}`
   if (code !== 'EEXIST') return null
@@ -68,17 +68,17 @@ function userName(): string {
  * Creates missing directories one at a time, so that an error names the one that failed. Node's recursive mkdir loops
  * forever if a file system returns ENOENT inside an existing directory, as procfs does.
  */
-function makeLevels(path: string): void {
+function makeDirectories(path: string): void {
   if (isDirectory(path)) return
   const parent = dirname(path)
-  if (parent !== path) makeLevels(parent)
+  if (parent !== path) makeDirectories(parent)
   try {
     fs.mkdirSync(path)
   } catch (error) {
     // Another process or thread created the directory first.
     if (isDirectory(path)) return
     const code = codeOf(error)
-    const message = messageOf(`mkdir ${path}`, code, whyNoDirectory(path, code) ?? meaningOf(code))
+    const message = messageOf(`mkdir ${path}`, code, mkdirFailureReason(path, code) ?? meaningOf(code))
     throw new DiskError({ code, operation: 'mkdir', path, cause: error, message })
   }
 }
@@ -170,7 +170,7 @@ class NodeFile implements DiskFile {
 }
 
 /** Larger files are freed in the thread pool: ext4 takes 200 ms to free a gigabyte (measured). */
-const FREED_AT_ONCE_BYTES = 1024 * 1024
+const SYNC_FREE_BYTES_MAX = 1024 * 1024
 
 /**
  * Keeps a file open while `run` unlinks or replaces it. Closing it in the thread pool then frees its blocks without
@@ -188,7 +188,7 @@ function freeLater(path: string, run: () => void): void {
   }
   let isLarge = false
   try {
-    isLarge = fs.fstatSync(fd).size > FREED_AT_ONCE_BYTES
+    isLarge = fs.fstatSync(fd).size > SYNC_FREE_BYTES_MAX
     run()
   } finally {
     if (isLarge) fs.close(fd, () => {})
@@ -197,7 +197,7 @@ function freeLater(path: string, run: () => void): void {
 }
 
 /** True if Windows rejects the rename because of a file that this thread has open, so that a retry cannot succeed. */
-function isBlockedHere(from: string, to: string): boolean {
+function isBlockedByOwnHandle(from: string, to: string): boolean {
   if (openFiles.size === 0) return false
   const [inside, target] = [resolve(from) + sep, resolve(to)]
   return [...openFiles].some(({ fullPath }) => fullPath === target || fullPath.startsWith(inside))
@@ -285,11 +285,11 @@ export const nodeDisk: Disk = {
         .sort((a, b) => (a.name < b.name ? -1 : 1))
     ),
   makeDirectory(path) {
-    makeLevels(path)
+    makeDirectories(path)
   },
   rename(from, to) {
     const rename = (): void => fs.renameSync(from, to)
-    attempt('rename', from, () => (isBlockedHere(from, to) ? rename() : freeLater(to, rename)))
+    attempt('rename', from, () => (isBlockedByOwnHandle(from, to) ? rename() : freeLater(to, rename)))
   },
   unlink(path) {
     attempt('unlink', path, () => freeLater(path, () => fs.unlinkSync(path)))

@@ -1,6 +1,7 @@
 /** The real clock, randomness and disk. Only composition roots import from here. */
-export { nodeClock, nodePrng, nodeSystem, type System } from './system.ts'
+
 export { keepsNames, nodeDisk, type Place, placeOf } from './disk.ts'
 export { type LineOutput, lineOutput } from './line-output.ts'
 export { lockHolder } from './lock-file.ts'
 export { inNextTurn } from './real-timers.ts'
+export { nodeClock, nodePrng, nodeSystem, type System } from './system.ts'

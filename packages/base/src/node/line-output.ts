@@ -3,7 +3,7 @@
 import fs from 'node:fs'
 
 /** The buffer limit while the output is blocked. Further lines are dropped whole. */
-const KEPT_BYTES_MAX = 256 * 1024
+const BUFFER_BYTES_MAX = 256 * 1024
 const RETRY_MS = 100
 
 const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = fs.constants
@@ -11,20 +11,20 @@ const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = fs.constants
 export interface LineOutput {
   /** Writes synchronously if the output is ready, and buffers otherwise. `text` must end with a newline. */
   write(text: string): void
-  /** Resolves when the buffer is empty, or after `patienceMs`. */
-  flushed(patienceMs: number): Promise<void>
+  /** Resolves when the buffer is empty, or after `timeoutMs`. */
+  flushed(timeoutMs: number): Promise<void>
 }
 
 /** `onLost` receives the number of dropped lines once the output is writable again. */
 export function lineOutput(fd: number, onLost: (lines: number) => void = () => {}): LineOutput {
-  return new KeptLines(withoutWaiting(fd), onLost)
+  return new BufferedLineOutput(reopenNonBlocking(fd), onLost)
 }
 
-class KeptLines implements LineOutput {
+class BufferedLineOutput implements LineOutput {
   readonly #fd: number
   readonly #onLost: (lines: number) => void
-  #kept: Buffer[] = []
-  #keptBytes = 0
+  #buffered: Buffer[] = []
+  #bufferedBytes = 0
   #lostLines = 0
   #isRetryPlanned = false
 
@@ -35,20 +35,20 @@ class KeptLines implements LineOutput {
 
   write(text: string): void {
     const line = Buffer.from(text)
-    if (this.#keptBytes > 0) this.#flush()
-    if (this.#keptBytes > 0 && this.#keptBytes + line.length > KEPT_BYTES_MAX) {
+    if (this.#bufferedBytes > 0) this.#flush()
+    if (this.#bufferedBytes > 0 && this.#bufferedBytes + line.length > BUFFER_BYTES_MAX) {
       this.#lostLines++
       return
     }
-    this.#kept.push(line)
-    this.#keptBytes += line.length
+    this.#buffered.push(line)
+    this.#bufferedBytes += line.length
     this.#flush()
   }
 
-  async flushed(patienceMs: number): Promise<void> {
-    const untilMs = performance.now() + patienceMs
+  async flushed(timeoutMs: number): Promise<void> {
+    const untilMs = performance.now() + timeoutMs
     this.#flush()
-    while (this.#keptBytes > 0 && performance.now() < untilMs) {
+    while (this.#bufferedBytes > 0 && performance.now() < untilMs) {
       await new Promise(resolve => setTimeout(resolve, RETRY_MS / 10))
       this.#flush()
     }
@@ -57,14 +57,14 @@ class KeptLines implements LineOutput {
   /** The rest of a partly written line stays at the front, so that lines are never interleaved. */
   #flush(): void {
     try {
-      for (let line = this.#kept[0]; line !== undefined; line = this.#kept[0]) {
+      for (let line = this.#buffered[0]; line !== undefined; line = this.#buffered[0]) {
         const count = fs.writeSync(this.#fd, line)
-        this.#keptBytes -= count
-        if (count < line.length) this.#kept[0] = line.subarray(count)
-        else this.#kept.shift()
+        this.#bufferedBytes -= count
+        if (count < line.length) this.#buffered[0] = line.subarray(count)
+        else this.#buffered.shift()
       }
     } catch {
-      this.#tryLater()
+      this.#scheduleRetry()
       return
     }
     if (this.#lostLines === 0) return
@@ -73,7 +73,7 @@ class KeptLines implements LineOutput {
     this.#onLost(lines)
   }
 
-  #tryLater(): void {
+  #scheduleRetry(): void {
     if (this.#isRetryPlanned) return
     this.#isRetryPlanned = true
     const retry = setTimeout(() => {
@@ -88,7 +88,7 @@ class KeptLines implements LineOutput {
  * Reopens a pipe or terminal with O_NONBLOCK, because setting the flag on `fd` would affect other processes that share
  * it. Falls back to `fd`.
  */
-function withoutWaiting(fd: number): number {
+function reopenNonBlocking(fd: number): number {
   try {
     const stat = fs.fstatSync(fd)
     const hasReader = stat.isFIFO() || stat.isCharacterDevice()

@@ -4,7 +4,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { DiskError } from '../disk.ts'
 
 /** Long enough to settle a race between two starting processes. A running broker holds the lock indefinitely. */
-const PATIENCE_MS = 150
+const LOCK_TIMEOUT_MS = 150
 /** SQLITE_BUSY, in the low byte of an extended result code. */
 const BUSY = 5
 
@@ -19,8 +19,8 @@ export function lockFile(path: string): { release(): void } {
   createEmpty(path)
   // SQLite's own error would not reveal a permission problem.
   fs.accessSync(path, fs.constants.R_OK | fs.constants.W_OK)
-  takeFromEarlierVersion(path)
-  const database = openDatabase(path, { timeout: PATIENCE_MS })
+  migrateLegacyLock(path)
+  const database = openDatabase(path, { timeout: LOCK_TIMEOUT_MS })
   try {
     // Without an in-memory journal, even an empty transaction creates a journal file.
     database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
@@ -34,7 +34,7 @@ export function lockFile(path: string): { release(): void } {
 /** Describes the process that holds the lock, or returns null. Does not write or block. */
 export function lockHolder(path: string): string | null {
   if (!fs.existsSync(path)) return null
-  if (fs.statSync(path).size > 0) return namedHolder(path)
+  if (fs.statSync(path).size > 0) return legacyHolder(path)
   const database = openDatabase(path, { readOnly: true })
   try {
     database.exec('SELECT 1 FROM sqlite_schema')
@@ -58,16 +58,16 @@ function createEmpty(path: string): void {
 }
 
 /** In early 0.1.0 builds the file itself was the lock, with the holder's process id and start time in it. */
-function takeFromEarlierVersion(path: string): void {
+function migrateLegacyLock(path: string): void {
   if (fs.statSync(path).size === 0) return
-  const holder = namedHolder(path)
+  const holder = legacyHolder(path)
   if (holder !== null) throw heldBy(path, holder)
   fs.truncateSync(path)
 }
 
 function openDatabase(path: string, options: { readonly timeout?: number; readonly readOnly?: boolean }): DatabaseSync {
   // Loaded lazily, because most threads that use the disk never take a lock.
-  const sqlite = quietly(() => process.getBuiltinModule('node:sqlite'))
+  const sqlite = withoutWarnings(() => process.getBuiltinModule('node:sqlite'))
   if (sqlite === undefined) {
     throw new Error(
       `this Node.js build lacks node:sqlite, which is needed to lock ${path}: use an official build from nodejs.org`
@@ -81,7 +81,7 @@ function openDatabase(path: string, options: { readonly timeout?: number; readon
 }
 
 /** Suppresses Node 22's warning that the module is experimental, on which users cannot act. */
-function quietly<T>(load: () => T): T {
+function withoutWarnings<T>(load: () => T): T {
   const { emitWarning } = process
   process.emitWarning = () => {}
   try {
@@ -118,7 +118,7 @@ function kernelHolder(path: string): string {
 }
 
 /** Describes the process named in a legacy lock file; null if it has exited. */
-function namedHolder(path: string): string | null {
+function legacyHolder(path: string): string | null {
   const [pid = '', started = ''] = readText(path).trim().split(' ')
   return /^[1-9]\d*$/.test(pid) && isAlive(Number(pid)) && startedAt(pid) === started ? `process ${pid}` : null
 }

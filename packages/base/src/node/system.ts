@@ -1,10 +1,11 @@
 // The real clock, random source and system information of this machine.
-import type { Clock } from '../clock.ts'
-import { after, monotonicMs, wallMs } from './real-timers.ts'
+
 import { randomBytes } from 'node:crypto'
-import type { Prng } from '../prng.ts'
 import fs from 'node:fs'
 import os from 'node:os'
+import type { Clock } from '../clock.ts'
+import type { Prng } from '../prng.ts'
+import { after, monotonicMs, wallMs } from './real-timers.ts'
 
 const DELAY_MS_MAX = 2 ** 31 - 1
 

@@ -137,7 +137,7 @@ export class SlicedWork {
   add(key: string, work: Generator<void, void>): void {
     if (this.#queue.has(key)) return
     this.#queue.set(key, work)
-    if (this.#timer === null) this.#plan(0)
+    if (this.#timer === null) this.#schedule(0)
   }
 
   /** Drops the unfinished tasks. */
@@ -147,11 +147,11 @@ export class SlicedWork {
     this.#queue.clear()
   }
 
-  #plan(delayMs: number): void {
+  #schedule(delayMs: number): void {
     this.#timer = this.#options.clock.after(delayMs, () => {
       this.#timer = null
       this.#slice()
-      if (this.#queue.size > 0 && this.#timer === null) this.#plan(BACKGROUND_PAUSE_MS)
+      if (this.#queue.size > 0 && this.#timer === null) this.#schedule(BACKGROUND_PAUSE_MS)
     })
   }
 

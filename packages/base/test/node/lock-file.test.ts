@@ -110,11 +110,14 @@ describe('the lock file of an earlier version names its holder', () => {
     }
   )
 
-  test.each([`${process.pid} 1\n`, 'nonsense\n'])('a legacy lock file that names no live process is ignored: %j', text => {
-    fs.writeFileSync(file, text)
-    expect(lockHolder(file)).toBeNull()
-    nodeDisk.lock(file).release()
-  })
+  test.each([`${process.pid} 1\n`, 'nonsense\n'])(
+    'a legacy lock file that names no live process is ignored: %j',
+    text => {
+      fs.writeFileSync(file, text)
+      expect(lockHolder(file)).toBeNull()
+      nodeDisk.lock(file).release()
+    }
+  )
 })
 
 test('a lock failure gives its reason', () => {

@@ -1,7 +1,7 @@
 // Checks a member's acknowledgements for one partition, and applies all of them or none.
 import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
-import type { Job } from './in-flight-record.ts'
-import type { JobQueue } from './delivery-state.ts'
+import type { DeliveryState } from './delivery-state.ts'
+import type { InFlightRecord } from './in-flight-record.ts'
 
 const TYPES: ReadonlySet<number> = new Set(Object.values(AcknowledgeType))
 
@@ -44,33 +44,33 @@ export function malformed(batches: readonly AcknowledgementBatch[], mayRenew: bo
 
 /** The batches must have passed `malformed`. */
 export function acknowledge(
-  queue: JobQueue,
-  holder: number,
+  delivery: DeliveryState,
+  memberHash: number,
   batches: readonly AcknowledgementBatch[]
 ): ShareError | null {
-  const { startOffset, nextOffset } = queue
-  const acknowledged: (readonly [Job, number])[] = []
+  const { startOffset, nextOffset } = delivery
+  const acknowledged: (readonly [InFlightRecord, number])[] = []
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     if (lastOffset >= nextOffset) return invalidRequest(`offset ${lastOffset} has not been acquired`)
     // As in Kafka, offsets below the start offset are ignored, except in a renewal, which must report the lost lock.
     const fromOffset = types.includes(AcknowledgeType.renew) ? firstOffset : Math.max(firstOffset, startOffset)
     for (let offset = fromOffset; offset <= lastOffset; offset++) {
       const type = types[types.length === 1 ? 0 : offset - firstOffset] as number
-      const job = queue.table.get(offset)
-      if (job?.holder !== holder) {
+      const record = delivery.table.get(offset)
+      if (record?.memberHash !== memberHash) {
         const message = `offset ${offset} is not locked by this member, or its lock has expired`
         return { errorName: 'INVALID_RECORD_STATE', message }
       }
       if (type === AcknowledgeType.gap) return invalidRequest(`offset ${offset} is a record, not a gap`)
-      acknowledged.push([job, type])
+      acknowledged.push([record, type])
     }
   }
-  for (const [job, type] of acknowledged) {
-    if (type === AcknowledgeType.accept) queue.finish(job, 'completed')
-    else if (type === AcknowledgeType.release) queue.release(job, 'released')
-    else if (type === AcknowledgeType.reject) queue.kill(job, 'rejected')
-    else if (type === AcknowledgeType.unstarted) queue.undoDelivery(job)
-    else queue.renew(job)
+  for (const [record, type] of acknowledged) {
+    if (type === AcknowledgeType.accept) delivery.finish(record, 'completed')
+    else if (type === AcknowledgeType.release) delivery.release(record, 'released')
+    else if (type === AcknowledgeType.reject) delivery.archive(record, 'rejected')
+    else if (type === AcknowledgeType.unstarted) delivery.undoDelivery(record)
+    else delivery.renew(record)
   }
   return null
 }

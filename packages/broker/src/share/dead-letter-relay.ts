@@ -4,10 +4,10 @@ import type { Clock, Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import { isLoading, whenLoaded } from '../replica/across-tiers.ts'
-import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
-import type { Job } from './in-flight-record.ts'
-import type { JobLog } from './share-log-reader.ts'
-import type { JobQueue } from './delivery-state.ts'
+import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
+import type { DeliveryState } from './delivery-state.ts'
+import type { InFlightRecord } from './in-flight-record.ts'
+import type { ShareLogReader } from './share-log-reader.ts'
 import type { QueueName, QueueProbe } from './share-probe.ts'
 
 const LETTERS_MAX = 500
@@ -22,8 +22,8 @@ interface Letters {
 
 export interface DeadLetterRelayOptions {
   readonly name: QueueName
-  readonly queue: JobQueue
-  readonly log: JobLog
+  readonly delivery: DeliveryState
+  readonly log: ShareLogReader
   readonly sink: DeadLetterSink
   readonly clock: Clock
   readonly probe: QueueProbe
@@ -44,7 +44,7 @@ export class DeadLetterRelay {
 
   /** Starts a round, unless one is running or waiting to be retried. */
   start(): void {
-    if (this.#state !== 'idle' || this.#options.queue.dead.size === 0) return
+    if (this.#state !== 'idle' || this.#options.delivery.archiving.size === 0) return
     this.#state = 'busy'
     void this.#run()
   }
@@ -55,9 +55,9 @@ export class DeadLetterRelay {
   }
 
   async #run(): Promise<void> {
-    const { name, queue, sink, clock, probe, commit, onRelayed } = this.#options
+    const { name, delivery, sink, clock, probe, commit, onRelayed } = this.#options
     const offsets: number[] = []
-    for (const offset of queue.dead) if (offsets.push(offset) === LETTERS_MAX) break
+    for (const offset of delivery.archiving) if (offsets.push(offset) === LETTERS_MAX) break
     // A deposed leader must not dead-letter a record that was accepted on its successor.
     if (!(await commit()) || this.#state === 'stopped') return
     const { letters, unreadable } = await this.#readLoaded(offsets)
@@ -65,8 +65,9 @@ export class DeadLetterRelay {
     if (this.#state !== 'busy') return
     for (const [at, { record }] of letters.entries()) {
       if (errors[at] instanceof DeadLetterTopicError) continue
-      if (errors[at] !== null) queue.postponeDead(record.offset)
-      else if (queue.dead.has(record.offset)) queue.finish(queue.table.get(record.offset) as Job, 'dead_lettered')
+      if (errors[at] !== null) delivery.postponeArchiving(record.offset)
+      else if (delivery.archiving.has(record.offset))
+        delivery.finish(delivery.table.get(record.offset) as InFlightRecord, 'dead_lettered')
     }
     const error = errors.find(each => each !== null) ?? unreadable
     if (error !== null) probe.deadLetterFailed(error)
@@ -90,26 +91,26 @@ export class DeadLetterRelay {
   }
 
   #read(offsets: readonly number[]): Letters {
-    const { queue, log } = this.#options
+    const { delivery, log } = this.#options
     const letters: DeadLetter[] = []
     let unreadable: Error | null = null
     let bytes = 0
     for (const offset of offsets) {
-      if (!queue.dead.has(offset) || bytes >= LETTER_BYTES_MAX) continue
-      const job = queue.table.get(offset) as Job
+      if (!delivery.archiving.has(offset) || bytes >= LETTER_BYTES_MAX) continue
+      const inFlight = delivery.table.get(offset) as InFlightRecord
       try {
-        const place = log.find(offset)
-        if (place === null) queue.finish(job, 'deleted')
+        const location = log.find(offset)
+        if (location === null) delivery.finish(inFlight, 'deleted')
         else {
-          const [record] = readRecords(place.batch.select([place.position])) as [BatchRecord]
-          letters.push({ record, deliveryCount: job.deliveryCount, cause: job.death as DeathCause })
-          bytes += place.batch.sizeOf(place.position)
+          const [record] = readRecords(location.batch.select([location.position])) as [BatchRecord]
+          letters.push({ record, deliveryCount: inFlight.deliveryCount, cause: inFlight.archiveCause as ArchiveCause })
+          bytes += location.batch.sizeOf(location.position)
         }
       } catch (error) {
         if (isLoading(error) && letters.length > 0) break
         if (!isUnreadable(error) || isLoading(error)) throw error
         unreadable = error
-        queue.postponeDead(offset)
+        delivery.postponeArchiving(offset)
       }
     }
     return { letters, unreadable }

@@ -14,7 +14,7 @@ import { asOutcome, DataAccessError } from '../partition-access/access-error.ts'
 import type { PartitionName } from '../partition-access/partition-reader.ts'
 import type { PartitionWriter } from '../partition-access/partition-writer.ts'
 import { PEER_BATCH_BYTES_MAX } from '../partition-access/peer-access.ts'
-import { type DeadLetter, type DeadLetterSink, DeadLetterTopicError, type DeathCause } from './dead-letter.ts'
+import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
 import type { QueueName } from './share-probe.ts'
 
@@ -23,7 +23,7 @@ const BATCH_BYTES_MAX = 1024 * 1024
 /** Ends a cycle of groups that consume each other's dead-letter topics. */
 const HOPS_MAX = 8
 
-const MESSAGES: Readonly<Record<DeathCause, string>> = {
+const MESSAGES: Readonly<Record<ArchiveCause, string>> = {
   rejected: 'A worker rejected the record.',
   exhausted: 'The record reached share.delivery.count.limit.',
   invalid_delay: 'The streambus.delay.ms header is invalid.'
@@ -61,19 +61,20 @@ export class DeadLetterWriter implements DeadLetterSink {
     this.#options = options
   }
 
-  async write(queue: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]> {
+  async write(sharePartition: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]> {
     const { controller, settings } = this.#options
-    const group = shareGroupSettings(controller.image.configsOf('group', queue.groupId), settings())
+    const group = shareGroupSettings(controller.image.configsOf('group', sharePartition.groupId), settings())
     const name = group.deadLetterTopic
-    if (name === null) return letters.map(() => new Error(`group ${queue.groupId} no longer has a dead-letter topic`))
+    if (name === null)
+      return letters.map(() => new Error(`group ${sharePartition.groupId} no longer has a dead-letter topic`))
     // These records are in the dead-letter topic already. A copy would be delivered to the group again, endlessly.
-    if (name === queue.topic) return letters.map(() => null)
+    if (name === sharePartition.topic) return letters.map(() => null)
     const outcomes: Outcomes = new Map()
     const message = (problem: string): string => `dead-letter topic ${name} cannot be written: ${problem}`
     let remaining: Error | null = null
     try {
-      const target = await this.#targetOf(name, queue)
-      const entries = letters.map(letter => this.#entryOf(letter, queue, group.copiesDeadLetters))
+      const target = await this.#targetOf(name, sharePartition)
+      const entries = letters.map(letter => this.#entryOf(letter, sharePartition, group.copiesDeadLetters))
       for (const { letter } of entries.filter(({ hops }) => hops > HOPS_MAX)) outcomes.set(letter, cycleProblem(letter))
       const writable = entries.filter(({ letter }) => !outcomes.has(letter))
       for (const batch of batchesOf(writable, target)) await this.#append(target, batch, outcomes)
@@ -88,23 +89,27 @@ export class DeadLetterWriter implements DeadLetterSink {
   }
 
   /** One target partition for each source partition keeps its letters in order, so there is no fallback to another. */
-  async #targetOf(name: string, queue: QueueName): Promise<Target> {
-    const { partitions, configs } = await deadLetterTopic(this.#options, name, queue.topic)
+  async #targetOf(name: string, sharePartition: QueueName): Promise<Target> {
+    const { partitions, configs } = await deadLetterTopic(this.#options, name, sharePartition.topic)
     const { maxMessageBytes } = topicSettings(configs, this.#options.settings())
-    return { topic: name, partition: queue.partition % partitions.length, maxMessageBytes }
+    return { topic: name, partition: sharePartition.partition % partitions.length, maxMessageBytes }
   }
 
   #entryOf(letter: DeadLetter, { groupId, topic, partition }: QueueName, isCopied: boolean): Entry {
-    const { record: job, deliveryCount, cause } = letter
+    const { record: original, deliveryCount, cause } = letter
     const source = this.#options.controller.image.topicByName(topic)
-    const earlier = isDeadLetterTopic(source) ? readDeadLetterOrigin(job.headers) : null
+    const earlier = isDeadLetterTopic(source) ? readDeadLetterOrigin(original.headers) : null
     const hops = earlier === null ? 0 : earlier.hops + 1
-    const place = { topic, topicId: source?.id ?? null, partition, offset: job.offset }
-    const headers = deadLetterHeaders({ ...place, group: groupId, deliveryCount, message: MESSAGES[cause], hops })
+    const origin = { topic, topicId: source?.id ?? null, partition, offset: original.offset }
+    const headers = deadLetterHeaders({ ...origin, group: groupId, deliveryCount, message: MESSAGES[cause], hops })
     // With the original timestamp, retention could delete the dead letter at once, or the topic could reject it.
     const timestamp = Math.floor(this.#options.clock.wallMs())
     if (!isCopied) return { letter, hops, record: { headers, timestamp } }
-    const copy = { key: job.key, value: job.value, headers: [...withoutDeadLetterHeaders(job.headers), ...headers] }
+    const copy = {
+      key: original.key,
+      value: original.value,
+      headers: [...withoutDeadLetterHeaders(original.headers), ...headers]
+    }
     return { letter, hops, record: { ...copy, timestamp } }
   }
 

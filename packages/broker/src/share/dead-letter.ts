@@ -2,12 +2,12 @@
 import type { BatchRecord } from '@streambus/protocol/records'
 import type { QueueName } from './share-probe.ts'
 
-export type DeathCause = 'rejected' | 'exhausted' | 'invalid_delay'
+export type ArchiveCause = 'rejected' | 'exhausted' | 'invalid_delay'
 
 export interface DeadLetter {
   readonly record: BatchRecord
   readonly deliveryCount: number
-  readonly cause: DeathCause
+  readonly cause: ArchiveCause
 }
 
 /** The whole dead-letter topic is unwritable, so the dead letters are retried in their original order. */
@@ -18,5 +18,5 @@ export interface DeadLetterSink {
    * Writes to the group's dead-letter topic. Resolves with one result for each letter, in order: null once it is
    * durable, else why it is not. Never rejects.
    */
-  write(queue: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]>
+  write(sharePartition: QueueName, letters: readonly DeadLetter[]): Promise<readonly (Error | null)[]>
 }

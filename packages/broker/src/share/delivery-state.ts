@@ -3,26 +3,26 @@
 import type { Prng } from '@streambus/base'
 import type { ShareGroupSettings } from '../config/share-group.ts'
 import type { SharePage } from '../rpc/share-state.ts'
-import type { DeathCause } from './dead-letter.ts'
-import type { Job } from './in-flight-record.ts'
-import { JobTable } from './in-flight-table.ts'
+import type { ArchiveCause } from './dead-letter.ts'
+import type { InFlightRecord } from './in-flight-record.ts'
+import { InFlightTable } from './in-flight-table.ts'
 import { OffsetHeap } from './offset-heap.ts'
 import type { JobOutcome, QueueProbe, QueueStats, RetryCause } from './share-probe.ts'
 
 /** Limits the records that one `advance` makes available, or one `deleteBelow` removes. */
-const STEP_JOBS_MAX = 10_000
+const STEP_RECORDS_MAX = 10_000
 
 /** Delays make records available out of order, so the oldest is searched among this many. */
 const AGE_SAMPLE_MAX = 2_000
 
-export interface QueueTime {
+export interface DeliveryTime {
   /** For delays and backoff: the wall time, with a test's time skips. */
   readonly wallMs: number
   /** For acquisition lock timeouts. */
   readonly monotonicMs: number
 }
 
-export interface JobQueueOptions {
+export interface DeliveryStateOptions {
   /** `isKeyOrdered` must not change. */
   readonly settings: () => ShareGroupSettings
   readonly prng: Prng
@@ -33,17 +33,17 @@ export interface JobQueueOptions {
  * Each record of the table is in exactly one of the indexes. They are derived from the records' fields, so a record
  * that only becomes due or unblocked needs no write.
  */
-export class JobQueue {
-  readonly table = new JobTable()
+export class DeliveryState {
+  readonly table = new InFlightTable()
   /** Every record below this offset is either finished (acknowledged or archived) or in the table. */
   nextOffset = 0
-  readonly #options: JobQueueOptions
-  readonly #ready = new OffsetHeap()
+  readonly #options: DeliveryStateOptions
+  readonly #available = new OffsetHeap()
   readonly #delayed = new OffsetHeap()
   readonly #backingOff = new OffsetHeap()
   /** The acquisition locks: monotonic expiry times by offset. */
   readonly #locks = new Map<number, number>()
-  readonly #dead = new Set<number>()
+  readonly #archiving = new Set<number>()
   /** With key ordering: for each key with an in-flight record, the later offsets that this record blocks. */
   readonly #blocked = new Map<number, number[] | null>()
   #blockedCount = 0
@@ -51,13 +51,13 @@ export class JobQueue {
   #expiryMs = Number.POSITIVE_INFINITY
   /** `deleteBelow` has more to do. */
   #isDeleting = false
-  #now: QueueTime = { wallMs: 0, monotonicMs: 0 }
+  #now: DeliveryTime = { wallMs: 0, monotonicMs: 0 }
 
-  constructor(options: JobQueueOptions) {
+  constructor(options: DeliveryStateOptions) {
     this.#options = options
   }
 
-  get now(): QueueTime {
+  get now(): DeliveryTime {
     return this.#now
   }
 
@@ -65,8 +65,8 @@ export class JobQueue {
     return this.table.first?.offset ?? this.nextOffset
   }
 
-  get readyCount(): number {
-    return this.#ready.size
+  get availableCount(): number {
+    return this.#available.size
   }
 
   get lockCount(): number {
@@ -74,8 +74,8 @@ export class JobQueue {
   }
 
   /** The offsets that wait for their dead letters. */
-  get dead(): ReadonlySet<number> {
-    return this.#dead
+  get archiving(): ReadonlySet<number> {
+    return this.#archiving
   }
 
   /** Further records must stay in the log until records have finished. */
@@ -96,10 +96,14 @@ export class JobQueue {
     const { table } = this
     this.nextOffset = nextOffset
     yield* table.restore(pages)
-    for (let jobs = table.pageFrom(0); jobs.length > 0; jobs = table.pageFrom((jobs.at(-1) as Job).offset + 1)) {
-      for (const job of jobs) {
-        if (job.offset >= nextOffset) table.delete(job)
-        else this.#restoreJob(job)
+    for (
+      let records = table.pageFrom(0);
+      records.length > 0;
+      records = table.pageFrom((records.at(-1) as InFlightRecord).offset + 1)
+    ) {
+      for (const record of records) {
+        if (record.offset >= nextOffset) table.delete(record)
+        else this.#restoreRecord(record)
       }
       table.trim()
       yield
@@ -107,101 +111,101 @@ export class JobQueue {
   }
 
   /** Sets the time, expires acquisition locks, and makes due records available. */
-  advance(now: QueueTime): void {
+  advance(now: DeliveryTime): void {
     this.#now = now
     if (this.#expiryMs <= now.monotonicMs) this.#expireLocks()
     for (const heap of [this.#backingOff, this.#delayed]) {
-      for (let woken = 0; woken < STEP_JOBS_MAX && heap.firstPriority <= now.wallMs; woken++)
-        this.#makeReady(heap.pop())
+      for (let woken = 0; woken < STEP_RECORDS_MAX && heap.firstPriority <= now.wallMs; woken++)
+        this.#makeAvailable(heap.pop())
     }
   }
 
   /** Adds the next record of the log. */
-  add(job: Job): void {
-    this.nextOffset = job.offset + 1
-    this.table.append(job)
-    if (this.#claimKey(job)) this.#enqueue(job)
+  add(record: InFlightRecord): void {
+    this.nextOffset = record.offset + 1
+    this.table.append(record)
+    if (this.#claimKey(record)) this.#enqueue(record)
   }
 
   /** The available record with the lowest offset. */
-  peek(): Job | undefined {
-    return this.#ready.size === 0 ? undefined : this.table.get(this.#ready.firstPriority)
+  peek(): InFlightRecord | undefined {
+    return this.#available.size === 0 ? undefined : this.table.get(this.#available.firstPriority)
   }
 
   /** Acquires the record that `peek` returns. */
-  lockNext(holder: number): void {
-    const job = this.#jobAt(this.#ready.pop())
-    job.holder = holder
-    job.deliveryCount++
-    this.table.update(job)
-    this.renew(job)
+  acquireNext(memberHash: number): void {
+    const record = this.#recordAt(this.#available.pop())
+    record.memberHash = memberHash
+    record.deliveryCount++
+    this.table.update(record)
+    this.renew(record)
   }
 
   /** Drops the record that `peek` returns, because it is no longer in the log. */
   dropNext(): void {
-    this.finish(this.#jobAt(this.#ready.pop()), 'deleted')
+    this.finish(this.#recordAt(this.#available.pop()), 'deleted')
   }
 
-  renew({ offset }: Job): void {
+  renew({ offset }: InFlightRecord): void {
     const expiryMs = this.#now.monotonicMs + this.#options.settings().lockDurationMs
     this.#locks.set(offset, expiryMs)
     this.#expiryMs = Math.min(this.#expiryMs, expiryMs)
   }
 
   /** Removes an acquired or archiving record from the in-flight state. */
-  finish(job: Job, outcome: JobOutcome): void {
-    this.#locks.delete(job.offset)
-    this.#dead.delete(job.offset)
-    this.table.delete(job)
+  finish(record: InFlightRecord, outcome: JobOutcome): void {
+    this.#locks.delete(record.offset)
+    this.#archiving.delete(record.offset)
+    this.table.delete(record)
     this.#options.probe.finished(outcome, 1)
-    this.#releaseKey(job)
+    this.#releaseKey(record)
   }
 
   /** Releases an acquired record for redelivery, or archives it at the delivery count limit. */
-  release(job: Job, cause: RetryCause): void {
+  release(record: InFlightRecord, cause: RetryCause): void {
     const { deliveryCountLimit, backoffMs, backoffMaxMs } = this.#options.settings()
-    if (job.deliveryCount >= deliveryCountLimit) return this.kill(job, 'exhausted')
-    const longestMs = Math.min(backoffMaxMs, backoffMs * 2 ** (job.deliveryCount - 1))
+    if (record.deliveryCount >= deliveryCountLimit) return this.archive(record, 'exhausted')
+    const longestMs = Math.min(backoffMaxMs, backoffMs * 2 ** (record.deliveryCount - 1))
     const waitMs = backoffMs === 0 ? 0 : Math.ceil(longestMs * (1 - this.#options.prng.u32() / 2 ** 33))
-    job.dueMs = waitMs === 0 ? 0 : this.#now.wallMs + waitMs
-    this.#unlock(job)
+    record.dueMs = waitMs === 0 ? 0 : this.#now.wallMs + waitMs
+    this.#unlock(record)
     this.#options.probe.retried(cause)
   }
 
   /** Releases an acquired record that the member never started, without counting the delivery. */
-  undoDelivery(job: Job): void {
-    job.deliveryCount--
-    this.#unlock(job)
+  undoDelivery(record: InFlightRecord): void {
+    record.deliveryCount--
+    this.#unlock(record)
   }
 
-  releaseAll(holder: number): void {
+  releaseAll(memberHash: number): void {
     for (const offset of this.#locks.keys()) {
-      const job = this.#jobAt(offset)
-      if (job.holder === holder) this.release(job, 'session_closed')
+      const record = this.#recordAt(offset)
+      if (record.memberHash === memberHash) this.release(record, 'session_closed')
     }
   }
 
   /** Archives an acquired record. If the group has a dead-letter topic, the record is written there first. */
-  kill(job: Job, cause: DeathCause): void {
-    if (this.#options.settings().deadLetterTopic === null) return this.finish(job, 'discarded')
-    job.death = cause
-    this.#unlock(job)
+  archive(record: InFlightRecord, cause: ArchiveCause): void {
+    if (this.#options.settings().deadLetterTopic === null) return this.finish(record, 'discarded')
+    record.archiveCause = cause
+    this.#unlock(record)
   }
 
   /** Moves an archiving record to the back, so that a failing dead letter does not block the others. */
-  postponeDead(offset: number): void {
-    if (this.#dead.delete(offset)) this.#dead.add(offset)
+  postponeArchiving(offset: number): void {
+    if (this.#archiving.delete(offset)) this.#archiving.add(offset)
   }
 
   /** Called when the group no longer has a dead-letter topic. */
-  abandonDead(): void {
-    for (const offset of this.#dead) {
-      const job = this.#jobAt(offset)
-      if (job.death !== 'invalid_delay') this.finish(job, 'discarded')
+  cancelDeadLetters(): void {
+    for (const offset of this.#archiving) {
+      const record = this.#recordAt(offset)
+      if (record.archiveCause !== 'invalid_delay') this.finish(record, 'discarded')
       else {
-        job.death = null
-        this.#dead.delete(offset)
-        this.#unlock(job)
+        record.archiveCause = null
+        this.#archiving.delete(offset)
+        this.#unlock(record)
       }
     }
   }
@@ -214,30 +218,36 @@ export class JobQueue {
     const { size } = table
     let offset = 0
     while (offset < logStartOffset && !this.#isDeleting) {
-      const jobs = table.pageFrom(offset).filter(job => job.offset < logStartOffset)
-      for (const job of jobs) if (job.holder === 0) this.finish(job, 'deleted')
-      offset = (jobs.at(-1)?.offset ?? logStartOffset - 1) + 1
-      this.#isDeleting = size - table.size >= STEP_JOBS_MAX
+      const records = table.pageFrom(offset).filter(record => record.offset < logStartOffset)
+      for (const record of records) if (record.memberHash === 0) this.finish(record, 'deleted')
+      offset = (records.at(-1)?.offset ?? logStartOffset - 1) + 1
+      this.#isDeleting = size - table.size >= STEP_RECORDS_MAX
     }
-    if (table.size < size) for (const heap of [this.#ready, this.#delayed, this.#backingOff]) heap.removeBelow(offset)
+    if (table.size < size)
+      for (const heap of [this.#available, this.#delayed, this.#backingOff]) heap.removeBelow(offset)
     if (this.nextOffset >= logStartOffset) return
     this.#options.probe.finished('deleted', logStartOffset - this.nextOffset)
     this.nextOffset = logStartOffset
   }
 
   stats(): QueueStats {
-    const [firstDead = -1] = this.#dead
-    const oldest = [...this.#ready.top(AGE_SAMPLE_MAX), this.#backingOff.lowestOffset, firstDead, ...this.#locks.keys()]
+    const [firstArchiving = -1] = this.#archiving
+    const oldest = [
+      ...this.#available.top(AGE_SAMPLE_MAX),
+      this.#backingOff.lowestOffset,
+      firstArchiving,
+      ...this.#locks.keys()
+    ]
     const sinceMs = Math.min(...oldest.map(offset => this.table.get(offset)?.sinceMs ?? Number.POSITIVE_INFINITY))
     return {
       startOffset: this.startOffset,
       nextOffset: this.nextOffset,
-      ready: this.#ready.size,
+      ready: this.#available.size,
       inFlight: this.#locks.size,
       delayed: this.#delayed.size,
       backingOff: this.#backingOff.size,
       blockedByKey: this.#blockedCount,
-      deadLettersPending: this.#dead.size,
+      deadLettersPending: this.#archiving.size,
       isFull: this.isFull,
       oldestAgeMs: Number.isFinite(sinceMs) ? Math.max(0, this.#now.wallMs - sinceMs) : null
     }
@@ -246,48 +256,49 @@ export class JobQueue {
   /**
    * With key ordering an acquisition lock survives a failover, because the member may still be processing the record.
    */
-  #restoreJob(job: Job): void {
+  #restoreRecord(record: InFlightRecord): void {
     const latestMs = this.#now.wallMs + this.#options.settings().backoffMaxMs
     // The clock may have been ahead when the record was released.
-    if (job.deliveryCount > 0 && job.dueMs > latestMs) this.table.update(Object.assign(job, { dueMs: latestMs }))
-    const isFirstOfKey = this.#claimKey(job)
-    if (job.holder !== 0) {
-      if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(job)
+    if (record.deliveryCount > 0 && record.dueMs > latestMs)
+      this.table.update(Object.assign(record, { dueMs: latestMs }))
+    const isFirstOfKey = this.#claimKey(record)
+    if (record.memberHash !== 0) {
+      if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(record)
       // The response may never have been sent.
-      job.deliveryCount--
-      job.holder = 0
-      this.table.update(job)
+      record.deliveryCount--
+      record.memberHash = 0
+      this.table.update(record)
     }
-    if (isFirstOfKey) this.#enqueue(job)
+    if (isFirstOfKey) this.#enqueue(record)
   }
 
   #expireLocks(): void {
     this.#expiryMs = Number.POSITIVE_INFINITY
     for (const [offset, expiryMs] of this.#locks) {
-      if (expiryMs <= this.#now.monotonicMs) this.release(this.#jobAt(offset), 'lock_expired')
+      if (expiryMs <= this.#now.monotonicMs) this.release(this.#recordAt(offset), 'lock_expired')
       else this.#expiryMs = Math.min(this.#expiryMs, expiryMs)
     }
   }
 
-  #unlock(job: Job): void {
-    job.holder = 0
-    this.#locks.delete(job.offset)
-    this.table.update(job)
-    this.#enqueue(job)
+  #unlock(record: InFlightRecord): void {
+    record.memberHash = 0
+    this.#locks.delete(record.offset)
+    this.table.update(record)
+    this.#enqueue(record)
   }
 
-  #enqueue({ offset, death, dueMs, deliveryCount }: Job): void {
-    if (death !== null) this.#dead.add(offset)
-    else if (dueMs <= this.#now.wallMs) this.#makeReady(offset)
+  #enqueue({ offset, archiveCause, dueMs, deliveryCount }: InFlightRecord): void {
+    if (archiveCause !== null) this.#archiving.add(offset)
+    else if (dueMs <= this.#now.wallMs) this.#makeAvailable(offset)
     else (deliveryCount === 0 ? this.#delayed : this.#backingOff).push(dueMs, offset)
   }
 
-  #makeReady(offset: number): void {
-    this.#ready.push(offset, offset)
+  #makeAvailable(offset: number): void {
+    this.#available.push(offset, offset)
   }
 
   /** Returns false if an earlier record with the same key blocks this one. */
-  #claimKey({ key, offset }: Job): boolean {
+  #claimKey({ key, offset }: InFlightRecord): boolean {
     if (key === 0 || !this.#options.settings().isKeyOrdered) return true
     const blocked = this.#blocked.get(key)
     if (blocked === undefined) {
@@ -300,15 +311,15 @@ export class JobQueue {
     return false
   }
 
-  #releaseKey({ key, offset }: Job): void {
+  #releaseKey({ key, offset }: InFlightRecord): void {
     const next = this.#blocked.get(key)?.shift()
     if (next === undefined) return void this.#blocked.delete(key)
     this.#blockedCount--
     // `deleteBelow` also finishes a record that is blocked by an acquired one.
-    if (next !== offset) this.#enqueue(this.#jobAt(next))
+    if (next !== offset) this.#enqueue(this.#recordAt(next))
   }
 
-  #jobAt(offset: number): Job {
-    return this.table.get(offset) as Job
+  #recordAt(offset: number): InFlightRecord {
+    return this.table.get(offset) as InFlightRecord
   }
 }

@@ -1,13 +1,19 @@
 // Reads records from the log into the delivery state, and chooses those that a member acquires.
 import { skippedMs } from '@streambus/base'
-import { DELAY_MS_MAX, DELAY_HEADER } from '@streambus/protocol'
-import { forEachRecord, type RecordView, HEADER_BYTES, type IndexedBatch, type RecordHeader } from '@streambus/protocol/records'
+import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
+import {
+  forEachRecord,
+  HEADER_BYTES,
+  type IndexedBatch,
+  type RecordHeader,
+  type RecordView
+} from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import type { ShareGroupSettings } from '../config/share-group.ts'
 import type { Replica } from '../replica/replica.ts'
-import { fingerprint, type Job } from './in-flight-record.ts'
-import type { JobLog, RecordPlace } from './share-log-reader.ts'
-import type { JobQueue } from './delivery-state.ts'
+import type { DeliveryState } from './delivery-state.ts'
+import { fingerprint, type InFlightRecord } from './in-flight-record.ts'
+import type { RecordLocation, ShareLogReader } from './share-log-reader.ts'
 import type { QueueProbe } from './share-probe.ts'
 
 /** Limits the bytes that one scan or acquisition reads. In a scan, each batch and record also costs STEP_BYTES. */
@@ -22,7 +28,7 @@ const CHANGED_PAGES_MAX = 128
 const DROPS_MAX = 1_000
 
 /** The acquiring member, and the remaining capacity of its ShareFetch response. */
-export interface Demand {
+export interface AcquireRequest {
   readonly holder: number
   readonly recordsMax: number
   readonly bytesMax: number
@@ -36,8 +42,8 @@ export interface Grant extends AcquiredRecords {
 }
 
 export interface DispatcherOptions {
-  readonly queue: JobQueue
-  readonly log: JobLog
+  readonly delivery: DeliveryState
+  readonly log: ShareLogReader
   readonly replica: Replica
   readonly settings: () => ShareGroupSettings
   readonly probe: QueueProbe
@@ -58,62 +64,67 @@ export class Dispatcher {
   }
 
   get canScan(): boolean {
-    const { queue } = this.#options
-    return queue.nextOffset < this.endOffset && !queue.isFull && queue.table.changedPages < CHANGED_PAGES_MAX
+    const { delivery } = this.#options
+    return delivery.nextOffset < this.endOffset && !delivery.isFull && delivery.table.changedPages < CHANGED_PAGES_MAX
   }
 
   /** False if `acquire` would certainly return null. */
-  get mayGrant(): boolean {
-    const { queue, settings } = this.#options
-    return queue.lockCount < settings().locksMax && (queue.readyCount > 0 || this.canScan)
+  get mayAcquire(): boolean {
+    const { delivery, settings } = this.#options
+    return delivery.lockCount < settings().locksMax && (delivery.availableCount > 0 || this.canScan)
   }
 
   /** Acquires at most this member's fair share of the backlog and of the record lock limit. */
-  grant(demand: Demand, workers: number): Grant | null {
-    const { queue, settings } = this.#options
+  acquire(request: AcquireRequest, memberCount: number): Grant | null {
+    const { delivery, settings } = this.#options
     const { locksMax, isKeyOrdered, isDelayEnabled } = settings()
-    const most = Math.min(demand.recordsMax, locksMax - queue.lockCount, Math.ceil(locksMax / workers))
+    const countMax = Math.min(request.recordsMax, locksMax - delivery.lockCount, Math.ceil(locksMax / memberCount))
     // Only a scan shows how many records are neither delayed nor blocked.
-    const isEveryRecordReady = !isKeyOrdered && !isDelayEnabled
+    const isEveryRecordAvailable = !isKeyOrdered && !isDelayEnabled
     try {
-      this.scan(isEveryRecordReady ? most : most * workers)
+      this.scan(isEveryRecordAvailable ? countMax : countMax * memberCount)
     } catch (error) {
       // The records before a corrupt batch are still delivered.
-      if (!isUnreadable(error) || queue.readyCount === 0) throw error
+      if (!isUnreadable(error) || delivery.availableCount === 0) throw error
     }
-    const unread = isEveryRecordReady ? Math.max(0, this.endOffset - queue.nextOffset) : 0
-    return this.#lock(demand, Math.min(most, Math.ceil((queue.readyCount + unread) / workers)))
+    const unread = isEveryRecordAvailable ? Math.max(0, this.endOffset - delivery.nextOffset) : 0
+    return this.#acquireAvailable(
+      request,
+      Math.min(countMax, Math.ceil((delivery.availableCount + unread) / memberCount))
+    )
   }
 
-  /** Reads the log until `readyCount` records are available, or a limit is reached. */
-  scan(readyCount: number): void {
-    const { queue, log, settings } = this.#options
+  /** Reads the log until `availableCount` records are available, or a limit is reached. */
+  scan(availableCount: number): void {
+    const { delivery, log, settings } = this.#options
     let bytesLimit = log.bytesRead + WORK_BYTES_MAX
-    while (log.bytesRead < bytesLimit && queue.readyCount < readyCount && this.canScan) {
+    while (log.bytesRead < bytesLimit && delivery.availableCount < availableCount && this.canScan) {
       bytesLimit -= STEP_BYTES
-      const { first, nextOffset } = log.from(queue.nextOffset, settings().isReadCommitted)
-      if (first === null) queue.nextOffset = Math.min(nextOffset, this.endOffset)
-      else bytesLimit -= STEP_BYTES * this.#addJobs(first, Math.max(readyCount - queue.readyCount, SCAN_RECORDS_MIN))
+      const { first, nextOffset } = log.from(delivery.nextOffset, settings().isReadCommitted)
+      if (first === null) delivery.nextOffset = Math.min(nextOffset, this.endOffset)
+      else
+        bytesLimit -=
+          STEP_BYTES * this.#addRecords(first, Math.max(availableCount - delivery.availableCount, SCAN_RECORDS_MIN))
     }
   }
 
   /** Returns the number of records scanned. */
-  #addJobs({ batch, position }: RecordPlace, countMax: number): number {
-    const { queue } = this.#options
+  #addRecords({ batch, position }: RecordLocation, countMax: number): number {
+    const { delivery } = this.#options
     const count = Math.min(countMax, batch.offsets.length - position)
     const records = batch.select(Array.from({ length: count }, (_, at) => position + at))
     forEachRecord(records, {}, record => {
-      queue.add(this.#jobOf(record))
-      return !queue.isFull
+      delivery.add(this.#toInFlight(record))
+      return !delivery.isFull
     })
     return count
   }
 
-  #jobOf(record: RecordView): Job {
-    const { queue, replica, settings, probe } = this.#options
+  #toInFlight(record: RecordView): InFlightRecord {
+    const { delivery, replica, settings, probe } = this.#options
     const { offset, key, timestamp } = record
     const { isDelayEnabled, deadLetterTopic } = settings()
-    const nowMs = queue.now.wallMs
+    const nowMs = delivery.now.wallMs
     const { skips } = replica.clock
     // When a test skips time, `nowMs` includes every skip, and the record's time only those before it was written.
     const writtenMs = timestamp <= 0 ? nowMs : timestamp + Math.floor(skippedMs(skips, 0) - skippedMs(skips, timestamp))
@@ -127,52 +138,52 @@ export class Dispatcher {
       sinceMs: dueMs === 0 ? Math.min(writtenMs, nowMs) : dueMs,
       dueMs,
       deliveryCount: 0,
-      holder: 0,
-      death: isInvalid && deadLetterTopic !== null ? 'invalid_delay' : null
+      memberHash: 0,
+      archiveCause: isInvalid && deadLetterTopic !== null ? 'invalid_delay' : null
     }
   }
 
-  #lock({ holder, bytesMax, isFirst }: Demand, share: number): Grant | null {
-    const { queue, log, settings } = this.#options
+  #acquireAvailable({ holder, bytesMax, isFirst }: AcquireRequest, share: number): Grant | null {
+    const { delivery, log, settings } = this.#options
     const bytesLimit = log.bytesRead + WORK_BYTES_MAX
     const { deliveryCountLimit } = settings()
-    const available = Math.min(share, queue.readyCount)
-    const picked = new PickedRecords()
+    const available = Math.min(share, delivery.availableCount)
+    const acquired = new AcquiredRecordsBuilder()
     let countMax = available
     let isAlone = false
-    for (let job = queue.peek(), drops = 0; job !== undefined && drops < DROPS_MAX; job = queue.peek()) {
-      const isLastAttempt = job.deliveryCount > 0 && job.deliveryCount + 1 >= deliveryCountLimit
-      const allowed = Math.min(countMax, isLastAttempt ? 1 : groupSizeFor(job, available, deliveryCountLimit))
-      if (picked.count >= allowed || (isLastAttempt && !isFirst) || log.bytesRead >= bytesLimit) break
-      const place = this.#find(job, picked)
-      if (place === 'later') break
-      if (place === null) {
-        queue.dropNext()
+    for (let record = delivery.peek(), drops = 0; record !== undefined && drops < DROPS_MAX; record = delivery.peek()) {
+      const isLastAttempt = record.deliveryCount > 0 && record.deliveryCount + 1 >= deliveryCountLimit
+      const allowed = Math.min(countMax, isLastAttempt ? 1 : batchSizeFor(record, available, deliveryCountLimit))
+      if (acquired.count >= allowed || (isLastAttempt && !isFirst) || log.bytesRead >= bytesLimit) break
+      const location = this.#find(record, acquired)
+      if (location === 'later') break
+      if (location === null) {
+        delivery.dropNext()
         drops++
         continue
       }
-      if (picked.bytesWith(place) > bytesMax && (picked.count > 0 || !isFirst)) break
-      queue.lockNext(holder)
-      picked.add(job, place)
+      if (acquired.bytesWith(location) > bytesMax && (acquired.count > 0 || !isFirst)) break
+      delivery.acquireNext(holder)
+      acquired.add(record, location)
       countMax = allowed
       isAlone = isLastAttempt
     }
-    return picked.count === 0 ? null : { ...picked.finish(), isAlone }
+    return acquired.count === 0 ? null : { ...acquired.finish(), isAlone }
   }
 
   /** If records are already acquired, a read error is deferred to the next request. */
-  #find({ offset }: Job, picked: PickedRecords): RecordPlace | null | 'later' {
+  #find({ offset }: InFlightRecord, acquired: AcquiredRecordsBuilder): RecordLocation | null | 'later' {
     try {
       return this.#options.log.find(offset)
     } catch (error) {
-      if (!isUnreadable(error) || picked.count === 0) throw error
+      if (!isUnreadable(error) || acquired.count === 0) throw error
       return 'later'
     }
   }
 }
 
 /** Halves the batch on late delivery attempts, so that a poison record does not use up its neighbors' attempts. */
-function groupSizeFor({ deliveryCount }: Job, available: number, deliveryCountLimit: number): number {
+function batchSizeFor({ deliveryCount }: InFlightRecord, available: number, deliveryCountLimit: number): number {
   const halvings = deliveryCount - Math.ceil(deliveryCountLimit / 2) + 1
   return halvings <= 0 ? available : Math.max(1, Math.floor(available / 2 ** halvings))
 }
@@ -191,7 +202,7 @@ export interface AcquiredRecords {
 }
 
 /** Collects acquired records, in ascending offset order, into batches and offset ranges. */
-class PickedRecords {
+class AcquiredRecordsBuilder {
   count = 0
   #bytes = 0
   readonly #ranges: AcquiredRange[] = []
@@ -199,16 +210,16 @@ class PickedRecords {
   #batch: IndexedBatch | null = null
   #positions: number[] = []
 
-  bytesWith({ batch, position }: RecordPlace): number {
+  bytesWith({ batch, position }: RecordLocation): number {
     return this.#bytes + batch.sizeOf(position) + (batch === this.#batch ? 0 : HEADER_BYTES)
   }
 
-  add({ offset, deliveryCount }: Job, place: RecordPlace): void {
-    this.#bytes = this.bytesWith(place)
+  add({ offset, deliveryCount }: InFlightRecord, location: RecordLocation): void {
+    this.#bytes = this.bytesWith(location)
     this.count++
-    if (place.batch !== this.#batch) this.#closeBatch()
-    this.#batch = place.batch
-    this.#positions.push(place.position)
+    if (location.batch !== this.#batch) this.#closeBatch()
+    this.#batch = location.batch
+    this.#positions.push(location.position)
     const last = this.#ranges.at(-1)
     if (last?.lastOffset === offset - 1 && last.deliveryCount === deliveryCount) last.lastOffset = offset
     else this.#ranges.push({ firstOffset: offset, lastOffset: offset, deliveryCount })

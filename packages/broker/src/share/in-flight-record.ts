@@ -1,8 +1,8 @@
 // The state of an in-flight record (read from the log, but not yet acknowledged or archived), and its stored format.
-import type { DeathCause } from './dead-letter.ts'
+import type { ArchiveCause } from './dead-letter.ts'
 
 /** Times are wall times that include a test's time skips. 0 means "none" in every number but the offset. */
-export interface Job {
+export interface InFlightRecord {
   readonly offset: number
   /** The fingerprint of the record's key. */
   readonly key: number
@@ -13,9 +13,9 @@ export interface Job {
   /** Includes the current delivery attempt. */
   deliveryCount: number
   /** The fingerprint of the member that has acquired the record. */
-  holder: number
+  memberHash: number
   /** Set while the record is archiving, that is, waiting for its dead letter to be written. */
-  death: DeathCause | null
+  archiveCause: ArchiveCause | null
 }
 
 /** A hash of 48 bits, never 0. It is stored, so it must not change. Keys that collide only wait for each other. */
@@ -37,18 +37,18 @@ const FORMAT = 1
 const HAS_KEY = 1
 const HAS_BACKOFF = 2
 const HAS_COUNT = 4
-const HAS_HOLDER = 8
+const HAS_MEMBER = 8
 /** `dueMs` equals `sinceMs`. */
 const IS_DELAYED = 16
-const DEATH_SHIFT = 5
-const DEATHS = [null, 'rejected', 'exhausted', 'invalid_delay'] as const
-const JOB_BYTES_MAX = 1 + 6 * 8
+const ARCHIVE_CAUSE_SHIFT = 5
+const ARCHIVE_CAUSES = [null, 'rejected', 'exhausted', 'invalid_delay'] as const
+const RECORD_BYTES_MAX = 1 + 6 * 8
 
-export const PAGE_JOBS_MAX = 64
+export const PAGE_RECORDS_MAX = 64
 
-const scratch = new Uint8Array(1 + PAGE_JOBS_MAX * JOB_BYTES_MAX)
+const scratch = new Uint8Array(1 + PAGE_RECORDS_MAX * RECORD_BYTES_MAX)
 
-export function encodePage(jobs: readonly Job[]): Uint8Array {
+export function encodePage(records: readonly InFlightRecord[]): Uint8Array {
   let length = 0
   const write = (value: number): void => {
     let rest = value
@@ -57,34 +57,34 @@ export function encodePage(jobs: readonly Job[]): Uint8Array {
   }
   write(FORMAT)
   let previous = { offset: 0, sinceMs: 0 }
-  for (const job of jobs) {
-    const flags = flagsOf(job)
-    const laterMs = job.sinceMs - previous.sinceMs
+  for (const record of records) {
+    const flags = flagsOf(record)
+    const laterMs = record.sinceMs - previous.sinceMs
     write(flags)
-    write(job.offset - previous.offset)
+    write(record.offset - previous.offset)
     write(laterMs < 0 ? -2 * laterMs - 1 : 2 * laterMs)
-    if (flags & HAS_KEY) write(job.key)
-    if (flags & HAS_BACKOFF) write(job.dueMs)
-    if (flags & HAS_COUNT) write(job.deliveryCount)
-    if (flags & HAS_HOLDER) write(job.holder)
-    previous = job
+    if (flags & HAS_KEY) write(record.key)
+    if (flags & HAS_BACKOFF) write(record.dueMs)
+    if (flags & HAS_COUNT) write(record.deliveryCount)
+    if (flags & HAS_MEMBER) write(record.memberHash)
+    previous = record
   }
   return scratch.slice(0, length)
 }
 
-function flagsOf({ key, sinceMs, dueMs, deliveryCount, holder, death }: Job): number {
+function flagsOf({ key, sinceMs, dueMs, deliveryCount, memberHash, archiveCause }: InFlightRecord): number {
   const due = dueMs === sinceMs ? IS_DELAYED : HAS_BACKOFF
   return (
     (key === 0 ? 0 : HAS_KEY) |
     (dueMs === 0 ? 0 : due) |
     (deliveryCount === 0 ? 0 : HAS_COUNT) |
-    (holder === 0 ? 0 : HAS_HOLDER) |
-    (DEATHS.indexOf(death) << DEATH_SHIFT)
+    (memberHash === 0 ? 0 : HAS_MEMBER) |
+    (ARCHIVE_CAUSES.indexOf(archiveCause) << ARCHIVE_CAUSE_SHIFT)
   )
 }
 
 /** Throws RangeError for bytes that are not a page. */
-export function decodePage(bytes: Uint8Array): Job[] {
+export function decodePage(bytes: Uint8Array): InFlightRecord[] {
   let at = 0
   const read = (): number => {
     for (let value = 0, factor = 1; at < bytes.length && factor < 2 ** 56; factor *= 128) {
@@ -95,7 +95,7 @@ export function decodePage(bytes: Uint8Array): Job[] {
     throw new RangeError('a page of the share state is truncated')
   }
   if (read() !== FORMAT || at === bytes.length) throw new RangeError('a page of the share state has an unknown format')
-  const jobs: Job[] = []
+  const records: InFlightRecord[] = []
   let offset = 0
   let sinceMs = 0
   while (at < bytes.length) {
@@ -107,8 +107,16 @@ export function decodePage(bytes: Uint8Array): Job[] {
     const delayedUntilMs = flags & IS_DELAYED ? sinceMs : 0
     const dueMs = flags & HAS_BACKOFF ? read() : delayedUntilMs
     const deliveryCount = flags & HAS_COUNT ? read() : 0
-    const holder = flags & HAS_HOLDER ? read() : 0
-    jobs.push({ offset, key, sinceMs, dueMs, deliveryCount, holder, death: DEATHS[flags >> DEATH_SHIFT] ?? null })
+    const memberHash = flags & HAS_MEMBER ? read() : 0
+    records.push({
+      offset,
+      key,
+      sinceMs,
+      dueMs,
+      deliveryCount,
+      memberHash,
+      archiveCause: ARCHIVE_CAUSES[flags >> ARCHIVE_CAUSE_SHIFT] ?? null
+    })
   }
-  return jobs
+  return records
 }

@@ -1,8 +1,8 @@
 // The in-flight records of a share partition by offset, in pages of up to 64, which are the unit of storage.
 import { assert } from '@streambus/base'
 import type { SharePage } from '../rpc/share-state.ts'
-import { decodePage, encodePage, type Job, PAGE_JOBS_MAX } from './in-flight-record.ts'
 import { firstWhere } from './binary-search.ts'
+import { decodePage, encodePage, type InFlightRecord, PAGE_RECORDS_MAX } from './in-flight-record.ts'
 
 /** Pages beyond this number stay encoded, where a record takes a tenth of the memory. */
 const DECODED_PAGES_MAX = 128
@@ -15,12 +15,12 @@ interface Page {
   readonly fromOffset: number
   size: number
   /** The decoded and the encoded form. At least one is not null. */
-  jobs: Job[] | null
+  records: InFlightRecord[] | null
   bytes: Uint8Array | null
 }
 
 /** A record that `get` returns is a live object only until the next `takeChanges` or `trim`. */
-export class JobTable {
+export class InFlightTable {
   /** The non-empty pages, sorted by offset. */
   readonly #pages: Page[] = []
   /** The unwritten pages by slot, which is a page's reusable storage key. Null marks a deleted page. */
@@ -39,22 +39,22 @@ export class JobTable {
     return this.#changed.size
   }
 
-  get first(): Job | undefined {
+  get first(): InFlightRecord | undefined {
     const [page] = this.#pages
-    return page === undefined ? undefined : this.#jobsOf(page)[0]
+    return page === undefined ? undefined : this.#recordsOf(page)[0]
   }
 
   /** Adds the stored pages, which come by ascending slot, to an empty table. One step per page. */
   *restore(stored: readonly SharePage[]): Generator<void, void> {
     for (const { slot, bytes } of stored) {
       if (bytes === null) continue
-      const jobs = decodePage(bytes)
+      const records = decodePage(bytes)
       // The copy keeps the RPC's buffer from being retained.
       const page = {
         slot,
-        fromOffset: (jobs[0] as Job).offset,
-        size: jobs.length,
-        jobs: null,
+        fromOffset: (records[0] as InFlightRecord).offset,
+        size: records.length,
+        records: null,
         bytes: Uint8Array.from(bytes)
       }
       this.#pages.push(page)
@@ -67,45 +67,45 @@ export class JobTable {
   }
 
   /** The records of the page that has the first record at or above `offset`, from that record on. */
-  pageFrom(offset: number): Job[] {
+  pageFrom(offset: number): InFlightRecord[] {
     for (let at = Math.max(0, this.#indexOf(offset)); at < this.#pages.length; at++) {
-      const jobs = this.#jobsOf(this.#pages[at] as Page).filter(job => job.offset >= offset)
-      if (jobs.length > 0) return jobs
+      const records = this.#recordsOf(this.#pages[at] as Page).filter(record => record.offset >= offset)
+      if (records.length > 0) return records
     }
     return []
   }
 
-  get(offset: number): Job | undefined {
+  get(offset: number): InFlightRecord | undefined {
     const page = this.#pages[this.#indexOf(offset)]
     if (page === undefined) return undefined
-    const jobs = this.#jobsOf(page)
-    const job = jobs[positionOf(jobs, offset)]
-    return job?.offset === offset ? job : undefined
+    const records = this.#recordsOf(page)
+    const record = records[positionOf(records, offset)]
+    return record?.offset === offset ? record : undefined
   }
 
   /** The record's offset must be above all others in the table. */
-  append(job: Job): void {
+  append(record: InFlightRecord): void {
     let page = this.#pages.at(-1)
-    if (page === undefined || page.size === PAGE_JOBS_MAX) {
+    if (page === undefined || page.size === PAGE_RECORDS_MAX) {
       const slot = this.#freeSlots.pop() ?? this.#nextSlot++
-      page = { slot, fromOffset: job.offset, size: 0, jobs: [], bytes: null }
+      page = { slot, fromOffset: record.offset, size: 0, records: [], bytes: null }
       this.#pages.push(page)
       this.#decoded.add(page)
     }
-    page.size = this.#edit(page).push(job)
+    page.size = this.#edit(page).push(record)
     this.#size++
   }
 
   /** Called after a record's fields have changed. */
-  update({ offset }: Job): void {
+  update({ offset }: InFlightRecord): void {
     this.#edit(this.#pages[this.#indexOf(offset)] as Page)
   }
 
-  delete({ offset }: Job): void {
+  delete({ offset }: InFlightRecord): void {
     const index = this.#indexOf(offset)
     const page = this.#pages[index] as Page
-    const jobs = this.#edit(page)
-    const [deleted] = jobs.splice(positionOf(jobs, offset), 1)
+    const records = this.#edit(page)
+    const [deleted] = records.splice(positionOf(records, offset), 1)
     assert(deleted?.offset === offset, 'only a listed job is deleted')
     this.#size--
     if (--page.size === 0) this.#deletePage(index)
@@ -121,7 +121,7 @@ export class JobTable {
     const take = (slot: number, page: Page | null): void => {
       this.#changed.delete(slot)
       if (page === null) this.#freeSlots.push(slot)
-      else page.bytes ??= encodePage(this.#jobsOf(page))
+      else page.bytes ??= encodePage(this.#recordsOf(page))
       taken.push({ slot, bytes: page?.bytes ?? null })
       bytes += PAGE_OVERHEAD_BYTES + keyBytes + (page?.bytes?.length ?? 0)
     }
@@ -141,8 +141,8 @@ export class JobTable {
   trim(): void {
     for (const page of this.#decoded) {
       if (this.#decoded.size <= DECODED_PAGES_MAX) return
-      page.bytes ??= encodePage(this.#jobsOf(page))
-      page.jobs = null
+      page.bytes ??= encodePage(this.#recordsOf(page))
+      page.records = null
       this.#decoded.delete(page)
     }
   }
@@ -151,8 +151,8 @@ export class JobTable {
   #mergeWithPrevious(page: Page): Page | null {
     const index = this.#indexOf(page.fromOffset)
     const previous = this.#pages[index - 1]
-    if (previous === undefined || previous.size + page.size > PAGE_JOBS_MAX / 2) return null
-    previous.size = this.#edit(previous).push(...this.#jobsOf(page))
+    if (previous === undefined || previous.size + page.size > PAGE_RECORDS_MAX / 2) return null
+    previous.size = this.#edit(previous).push(...this.#recordsOf(page))
     this.#deletePage(index)
     return previous
   }
@@ -169,22 +169,22 @@ export class JobTable {
     return firstWhere(pages.length, at => (pages[at] as Page).fromOffset > offset) - 1
   }
 
-  #edit(page: Page): Job[] {
-    const jobs = this.#jobsOf(page)
+  #edit(page: Page): InFlightRecord[] {
+    const records = this.#recordsOf(page)
     page.bytes = null
     this.#changed.set(page.slot, page)
-    return jobs
+    return records
   }
 
-  #jobsOf(page: Page): Job[] {
-    if (page.jobs === null) {
-      page.jobs = decodePage(page.bytes as Uint8Array)
+  #recordsOf(page: Page): InFlightRecord[] {
+    if (page.records === null) {
+      page.records = decodePage(page.bytes as Uint8Array)
       this.#decoded.add(page)
     }
-    return page.jobs
+    return page.records
   }
 }
 
-function positionOf(jobs: readonly Job[], offset: number): number {
-  return firstWhere(jobs.length, at => (jobs[at] as Job).offset >= offset)
+function positionOf(records: readonly InFlightRecord[], offset: number): number {
+  return firstWhere(records.length, at => (records[at] as InFlightRecord).offset >= offset)
 }

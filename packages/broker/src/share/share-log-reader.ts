@@ -1,38 +1,50 @@
 // Reads the records of a share partition from the leader's log, through a cache that all share partitions use.
-import { BatchRefused, computeCrc, IndexedBatch, isControl, isTransactional, MalformedRecords, readBaseOffset, readCrc, readLastOffset, readProducerId, walkBatches } from '@streambus/protocol/records'
+import {
+  BatchRefused,
+  computeCrc,
+  IndexedBatch,
+  isControl,
+  isTransactional,
+  MalformedRecords,
+  readBaseOffset,
+  readCrc,
+  readLastOffset,
+  readProducerId,
+  walkBatches
+} from '@streambus/protocol/records'
 import { LogCorrupt } from '@streambus/storage-log'
 import { localOffset, readRemote } from '../replica/across-tiers.ts'
+import type { RemoteBatches } from '../replica/remote-tier.ts'
 import { deletionRemedy, type Replica } from '../replica/replica.ts'
 import { firstWhere } from './binary-search.ts'
-import type { RemoteBatches } from '../replica/remote-tier.ts'
 
 const READ_LIMITS = { bytesMax: 64 * 1024, minOneBatch: true }
 const WINDOWS_PER_LOG_MAX = 16
 
-type WindowRead = Pick<Window, 'batches' | 'nextOffset' | 'aborted' | 'bytes'>
+type WindowRead = Pick<ReadWindow, 'batches' | 'nextOffset' | 'aborted' | 'bytes'>
 
 /** A record's position in its batch. */
-export interface RecordPlace {
+export interface RecordLocation {
   readonly batch: IndexedBatch
   readonly position: number
 }
 
 /** The result of searching the log from an offset. */
-export interface Stretch {
+export interface LogSearchResult {
   /** The first deliverable record; null if there is none below `nextOffset`. */
-  readonly first: RecordPlace | null
+  readonly first: RecordLocation | null
   /** The offset after that record's batch, or after the skipped range. */
   readonly nextOffset: number
 }
 
 /** Methods throw log read errors (see `isUnreadable`). */
-export class JobLog {
+export class ShareLogReader {
   /** The total bytes read and decompressed, by which callers limit their work. */
   bytesRead = 0
   readonly #replica: Replica
   readonly #cache: WindowCache
-  readonly #windows = new Set<Window>()
-  #latest: Window | null = null
+  readonly #windows = new Set<ReadWindow>()
+  #latest: ReadWindow | null = null
 
   constructor(replica: Replica, cache: WindowCache) {
     this.#replica = replica
@@ -40,14 +52,14 @@ export class JobLog {
   }
 
   /** Null if retention or compaction has removed the record. */
-  find(offset: number): RecordPlace | null {
+  find(offset: number): RecordLocation | null {
     if (offset < this.#replica.clientLogStart) return null
     const { first } = this.from(offset, false)
     return first !== null && first.batch.offsets[first.position] === offset ? first : null
   }
 
   /** Finds the first record at or after `offset`, which must be in the log. Skips control batches. */
-  from(offset: number, skipsAborted: boolean): Stretch {
+  from(offset: number, skipsAborted: boolean): LogSearchResult {
     const window = this.#windowAt(offset, skipsAborted)
     const { batches } = window
     const bytes = batches[firstWhere(batches.length, at => readLastOffset(batches[at] as Buffer, 0) >= offset)]
@@ -67,22 +79,22 @@ export class JobLog {
     this.#latest = null
   }
 
-  #windowAt(offset: number, mustBeDecided: boolean): Window {
-    const has = ({ fromOffset, nextOffset, decidedOffset }: Window): boolean =>
-      fromOffset <= offset && offset < nextOffset && (!mustBeDecided || offset < decidedOffset)
+  #windowAt(offset: number, mustBeStable: boolean): ReadWindow {
+    const has = ({ fromOffset, nextOffset, lastStableOffset }: ReadWindow): boolean =>
+      fromOffset <= offset && offset < nextOffset && (!mustBeStable || offset < lastStableOffset)
     const latest = this.#latest
     if (latest !== null && has(latest) && this.#windows.has(latest)) return latest
     this.#latest = [...this.#windows].find(has) ?? this.#read(offset)
     return this.#latest
   }
 
-  #read(fromOffset: number): Window {
-    const decidedOffset = this.#replica.lastStableOffset
+  #read(fromOffset: number): ReadWindow {
+    const lastStableOffset = this.#replica.lastStableOffset
     const { bytes, ...read } = this.#readRemote(fromOffset) ?? this.#readLocal(localOffset(this.#replica, fromOffset))
     this.bytesRead += bytes
     const [oldest] = this.#windows
     if (oldest !== undefined && this.#windows.size >= WINDOWS_PER_LOG_MAX) this.#cache.evict(oldest)
-    const window = { fromOffset, decidedOffset, ...read, indexed: new Map(), siblings: this.#windows, bytes: 0 }
+    const window = { fromOffset, lastStableOffset, ...read, indexed: new Map(), siblings: this.#windows, bytes: 0 }
     this.#cache.charge(window, bytes)
     return window
   }
@@ -132,7 +144,7 @@ export class JobLog {
     return followsGap ? batches.slice(0, -1) : batches
   }
 
-  #index(bytes: Buffer, window: Window): IndexedBatch {
+  #index(bytes: Buffer, window: ReadWindow): IndexedBatch {
     try {
       const batch = new IndexedBatch(bytes)
       window.indexed.set(bytes, batch)
@@ -167,7 +179,7 @@ function split(buffer: Buffer): Buffer[] {
   return batches
 }
 
-function isAborted(batch: Buffer, { aborted }: Window): boolean {
+function isAborted(batch: Buffer, { aborted }: ReadWindow): boolean {
   if (!isTransactional(batch, 0)) return false
   const [producerId, offset] = [readProducerId(batch, 0), readLastOffset(batch, 0)]
   return aborted.some(each => each.producerId === producerId && each.firstOffset <= offset && offset <= each.lastOffset)
@@ -176,17 +188,17 @@ function isAborted(batch: Buffer, { aborted }: Window): boolean {
 const CACHE_BYTES_MAX = 16 * 1024 * 1024
 
 /** The batches of one read. */
-export interface Window {
+export interface ReadWindow {
   readonly fromOffset: number
   readonly nextOffset: number
   readonly batches: readonly Buffer[]
   /** The last stable offset at the time of the read. */
-  readonly decidedOffset: number
+  readonly lastStableOffset: number
   /** The aborted transactions at the time of the read, because compaction later removes their index entries. */
   readonly aborted: RemoteBatches['aborted']
   readonly indexed: Map<Buffer, IndexedBatch>
   /** All cached windows of the same reader. */
-  readonly siblings: Set<Window>
+  readonly siblings: Set<ReadWindow>
   bytes: number
 }
 
@@ -195,11 +207,11 @@ export interface Window {
  * each part would otherwise read and decompress all of it.
  */
 export class WindowCache {
-  readonly #windows = new Set<Window>()
+  readonly #windows = new Set<ReadWindow>()
   #bytes = 0
 
   /** Adds or enlarges a window, and evicts the oldest others. */
-  charge(window: Window, bytes: number): void {
+  charge(window: ReadWindow, bytes: number): void {
     this.#windows.add(window)
     window.siblings.add(window)
     window.bytes += bytes
@@ -210,7 +222,7 @@ export class WindowCache {
     }
   }
 
-  evict(window: Window): void {
+  evict(window: ReadWindow): void {
     this.#windows.delete(window)
     window.siblings.delete(window)
     this.#bytes -= window.bytes

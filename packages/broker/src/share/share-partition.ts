@@ -6,20 +6,20 @@ import { isUnreadable } from '@streambus/storage-log'
 import type { ShareGroupSettings } from '../config/share-group.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { DataAccessError } from '../partition-access/access-error.ts'
-import { isLoading, whenLoaded, epochEnd, offsetForTimestamp } from '../replica/across-tiers.ts'
+import { epochEnd, isLoading, offsetForTimestamp, whenLoaded } from '../replica/across-tiers.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
+import type { Replica } from '../replica/replica.ts'
 import type { SharePartitionId, ShareProgress } from '../rpc/share-state.ts'
 import { type AcknowledgementBatch, acknowledge, type ShareError } from './acknowledge.ts'
 import type { DeadLetterSink } from './dead-letter.ts'
 import { DeadLetterRelay } from './dead-letter-relay.ts'
-import { type Demand, Dispatcher, type Grant } from './dispatcher.ts'
-import { JobLog, type WindowCache } from './share-log-reader.ts'
-import { JobQueue, type QueueTime } from './delivery-state.ts'
+import { DeliveryState, type DeliveryTime } from './delivery-state.ts'
+import { type AcquireRequest, Dispatcher, type Grant } from './dispatcher.ts'
+import { ShareLogReader, type WindowCache } from './share-log-reader.ts'
 import type { QueueProbe, QueueStats, ShareProbe } from './share-probe.ts'
 import type { StateStore } from './state-client.ts'
 import { StateWriter } from './state-writer.ts'
-import type { Replica } from '../replica/replica.ts'
 
 /** The maximum interval between checks of the wall clock and the settings. */
 const TICK_MS = 5_000
@@ -32,7 +32,7 @@ const IDLE_MS_MAX = 120_000
 /** How long loading waits for the remote data that decides its start offset. */
 const REMOTE_WAIT_MS = 10_000
 /** For statistics, the log is read ahead until this many records are available. Unread records count as available. */
-const SURVEY_READY_MAX = 1_000
+const READ_AHEAD_RECORDS_MAX = 1_000
 
 export interface SharePartitionOptions {
   readonly id: SharePartitionId
@@ -66,8 +66,8 @@ export class SharePartition {
   readonly #options: SharePartitionOptions
   readonly #ownerId: string
   readonly #probe: QueueProbe
-  readonly #queue: JobQueue
-  readonly #log: JobLog
+  readonly #delivery: DeliveryState
+  readonly #log: ShareLogReader
   readonly #dispatcher: Dispatcher
   readonly #relay: DeadLetterRelay
   /** The parked ShareFetch requests, oldest first. */
@@ -78,9 +78,9 @@ export class SharePartition {
   #closedBy: ShareError | null = null
   #timer: Timer | null = null
   #timerMs = Number.POSITIVE_INFINITY
-  #isServeDue = false
+  #isWakeScheduled = false
   /** True while reading ahead to count the delayed and blocked records for statistics. */
-  #isSurveying = false
+  #isReadingAhead = false
   #committedMs = 0
   #usedMs: number
 
@@ -90,19 +90,19 @@ export class SharePartition {
     const name = { groupId: id.groupId, topic: replica.topic, partition: id.partition }
     const probe = options.probe.opened(name)
     const settings = (): ShareGroupSettings => this.#settings
-    const queue = new JobQueue({ settings, prng, probe })
-    const log = new JobLog(replica, options.cache)
+    const delivery = new DeliveryState({ settings, prng, probe })
+    const log = new ShareLogReader(replica, options.cache)
     this.#options = options
     this.#ownerId = randomUuid(prng)
     this.#probe = probe
-    this.#queue = queue
+    this.#delivery = delivery
     this.#log = log
     this.#settings = options.settingsOf(id.groupId)
     this.#usedMs = clock.monotonicMs()
-    this.#dispatcher = new Dispatcher({ queue, log, replica, settings, probe })
+    this.#dispatcher = new Dispatcher({ delivery, log, replica, settings, probe })
     this.#relay = new DeadLetterRelay({
       name,
-      queue,
+      delivery,
       log,
       clock,
       probe,
@@ -136,52 +136,52 @@ export class SharePartition {
   /** Estimates the bytes that a fetch could get. Infinity if records are already available, or the size is unknown. */
   bytesAvailable(): number {
     if (!this.#advance()) return 0
-    const { nextOffset, readyCount } = this.#queue
+    const { nextOffset, availableCount } = this.#delivery
     const { endOffset } = this.#dispatcher
     const { log } = this.leadership.replica
-    if (readyCount > 0 || nextOffset < Math.max(log.activeSegment.baseOffset, log.logStartOffset))
+    if (availableCount > 0 || nextOffset < Math.max(log.activeSegment.baseOffset, log.logStartOffset))
       return Number.POSITIVE_INFINITY
-    const bytes = nextOffset < endOffset ? this.#reading(() => log.bytesBetween(nextOffset, endOffset)) : 0
+    const bytes = nextOffset < endOffset ? this.#tryRead(() => log.bytesBetween(nextOffset, endOffset)) : 0
     return typeof bytes === 'number' ? bytes : Number.POSITIVE_INFINITY
   }
 
   /** The acquired records must not be sent before `commit` has succeeded. */
-  acquire(demand: Demand): Grant | ShareError | null {
+  acquire(request: AcquireRequest): Grant | ShareError | null {
     if (!this.#advance()) return this.#closedBy
     const dispatcher = this.#dispatcher
-    const workers = Math.max(1, this.workers.size)
-    const grant = dispatcher.mayGrant ? this.#reading(() => dispatcher.grant(demand, workers)) : null
-    if (grant !== null && 'count' in grant) {
-      this.#probe.delivered(grant.count)
-      this.leadership.replica.probe.consumed(grant.count, grant.records.length, -1)
-    } else if (this.#queue.now.monotonicMs - this.#committedMs >= CONFIRM_MS) void this.commit()
+    const memberCount = Math.max(1, this.workers.size)
+    const acquisition = dispatcher.mayAcquire ? this.#tryRead(() => dispatcher.acquire(request, memberCount)) : null
+    if (acquisition !== null && 'count' in acquisition) {
+      this.#probe.delivered(acquisition.count)
+      this.leadership.replica.probe.consumed(acquisition.count, acquisition.records.length, -1)
+    } else if (this.#delivery.now.monotonicMs - this.#committedMs >= CONFIRM_MS) void this.commit()
     this.#changed()
-    return grant
+    return acquisition
   }
 
   /** Call only after loading. Success must not be reported before `commit` has succeeded. */
-  acknowledge(holder: number, batches: readonly AcknowledgementBatch[]): ShareError | null {
+  acknowledge(memberHash: number, batches: readonly AcknowledgementBatch[]): ShareError | null {
     if (!this.#advance()) return this.#closedBy
     const renews = batches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(AcknowledgeType.renew))
     if (renews && !this.#settings.isRenewEnabled) {
       return { errorName: 'INVALID_RECORD_STATE', message: 'share.renew.acknowledge.enable is false for this group' }
     }
-    const error = acknowledge(this.#queue, holder, batches)
+    const error = acknowledge(this.#delivery, memberHash, batches)
     this.#changed()
     return error
   }
 
   /** With key ordering a disconnect releases nothing, because the member may still be processing its records. */
-  releaseAll(holder: number, isDisconnect: boolean): void {
+  releaseAll(memberHash: number, isDisconnect: boolean): void {
     if (!this.#advance() || (isDisconnect && this.#settings.isKeyOrdered)) return
-    this.#queue.releaseAll(holder)
+    this.#delivery.releaseAll(memberHash)
     this.#changed()
   }
 
   /** Resolves with null when all changes so far are committed, and no other leader has loaded the state. */
   async commit(): Promise<ShareError | null> {
     if (this.#writer === null) return this.#closedBy
-    this.#committedMs = this.#queue.now.monotonicMs
+    this.#committedMs = this.#delivery.now.monotonicMs
     const error = await this.#writer.commit()
     return error === null ? null : shareErrorOf(error)
   }
@@ -190,16 +190,16 @@ export class SharePartition {
   async stats(ownerId: string | null): Promise<QueueStats | null> {
     if (ownerId !== this.#ownerId) await this.commit()
     if (!this.#advance()) return null
-    this.#usedMs = this.#queue.now.monotonicMs
-    this.#isSurveying = this.#settings.isDelayEnabled || this.#settings.isKeyOrdered
-    this.#survey()
+    this.#usedMs = this.#delivery.now.monotonicMs
+    this.#isReadingAhead = this.#settings.isDelayEnabled || this.#settings.isKeyOrdered
+    this.#readAhead()
     this.#changed()
-    return this.#queue.stats()
+    return this.#delivery.stats()
   }
 
   wait(waiter: JobWaiter): void {
     this.#waiters.add(waiter)
-    this.#planServing()
+    this.#scheduleWaiters()
   }
 
   stopWaiting(waiter: JobWaiter): void {
@@ -209,7 +209,7 @@ export class SharePartition {
   /** FetchWatcher: an offset has moved, remote data has arrived, or the leadership has ended. */
   wake(): void {
     const { endedBy } = this.leadership
-    if (endedBy === null) this.#planServing()
+    if (endedBy === null) this.#scheduleWaiters()
     else this.close({ errorName: endedBy, message: null })
   }
 
@@ -227,24 +227,24 @@ export class SharePartition {
     this.#log.clear()
     this.#probe.closed()
     this.#options.onClosed()
-    this.#planServing()
+    this.#scheduleWaiters()
   }
 
   async #load(): Promise<void> {
     const { id, leadership, store, clock, writeBytesMax } = this.#options
     const owner = { ownerId: this.#ownerId, leaderEpoch: leadership.epoch }
-    const queue = this.#queue
+    const delivery = this.#delivery
     try {
       const { progress: stored, pages } = await store.load({ ...id, ...owner })
       const resume = (): number | null =>
         this.#closedBy === null ? resumeOffset(leadership.replica, stored, this.#settings) : null
       const nextOffset = await whenLoaded(clock, REMOTE_WAIT_MS, resume)
       if (nextOffset === null) return
-      queue.advance(this.#now())
-      await runSliced(clock, queue.restore(pages, nextOffset))
+      delivery.advance(this.#now())
+      await runSliced(clock, delivery.restore(pages, nextOffset))
       if (this.#closedBy !== null) return
-      const onWritten = (error: Error | null): void => (error === null ? this.#planServing() : this.#fail(error))
-      this.#writer = new StateWriter({ id, ...owner, queue, store, stored, writeBytesMax, onWritten })
+      const onWritten = (error: Error | null): void => (error === null ? this.#scheduleWaiters() : this.#fail(error))
+      this.#writer = new StateWriter({ id, ...owner, delivery, store, stored, writeBytesMax, onWritten })
       this.#committedMs = clock.monotonicMs()
       this.catchUp()
     } catch (error) {
@@ -253,13 +253,13 @@ export class SharePartition {
   }
 
   #fail(error: Error): void {
-    const isExpected = error instanceof DataAccessError && EXPECTED.has(error.errorName)
+    const isExpected = error instanceof DataAccessError && EXPECTED_ERRORS.has(error.errorName)
     if (this.#closedBy === null && !isExpected) this.#probe.failed(error)
     this.close(shareErrorOf(error))
   }
 
   /** Runs a log read. Returns null while remote data is loading; its arrival wakes the waiters. */
-  #reading<T>(read: () => T): T | ShareError | null {
+  #tryRead<T>(read: () => T): T | ShareError | null {
     try {
       return read()
     } catch (error) {
@@ -271,7 +271,7 @@ export class SharePartition {
     }
   }
 
-  #now(): QueueTime {
+  #now(): DeliveryTime {
     const { clock } = this.#options
     return { wallMs: Math.floor(ageMs(clock.skips, 0, clock.wallMs())), monotonicMs: clock.monotonicMs() }
   }
@@ -283,15 +283,15 @@ export class SharePartition {
     const now = this.#now()
     if (
       settings.isKeyOrdered !== this.#settings.isKeyOrdered ||
-      now.wallMs < this.#queue.now.wallMs - CLOCK_STEP_MS_MAX
+      now.wallMs < this.#delivery.now.wallMs - CLOCK_STEP_MS_MAX
     ) {
       this.close(UNLOADED)
       return false
     }
     this.#settings = settings
-    this.#queue.advance(now)
-    this.#queue.deleteBelow(this.leadership.replica.clientLogStart)
-    if (settings.deadLetterTopic === null) this.#queue.abandonDead()
+    this.#delivery.advance(now)
+    this.#delivery.deleteBelow(this.leadership.replica.clientLogStart)
+    if (settings.deadLetterTopic === null) this.#delivery.cancelDeadLetters()
     return true
   }
 
@@ -299,8 +299,8 @@ export class SharePartition {
   #changed(): void {
     if (this.#writer?.hasChanges === true) void this.commit()
     this.#relay.start()
-    this.#planServing()
-    const { now, idleMs } = this.#queue
+    this.#scheduleWaiters()
+    const { now, idleMs } = this.#delivery
     const delayMs = Math.max(0, Math.min(idleMs, TICK_MS))
     if (now.monotonicMs + delayMs >= this.#timerMs) return
     this.#timer?.cancel()
@@ -311,48 +311,51 @@ export class SharePartition {
   #tick(): void {
     this.#timerMs = Number.POSITIVE_INFINITY
     if (!this.#advance()) return
-    const { now, lockCount, dead } = this.#queue
-    if (this.workers.size + lockCount + dead.size > 0) this.#usedMs = now.monotonicMs
+    const { now, lockCount, archiving } = this.#delivery
+    if (this.workers.size + lockCount + archiving.size > 0) this.#usedMs = now.monotonicMs
     if (now.monotonicMs - this.#usedMs < IDLE_MS_MAX) this.#changed()
     else this.close(UNLOADED)
   }
 
   /** Waiters run at the end of the event loop turn, never during a change of the state or of the high watermark. */
-  #planServing(): void {
-    if (this.#isServeDue || (this.#waiters.size === 0 && !this.#isSurveying)) return
-    if (this.#closedBy === null && (this.#writer === null || !this.#dispatcher.mayGrant)) return
-    this.#isServeDue = true
-    afterTurn(this.#options.clock, () => this.#serve())
+  #scheduleWaiters(): void {
+    if (this.#isWakeScheduled || (this.#waiters.size === 0 && !this.#isReadingAhead)) return
+    if (this.#closedBy === null && (this.#writer === null || !this.#dispatcher.mayAcquire)) return
+    this.#isWakeScheduled = true
+    afterTurn(this.#options.clock, () => this.#wakeWaiters())
   }
 
-  #serve(): void {
-    const { nextOffset, readyCount } = this.#queue
+  #wakeWaiters(): void {
+    const { nextOffset, availableCount } = this.#delivery
     for (const waiter of Array.from(this.#waiters)) {
-      if (this.#closedBy !== null || this.#dispatcher.mayGrant) waiter.wake(this)
+      if (this.#closedBy !== null || this.#dispatcher.mayAcquire) waiter.wake(this)
     }
-    if (this.#isSurveying && this.#advance()) {
-      this.#survey()
+    if (this.#isReadingAhead && this.#advance()) {
+      this.#readAhead()
       this.#changed()
     }
-    this.#isServeDue = false
+    this.#isWakeScheduled = false
     // One round reads a bounded part of the log. Without progress, another one would only spin.
-    if (this.#queue.nextOffset !== nextOffset || this.#queue.readyCount !== readyCount) this.#planServing()
+    if (this.#delivery.nextOffset !== nextOffset || this.#delivery.availableCount !== availableCount)
+      this.#scheduleWaiters()
   }
 
-  #survey(): void {
-    if (!this.#isSurveying) return
-    const queue = this.#queue
-    const error = this.#reading(() => this.#dispatcher.scan(SURVEY_READY_MAX))
+  #readAhead(): void {
+    if (!this.#isReadingAhead) return
+    const delivery = this.#delivery
+    const error = this.#tryRead(() => this.#dispatcher.scan(READ_AHEAD_RECORDS_MAX))
     const isDone =
-      queue.readyCount >= SURVEY_READY_MAX || queue.isFull || queue.nextOffset >= this.#dispatcher.endOffset
-    if (isDone || error != null) this.#isSurveying = false
+      delivery.availableCount >= READ_AHEAD_RECORDS_MAX ||
+      delivery.isFull ||
+      delivery.nextOffset >= this.#dispatcher.endOffset
+    if (isDone || error != null) this.#isReadingAhead = false
   }
 }
 
 const UNLOADED: ShareError = { errorName: 'NOT_LEADER_OR_FOLLOWER', message: 'the queue must be loaded again' }
 
 /** The errors that normally follow an offset reset, a deletion, a failover or a shutdown. */
-const EXPECTED: ReadonlySet<string> = new Set([
+const EXPECTED_ERRORS: ReadonlySet<string> = new Set([
   'FENCED_STATE_EPOCH',
   'FENCED_LEADER_EPOCH',
   'GROUP_ID_NOT_FOUND',

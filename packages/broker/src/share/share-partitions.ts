@@ -5,9 +5,9 @@ import type { NotLed } from '../replica/commit-queue.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { SharePartitionId } from '../rpc/share-state.ts'
+import { WindowCache } from './share-log-reader.ts'
 import { SharePartition, type SharePartitionOptions } from './share-partition.ts'
 import type { QueueStats } from './share-probe.ts'
-import { WindowCache } from './share-log-reader.ts'
 
 export interface SharePartitionsOptions
   extends Omit<SharePartitionOptions, 'id' | 'leadership' | 'cache' | 'onClosed'> {

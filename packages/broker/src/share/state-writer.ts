@@ -1,14 +1,14 @@
 // Writes the changes of one share partition to its coordinator, with one write in flight.
 import type { DataAccessError } from '../partition-access/access-error.ts'
 import type { SharePartitionId, ShareProgress, ShareWrite } from '../rpc/share-state.ts'
-import type { JobQueue } from './delivery-state.ts'
+import type { DeliveryState } from './delivery-state.ts'
 import type { StateStore } from './state-client.ts'
 
 export interface StateWriterOptions {
   readonly id: SharePartitionId
   readonly ownerId: string
   readonly leaderEpoch: number
-  readonly queue: JobQueue
+  readonly delivery: DeliveryState
   readonly store: StateStore
   readonly stored: ShareProgress
   readonly writeBytesMax: () => number
@@ -33,8 +33,8 @@ export class StateWriter {
   }
 
   get hasChanges(): boolean {
-    const { queue } = this.#options
-    return queue.table.changedPages > 0 || queue.nextOffset !== this.#progress.nextOffset
+    const { delivery } = this.#options
+    return delivery.table.changedPages > 0 || delivery.nextOffset !== this.#progress.nextOffset
   }
 
   /**
@@ -67,11 +67,11 @@ export class StateWriter {
 
   /** `nextOffset` moves only with the last of the changed pages, so that no stored state omits a record below it. */
   #take(): ShareWrite {
-    const { id, ownerId, leaderEpoch, queue, writeBytesMax } = this.#options
-    const { table } = queue
+    const { id, ownerId, leaderEpoch, delivery, writeBytesMax } = this.#options
+    const { table } = delivery
     const pages = table.takeChanges(writeBytesMax(), Buffer.byteLength(id.groupId))
     if (table.changedPages === 0) {
-      const { startOffset, nextOffset } = queue
+      const { startOffset, nextOffset } = delivery
       this.#progress = { startOffset, nextOffset, unfinishedCount: table.size, leaderEpoch }
     }
     return { ...id, ownerId, sequence: ++this.#sequence, progress: this.#progress, pages }

@@ -8,7 +8,7 @@ import { DeadLetterWriter } from '../../src/share/dead-letter-writer.ts'
 
 const NOW_MS = 1_800_000_000_000
 const OPT_IN = { 'errors.deadletterqueue.group.enable': 'true' }
-const QUEUE = { groupId: 'mailer', topic: 'jobs', partition: 4 }
+const SHARE_PARTITION = { groupId: 'mailer', topic: 'jobs', partition: 4 }
 const DEFAULTS = (await loadConfig({ flags: {} })).values
 
 type Configs = Record<string, string>
@@ -16,7 +16,7 @@ type Configs = Record<string, string>
 /** Every topic has three partitions. `rejects` stands for the leader of the dead-letter topic. */
 function fixture(topics: Record<string, Configs> = { 'dlq.jobs': OPT_IN }) {
   const state = {
-    topics: { jobs: {}, ...topics } as Record<string, Configs>,
+    topics: { records: {}, ...topics } as Record<string, Configs>,
     group: { 'errors.deadletterqueue.topic.name': 'dlq.jobs', 'errors.deadletterqueue.copy.record.enable': 'true' },
     broker: {},
     rejects: (_records: readonly BatchRecord[]): DataAccessError | null => null
@@ -49,14 +49,14 @@ function fixture(topics: Record<string, Configs> = { 'dlq.jobs': OPT_IN }) {
     batches,
     written,
     offsets: () => written().map(({ headers }) => readDeadLetterOrigin(headers)?.offset),
-    write: async (letters: readonly DeadLetter[], queue = QUEUE) =>
+    write: async (letters: readonly DeadLetter[], queue = SHARE_PARTITION) =>
       (await writer.write(queue, letters)).map(error => error?.message ?? null)
   }
 }
 
 function letter(offset: number, record: Partial<BatchRecord> = {}): DeadLetter {
-  const job = { offset, timestamp: 5, key: Buffer.from('k'), value: Buffer.from('v'), headers: [], ...record }
-  return { record: job, deliveryCount: 3, cause: 'rejected' }
+  const original = { offset, timestamp: 5, key: Buffer.from('k'), value: Buffer.from('v'), headers: [], ...record }
+  return { record: original, deliveryCount: 3, cause: 'rejected' }
 }
 
 const texts = ({ headers }: BatchRecord): string[] => headers.map(({ key, value }) => `${key}=${String(value)}`)
@@ -67,10 +67,10 @@ test('a copy keeps key, value and headers, and gets the current time', async () 
     { key: 'a', value: Buffer.from([0xff, 0]) },
     { key: 'a', value: null }
   ]
-  const job = { key: Buffer.alloc(0), value: Buffer.from([0x80]), headers }
-  expect(await write([letter(7, job)])).toEqual([null])
+  const original = { key: Buffer.alloc(0), value: Buffer.from([0x80]), headers }
+  expect(await write([letter(7, original)])).toEqual([null])
   const [record] = written() as [BatchRecord]
-  expect({ ...record, headers: record.headers.slice(0, 2) }).toEqual({ ...job, offset: 0, timestamp: NOW_MS })
+  expect({ ...record, headers: record.headers.slice(0, 2) }).toEqual({ ...original, offset: 0, timestamp: NOW_MS })
   expect(texts(record).slice(2)).toEqual([
     '__dlq.errors.topic=jobs',
     '__dlq.errors.partition=4',
@@ -102,7 +102,7 @@ test('the prefix and the opt-in are checked for each write', async () => {
 })
 
 test('a missing topic is created only if the broker allows it, with space for the headers', async () => {
-  const { write, state } = fixture({ jobs: { 'max.message.bytes': '5000000' } })
+  const { write, state } = fixture({ records: { 'max.message.bytes': '5000000' } })
   expect(await write([letter(0)])).toEqual([expect.stringContaining('it does not exist: create it')])
   state.broker = { 'errors.deadletterqueue.auto.create.topics.enable': true }
   expect(await write([letter(0)])).toEqual([null])
@@ -145,14 +145,14 @@ test('no letter overtakes one whose partition was unavailable', async () => {
 
 test('a group that consumes its own dead-letter topic writes no letter', async () => {
   const { write, batches } = fixture()
-  expect(await write([letter(0)], { ...QUEUE, topic: 'dlq.jobs' })).toEqual([null])
+  expect(await write([letter(0)], { ...SHARE_PARTITION, topic: 'dlq.jobs' })).toEqual([null])
   expect(batches).toEqual([])
 })
 
 test('headers do not pile up in a cycle of dead-letter topics, and the cycle ends', async () => {
   const { write, written } = fixture({ 'dlq.jobs': OPT_IN, 'dlq.other': OPT_IN })
   await write([letter(0)])
-  const again = () => write([letter(0, written().at(-1))], { ...QUEUE, topic: 'dlq.other' })
+  const again = () => write([letter(0, written().at(-1))], { ...SHARE_PARTITION, topic: 'dlq.other' })
   for (let hop = 1; hop <= 8; hop++) expect(await again()).toEqual([null])
   expect(written().at(-1)?.headers).toHaveLength(8)
   expect(await again()).toEqual([expect.stringContaining('more than 8 dead-letter topics')])

@@ -1,50 +1,56 @@
 // The in-flight table, its pages and the heap, against simple models.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodePage, encodePage, fingerprint, type Job, PAGE_JOBS_MAX } from '../../src/share/in-flight-record.ts'
-import { JobTable } from '../../src/share/in-flight-table.ts'
+import {
+  decodePage,
+  encodePage,
+  fingerprint,
+  type InFlightRecord,
+  PAGE_RECORDS_MAX
+} from '../../src/share/in-flight-record.ts'
+import { InFlightTable } from '../../src/share/in-flight-table.ts'
 import { OffsetHeap } from '../../src/share/offset-heap.ts'
 import { range } from './share-fixture.ts'
 
 const orZero = (arbitrary: fc.Arbitrary<number>) => fc.oneof(fc.constant(0), arbitrary)
 const upTo48Bits = fc.integer({ min: 1, max: 2 ** 48 - 1 })
-const job = fc.record({
+const record = fc.record({
   offset: fc.maxSafeNat(),
   key: orZero(upTo48Bits),
   sinceMs: fc.oneof(fc.constant(5), upTo48Bits),
   dueMs: fc.oneof(fc.constantFrom(0, 5), upTo48Bits),
   deliveryCount: fc.nat(200),
-  holder: orZero(upTo48Bits),
-  death: fc.constantFrom(null, 'rejected', 'exhausted', 'invalid_delay')
+  memberHash: orZero(upTo48Bits),
+  archiveCause: fc.constantFrom(null, 'rejected', 'exhausted', 'invalid_delay')
 })
 
-const jobAt = (offset: number): Job => ({
+const recordAt = (offset: number): InFlightRecord => ({
   offset,
   key: 0,
   sinceMs: 1,
   dueMs: 0,
   deliveryCount: 0,
-  holder: 0,
-  death: null
+  memberHash: 0,
+  archiveCause: null
 })
 
 test('a page keeps every field', () => {
-  const page = fc.uniqueArray(job, { minLength: 1, maxLength: PAGE_JOBS_MAX, selector: ({ offset }) => offset })
+  const page = fc.uniqueArray(record, { minLength: 1, maxLength: PAGE_RECORDS_MAX, selector: ({ offset }) => offset })
   fc.assert(
-    fc.property(page, jobs => {
-      jobs.sort((a, b) => a.offset - b.offset)
-      expect(decodePage(encodePage(jobs))).toEqual(jobs)
+    fc.property(page, records => {
+      records.sort((a, b) => a.offset - b.offset)
+      expect(decodePage(encodePage(records))).toEqual(records)
     })
   )
 })
 
 test('the stored format does not change', () => {
-  const [key, holder] = [fingerprint(Buffer.from('key')), fingerprint(Buffer.from('member'))]
-  const jobs: Job[] = [
-    { ...jobAt(300), key, holder, deliveryCount: 2, sinceMs: 1_700_000_000_000, dueMs: 1_700_000_009_000 },
-    { ...jobAt(302), sinceMs: 1_600_000_000_000, dueMs: 1_600_000_000_000, death: 'rejected' }
+  const [key, memberHash] = [fingerprint(Buffer.from('key')), fingerprint(Buffer.from('member'))]
+  const records: InFlightRecord[] = [
+    { ...recordAt(300), key, memberHash, deliveryCount: 2, sinceMs: 1_700_000_000_000, dueMs: 1_700_000_009_000 },
+    { ...recordAt(302), sinceMs: 1_600_000_000_000, dueMs: 1_600_000_000_000, archiveCause: 'rejected' }
   ]
-  expect(Buffer.from(encodePage(jobs)).toString('hex')).toBe(
+  expect(Buffer.from(encodePage(records)).toString('hex')).toBe(
     '010fac0280a0abfef962ec90d7c0a68d06a89696ffbc3102c3c397d79297113002ff9fb787e905'
   )
 })
@@ -61,11 +67,11 @@ test('arbitrary bytes are a page or a RangeError', () => {
   )
 })
 
-function jobsOf(table: JobTable): Job[] {
-  const jobs: Job[] = []
-  for (let page = table.pageFrom(0); page.length > 0; page = table.pageFrom((page.at(-1) as Job).offset + 1))
-    jobs.push(...page)
-  return jobs
+function recordsOf(table: InFlightTable): InFlightRecord[] {
+  const records: InFlightRecord[] = []
+  for (let page = table.pageFrom(0); page.length > 0; page = table.pageFrom((page.at(-1) as InFlightRecord).offset + 1))
+    records.push(...page)
+  return records
 }
 
 type StepField = 'append' | 'keepEvery' | 'from' | 'count' | 'update' | 'writeBytes'
@@ -79,34 +85,34 @@ test('after any write, the stored pages list each record once, and after the las
   )
   fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), steps => {
-      const table = new JobTable()
-      const model = new Map<number, Job>()
+      const table = new InFlightTable()
+      const model = new Map<number, InFlightRecord>()
       const stored = new Map<number, Uint8Array | null>()
       let nextOffset = 0
       let storedOffset = 0
       const write = (bytesMax: number) => {
         for (const { slot, bytes } of table.takeChanges(bytesMax, 0)) stored.set(slot, bytes)
         if (table.changedPages === 0) storedOffset = nextOffset
-        const restored = new JobTable()
+        const restored = new InFlightTable()
         Array.from(restored.restore([...stored].sort(([a], [b]) => a - b).map(([slot, bytes]) => ({ slot, bytes }))))
-        const jobs = jobsOf(restored)
-        const offsets = new Set(jobs.map(({ offset }) => offset))
+        const records = recordsOf(restored)
+        const offsets = new Set(records.map(({ offset }) => offset))
         expect(offsets.size).toBe(restored.size)
         expect([...model.keys()].filter(offset => offset < storedOffset && !offsets.has(offset))).toEqual([])
-        return jobs
+        return records
       }
       for (const { append = 0, keepEvery = 1, from = 0, count = 0, update = -1, writeBytes } of steps) {
         for (const offset of range(nextOffset, (nextOffset += append))) {
-          table.append(jobAt(offset))
-          model.set(offset, jobAt(offset))
+          table.append(recordAt(offset))
+          model.set(offset, recordAt(offset))
         }
         const offsets = [...model.keys()]
         for (const offset of offsets.slice(from, from + count)) {
-          if (offset % keepEvery !== 0 && model.delete(offset)) table.delete(jobAt(offset))
+          if (offset % keepEvery !== 0 && model.delete(offset)) table.delete(recordAt(offset))
         }
         const updated = update < 0 ? undefined : model.get(offsets[update % offsets.length] ?? -1)
         if (updated !== undefined)
-          table.update(Object.assign(table.get(updated.offset) as Job, { holder: ++updated.holder }))
+          table.update(Object.assign(table.get(updated.offset) as InFlightRecord, { memberHash: ++updated.memberHash }))
         if (writeBytes !== undefined) write(writeBytes)
       }
       expect(JSON.stringify(write(Number.POSITIVE_INFINITY))).toBe(JSON.stringify([...model.values()]))
@@ -116,11 +122,11 @@ test('after any write, the stored pages list each record once, and after the las
 })
 
 test('a few waiting records among many finished ones take few pages and slots', () => {
-  const table = new JobTable()
+  const table = new InFlightTable()
   const slots = new Set()
   for (let from = 0; from < 64_000; from += 640) {
-    for (const offset of range(from, from + 640)) table.append(jobAt(offset))
-    for (const offset of range(from, from + 640)) if (offset % 100 !== 0) table.delete(jobAt(offset))
+    for (const offset of range(from, from + 640)) table.append(recordAt(offset))
+    for (const offset of range(from, from + 640)) if (offset % 100 !== 0) table.delete(recordAt(offset))
     for (const { slot } of table.takeChanges(100_000, 0)) slots.add(slot)
   }
   expect(table.size).toBe(640)

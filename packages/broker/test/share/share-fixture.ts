@@ -85,17 +85,20 @@ class Coordinator {
 
 export type Settings = Partial<ShareGroupSettings>
 /** A record to append. A string is shorthand for its value. */
-export type NewJob = string | { readonly key?: string | null; readonly delay?: number | string }
+export type NewRecord = string | { readonly key?: string | null; readonly delay?: number | string }
 
 const DEFAULTS = { partitionCount: 1, writeBytesMax: 100_000, sessionsMax: 100 }
 
-export async function openQueueRig(settings: Settings = {}, options: Partial<typeof DEFAULTS> = {}): Promise<QueueRig> {
+export async function openShareFixture(
+  settings: Settings = {},
+  options: Partial<typeof DEFAULTS> = {}
+): Promise<ShareFixture> {
   const plane = await openDataPlane()
   await plane.createTopic('t', options.partitionCount)
-  return new QueueRig(plane, settings, { ...DEFAULTS, ...options })
+  return new ShareFixture(plane, settings, { ...DEFAULTS, ...options })
 }
 
-export class QueueRig {
+export class ShareFixture {
   readonly plane: DataPlane
   readonly clock: DataPlane['clock']
   readonly options: typeof DEFAULTS
@@ -129,12 +132,12 @@ export class QueueRig {
 
   /** Appends one batch. */
   add(
-    jobs: readonly NewJob[],
+    records: readonly NewRecord[],
     { partition = 0, ...options }: BatchOptions & { partition?: number } = {}
   ): Promise<void> {
     const builder = new RecordBatchBuilder()
-    for (const job of jobs) {
-      const { value, key, delay } = typeof job === 'string' ? { value: job } : { value: 'v', ...job }
+    for (const record of records) {
+      const { value, key, delay } = typeof record === 'string' ? { value: record } : { value: 'v', ...record }
       const headers = delay === undefined ? [] : [{ key: DELAY_HEADER, value: Buffer.from(String(delay)) }]
       const timestamp = this.clock.wallMs()
       builder.append({ key: key ? Buffer.from(key) : null, value: Buffer.from(value), headers, timestamp })
@@ -150,11 +153,11 @@ export class QueueRig {
   }
 
   /** Opens a session without acquiring anything, and waits until its partitions are loaded. */
-  async worker(memberId: string): Promise<Worker> {
-    const worker = new Worker(this, memberId)
-    await worker.send({ maxRecords: 0 })
+  async member(memberId: string): Promise<Member> {
+    const member = new Member(this, memberId)
+    await member.send({ maxRecords: 0 })
     await Promise.all(range(0, this.options.partitionCount).map(partition => this.stats(partition)))
-    return worker
+    return member
   }
 
   stats(partition = 0) {
@@ -163,7 +166,7 @@ export class QueueRig {
   }
 }
 
-function probeOf({ events }: QueueRig): QueueProbe {
+function probeOf({ events }: ShareFixture): QueueProbe {
   const count = (name: string, by = 1): void => {
     events[name] = (events[name] ?? 0) + by
   }
@@ -178,19 +181,19 @@ function probeOf({ events }: QueueRig): QueueProbe {
   }
 }
 
-function openBroker(rig: QueueRig, prng: SeededPrng) {
-  const { clock, partitions, parked } = rig.plane
+function openBroker(fixture: ShareFixture, prng: SeededPrng) {
+  const { clock, partitions, parked } = fixture.plane
   const bury = (letter: DeadLetter): Error | null => {
-    const error = rig.letterError(letter)
-    if (error === null) rig.letters.push(`${letter.record.offset} ${letter.cause} ${letter.deliveryCount}`)
+    const error = fixture.letterError(letter)
+    if (error === null) fixture.letters.push(`${letter.record.offset} ${letter.cause} ${letter.deliveryCount}`)
     return error
   }
   const store = new StateClient({
     clock,
     router: new Router(clock, () => false),
     coordinatorOf: () => 1,
-    load: (_brokerId, request) => rig.coordinator.load(request),
-    write: (_brokerId, writes) => Promise.all(writes.map(each => rig.coordinator.write(each)))
+    load: (_brokerId, request) => fixture.coordinator.load(request),
+    write: (_brokerId, writes) => Promise.all(writes.map(each => fixture.coordinator.write(each)))
   })
   const shares = new SharePartitions({
     clock,
@@ -198,11 +201,11 @@ function openBroker(rig: QueueRig, prng: SeededPrng) {
     store,
     prng,
     deadLetters: { write: async (_queue, letters) => letters.map(bury) },
-    probe: { opened: () => probeOf(rig) },
-    settingsOf: () => rig.settings,
-    writeBytesMax: () => rig.options.writeBytesMax
+    probe: { opened: () => probeOf(fixture) },
+    settingsOf: () => fixture.settings,
+    writeBytesMax: () => fixture.options.writeBytesMax
   })
-  const shareSessions = new ShareSessions(shares, () => rig.options.sessionsMax)
+  const shareSessions = new ShareSessions(shares, () => fixture.options.sessionsMax)
   const dependencies = { shares, shareSessions, partitions, clock, parked, bytesMax: () => 1 << 26 }
   return { shares, fetch: shareFetchHandler(dependencies), acknowledge: shareAcknowledgeHandler(dependencies) }
 }
@@ -210,23 +213,23 @@ function openBroker(rig: QueueRig, prng: SeededPrng) {
 type Acks = readonly AcknowledgementBatch[]
 export type FetchOverrides = Partial<ShareFetchRequest> & { readonly acks?: Acks }
 
-export class Worker {
+export class Member {
   access = OPEN_ACCESS
-  readonly #rig: QueueRig
-  readonly #broker: QueueRig['broker']
+  readonly #fixture: ShareFixture
+  readonly #broker: ShareFixture['broker']
   readonly #memberId: string
   readonly #connection = {} as Session
   #epoch = 0
 
-  constructor(rig: QueueRig, memberId: string) {
-    this.#rig = rig
-    this.#broker = rig.broker
+  constructor(fixture: ShareFixture, memberId: string) {
+    this.#fixture = fixture
+    this.#broker = fixture.broker
     this.#memberId = memberId
   }
 
   /** Sends a ShareFetch request. */
   async send({ acks = [], ...overrides }: FetchOverrides = {}): Promise<ShareFetchResponse> {
-    const named = range(0, this.#epoch === 0 ? this.#rig.options.partitionCount : Math.min(acks.length, 1))
+    const named = range(0, this.#epoch === 0 ? this.#fixture.options.partitionCount : Math.min(acks.length, 1))
     const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20, maxRecords: 500, batchSize: 500 }
     const request = { ...this.#request(named, acks), ...limits, shareAcquireMode: 0, forgottenTopicsData: [] }
     return (await this.#broker.fetch.handle({ ...request, ...overrides }, this.#context())) as ShareFetchResponse
@@ -234,7 +237,7 @@ export class Worker {
 
   /** Fetches, and returns the acquired offsets. */
   async fetch(overrides: FetchOverrides = {}): Promise<number[]> {
-    return jobsIn(await this.send(overrides)).map(({ offset }) => offset)
+    return acquiredIn(await this.send(overrides)).map(({ offset }) => offset)
   }
 
   /** Resolves with the error name for partition 0, or for the request. */
@@ -266,7 +269,7 @@ export class Worker {
 
   #request(indexes: readonly number[], acknowledgementBatches: Acks) {
     const partitions = indexes.map(partitionIndex => ({ partitionIndex, acknowledgementBatches }))
-    const topics = [{ topicId: this.#rig.topicId, partitions }]
+    const topics = [{ topicId: this.#fixture.topicId, partitions }]
     return { groupId: 'g', memberId: this.#memberId, shareSessionEpoch: this.#epoch++, isRenewAck: false, topics }
   }
 
@@ -287,7 +290,7 @@ export function firstOf({ responses }: ShareFetchResponse): ShareFetchResponse['
 }
 
 /** Throws unless the response has exactly the records that it lists as acquired. */
-export function jobsIn(response: ShareFetchResponse) {
+export function acquiredIn(response: ShareFetchResponse) {
   const partitions = response.responses.flatMap(topic => topic.partitions)
   return partitions.flatMap(({ partitionIndex: partition, records: bytes, acquiredRecords }) => {
     const records: BatchRecord[] = []
@@ -297,7 +300,7 @@ export function jobsIn(response: ShareFetchResponse) {
     )
     const [sent, listed] = [records, acquired].map(each => each.map(({ offset }) => offset).join())
     if (sent !== listed) throw new Error(`the response has the records ${sent}, but lists ${listed}`)
-    return acquired.map((job, at) => ({ ...job, value: records[at]?.value?.toString() }))
+    return acquired.map((record, at) => ({ ...record, value: records[at]?.value?.toString() }))
   })
 }
 

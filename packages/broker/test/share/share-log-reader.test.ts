@@ -2,7 +2,7 @@
 import { errorByCode } from '@streambus/protocol'
 import { ATTRIBUTES_AT, CONTROL_BIT, RECORDS_START, readBaseOffset, walkBatches } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
-import { firstOf, openQueueRig, plain, range } from './share-fixture.ts'
+import { firstOf, openShareFixture, plain, range } from './share-fixture.ts'
 
 test.each([
   ['the control flag', ATTRIBUTES_AT + 1, CONTROL_BIT],
@@ -10,9 +10,9 @@ test.each([
   ['a higher bit of the base offset', 6, 1],
   ['a record', RECORDS_START + 6, 1]
 ])('a flipped bit in %s stops delivery, and skips no record', async (_name, position, bit) => {
-  const rig = await openQueueRig()
-  for (const _ of range(0, 3)) await rig.add(plain(10))
-  const { log } = rig.plane.leader('t').replica
+  const fixture = await openShareFixture()
+  for (const _ of range(0, 3)) await fixture.add(plain(10))
+  const { log } = fixture.plane.leader('t').replica
   const read = log.read.bind(log)
   const spy = vi.spyOn(log, 'read').mockImplementation(options => {
     const result = read(options)
@@ -22,7 +22,7 @@ test.each([
     })
     return result
   })
-  const a = await rig.worker('a')
+  const a = await fixture.member('a')
   expect(await a.fetch()).toEqual(range(0, 10))
   expect(errorByCode(firstOf(await a.send()).errorCode).name).toBe('KAFKA_STORAGE_ERROR')
   spy.mockRestore()
@@ -30,17 +30,17 @@ test.each([
 })
 
 async function openWithOpenTransaction() {
-  const rig = await openQueueRig({ isReadCommitted: true })
-  const leader = rig.plane.leader('t')
+  const fixture = await openShareFixture({ isReadCommitted: true })
+  const leader = fixture.plane.leader('t')
   const producer = { producerId: 7, producerEpoch: 0 }
-  await rig.add(plain(64))
-  await rig.add(['aborted'], { ...producer, baseSequence: 0, isTransactional: true })
-  await rig.add(['after'])
+  await fixture.add(plain(64))
+  await fixture.add(['aborted'], { ...producer, baseSequence: 0, isTransactional: true })
+  await fixture.add(['after'])
   const abort = (): Promise<void> => {
     leader.commitLater(leader.appendMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: 1 }))
-    return rig.settle()
+    return fixture.settle()
   }
-  return { rig, abort, a: await rig.worker('a'), log: leader.replica.log }
+  return { fixture, abort, a: await fixture.member('a'), log: leader.replica.log }
 }
 
 test('read_committed skips a cached batch whose transaction was aborted later', async () => {
@@ -59,10 +59,10 @@ test('read_committed skips a cached batch whose transaction compaction has forgo
 })
 
 test('one acquisition decompresses a bounded number of batches', async () => {
-  const rig = await openQueueRig({ isDelayEnabled: true })
-  for (const _ of range(0, 24)) await rig.add([{ delay: 1000 }, 'x'.repeat(1_000_000)], { codec: 'lz4' })
-  const a = await rig.worker('a')
+  const fixture = await openShareFixture({ isDelayEnabled: true })
+  for (const _ of range(0, 24)) await fixture.add([{ delay: 1000 }, 'x'.repeat(1_000_000)], { codec: 'lz4' })
+  const a = await fixture.member('a')
   for (let count = 0; count < 24; ) count += (await a.fetch({ maxWaitMs: 100 })).length
-  await rig.advance(1000)
+  await fixture.advance(1000)
   expect((await a.fetch()).length).toSatisfy(count => count > 0 && count < 24)
 })

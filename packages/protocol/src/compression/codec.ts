@@ -1,8 +1,8 @@
 // The compression codecs: their names and ids, and compression and decompression with an output limit.
 import { unreachable } from '@streambus/base'
-import { gunzip, gzip, zstdCompress, zstdDecompress } from './zlib.ts'
 import { lz4Compress, lz4Decompress } from './lz4.ts'
 import { snappyCompress, snappyDecompress } from './snappy.ts'
+import { gunzip, gzip, zstdCompress, zstdDecompress } from './zlib.ts'
 
 /**
  * Codecs in the order of their numbers in a batch's attributes (0–4). `none` is what topic configs call

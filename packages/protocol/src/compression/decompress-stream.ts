@@ -3,9 +3,9 @@
 import type { Transform } from 'node:stream'
 import type { CodecName } from './codec.ts'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
-import { asCompressionError, zlib, ZSTD_FRAMES_MAX } from './zlib.ts'
 import { lz4Blocks } from './lz4.ts'
 import { snappyBlocks } from './snappy.ts'
+import { asCompressionError, ZSTD_FRAMES_MAX, zlib } from './zlib.ts'
 
 const PART_BYTES = 256 * 1024
 
@@ -13,7 +13,11 @@ const PART_BYTES = 256 * 1024
  * `bytes` must not change during the iteration. Throws like `decompress`, after yielding the chunks before the limit or
  * the corruption. For LZ4 it reads one frame of independent blocks.
  */
-export async function* unpackInParts(codec: CodecName, bytes: Buffer, bytesMax: number): AsyncGenerator<Buffer, void> {
+export async function* decompressStream(
+  codec: CodecName,
+  bytes: Buffer,
+  bytesMax: number
+): AsyncGenerator<Buffer, void> {
   if (codec === 'none') return yield bytes
   let bytesLeft = bytesMax
   for await (const part of partsFrom(codec, bytes)) {

@@ -19,7 +19,7 @@ export class OutputFull extends RangeError {
 
 const MIN_MATCH = 4
 /** Up to this many bytes, a loop is faster than a native copy. */
-const COPY_BY_HAND_MAX = 32
+const LOOP_COPY_BYTES_MAX = 32
 
 export function nativeLz4(): Lz4Blocks {
   const native = createRequire(import.meta.url)('lz4-napi') as {
@@ -38,7 +38,7 @@ export function nativeLz4(): Lz4Blocks {
   }
 }
 
-export function scriptLz4(): Lz4Blocks {
+export function javascriptLz4(): Lz4Blocks {
   return {
     compress: compressBlock,
     decompress: (block, outputBytesMax) => {
@@ -70,7 +70,7 @@ export function decompressBlock(block: Buffer, output: Buffer, at: number, limit
     }
     if (from + literals > end) throw new RangeError('literals beyond the block')
     if (to + literals > limit) throw new OutputFull()
-    if (literals > COPY_BY_HAND_MAX) block.copy(output, to, from, from + literals)
+    if (literals > LOOP_COPY_BYTES_MAX) block.copy(output, to, from, from + literals)
     else for (let index = 0; index < literals; index++) output[to + index] = block[from + index] as number
     to += literals
     from += literals
@@ -96,7 +96,7 @@ export function decompressBlock(block: Buffer, output: Buffer, at: number, limit
 
 /** Matches may overlap what they write: offset 1 repeats a byte. */
 function copyMatch(output: Buffer, to: number, offset: number, count: number): number {
-  if (offset >= count && count > COPY_BY_HAND_MAX) {
+  if (offset >= count && count > LOOP_COPY_BYTES_MAX) {
     output.copyWithin(to, to - offset, to - offset + count)
     return to + count
   }

@@ -1,6 +1,6 @@
 // Compresses and decompresses LZ4 frames, with the native package or our own code for the blocks.
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
-import { decompressBlock, type Lz4Blocks, nativeLz4, OutputFull, scriptLz4 } from './lz4-block.ts'
+import { decompressBlock, javascriptLz4, type Lz4Blocks, nativeLz4, OutputFull } from './lz4-block.ts'
 import { isLz4Frame, isSkippableFrame, Lz4Flags } from './lz4-format.ts'
 import { OutputBuffer } from './output-buffer.ts'
 import { xxhash32 } from './xxhash32.ts'
@@ -33,9 +33,9 @@ export function lz4Compress(bytes: Buffer, blocks = loadLz4()): Buffer {
   const parts: Buffer[] = [WRITTEN_HEADER]
   for (let at = 0; at < bytes.length; at += WRITTEN_BLOCK_BYTES) {
     const plain = bytes.subarray(at, at + WRITTEN_BLOCK_BYTES)
-    const packed = blocks.compress(plain)
-    const isStored = packed.length >= plain.length
-    parts.push(uint32(isStored ? (plain.length | STORED_BIT) >>> 0 : packed.length), isStored ? plain : packed)
+    const compressed = blocks.compress(plain)
+    const isStored = compressed.length >= plain.length
+    parts.push(uint32(isStored ? (plain.length | STORED_BIT) >>> 0 : compressed.length), isStored ? plain : compressed)
   }
   parts.push(uint32(0))
   return Buffer.concat(parts)
@@ -64,7 +64,7 @@ function loadLz4(): Lz4Blocks {
   try {
     loaded = nativeLz4()
   } catch {
-    loaded = scriptLz4()
+    loaded = javascriptLz4()
   }
   return loaded
 }
@@ -89,7 +89,7 @@ class FrameReader {
     if (!isLz4Frame(this.#bytes, this.#take(4))) throw corrupt('no frame begins at byte 0')
     const header = this.#header()
     for (let block = this.#nextBlock(header); block !== null; block = this.#nextBlock(header)) {
-      yield block.isStored ? block.bytes : this.#decompressAlone(block.bytes, header)
+      yield block.isStored ? block.bytes : this.#decompressIndependent(block.bytes, header)
     }
     if (header.hasContentChecksum) this.#take(4)
     while (!this.isAtEnd) this.readFrame()
@@ -164,7 +164,7 @@ class FrameReader {
 
   #decompress(block: Buffer, header: FrameHeader, frameStart: number): void {
     if (header.isIndependent || this.#output.length === frameStart) {
-      return this.#output.append(this.#decompressAlone(block, header))
+      return this.#output.append(this.#decompressIndependent(block, header))
     }
     try {
       this.#decompressDependent(block, boundOf(block, header), frameStart)
@@ -174,7 +174,7 @@ class FrameReader {
     }
   }
 
-  #decompressAlone(block: Buffer, header: FrameHeader): Buffer {
+  #decompressIndependent(block: Buffer, header: FrameHeader): Buffer {
     try {
       return this.#blocks.decompress(block, boundOf(block, header))
     } catch (error) {
@@ -185,14 +185,14 @@ class FrameReader {
   /** Matches of the block may reach back up to 64 KiB into the frame's earlier blocks, so it is written behind them. */
   #decompressDependent(block: Buffer, boundBytes: number, frameStart: number): void {
     const output = this.#output
-    const roomBytes = Math.min(boundBytes, output.bytesLeft)
-    output.reserve(roomBytes)
+    const capacityBytes = Math.min(boundBytes, output.bytesLeft)
+    output.reserve(capacityBytes)
     const at = output.length - frameStart
     try {
-      output.length = frameStart + decompressBlock(block, output.bytes.subarray(frameStart), at, at + roomBytes)
+      output.length = frameStart + decompressBlock(block, output.bytes.subarray(frameStart), at, at + capacityBytes)
     } catch (error) {
       // The block exceeded the caller's limit, not the frame's, so make `reserve` throw DecompressedTooLarge.
-      if (error instanceof OutputFull && roomBytes < boundBytes) output.reserve(boundBytes)
+      if (error instanceof OutputFull && capacityBytes < boundBytes) output.reserve(boundBytes)
       throw error
     }
   }

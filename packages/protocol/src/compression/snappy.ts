@@ -75,7 +75,7 @@ export function nativeSnappy(): SnappyBlocks {
   }
 }
 
-export function scriptSnappy(): SnappyBlocks {
+export function javascriptSnappy(): SnappyBlocks {
   const script = createRequire(import.meta.url)('snappyjs') as {
     compress(bytes: Buffer): Buffer
   }
@@ -95,7 +95,7 @@ function loadSnappy(): SnappyBlocks {
   try {
     loaded = nativeSnappy()
   } catch {
-    loaded = scriptSnappy()
+    loaded = javascriptSnappy()
   }
   return loaded
 }

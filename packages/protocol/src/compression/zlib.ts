@@ -13,7 +13,7 @@ export function zlib(): Zlib {
 }
 
 /** The result of a synchronous zlib call with `info`. `bytesWritten` is the input consumed. */
-export interface Outcome {
+export interface ZlibResult {
   readonly buffer: Buffer
   readonly engine: { readonly bytesWritten: number }
 }
@@ -37,13 +37,13 @@ export function gunzip(bytes: Buffer, outputBytesMax: number): Buffer {
   return buffer
 }
 
-function gunzipLeading(bytes: Buffer, outputBytesMax: number): Outcome {
+function gunzipLeading(bytes: Buffer, outputBytesMax: number): ZlibResult {
   try {
     return zlib().gunzipSync(bytes, {
       maxOutputLength: Math.max(outputBytesMax, 1),
       chunkSize: outputChunkBytes(bytes.length, outputBytesMax),
       info: true
-    }) as unknown as Outcome
+    }) as unknown as ZlibResult
   } catch (error) {
     throw asCompressionError('gzip', error, outputBytesMax)
   }
@@ -83,13 +83,13 @@ export function zstdDecompress(bytes: Buffer, outputBytesMax: number): Buffer {
   return frames.length === 1 ? (frames[0] as Buffer) : Buffer.concat(frames, outputBytes)
 }
 
-function decompressFrame(bytes: Buffer, outputBytesMax: number): Outcome {
+function decompressFrame(bytes: Buffer, outputBytesMax: number): ZlibResult {
   try {
     return zlib().zstdDecompressSync(bytes, {
       maxOutputLength: Math.max(outputBytesMax, 1),
       chunkSize: outputChunkBytes(bytes.length, outputBytesMax),
       info: true
-    }) as unknown as Outcome
+    }) as unknown as ZlibResult
   } catch (error) {
     throw asCompressionError('zstd', error, outputBytesMax)
   }

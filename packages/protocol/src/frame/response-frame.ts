@@ -1,10 +1,11 @@
 // Encodes and decodes whole response frames.
+
+import { Errors } from '../errors.ts'
+import { apiVersionsApi } from '../messages/18-api-versions.ts'
 import { WireReader } from '../primitives/wire-reader.ts'
 import { type MessagePart, WireWriter } from '../primitives/wire-writer.ts'
 import type { ApiSchema, Input, MessageCodec } from '../schema/index.ts'
-import { withLength, type RequestHeader } from './request-frame.ts'
-import { Errors } from '../errors.ts'
-import { apiVersionsApi } from '../messages/18-api-versions.ts'
+import { type RequestHeader, withLength } from './request-frame.ts'
 
 /**
  * Response header v1 has tagged fields. ApiVersions always uses header v0, so that a client can read the response to a

@@ -4,15 +4,15 @@ import { WireWriter } from '../primitives/wire-writer.ts'
 import type { MessageCodec } from '../schema/index.ts'
 import * as tables from './tables.ts'
 
-interface OfGroup {
+interface GroupKey {
   readonly groupId: string
 }
 
-interface OfMember extends OfGroup {
+interface MemberKey extends GroupKey {
   readonly memberId: string
 }
 
-interface OfSharePartition extends OfGroup {
+interface SharePartitionKey extends GroupKey {
   readonly topicId: string
   readonly partition: number
 }
@@ -22,21 +22,21 @@ type Record<Kind extends string, Key, Value> = Key & { readonly kind: Kind; read
 
 export type OffsetRecord = Record<
   'offset',
-  OfGroup & { readonly topic: string; readonly partition: number },
+  GroupKey & { readonly topic: string; readonly partition: number },
   tables.OffsetValue
 >
-export type ClassicGroupRecord = Record<'classic-group', OfGroup, tables.ClassicGroupValue>
-export type ConsumerGroupRecord = Record<'consumer-group', OfGroup, tables.ConsumerGroupValue>
-export type ConsumerMemberRecord = Record<'consumer-member', OfMember, tables.ConsumerMemberValue>
-export type TargetAssignmentRecord = Record<'target-assignment', OfGroup, tables.TargetAssignmentValue>
-export type TargetMemberRecord = Record<'target-member', OfMember, tables.TargetMemberValue>
-export type CurrentAssignmentRecord = Record<'current-assignment', OfMember, tables.CurrentAssignmentValue>
-export type RegexRecord = Record<'regex', OfGroup & { readonly regularExpression: string }, tables.RegexValue>
-export type ShareGroupRecord = Record<'share-group', OfGroup, tables.ShareGroupValue>
-export type ShareMemberRecord = Record<'share-member', OfMember, tables.ShareMemberValue>
-export type ShareAssignmentRecord = Record<'share-assignment', OfMember, tables.ShareAssignmentValue>
-export type ShareProgressRecord = Record<'share-progress', OfSharePartition, tables.ShareProgressValue>
-export type SharePageRecord = Record<'share-page', OfSharePartition & { readonly slot: number }, tables.SharePageValue>
+export type ClassicGroupRecord = Record<'classic-group', GroupKey, tables.ClassicGroupValue>
+export type ConsumerGroupRecord = Record<'consumer-group', GroupKey, tables.ConsumerGroupValue>
+export type ConsumerMemberRecord = Record<'consumer-member', MemberKey, tables.ConsumerMemberValue>
+export type TargetAssignmentRecord = Record<'target-assignment', GroupKey, tables.TargetAssignmentValue>
+export type TargetMemberRecord = Record<'target-member', MemberKey, tables.TargetMemberValue>
+export type CurrentAssignmentRecord = Record<'current-assignment', MemberKey, tables.CurrentAssignmentValue>
+export type RegexRecord = Record<'regex', GroupKey & { readonly regularExpression: string }, tables.RegexValue>
+export type ShareGroupRecord = Record<'share-group', GroupKey, tables.ShareGroupValue>
+export type ShareMemberRecord = Record<'share-member', MemberKey, tables.ShareMemberValue>
+export type ShareAssignmentRecord = Record<'share-assignment', MemberKey, tables.ShareAssignmentValue>
+export type ShareProgressRecord = Record<'share-progress', SharePartitionKey, tables.ShareProgressValue>
+export type SharePageRecord = Record<'share-page', SharePartitionKey & { readonly slot: number }, tables.SharePageValue>
 export type ShareRecord =
   | ShareGroupRecord
   | ShareMemberRecord

@@ -1,5 +1,5 @@
 // Message tables of DescribeAcls (29), CreateAcls (30) and DeleteAcls (31).
-import { fields, int8, string, api, array, int16, int32, type Message, message } from '../schema/index.ts'
+import { api, array, fields, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
 
 /** The filter fields of DescribeAcls and DeleteAcls. Null matches any value. */
 const ACL_FILTER = fields(

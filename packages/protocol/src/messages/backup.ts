@@ -1,6 +1,18 @@
 // Message tables of ExportMetadata (1000) and HoldCommits (1001). They are not Kafka APIs: `streambus backup --cluster`
 // uses them.
-import { api, array, boolean, bytes, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  bytes,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  string,
+  uuid
+} from '../schema/index.ts'
 
 export const exportMetadataRequest = message({
   name: 'ExportMetadataRequest',

@@ -1,5 +1,5 @@
 // Message tables of ElectLeaders (43), UpdateFeatures (57), DescribeCluster (60) and UnregisterBroker (64).
-import { api, array, int8, int16, int32, type Message, message, string, boolean } from '../schema/index.ts'
+import { api, array, boolean, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
 
 /** Null partitions mean all. `electionType` 0 elects the preferred replica, 1 any live one where there is no leader. */
 export const electLeadersRequest = message({

@@ -1,5 +1,17 @@
 // Message tables of ConsumerGroupHeartbeat (68) and ConsumerGroupDescribe (69).
-import { api, array, int16, int32, type Message, message, string, struct, uuid, boolean, int8 } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  int8,
+  int16,
+  int32,
+  type Message,
+  message,
+  string,
+  struct,
+  uuid
+} from '../schema/index.ts'
 
 /** Epoch 0 joins, −1 leaves, −2 leaves for a while (static members). Null: as in the last heartbeat (KIP-848). */
 export const consumerGroupHeartbeatRequest = message({

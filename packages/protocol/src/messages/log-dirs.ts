@@ -1,5 +1,5 @@
 // Message tables of AlterReplicaLogDirs (34) and DescribeLogDirs (35).
-import { api, array, int16, int32, type Message, message, string, boolean, int64 } from '../schema/index.ts'
+import { api, array, boolean, int16, int32, int64, type Message, message, string } from '../schema/index.ts'
 
 export const alterReplicaLogDirsRequest = message({
   name: 'AlterReplicaLogDirsRequest',

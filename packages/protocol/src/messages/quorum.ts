@@ -1,5 +1,17 @@
 // Message tables of DescribeQuorum (55), AddRaftVoter (80) and RemoveRaftVoter (81).
-import { api, array, int16, int32, int64, type Message, message, string, uint16, uuid, boolean } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  string,
+  uint16,
+  uuid
+} from '../schema/index.ts'
 
 export const describeQuorumRequest = message({
   name: 'DescribeQuorumRequest',

@@ -1,5 +1,5 @@
 // Message tables of SaslHandshake (17) and SaslAuthenticate (36).
-import { api, array, int16, type Message, message, string, bytes, int64 } from '../schema/index.ts'
+import { api, array, bytes, int16, int64, type Message, message, string } from '../schema/index.ts'
 
 /** After version 0 the tokens follow without headers, after version 1 in SaslAuthenticate requests (KIP-152). */
 export const saslHandshakeRequest = message({

@@ -1,5 +1,5 @@
 // Message tables of DescribeUserScramCredentials (50) and AlterUserScramCredentials (51).
-import { api, array, int8, int16, int32, type Message, message, string, bytes } from '../schema/index.ts'
+import { api, array, bytes, int8, int16, int32, type Message, message, string } from '../schema/index.ts'
 
 export const describeUserScramCredentialsRequest = message({
   name: 'DescribeUserScramCredentialsRequest',

@@ -1,5 +1,5 @@
 // Message tables of ShareGroupHeartbeat (76) and ShareGroupDescribe (77).
-import { api, array, int16, int32, type Message, message, string, struct, uuid, boolean } from '../schema/index.ts'
+import { api, array, boolean, int16, int32, type Message, message, string, struct, uuid } from '../schema/index.ts'
 
 /** Epoch 0 joins and −1 leaves. Null means unchanged since the last heartbeat (KIP-932). */
 export const shareGroupHeartbeatRequest = message({

@@ -1,5 +1,5 @@
 // Message tables of CreateTopics (19), DeleteTopics (20), DeleteRecords (21) and CreatePartitions (37).
-import { api, array, boolean, int8, int16, int32, type Message, message, string, uuid, int64 } from '../schema/index.ts'
+import { api, array, boolean, int8, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
 
 /** −1 partitions or replicas mean the broker's default, from version 4 on. Versions 0 and 1 serve old kafka-go. */
 export const createTopicsRequest = message({

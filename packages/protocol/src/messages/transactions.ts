@@ -1,6 +1,6 @@
 // Message tables of InitProducerId (22), AddPartitionsToTxn (24), AddOffsetsToTxn (25), EndTxn (26), WriteTxnMarkers
 // (27) and TxnOffsetCommit (28).
-import { api, int16, int32, int64, type Message, message, string, array, boolean, int8, uuid } from '../schema/index.ts'
+import { api, array, boolean, int8, int16, int32, int64, type Message, message, string, uuid } from '../schema/index.ts'
 
 /**
  * A producer id; with a transactional id also fences older producers. Version 3 resumes with a known id and epoch

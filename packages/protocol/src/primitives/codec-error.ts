@@ -49,7 +49,7 @@ export class EncodeError extends Error {
 }
 
 /** Adds `step` to the path of a codec error; anything else passes through unchanged. */
-export function located(error: unknown, step: string): unknown {
+export function withFieldPath(error: unknown, step: string): unknown {
   if (error instanceof DecodeError || error instanceof EncodeError) return error.within(step)
   return error
 }

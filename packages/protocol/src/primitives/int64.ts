@@ -15,7 +15,7 @@ const HIGH_MIN = -0x200000
 export function readInt64(bytes: Uint8Array, offset: number): number {
   const high = readInt32(bytes, offset)
   const low = readInt32(bytes, offset + 4) >>> 0
-  if (high > HIGH_MAX || high < HIGH_MIN || (high === HIGH_MIN && low === 0)) refuse(high, low, offset)
+  if (high > HIGH_MAX || high < HIGH_MIN || (high === HIGH_MIN && low === 0)) reject(high, low, offset)
   return high * TWO_32 + low
 }
 
@@ -41,7 +41,7 @@ export function writeInt64(bytes: Uint8Array, offset: number, value: number): vo
 
 /** Joins two words of a two's complement 64-bit integer, `low` unsigned. Throws DecodeError outside ±(2^53 − 1). */
 export function joinInt64(high: number, low: number, offset: number): number {
-  if (high > HIGH_MAX || high < HIGH_MIN || (high === HIGH_MIN && low === 0)) refuse(high, low, offset)
+  if (high > HIGH_MAX || high < HIGH_MIN || (high === HIGH_MIN && low === 0)) reject(high, low, offset)
   return high * TWO_32 + low
 }
 
@@ -63,7 +63,7 @@ export function writeInt32(bytes: Uint8Array, offset: number, value: number): vo
   bytes[offset + 3] = value
 }
 
-function refuse(high: number, low: number, offset: number): never {
+function reject(high: number, low: number, offset: number): never {
   const value = BigInt(high) * BigInt(TWO_32) + BigInt(low)
   throw new DecodeError(`64-bit integer ${value} is outside ±(2^53 − 1)`, offset)
 }

@@ -142,7 +142,7 @@ export class WireReader {
   }
 
   string(): string {
-    return this.nullableString() ?? this.#refuseNull('string')
+    return this.nullableString() ?? this.#rejectNull('string')
   }
 
   nullableString(): string | null {
@@ -151,7 +151,7 @@ export class WireReader {
   }
 
   compactString(): string {
-    return this.compactNullableString() ?? this.#refuseNull('string')
+    return this.compactNullableString() ?? this.#rejectNull('string')
   }
 
   compactNullableString(): string | null {
@@ -161,7 +161,7 @@ export class WireReader {
 
   /** A copy, safe to keep. */
   bytes(): Buffer {
-    return this.nullableBytes() ?? this.#refuseNull('byte array')
+    return this.nullableBytes() ?? this.#rejectNull('byte array')
   }
 
   nullableBytes(): Buffer | null {
@@ -170,7 +170,7 @@ export class WireReader {
   }
 
   compactBytes(): Buffer {
-    return this.compactNullableBytes() ?? this.#refuseNull('byte array')
+    return this.compactNullableBytes() ?? this.#rejectNull('byte array')
   }
 
   compactNullableBytes(): Buffer | null {
@@ -180,7 +180,7 @@ export class WireReader {
 
   /** A view into the frame, not a copy: valid as long as the frame's buffer is. */
   records(): Buffer {
-    return this.nullableRecords() ?? this.#refuseNull('records')
+    return this.nullableRecords() ?? this.#rejectNull('records')
   }
 
   nullableRecords(): Buffer | null {
@@ -189,7 +189,7 @@ export class WireReader {
   }
 
   compactRecords(): Buffer {
-    return this.compactNullableRecords() ?? this.#refuseNull('records')
+    return this.compactNullableRecords() ?? this.#rejectNull('records')
   }
 
   compactNullableRecords(): Buffer | null {
@@ -337,7 +337,7 @@ export class WireReader {
     return start
   }
 
-  #refuseNull(what: string): never {
+  #rejectNull(what: string): never {
     throw new DecodeError(`${what} is null, but must not be`, this.#offset)
   }
 }

@@ -1,11 +1,11 @@
 // Builds record batches: from single records as a producer does, as transaction markers, or with another codec.
 import { assert } from '@streambus/base'
-import { compress, type CodecName, codecId } from '../compression/codec.ts'
+import { type CodecName, codecId, compress } from '../compression/codec.ts'
 import { varintSize } from '../primitives/wire-writer.ts'
 import * as header from './batch-header.ts'
+import { decompressOrReject } from './invalid-record-error.ts'
 import { type RecordInput, RecordWriter, recordBodyBytes } from './record-writer.ts'
 import type { BatchSummary } from './validate-batch.ts'
-import { decompressOrRefuse } from './invalid-record-error.ts'
 
 /** Every client reads gzip, but on a larger batch it blocks the event loop for too long. */
 const GZIP_BYTES_MAX = 2 * 1024 * 1024
@@ -147,7 +147,7 @@ export function buildEndMarker({ isCommit, coordinatorEpoch, timestamp, ...produ
 export function recompressBatch(batch: Buffer, codec: CodecName, decompressedBytesMax: number): Buffer {
   const from = header.readCodec(batch, 0)
   if (from === codec || from === undefined) return batch
-  const records = compress(codec, decompressOrRefuse(from, batch.subarray(header.RECORDS_START), decompressedBytesMax))
+  const records = compress(codec, decompressOrReject(from, batch.subarray(header.RECORDS_START), decompressedBytesMax))
   const result = Buffer.allocUnsafe(header.HEADER_BYTES + records.length)
   batch.copy(result, 0, 0, header.HEADER_BYTES)
   records.copy(result, header.RECORDS_START)

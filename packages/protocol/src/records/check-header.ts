@@ -22,11 +22,11 @@ export function checkHeader(buffer: Buffer, start: number, end: number, rules: H
   checkFrame(buffer, start, end)
   const sizeBytes = end - start
   if (sizeBytes > rules.maxMessageBytes) {
-    refuse(Errors.MESSAGE_TOO_LARGE, `the batch has ${sizeBytes} bytes, max.message.bytes is ${rules.maxMessageBytes}`)
+    reject(Errors.MESSAGE_TOO_LARGE, `the batch has ${sizeBytes} bytes, max.message.bytes is ${rules.maxMessageBytes}`)
   }
   const crc = header.computeCrc(buffer, start, end)
   if (crc !== header.readCrc(buffer, start)) {
-    refuse(
+    reject(
       Errors.CORRUPT_MESSAGE,
       `the CRC of the batch is ${crc}, but its header has ${header.readCrc(buffer, start)}`
     )
@@ -42,25 +42,25 @@ export function checkHeader(buffer: Buffer, start: number, end: number, rules: H
 function checkFrame(buffer: Buffer, start: number, end: number): void {
   const sizeBytes = end - start
   if (sizeBytes < header.HEADER_BYTES) {
-    refuse(
+    reject(
       Errors.INVALID_RECORD,
       `${sizeBytes} bytes are too few for a record batch, which has at least ${header.HEADER_BYTES}`
     )
   }
   const magic = header.readMagic(buffer, start)
   if (magic === 0 || magic === 1) {
-    refuse(
+    reject(
       Errors.INVALID_RECORD,
       `message format ${magic} is from before Kafka 0.11; only record batches (format 2) are accepted`
     )
   }
-  if (magic !== header.MAGIC) refuse(Errors.CORRUPT_MESSAGE, `message format ${magic} does not exist`)
+  if (magic !== header.MAGIC) reject(Errors.CORRUPT_MESSAGE, `message format ${magic} does not exist`)
   const declaredBytes = header.readSizeInBytes(buffer, start)
   if (declaredBytes < header.HEADER_BYTES || declaredBytes > sizeBytes) {
-    refuse(Errors.CORRUPT_MESSAGE, `the batch declares ${declaredBytes} bytes, but has ${sizeBytes}`)
+    reject(Errors.CORRUPT_MESSAGE, `the batch declares ${declaredBytes} bytes, but has ${sizeBytes}`)
   }
   if (declaredBytes < sizeBytes) {
-    refuse(
+    reject(
       Errors.INVALID_RECORD,
       `${sizeBytes - declaredBytes} bytes follow the batch; a request may have only one batch per partition`
     )
@@ -69,22 +69,22 @@ function checkFrame(buffer: Buffer, start: number, end: number): void {
 
 function checkCounts(buffer: Buffer, start: number): void {
   const baseOffset = header.readBaseOffset(buffer, start)
-  if (baseOffset !== 0) refuse(Errors.INVALID_RECORD, `the base offset is ${baseOffset}; a producer must send 0`)
+  if (baseOffset !== 0) reject(Errors.INVALID_RECORD, `the base offset is ${baseOffset}; a producer must send 0`)
   const count = header.readRecordCount(buffer, start)
-  if (count <= 0) refuse(Errors.INVALID_RECORD, `the batch declares ${count} records; there must be at least 1`)
+  if (count <= 0) reject(Errors.INVALID_RECORD, `the batch declares ${count} records; there must be at least 1`)
   const lastOffsetDelta = header.readLastOffsetDelta(buffer, start)
   if (count !== lastOffsetDelta + 1) {
-    refuse(Errors.INVALID_RECORD, `the record count is ${count}, but the last offset delta is ${lastOffsetDelta}`)
+    reject(Errors.INVALID_RECORD, `the record count is ${count}, but the last offset delta is ${lastOffsetDelta}`)
   }
 }
 
 function checkAttributes(buffer: Buffer, start: number): void {
   const attributes = header.readAttributes(buffer, start)
-  if ((attributes & header.CONTROL_BIT) !== 0) refuse(Errors.INVALID_RECORD, 'clients may not write control records')
+  if ((attributes & header.CONTROL_BIT) !== 0) reject(Errors.INVALID_RECORD, 'clients may not write control records')
   if ((attributes & header.DELETE_HORIZON_BIT) !== 0)
-    refuse(Errors.INVALID_RECORD, 'producers may not set a delete horizon')
+    reject(Errors.INVALID_RECORD, 'producers may not set a delete horizon')
   if ((attributes & header.LOG_APPEND_TIME_BIT) !== 0) {
-    refuse(Errors.INVALID_TIMESTAMP, 'producers may not set the timestamp type to LogAppendTime')
+    reject(Errors.INVALID_TIMESTAMP, 'producers may not set the timestamp type to LogAppendTime')
   }
 }
 
@@ -92,15 +92,15 @@ function checkProducer(buffer: Buffer, start: number): void {
   const producerId = header.readProducerId(buffer, start)
   if (producerId === header.NONE) {
     if (header.isTransactional(buffer, start))
-      refuse(Errors.INVALID_RECORD, 'a transactional batch needs a producer id')
+      reject(Errors.INVALID_RECORD, 'a transactional batch needs a producer id')
     return
   }
   if (!Number.isSafeInteger(producerId) || producerId < 0)
-    refuse(Errors.INVALID_RECORD, `producer id ${producerId} is outside −1 … 2^53 − 1`)
+    reject(Errors.INVALID_RECORD, `producer id ${producerId} is outside −1 … 2^53 − 1`)
   const epoch = header.readProducerEpoch(buffer, start)
   const sequence = header.readBaseSequence(buffer, start)
   if (epoch < 0 || sequence < 0) {
-    refuse(
+    reject(
       Errors.INVALID_RECORD,
       `producer id ${producerId} comes with epoch ${epoch} and base sequence ${sequence}; both must be at least 0`
     )
@@ -112,7 +112,7 @@ function checkTimestamps(buffer: Buffer, start: number): void {
   const base = header.readBaseTimestamp(buffer, start)
   const max = header.readMaxTimestamp(buffer, start)
   if (!Number.isSafeInteger(base) || !Number.isSafeInteger(max)) {
-    refuse(Errors.INVALID_TIMESTAMP, `base timestamp ${base} and maximum timestamp ${max} must be within ±(2^53 − 1)`)
+    reject(Errors.INVALID_TIMESTAMP, `base timestamp ${base} and maximum timestamp ${max} must be within ±(2^53 − 1)`)
   }
 }
 
@@ -120,13 +120,13 @@ function checkCodec(buffer: Buffer, start: number, apiVersion: number): CodecNam
   const codec = header.readCodec(buffer, start)
   if (codec === undefined) {
     const id = header.readAttributes(buffer, start) & header.CODEC_BITS
-    return refuse(
+    return reject(
       Errors.UNSUPPORTED_COMPRESSION_TYPE,
       `compression codec ${id} does not exist; the codecs are 0 (none) to 4 (zstd)`
     )
   }
   if (codec === 'zstd' && apiVersion < ZSTD_API_VERSION_MIN) {
-    refuse(
+    reject(
       Errors.UNSUPPORTED_COMPRESSION_TYPE,
       `zstd needs Produce version ${ZSTD_API_VERSION_MIN}, the request has ${apiVersion}`
     )
@@ -134,6 +134,6 @@ function checkCodec(buffer: Buffer, start: number, apiVersion: number): CodecNam
   return codec
 }
 
-function refuse(error: ErrorCode, message: string): never {
+function reject(error: ErrorCode, message: string): never {
   throw new BatchRefused(error, message)
 }

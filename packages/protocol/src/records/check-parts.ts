@@ -8,7 +8,7 @@ export type Pause = () => Promise<void> | null
 
 /** Validates records that arrive in chunks of any size. Throws the errors of `parts` and `RecordCheck`. */
 export async function checkParts(check: RecordCheck, parts: AsyncIterable<Buffer>, pause: Pause): Promise<void> {
-  const walk = new PartWalk(check)
+  const walk = new StreamingRecordParser(check)
   for await (const part of parts) {
     walk.push(part)
     await pause()
@@ -24,7 +24,7 @@ type Step = (typeof Step)[keyof typeof Step]
 const STEP_BYTES_MAX = 26
 
 /** A streaming parser that keeps only the current chunk in memory, even if a record spans several. */
-class PartWalk {
+class StreamingRecordParser {
   readonly #check: RecordCheck
   #step: Step = Step.KEY
   #index = 0

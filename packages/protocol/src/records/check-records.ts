@@ -53,17 +53,17 @@ export class RecordCheck {
     if (cursor.varint() !== index) cursor.fail('its offset delta is not its position in the batch')
     const keyBytes = cursor.varint()
     cursor.skip(keyBytes, recordEnd)
-    if (keyBytes < 0 && isKeyRequired) this.#note(index, KEY_MISSING)
+    if (keyBytes < 0 && isKeyRequired) this.#addError(index, KEY_MISSING)
     if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp
     if ((timestamp > timestampMax || timestamp < timestampMin) && timestamp !== NONE)
-      this.#noteTimestamp(index, timestamp)
+      this.#addTimestampError(index, timestamp)
     return recordEnd
   }
 
   /** The cursor must span exactly the batch's records. */
   run(cursor: RecordCursor): void {
     const { recordCount } = this.#rules
-    for (let index = this.#runPlain(cursor, 0); index < recordCount; index = this.#runPlain(cursor, index + 1)) {
+    for (let index = this.#runFastPath(cursor, 0); index < recordCount; index = this.#runFastPath(cursor, index + 1)) {
       cursor.index = index
       this.#check(cursor, index)
     }
@@ -76,7 +76,7 @@ export class RecordCheck {
    * The fast path, at a third of the cost of `#check`: skips valid records whose varints are short, as in nearly all
    * small records. Returns the index of the first other record, and leaves the cursor there.
    */
-  #runPlain(cursor: RecordCursor, index: number): number {
+  #runFastPath(cursor: RecordCursor, index: number): number {
     const { recordCount, baseTimestamp, isKeyRequired, timestampMin, timestampMax } = this.#rules
     const { bytes, end } = cursor
     let { maxTimestamp } = this
@@ -109,7 +109,7 @@ export class RecordCheck {
       at += number >>> 1
       if (at >= recordEnd) break
       if (bytes[at] === 0) at++
-      else at = this.#passHeaders(cursor, { index, at, recordEnd })
+      else at = this.#skipHeaders(cursor, { index, at, recordEnd })
       if (at !== recordEnd) break
       if (timestamp > maxTimestamp) maxTimestamp = timestamp
       recordStart = recordEnd
@@ -119,7 +119,7 @@ export class RecordCheck {
     return index
   }
 
-  #passHeaders(cursor: RecordCursor, record: { index: number; at: number; recordEnd: number }): number {
+  #skipHeaders(cursor: RecordCursor, record: { index: number; at: number; recordEnd: number }): number {
     cursor.index = record.index
     cursor.at = record.at
     cursor.skipHeaders(cursor.varint(), record.recordEnd)
@@ -140,20 +140,23 @@ export class RecordCheck {
     cursor.skip(cursor.varint(), recordEnd)
     cursor.skipHeaders(cursor.varint(), recordEnd)
     if (cursor.at !== recordEnd) cursor.fail('its fields do not match its declared length')
-    if (keyBytes < 0 && isKeyRequired) this.#note(index, KEY_MISSING)
+    if (keyBytes < 0 && isKeyRequired) this.#addError(index, KEY_MISSING)
     if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp
     if ((timestamp > timestampMax || timestamp < timestampMin) && timestamp !== NONE)
-      this.#noteTimestamp(index, timestamp)
+      this.#addTimestampError(index, timestamp)
   }
 
-  #note(index: number, message: string): void {
+  #addError(index: number, message: string): void {
     this.errorCount++
     if (this.errors.length < RECORD_ERRORS_MAX) this.errors.push({ index, message })
   }
 
-  #noteTimestamp(index: number, timestamp: number): void {
+  #addTimestampError(index: number, timestamp: number): void {
     const { timestampMin, timestampMax } = this.#rules
     this.hasTimestampError = true
-    this.#note(index, `timestamp ${timestamp} is outside ${timestampMin} … ${timestampMax} (milliseconds since 1970)`)
+    this.#addError(
+      index,
+      `timestamp ${timestamp} is outside ${timestampMin} … ${timestampMax} (milliseconds since 1970)`
+    )
   }
 }

@@ -1,9 +1,23 @@
-export { compress, decompress, CODEC_NAMES, type CodecName, codecId, codecName, UNPACKED_BYTES_MAX } from '../compression/codec.ts'
+export {
+  CODEC_NAMES,
+  type CodecName,
+  codecId,
+  codecName,
+  compress,
+  decompress,
+  UNPACKED_BYTES_MAX
+} from '../compression/codec.ts'
 export { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
 export { DELAY_HEADER, ORIGIN_HEADER } from '../share.ts'
-export { type BatchOptions, buildEndMarker, type EndMarker, RecordBatchBuilder, summaryOfBuilt, recompressBatch } from './batch-builder.ts'
+export {
+  type BatchOptions,
+  buildEndMarker,
+  type EndMarker,
+  RecordBatchBuilder,
+  recompressBatch,
+  summaryOfBuilt
+} from './batch-builder.ts'
 export * from './batch-header.ts'
-export { BatchRefused, type RecordError, UnpacksTooLarge } from './invalid-record-error.ts'
 export type { Pause } from './check-parts.ts'
 export {
   type DeadLetterOrigin,
@@ -12,8 +26,8 @@ export {
   withoutDeadLetterHeaders
 } from './dead-letter-headers.ts'
 export { IndexedBatch } from './indexed-batch.ts'
+export { BatchRefused, type RecordError, UnpacksTooLarge } from './invalid-record-error.ts'
 export { murmur2, partitionForKey } from './key-partition.ts'
-export { RecordCounter, countRecords, walkBatches } from './walk-batches.ts'
 export { MalformedRecords } from './record-cursor.ts'
 export {
   type BatchRecord,
@@ -25,3 +39,4 @@ export {
 } from './record-iterator.ts'
 export type { RecordInput } from './record-writer.ts'
 export { type BatchRules, type BatchSummary, checkLargeBatch, validateBatch } from './validate-batch.ts'
+export { countRecords, RecordCounter, walkBatches } from './walk-batches.ts'

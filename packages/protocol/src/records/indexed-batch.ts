@@ -1,8 +1,9 @@
 // A batch whose records can be picked by position and sent as a smaller batch.
-import * as header from './batch-header.ts'
-import { recompressBatch } from './batch-builder.ts'
-import { RecordCursor } from './record-cursor.ts'
+
 import { UNPACKED_BYTES_MAX } from '../compression/codec.ts'
+import { recompressBatch } from './batch-builder.ts'
+import * as header from './batch-header.ts'
+import { RecordCursor } from './record-cursor.ts'
 
 export class IndexedBatch {
   /** The offset of each record, ascending. Compaction leaves gaps. */

@@ -1,5 +1,5 @@
 // The error for a batch that must not be appended, with Kafka's error code and the records at fault.
-import { decompress, type CodecName } from '../compression/codec.ts'
+import { type CodecName, decompress } from '../compression/codec.ts'
 import { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
 import { type ErrorCode, Errors } from '../errors.ts'
 import { MalformedRecords } from './record-cursor.ts'
@@ -31,7 +31,7 @@ export class BatchRefused extends Error {
 export class UnpacksTooLarge extends BatchRefused {}
 
 /** Maps a decoding or decompression error to the producer's error. Any other error is a bug, and is returned as is. */
-export function asRefusal(error: unknown): unknown {
+export function asInvalidRecordError(error: unknown): unknown {
   if (error instanceof MalformedRecords) {
     const recordErrors = error.index < 0 ? [] : [{ index: error.index, message: error.message }]
     return new BatchRefused(Errors.INVALID_RECORD, error.message, recordErrors)
@@ -41,10 +41,10 @@ export function asRefusal(error: unknown): unknown {
   return error
 }
 
-export function decompressOrRefuse(codec: CodecName, bytes: Buffer, outputBytesMax: number): Buffer {
+export function decompressOrReject(codec: CodecName, bytes: Buffer, outputBytesMax: number): Buffer {
   try {
     return decompress(codec, bytes, outputBytesMax)
   } catch (error) {
-    throw asRefusal(error)
+    throw asInvalidRecordError(error)
   }
 }

@@ -1,13 +1,13 @@
 // Decides whether a producer's batch may be appended: checks its header, checksum and records.
 import type { CodecName } from '../compression/codec.ts'
+import { decompressStream } from '../compression/decompress-stream.ts'
 import { lz4ProblemForJava } from '../compression/lz4-format.ts'
-import { unpackInParts } from '../compression/decompress-stream.ts'
 import { Errors } from '../errors.ts'
 import * as header from './batch-header.ts'
-import { asRefusal, BatchRefused, decompressOrRefuse } from './invalid-record-error.ts'
 import { checkHeader } from './check-header.ts'
 import { checkParts, type Pause } from './check-parts.ts'
 import { RecordCheck } from './check-records.ts'
+import { asInvalidRecordError, BatchRefused, decompressOrReject } from './invalid-record-error.ts'
 import { RecordCursor } from './record-cursor.ts'
 
 export interface BatchRules {
@@ -64,8 +64,8 @@ export function validateBatch(buffer: Buffer, start: number, end: number, rules:
   let maxTimestamp = header.readMaxTimestamp(buffer, start)
   if (rules.checkedMaxTimestamp !== undefined) maxTimestamp = rules.checkedMaxTimestamp
   else if (rules.checkRecords) {
-    const records = packedRecords(buffer, { start, end, codec })
-    maxTimestamp = checkRecords(buffer, start, decompressOrRefuse(codec, records, rules.decompressedBytesMax), rules)
+    const records = compressedRecords(buffer, { start, end, codec })
+    maxTimestamp = checkRecords(buffer, start, decompressOrReject(codec, records, rules.decompressedBytesMax), rules)
   } else if (!isAppendTime) checkMaxTimestamp(maxTimestamp, rules)
   if (isAppendTime) maxTimestamp = rules.nowMs
   const willBeRebuilt = rules.targetCodec !== 'producer' && rules.targetCodec !== codec
@@ -94,19 +94,19 @@ export function validateBatch(buffer: Buffer, start: number, end: number, rules:
  */
 export async function checkLargeBatch(batch: Buffer, rules: BatchRules, pause: Pause): Promise<number> {
   const codec = checkHeader(batch, 0, batch.length, rules)
-  const packed = packedRecords(batch, { start: 0, end: batch.length, codec })
+  const compressed = compressedRecords(batch, { start: 0, end: batch.length, codec })
   const check = recordCheckOf(batch, 0, rules)
   try {
-    await checkParts(check, unpackInParts(codec, packed, rules.decompressedBytesMax), pause)
+    await checkParts(check, decompressStream(codec, compressed, rules.decompressedBytesMax), pause)
   } catch (error) {
-    throw asRefusal(error)
+    throw asInvalidRecordError(error)
   }
-  if (check.errorCount > 0) throw refusedRecords(check)
+  if (check.errorCount > 0) throw invalidRecordsError(check)
   return check.maxTimestamp
 }
 
 /** Returns the batch's records, still compressed. Rejects LZ4 frames that Java clients cannot read. */
-function packedRecords(
+function compressedRecords(
   buffer: Buffer,
   { start, end, codec }: { readonly start: number; readonly end: number; readonly codec: CodecName }
 ): Buffer {
@@ -122,9 +122,9 @@ function checkRecords(buffer: Buffer, start: number, records: Buffer, rules: Bat
   try {
     check.run(new RecordCursor(records, 0, records.length))
   } catch (error) {
-    throw asRefusal(error)
+    throw asInvalidRecordError(error)
   }
-  if (check.errorCount > 0) throw refusedRecords(check)
+  if (check.errorCount > 0) throw invalidRecordsError(check)
   return check.maxTimestamp
 }
 
@@ -140,7 +140,7 @@ function recordCheckOf(buffer: Buffer, start: number, rules: BatchRules): Record
 }
 
 /** As in Kafka, an invalid timestamp takes precedence over a missing key. */
-function refusedRecords(check: RecordCheck): BatchRefused {
+function invalidRecordsError(check: RecordCheck): BatchRefused {
   const error = check.hasTimestampError ? Errors.INVALID_TIMESTAMP : Errors.INVALID_RECORD
   const first = check.errors[0]
   const message = `${check.errorCount} record(s) rejected; record ${first?.index}: ${first?.message}`

@@ -11,9 +11,9 @@ export function walkBatches(buffer: Buffer, visit: (at: number, sizeBytes: numbe
   while (at + HEADER_BYTES <= buffer.length) {
     const sizeBytes = readSizeInBytes(buffer, at)
     if (sizeBytes < HEADER_BYTES || at + sizeBytes > buffer.length) break
-    const goOn = visit(at, sizeBytes)
+    const shouldContinue = visit(at, sizeBytes)
     at += sizeBytes
-    if (goOn === false) break
+    if (shouldContinue === false) break
   }
   return at
 }

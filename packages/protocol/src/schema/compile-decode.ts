@@ -1,5 +1,5 @@
 // Compiles a message table into a decoder for one version.
-import { DecodeError, located } from '../primitives/codec-error.ts'
+import { DecodeError, withFieldPath } from '../primitives/codec-error.ts'
 import type { WireReader } from '../primitives/wire-reader.ts'
 import type { FieldSpec, PrimitiveKind, ValueType } from './field.ts'
 import { structFallback } from './fields.ts'
@@ -9,46 +9,47 @@ import { includesVersion } from './versions.ts'
 export type Decode = (reader: WireReader) => unknown
 
 /** One version of a message, and whether that version is flexible (compact lengths, tagged fields). */
-export interface Shape {
+export interface WireFormat {
   readonly version: number
   readonly flexible: boolean
 }
 
 /** Builds a structure's decoder for one version. All version checks happen here, and none while decoding. */
-export function compileStructDecode(fields: readonly FieldSpec[], shape: Shape): Decode {
-  const present = fields.filter(field => includesVersion(field.versions, shape.version))
+export function compileStructDecode(fields: readonly FieldSpec[], format: WireFormat): Decode {
+  const present = fields.filter(field => includesVersion(field.versions, format.version))
   const untagged = present.filter(field => field.tag === null)
   return structDecoder({
     template: structFallback(fields) as Members,
     names: untagged.map(field => field.name),
-    decoders: untagged.map(field => compileField(field, shape)),
-    decodeRest: shape.flexible ? compileTagged(present, shape) : () => {}
+    decoders: untagged.map(field => compileField(field, format)),
+    decodeRest: format.flexible ? compileTagged(present, format) : () => {}
   })
 }
 
-function compileField(field: FieldSpec, shape: Shape): Decode {
+function compileField(field: FieldSpec, format: WireFormat): Decode {
   if (field.clamped && field.type.kind === 'int64') return reader => reader.clampedInt64()
-  return compileValue(field.type, includesVersion(field.nullable, shape.version), shape)
+  return compileValue(field.type, includesVersion(field.nullable, format.version), format)
 }
 
 /** In front of a tagged nullable structure Kafka puts a varint, 0 for null, where an untagged one has an int8, −1. */
-function compileTaggedField(field: FieldSpec, shape: Shape): Decode {
-  if (field.type.kind !== 'struct' || !includesVersion(field.nullable, shape.version)) return compileField(field, shape)
-  const decode = compileStructDecode(field.type.fields, shape)
+function compileTaggedField(field: FieldSpec, format: WireFormat): Decode {
+  if (field.type.kind !== 'struct' || !includesVersion(field.nullable, format.version))
+    return compileField(field, format)
+  const decode = compileStructDecode(field.type.fields, format)
   return reader => (reader.unsignedVarint() === 0 ? null : decode(reader))
 }
 
-function compileValue(type: ValueType, nullable: boolean, shape: Shape): Decode {
-  if (type.kind === 'array') return compileArray(type.element, nullable, shape)
-  if (type.kind !== 'struct') return (shape.flexible ? COMPACT : CLASSIC)[type.kind](nullable)
-  const decode = compileStructDecode(type.fields, shape)
+function compileValue(type: ValueType, nullable: boolean, format: WireFormat): Decode {
+  if (type.kind === 'array') return compileArray(type.element, nullable, format)
+  if (type.kind !== 'struct') return (format.flexible ? COMPACT : CLASSIC)[type.kind](nullable)
+  const decode = compileStructDecode(type.fields, format)
   return nullable ? reader => (reader.structPresent() ? decode(reader) : null) : decode
 }
 
-function compileArray(element: ValueType, nullable: boolean, shape: Shape): Decode {
-  const decode = compileValue(element, false, shape)
-  const bytesMin = minimumBytes(element, shape)
-  const { flexible } = shape
+function compileArray(element: ValueType, nullable: boolean, format: WireFormat): Decode {
+  const decode = compileValue(element, false, format)
+  const bytesMin = minimumBytes(element, format)
+  const { flexible } = format
   return reader => {
     const count = flexible ? reader.compactArrayCount(bytesMin) : reader.arrayCount(bytesMin)
     if (count === -1) {
@@ -61,7 +62,7 @@ function compileArray(element: ValueType, nullable: boolean, shape: Shape): Deco
     try {
       for (; index < count; index++) values.push(decode(reader))
     } catch (error) {
-      throw located(error, `[${index}]`)
+      throw withFieldPath(error, `[${index}]`)
     }
     return values
   }
@@ -69,10 +70,10 @@ function compileArray(element: ValueType, nullable: boolean, shape: Shape): Deco
 
 type TaggedDecode = (reader: WireReader, target: Members) => void
 
-function compileTagged(present: readonly FieldSpec[], shape: Shape): TaggedDecode {
+function compileTagged(present: readonly FieldSpec[], format: WireFormat): TaggedDecode {
   const known = new Map<number, { readonly name: string; readonly decode: Decode }>()
   for (const field of present) {
-    if (field.tag !== null) known.set(field.tag, { name: field.name, decode: compileTaggedField(field, shape) })
+    if (field.tag !== null) known.set(field.tag, { name: field.name, decode: compileTaggedField(field, format) })
   }
   if (known.size === 0) return reader => reader.skipTaggedFields()
   return (reader, target) => {
@@ -88,7 +89,7 @@ function compileTagged(present: readonly FieldSpec[], shape: Shape): TaggedDecod
         target[field.name] = field.decode(reader)
         reader.leaveTag(outerEnd)
       } catch (error) {
-        throw located(error, field.name)
+        throw withFieldPath(error, field.name)
       }
     }
   }
@@ -137,19 +138,22 @@ const FIXED_BYTES: { readonly [K in PrimitiveKind]?: number } = {
 /**
  * The fewest bytes a value can take, at least one, so that an array's count can be rejected before any element is read.
  */
-export function minimumBytes(type: ValueType, shape: { readonly version: number; readonly flexible: boolean }): number {
+export function minimumBytes(
+  type: ValueType,
+  format: { readonly version: number; readonly flexible: boolean }
+): number {
   if (type.kind === 'struct') {
-    let total = shape.flexible ? 1 : 0
+    let total = format.flexible ? 1 : 0
     for (const field of type.fields) {
-      if (field.tag !== null || !includesVersion(field.versions, shape.version)) continue
-      const nullableStruct = field.type.kind === 'struct' && includesVersion(field.nullable, shape.version)
-      total += nullableStruct ? 1 : minimumBytes(field.type, shape)
+      if (field.tag !== null || !includesVersion(field.versions, format.version)) continue
+      const nullableStruct = field.type.kind === 'struct' && includesVersion(field.nullable, format.version)
+      total += nullableStruct ? 1 : minimumBytes(field.type, format)
     }
     return Math.max(total, 1)
   }
-  if (type.kind === 'array') return shape.flexible ? 1 : 4
+  if (type.kind === 'array') return format.flexible ? 1 : 4
   const fixed = FIXED_BYTES[type.kind]
   if (fixed !== undefined) return fixed
-  if (shape.flexible) return 1
+  if (format.flexible) return 1
   return type.kind === 'string' ? 2 : 4
 }

@@ -1,7 +1,7 @@
 // Compiles a message table into an encoder for one version.
-import { EncodeError, located } from '../primitives/codec-error.ts'
+import { EncodeError, withFieldPath } from '../primitives/codec-error.ts'
 import { type RecordBytes, WireWriter } from '../primitives/wire-writer.ts'
-import { type Shape, minimumBytes } from './compile-decode.ts'
+import { minimumBytes, type WireFormat } from './compile-decode.ts'
 import type { FieldSpec, PrimitiveKind, ValueType } from './field.ts'
 import { type Members, structEncoder } from './struct-codec.ts'
 import { formatVersions, includesVersion } from './versions.ts'
@@ -14,24 +14,24 @@ export type EncodeSteps = (writer: WireWriter, value: unknown) => Generator<void
 const TAGGED_SCRATCH_BYTES = 128
 
 /** Builds the encoder of a structure for one version. */
-export function compileStructEncode(fields: readonly FieldSpec[], shape: Shape): Encode {
-  const { untagged, encodeRest } = partsOf(fields, shape)
+export function compileStructEncode(fields: readonly FieldSpec[], format: WireFormat): Encode {
+  const { untagged, encodeRest } = partsOf(fields, format)
   return structEncoder({
     names: untagged.map(field => field.name),
-    encoders: untagged.map(field => compileField(field, shape)),
+    encoders: untagged.map(field => compileField(field, format)),
     restNames: fields.filter(field => !untagged.includes(field)).map(field => field.name),
     encodeRest
   })
 }
 
 /** Like `compileStructEncode`, but yields after each element of the structure's arrays of structures. */
-export function compileEncodeSteps(fields: readonly FieldSpec[], shape: Shape): EncodeSteps {
-  const { untagged, encodeRest } = partsOf(fields, shape)
+export function compileEncodeSteps(fields: readonly FieldSpec[], format: WireFormat): EncodeSteps {
+  const { untagged, encodeRest } = partsOf(fields, format)
   const encoders = untagged.map(field => {
     const { name, type } = field
     const isList = type.kind === 'array' && type.element.kind === 'struct'
-    const element = isList ? compileValue(type.element, false, shape) : null
-    return { name, encode: compileField(field, shape), element }
+    const element = isList ? compileValue(type.element, false, format) : null
+    return { name, encode: compileField(field, format), element }
   })
 
   return function* (writer, value) {
@@ -41,14 +41,14 @@ export function compileEncodeSteps(fields: readonly FieldSpec[], shape: Shape): 
       try {
         if (element === null || !Array.isArray(member)) encode(writer, member)
         else {
-          writeCount(writer, member.length, shape)
+          writeCount(writer, member.length, format)
           for (const each of member) {
             element(writer, each)
             yield
           }
         }
       } catch (error) {
-        throw located(error, name)
+        throw withFieldPath(error, name)
       }
     }
     encodeRest(writer, members)
@@ -56,56 +56,56 @@ export function compileEncodeSteps(fields: readonly FieldSpec[], shape: Shape): 
 }
 
 /** Returns the untagged fields, and a function that rejects unsupported fields and writes the tagged ones. */
-function partsOf(fields: readonly FieldSpec[], shape: Shape) {
-  const present = fields.filter(field => includesVersion(field.versions, shape.version))
-  const refusals = fields.filter(field => !field.ignorable && !present.includes(field))
-  const tagged = shape.flexible ? compileTagged(present, shape) : null
+function partsOf(fields: readonly FieldSpec[], format: WireFormat) {
+  const present = fields.filter(field => includesVersion(field.versions, format.version))
+  const unsupported = fields.filter(field => !field.ignorable && !present.includes(field))
+  const tagged = format.flexible ? compileTagged(present, format) : null
   const encodeRest = (writer: WireWriter, members: Members | null): void => {
     if (members === null) return tagged === null ? undefined : writer.unsignedVarint(0)
-    for (const field of refusals) refuseUnlessFallback(field, members[field.name], shape)
+    for (const field of unsupported) rejectUnlessFallback(field, members[field.name], format)
     if (tagged !== null) tagged(writer, members)
   }
   return { untagged: present.filter(field => field.tag === null), encodeRest }
 }
 
-function writeCount(writer: WireWriter, count: number, { flexible }: Shape): void {
+function writeCount(writer: WireWriter, count: number, { flexible }: WireFormat): void {
   if (flexible) writer.compactArrayCount(count)
   else writer.arrayCount(count)
 }
 
-function refuseUnlessFallback(field: FieldSpec, value: unknown, shape: Shape): void {
+function rejectUnlessFallback(field: FieldSpec, value: unknown, format: WireFormat): void {
   if (value === undefined || isFallback(field, value)) return
   throw new EncodeError(
-    `version ${shape.version} lacks this field (it has versions ${formatVersions(field.versions)}); leave it out`
+    `version ${format.version} lacks this field (it has versions ${formatVersions(field.versions)}); leave it out`
   ).within(field.name)
 }
 
-function compileField(field: FieldSpec, shape: Shape): Encode {
-  const encode = compileValue(field.type, includesVersion(field.nullable, shape.version), shape)
+function compileField(field: FieldSpec, format: WireFormat): Encode {
+  const encode = compileValue(field.type, includesVersion(field.nullable, format.version), format)
   const { fallback } = field
   return (writer, value) => encode(writer, value === undefined ? fallback : value)
 }
 
 /** In front of a tagged nullable structure Kafka puts a varint, 0 for null, where an untagged one has an int8, −1. */
-function compileTaggedField(field: FieldSpec, shape: Shape): Encode {
-  const encode = compileField(field, shape)
-  if (field.type.kind !== 'struct' || !includesVersion(field.nullable, shape.version)) return encode
+function compileTaggedField(field: FieldSpec, format: WireFormat): Encode {
+  const encode = compileField(field, format)
+  if (field.type.kind !== 'struct' || !includesVersion(field.nullable, format.version)) return encode
   return (writer, value) => (value === null ? writer.unsignedVarint(0) : encode(writer, value))
 }
 
-function compileValue(type: ValueType, nullable: boolean, shape: Shape): Encode {
-  const encode = compileNullable(type, nullable, shape)
+function compileValue(type: ValueType, nullable: boolean, format: WireFormat): Encode {
+  const encode = compileNullable(type, nullable, format)
   if (nullable) return encode
   return (writer, value) => {
-    if (value === null) throw new EncodeError(`version ${shape.version} does not allow null`)
+    if (value === null) throw new EncodeError(`version ${format.version} does not allow null`)
     encode(writer, value)
   }
 }
 
-function compileNullable(type: ValueType, nullable: boolean, shape: Shape): Encode {
-  if (type.kind === 'array') return compileArray(type.element, shape)
-  if (type.kind !== 'struct') return (shape.flexible ? COMPACT : CLASSIC)[type.kind]
-  const encode = compileStructEncode(type.fields, shape)
+function compileNullable(type: ValueType, nullable: boolean, format: WireFormat): Encode {
+  if (type.kind === 'array') return compileArray(type.element, format)
+  if (type.kind !== 'struct') return (format.flexible ? COMPACT : CLASSIC)[type.kind]
+  const encode = compileStructEncode(type.fields, format)
   if (!nullable) return encode
   return (writer, value) => {
     writer.structPresent(value !== null)
@@ -113,28 +113,28 @@ function compileNullable(type: ValueType, nullable: boolean, shape: Shape): Enco
   }
 }
 
-function compileArray(element: ValueType, shape: Shape): Encode {
-  const encode = compileValue(element, false, shape)
+function compileArray(element: ValueType, format: WireFormat): Encode {
+  const encode = compileValue(element, false, format)
   return (writer, value) => {
     const values = value as readonly unknown[] | null
     const count = values === null ? -1 : values.length
-    writeCount(writer, count, shape)
+    writeCount(writer, count, format)
     let index = 0
     try {
       for (; index < count; index++) encode(writer, (values as readonly unknown[])[index])
     } catch (error) {
-      throw located(error, `[${index}]`)
+      throw withFieldPath(error, `[${index}]`)
     }
   }
 }
 
 type TaggedEncode = (writer: WireWriter, members: Members) => void
 
-function compileTagged(present: readonly FieldSpec[], shape: Shape): TaggedEncode {
+function compileTagged(present: readonly FieldSpec[], format: WireFormat): TaggedEncode {
   const tagged = present
     .filter(field => field.tag !== null)
     .sort((a, b) => (a.tag as number) - (b.tag as number))
-    .map(field => ({ field, tag: field.tag as number, encode: compileSized(field, shape) }))
+    .map(field => ({ field, tag: field.tag as number, encode: compileSized(field, format) }))
   if (tagged.length === 0) return writer => writer.unsignedVarint(0)
   return (writer, members) => {
     let count = 0
@@ -148,27 +148,27 @@ function compileTagged(present: readonly FieldSpec[], shape: Shape): TaggedEncod
         writer.unsignedVarint(tag)
         encode(writer, value)
       } catch (error) {
-        throw located(error, field.name)
+        throw withFieldPath(error, field.name)
       }
     }
   }
 }
 
 /** A tagged value with its size in front. */
-function compileSized(field: FieldSpec, shape: Shape): Encode {
-  const encode = compileTaggedField(field, shape)
+function compileSized(field: FieldSpec, format: WireFormat): Encode {
+  const encode = compileTaggedField(field, format)
   if (field.type.kind in FIXED) {
-    const sizeBytes = minimumBytes(field.type, shape)
+    const sizeBytes = minimumBytes(field.type, format)
     return (writer, value) => {
       writer.unsignedVarint(sizeBytes)
       encode(writer, value)
     }
   }
   return (writer, value) => {
-    const apart = new WireWriter(TAGGED_SCRATCH_BYTES)
-    encode(apart, value)
-    writer.unsignedVarint(apart.byteLength)
-    for (const chunk of apart.chunks()) writer.raw(chunk)
+    const valueWriter = new WireWriter(TAGGED_SCRATCH_BYTES)
+    encode(valueWriter, value)
+    writer.unsignedVarint(valueWriter.byteLength)
+    for (const chunk of valueWriter.chunks()) writer.raw(chunk)
   }
 }
 

@@ -1,4 +1,3 @@
-export { type ApiSchema, api, type Message, type MessageCodec, type MessageTable, message } from './message.ts'
 export type { FieldSpec, Input, PrimitiveKind, ValueType } from './field.ts'
 export {
   array,
@@ -17,4 +16,5 @@ export {
   uint32,
   uuid
 } from './fields.ts'
+export { type ApiSchema, api, type Message, type MessageCodec, type MessageTable, message } from './message.ts'
 export { includesVersion, parseVersions, type VersionRange } from './versions.ts'

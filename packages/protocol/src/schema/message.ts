@@ -1,5 +1,5 @@
 // Turns message tables into lazily compiled codecs, and pairs a request and a response codec as an API.
-import { located } from '../primitives/codec-error.ts'
+import { withFieldPath } from '../primitives/codec-error.ts'
 import type { WireReader } from '../primitives/wire-reader.ts'
 import type { WireWriter } from '../primitives/wire-writer.ts'
 import { compileStructDecode, type Decode } from './compile-decode.ts'
@@ -54,7 +54,7 @@ export function message<const F extends readonly AnyField[]>(definition: Message
   const encoders: (Encode | undefined)[] = []
   const stepEncoders: (EncodeSteps | undefined)[] = []
 
-  function shapeOf(version: number): { version: number; flexible: boolean } {
+  function wireFormatOf(version: number): { version: number; flexible: boolean } {
     if (!Number.isInteger(version) || !includesVersion(versions, version)) {
       throw new RangeError(`${name} has versions ${definition.versions}, not ${version}`)
     }
@@ -67,27 +67,27 @@ export function message<const F extends readonly AnyField[]>(definition: Message
     versions,
     flexibleFrom,
     decode(reader, version) {
-      const decode = (decoders[version] ??= compileStructDecode(fields, shapeOf(version)))
+      const decode = (decoders[version] ??= compileStructDecode(fields, wireFormatOf(version)))
       try {
         return decode(reader) as OutputOf<F>
       } catch (error) {
-        throw located(error, `${name} v${version}`)
+        throw withFieldPath(error, `${name} v${version}`)
       }
     },
     *encodeSteps(writer, value, version) {
-      const encode = (stepEncoders[version] ??= compileEncodeSteps(fields, shapeOf(version)))
+      const encode = (stepEncoders[version] ??= compileEncodeSteps(fields, wireFormatOf(version)))
       try {
         yield* encode(writer, value)
       } catch (error) {
-        throw located(error, `${name} v${version}`)
+        throw withFieldPath(error, `${name} v${version}`)
       }
     },
     encode(writer, value, version) {
-      const encode = (encoders[version] ??= compileStructEncode(fields, shapeOf(version)))
+      const encode = (encoders[version] ??= compileStructEncode(fields, wireFormatOf(version)))
       try {
         encode(writer, value)
       } catch (error) {
-        throw located(error, `${name} v${version}`)
+        throw withFieldPath(error, `${name} v${version}`)
       }
     }
   }

@@ -2,7 +2,7 @@
 //
 // A loop over member names shares one property access among all structures, which V8 cannot optimize. Generated code
 // has its own access for each member. Only names from the message tables become source text.
-import { located } from '../primitives/codec-error.ts'
+import { withFieldPath } from '../primitives/codec-error.ts'
 import type { WireReader } from '../primitives/wire-reader.ts'
 import type { WireWriter } from '../primitives/wire-writer.ts'
 
@@ -47,7 +47,7 @@ export function structDecoder(decoding: StructDecoding): (reader: WireReader) =>
       decodeRest(reader, target)
       return target
     }`
-  return generate(source, { template, names, decoders, decodeRest, located }) ?? loopDecoder(decoding)
+  return generate(source, { template, names, decoders, decodeRest, withFieldPath }) ?? loopDecoder(decoding)
 }
 
 export function structEncoder(encoding: StructEncoding): (writer: WireWriter, value: unknown) => void {
@@ -64,7 +64,7 @@ export function structEncoder(encoding: StructEncoding): (writer: WireWriter, va
       }
       encodeRest(writer, ${hasRest} ? members : null)
     }`
-  return generate(source, { names, encoders, encodeRest, located }) ?? loopEncoder(encoding)
+  return generate(source, { names, encoders, encodeRest, withFieldPath }) ?? loopEncoder(encoding)
 }
 
 function access(object: string, name: string): string {
@@ -89,7 +89,7 @@ function loopDecoder({ template, names, decoders, decodeRest }: StructDecoding):
       try {
         target[name] = decoders[index]?.(reader)
       } catch (error) {
-        throw located(error, name)
+        throw withFieldPath(error, name)
       }
     }
     decodeRest(reader, target)
@@ -104,7 +104,7 @@ function loopEncoder({ names, encoders, encodeRest }: StructEncoding): (writer: 
       try {
         encoders[index]?.(writer, members[name])
       } catch (error) {
-        throw located(error, name)
+        throw withFieldPath(error, name)
       }
     }
     encodeRest(writer, members)

@@ -43,9 +43,9 @@ describe.each(CODECS)('%s', codec => {
   test('round-trips multi-block and empty input', () => {
     for (const size of [0, 1, 32 * 1024, 64 * 1024, 64 * 1024 + 1, 1_000_000]) {
       const input = largeInput(size)
-      const packed = compress(codec, input)
-      expect(decompress(codec, packed, size).equals(input)).toBe(true)
-      if (size > 1000) expect(packed.length).toBeLessThan(size * 0.6)
+      const compressed = compress(codec, input)
+      expect(decompress(codec, compressed, size).equals(input)).toBe(true)
+      if (size > 1000) expect(compressed.length).toBeLessThan(size * 0.6)
     }
   })
 
@@ -57,11 +57,11 @@ describe.each(CODECS)('%s', codec => {
   })
 
   test('the limit is exact', () => {
-    const packed = compress(codec, largeInput(200_000))
-    expect(decompress(codec, packed, 200_000)).toHaveLength(200_000)
-    expect(() => decompress(codec, packed, 199_999)).toThrow(DecompressedTooLarge)
-    expect(() => decompress(codec, packed, 1)).toThrow(DecompressedTooLarge)
-    expect(() => decompress(codec, packed, 0)).toThrow(DecompressedTooLarge)
+    const compressed = compress(codec, largeInput(200_000))
+    expect(decompress(codec, compressed, 200_000)).toHaveLength(200_000)
+    expect(() => decompress(codec, compressed, 199_999)).toThrow(DecompressedTooLarge)
+    expect(() => decompress(codec, compressed, 1)).toThrow(DecompressedTooLarge)
+    expect(() => decompress(codec, compressed, 0)).toThrow(DecompressedTooLarge)
   })
 
   test('a bomb of 64 MiB ends at the limit, before it is in memory', () => {
@@ -72,31 +72,31 @@ describe.each(CODECS)('%s', codec => {
   })
 
   test('any truncation is reported as corrupt', () => {
-    const packed = compress(codec, largeInput(3000))
-    for (let length = 0; length < packed.length; length++) {
+    const compressed = compress(codec, largeInput(3000))
+    for (let length = 0; length < compressed.length; length++) {
       // snappy-java has no end mark, so its bare header is an empty stream.
       if (codec === 'snappy' && length === 16) continue
-      expect(() => decompress(codec, packed.subarray(0, length), LIMIT)).toThrow(CorruptCompressedData)
+      expect(() => decompress(codec, compressed.subarray(0, length), LIMIT)).toThrow(CorruptCompressedData)
     }
   })
 
   test('garbage is corrupt, alone and behind a stream', () => {
-    const packed = compress(codec, largeInput(3000))
+    const compressed = compress(codec, largeInput(3000))
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), garbage => {
-        expect(() => decompress(codec, Buffer.concat([packed, garbage]), LIMIT)).toThrow(CorruptCompressedData)
+        expect(() => decompress(codec, Buffer.concat([compressed, garbage]), LIMIT)).toThrow(CorruptCompressedData)
       })
     )
     expect(() => decompress(codec, Buffer.from('not compressed at all'), LIMIT)).toThrow(CorruptCompressedData)
-    expect(() => decompress(codec, Buffer.concat([packed, Buffer.alloc(9)]), LIMIT)).toThrow(CorruptCompressedData)
+    expect(() => decompress(codec, Buffer.concat([compressed, Buffer.alloc(9)]), LIMIT)).toThrow(CorruptCompressedData)
   })
 
   test('corrupt input yields a result within the limit, or a typed error', () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 4 })
-    const packed = compress(codec, largeInput(4000))
+    const compressed = compress(codec, largeInput(4000))
     fc.assert(
       fc.property(flips, bytes => {
-        const damaged = Buffer.from(packed)
+        const damaged = Buffer.from(compressed)
         // Mostly the front, where the lengths are.
         for (const { at, value } of bytes) damaged[at % (at % 2 === 0 ? 24 : damaged.length)] = value
         try {

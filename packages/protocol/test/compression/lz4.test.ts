@@ -2,14 +2,14 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CorruptCompressedData, DecompressedTooLarge } from '../../src/compression/compression-error.ts'
 import { lz4Compress, lz4Decompress } from '../../src/compression/lz4.ts'
-import { type Lz4Blocks, nativeLz4, scriptLz4 } from '../../src/compression/lz4-block.ts'
+import { javascriptLz4, type Lz4Blocks, nativeLz4 } from '../../src/compression/lz4-block.ts'
 import { xxhash32 } from '../../src/compression/xxhash32.ts'
 import { anyInput, largeInput, outcome } from './inputs.ts'
 import { end, header, stored, uint32 } from './lz4-frames.ts'
 
 const LIMIT = 8 * 1024 * 1024
 const native = nativeLz4()
-const script = scriptLz4()
+const script = javascriptLz4()
 
 describe('the native package and our own block codec', () => {
   const pairs: readonly (readonly [string, Lz4Blocks, Lz4Blocks])[] = [
@@ -35,10 +35,10 @@ describe('the native package and our own block codec', () => {
 
   test('agree on corrupt frames', () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
-    const packed = lz4Compress(largeInput(1500), native)
+    const compressed = lz4Compress(largeInput(1500), native)
     fc.assert(
       fc.property(flips, bytes => {
-        const damaged = Buffer.from(packed)
+        const damaged = Buffer.from(compressed)
         for (const { at, value } of bytes) damaged[7 + (at % (damaged.length - 7))] = value
         const [one, other] = [native, script].map(blocks => outcome(() => lz4Decompress(damaged, LIMIT, blocks)))
         expect(one).toBe(other)

@@ -3,9 +3,9 @@ import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CorruptCompressedData } from '../../src/compression/compression-error.ts'
 import {
+  javascriptSnappy,
   nativeSnappy,
   type SnappyBlocks,
-  scriptSnappy,
   snappyCompress,
   snappyDecompress
 } from '../../src/compression/snappy.ts'
@@ -13,7 +13,7 @@ import { anyInput, largeInput, outcome } from './inputs.ts'
 
 const LIMIT = 8 * 1024 * 1024
 const native = nativeSnappy()
-const script = scriptSnappy()
+const script = javascriptSnappy()
 const XERIAL = Buffer.from('82534e41505059000000000100000001', 'hex')
 
 describe('the native package and the JavaScript fallback', () => {
@@ -36,10 +36,10 @@ describe('the native package and the JavaScript fallback', () => {
 
   test('agree on corrupt blocks', () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
-    const packed = native.compress(largeInput(1500))
+    const compressed = native.compress(largeInput(1500))
     fc.assert(
       fc.property(flips, bytes => {
-        const damaged = Buffer.from(packed)
+        const damaged = Buffer.from(compressed)
         for (const { at, value } of bytes) damaged[at % damaged.length] = value
         const [one, other] = [native, script].map(blocks => outcome(() => snappyDecompress(damaged, LIMIT, blocks)))
         expect(one).toBe(other)
@@ -51,13 +51,13 @@ describe('the native package and the JavaScript fallback', () => {
 
 describe('framing', () => {
   test('ours is snappy-java’s: header, then blocks of 32 KiB with their lengths', () => {
-    const packed = snappyCompress(largeInput(70_000))
-    expect(packed.subarray(0, 16)).toEqual(XERIAL)
+    const compressed = snappyCompress(largeInput(70_000))
+    expect(compressed.subarray(0, 16)).toEqual(XERIAL)
     let at = 16
     const sizes: number[] = []
-    while (at < packed.length) {
-      const length = packed.readInt32BE(at)
-      sizes.push(native.decompress(packed.subarray(at + 4, at + 4 + length)).length)
+    while (at < compressed.length) {
+      const length = compressed.readInt32BE(at)
+      sizes.push(native.decompress(compressed.subarray(at + 4, at + 4 + length)).length)
       at += 4 + length
     }
     expect(sizes).toEqual([32_768, 32_768, 70_000 - 65_536])

@@ -37,7 +37,7 @@ function accepts(table: AnyTable, version: number, bytes: Buffer): boolean {
 }
 
 // Oversized counts, lengths and varints, in both encodings.
-const LIES = [
+const OVERSIZED_LENGTHS = [
   '7fffffff',
   'fffffffe',
   'ffffffff',
@@ -50,7 +50,7 @@ const LIES = [
   '808080808000',
   '41'
 ]
-const lies = LIES.map(lie => Buffer.from(lie, 'hex'))
+const lies = OVERSIZED_LENGTHS.map(lie => Buffer.from(lie, 'hex'))
 
 describe.each(shapes)('%s v%i', (_name, version, table) => {
   test('is rejected when truncated at any byte, or followed by a trailing byte', () => {

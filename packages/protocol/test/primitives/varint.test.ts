@@ -1,8 +1,8 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DecodeError } from '../../src/primitives/codec-error.ts'
-import { unsignedVarintSize, varintSize, varlongSize, WireWriter } from '../../src/primitives/wire-writer.ts'
 import { WireReader } from '../../src/primitives/wire-reader.ts'
+import { unsignedVarintSize, varintSize, varlongSize, WireWriter } from '../../src/primitives/wire-writer.ts'
 
 /** The reference implementation: seven bits at a time, in BigInt. */
 function slowVarint(unsigned: bigint): Buffer {

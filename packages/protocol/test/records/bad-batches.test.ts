@@ -17,15 +17,15 @@ import {
   NOW_MS,
   RULES,
   record,
-  refusalOf,
+  rejectionOf,
   validate
 } from './batches.ts'
 
-function expectRefusal(batch: Buffer, errorName: string, rules: Partial<BatchRules> = {}): void {
+function expectRejection(batch: Buffer, errorName: string, rules: Partial<BatchRules> = {}): void {
   const before = Buffer.from(batch)
-  const refusal = refusalOf(batch, rules)
-  expect(refusal.error.name).toBe(errorName)
-  expect(refusal.message.length).toBeGreaterThan(20)
+  const rejection = rejectionOf(batch, rules)
+  expect(rejection.error.name).toBe(errorName)
+  expect(rejection.message.length).toBeGreaterThan(20)
   expect(batch).toEqual(before)
 }
 
@@ -33,12 +33,12 @@ const patch = (change: (copy: Buffer) => void): Buffer => changed(goodBatch(), c
 
 describe('invalid framing', () => {
   test.each([0, 1, 11, 12, 60])('%i bytes', size => {
-    expectRefusal(goodBatch().subarray(0, size), 'INVALID_RECORD')
+    expectRejection(goodBatch().subarray(0, size), 'INVALID_RECORD')
   })
 
   test('a length that is negative, too small or beyond the bytes', () => {
     for (const length of [-1, -(2 ** 31), 0, 48, 49, 2 ** 31 - 1, goodBatch().length - 11]) {
-      expectRefusal(
+      expectRejection(
         patch(copy => copy.writeInt32BE(length, 8)),
         length === 49 ? 'INVALID_RECORD' : 'CORRUPT_MESSAGE'
       )
@@ -46,8 +46,8 @@ describe('invalid framing', () => {
   })
 
   test('two batches, or anything after the first', () => {
-    expectRefusal(Buffer.concat([goodBatch(), goodBatch()]), 'INVALID_RECORD')
-    expectRefusal(Buffer.concat([goodBatch(), Buffer.alloc(1)]), 'INVALID_RECORD')
+    expectRejection(Buffer.concat([goodBatch(), goodBatch()]), 'INVALID_RECORD')
+    expectRejection(Buffer.concat([goodBatch(), Buffer.alloc(1)]), 'INVALID_RECORD')
   })
 
   test.each([
@@ -57,7 +57,7 @@ describe('invalid framing', () => {
     [127, 'CORRUPT_MESSAGE'],
     [-1, 'CORRUPT_MESSAGE']
   ])('message format %i', (magic, errorName) => {
-    expectRefusal(
+    expectRejection(
       patch(copy => copy.writeInt8(magic, 16)),
       errorName
     )
@@ -68,7 +68,7 @@ describe('limits', () => {
   test('max.message.bytes is the largest batch allowed', () => {
     const batch = goodBatch()
     expect(validate(batch, { maxMessageBytes: batch.length }).recordCount).toBe(3)
-    expectRefusal(batch, 'MESSAGE_TOO_LARGE', { maxMessageBytes: batch.length - 1 })
+    expectRejection(batch, 'MESSAGE_TOO_LARGE', { maxMessageBytes: batch.length - 1 })
   })
 
   test.each(['gzip', 'snappy', 'lz4', 'zstd'] as const)('%s may not grow beyond the limit', codec => {
@@ -76,7 +76,7 @@ describe('limits', () => {
     const plain = batchOf(records).length - 61
     const batch = batchOf(records, { codec })
     expect(validate(batch, { decompressedBytesMax: plain }).recordCount).toBe(1)
-    expectRefusal(batch, 'MESSAGE_TOO_LARGE', { decompressedBytesMax: plain - 1 })
+    expectRejection(batch, 'MESSAGE_TOO_LARGE', { decompressedBytesMax: plain - 1 })
   })
 })
 
@@ -84,7 +84,7 @@ describe('the CRC', () => {
   test('is verified before the other fields are used', () => {
     const batch = goodBatch()
     batch[60] = 9
-    expectRefusal(batch, 'CORRUPT_MESSAGE')
+    expectRejection(batch, 'CORRUPT_MESSAGE')
   })
 
   test('any flipped bit that it covers is found', () => {
@@ -92,7 +92,7 @@ describe('the CRC', () => {
     for (let bit = 21 * 8; bit < batch.length * 8; bit++) {
       const copy = Buffer.from(batch)
       copy[bit >>> 3] = (copy[bit >>> 3] as number) ^ (1 << (bit & 7))
-      expectRefusal(copy, 'CORRUPT_MESSAGE')
+      expectRejection(copy, 'CORRUPT_MESSAGE')
     }
   })
 })
@@ -100,7 +100,7 @@ describe('the CRC', () => {
 describe('header fields', () => {
   test('a base offset other than 0', () => {
     for (const offset of [1n, -1n, 2n ** 63n - 1n]) {
-      expectRefusal(
+      expectRejection(
         patch(copy => copy.writeBigInt64BE(offset, 0)),
         'INVALID_RECORD'
       )
@@ -113,8 +113,8 @@ describe('header fields', () => {
       ...[7, 1, -1].map(delta => patch(copy => copy.writeInt32BE(delta, 23)))
     ]
     for (const batch of wrong) {
-      expectRefusal(batch, 'INVALID_RECORD')
-      expectRefusal(batch, 'INVALID_RECORD', { checkRecords: false })
+      expectRejection(batch, 'INVALID_RECORD')
+      expectRejection(batch, 'INVALID_RECORD', { checkRecords: false })
     }
   })
 
@@ -125,29 +125,29 @@ describe('header fields', () => {
           copy.writeInt32BE(count - 1, 23)
           copy.writeInt32BE(count, 57)
         })
-        expectRefusal(batch, 'INVALID_RECORD')
+        expectRejection(batch, 'INVALID_RECORD')
       }
     }
   })
 
   test.each([5, 6, 7])('codec %i', codec => {
-    expectRefusal(
+    expectRejection(
       patch(copy => copy.writeInt16BE(codec, 21)),
       'UNSUPPORTED_COMPRESSION_TYPE'
     )
   })
 
   test('control batches, delete horizons and LogAppendTime are not for producers', () => {
-    expectRefusal(goodBatch({ isControl: true }), 'INVALID_RECORD')
-    expectRefusal(
+    expectRejection(goodBatch({ isControl: true }), 'INVALID_RECORD')
+    expectRejection(
       patch(copy => copy.writeInt16BE(0x40, 21)),
       'INVALID_RECORD'
     )
-    expectRefusal(
+    expectRejection(
       patch(copy => copy.writeInt16BE(0x08, 21)),
       'INVALID_TIMESTAMP'
     )
-    expectRefusal(
+    expectRejection(
       patch(copy => copy.writeInt16BE(0x08, 21)),
       'INVALID_TIMESTAMP',
       { timestampType: 'LogAppendTime' }
@@ -155,22 +155,22 @@ describe('header fields', () => {
   })
 
   test('a producer id needs an epoch and a sequence, a transaction needs a producer id', () => {
-    expectRefusal(goodBatch({ producerId: 5, producerEpoch: 0 }), 'INVALID_RECORD')
-    expectRefusal(goodBatch({ producerId: 5, baseSequence: 0 }), 'INVALID_RECORD')
-    expectRefusal(goodBatch({ producerId: -2, producerEpoch: 0, baseSequence: 0 }), 'INVALID_RECORD')
-    expectRefusal(
+    expectRejection(goodBatch({ producerId: 5, producerEpoch: 0 }), 'INVALID_RECORD')
+    expectRejection(goodBatch({ producerId: 5, baseSequence: 0 }), 'INVALID_RECORD')
+    expectRejection(goodBatch({ producerId: -2, producerEpoch: 0, baseSequence: 0 }), 'INVALID_RECORD')
+    expectRejection(
       patch(copy => copy.writeBigInt64BE(2n ** 62n, 43)),
       'INVALID_RECORD'
     )
-    expectRefusal(goodBatch({ isTransactional: true }), 'INVALID_RECORD')
+    expectRejection(goodBatch({ isTransactional: true }), 'INVALID_RECORD')
   })
 
   test('timestamps outside the safe integer range', () => {
     for (const at of [27, 35]) {
       for (const timestamp of [2n ** 63n - 1n, -(2n ** 63n), 2n ** 53n, -(2n ** 53n)]) {
         const batch = patch(copy => copy.writeBigInt64BE(timestamp, at))
-        expectRefusal(batch, 'INVALID_TIMESTAMP')
-        expectRefusal(batch, 'INVALID_TIMESTAMP', { timestampType: 'LogAppendTime' })
+        expectRejection(batch, 'INVALID_TIMESTAMP')
+        expectRejection(batch, 'INVALID_TIMESTAMP', { timestampType: 'LogAppendTime' })
       }
     }
   })
@@ -184,7 +184,7 @@ describe('compressed records', () => {
     const batch = changed(Buffer.concat([goodBatch({ codec }).subarray(0, 61), bomb]), copy => {
       copy.writeInt32BE(copy.length - 12, 8)
     })
-    expectRefusal(batch, 'MESSAGE_TOO_LARGE', { maxMessageBytes: 2 ** 30 })
+    expectRejection(batch, 'MESSAGE_TOO_LARGE', { maxMessageBytes: 2 ** 30 })
   })
 
   test.each(CODED)('%s: empty, truncated, or with leading or trailing garbage', codec => {
@@ -200,7 +200,7 @@ describe('compressed records', () => {
       const batch = changed(Buffer.concat([good.subarray(0, 61), bytes]), copy =>
         copy.writeInt32BE(copy.length - 12, 8)
       )
-      expectRefusal(batch, 'CORRUPT_MESSAGE')
+      expectRejection(batch, 'CORRUPT_MESSAGE')
     }
   })
 
@@ -208,7 +208,7 @@ describe('compressed records', () => {
     const good = goodBatch({ codec })
     const twice = compress(codec, good.subarray(61))
     const batch = changed(Buffer.concat([good.subarray(0, 61), twice]), copy => copy.writeInt32BE(copy.length - 12, 8))
-    expectRefusal(batch, 'INVALID_RECORD')
+    expectRejection(batch, 'INVALID_RECORD')
   })
 })
 
@@ -249,8 +249,8 @@ describe('records', () => {
     ['a varlong of eleven bytes', '20 00 8080808080808080808000 00 01 01 00'],
     ['nothing but its length', '0c']
   ])('%s', (_name, hex) => {
-    const refusal = refusalOf(one(hex))
-    expect(refusal.error.name).toBe('INVALID_RECORD')
+    const rejection = rejectionOf(one(hex))
+    expect(rejection.error.name).toBe('INVALID_RECORD')
   })
 
   test('the record at fault is named', () => {
@@ -258,15 +258,15 @@ describe('records', () => {
     for (let i = 0; i < 5; i++) builder.append(record())
     const batch = builder.build()
     const third = 61 + ((batch.length - 61) / 5) * 3
-    const refusal = refusalOf(changed(batch, copy => copy.writeUInt8(0x7f, third + 4)))
-    expect(refusal.recordErrors).toEqual([{ index: 3, message: expect.stringContaining('record 3: ') }])
+    const rejection = rejectionOf(changed(batch, copy => copy.writeUInt8(0x7f, third + 4)))
+    expect(rejection.recordErrors).toEqual([{ index: 3, message: expect.stringContaining('record 3: ') }])
   })
 
   test('a timestamp far outside the safe integer range', () => {
     // delta 2^63 − 1 and −2^63
     for (const delta of ['feffffffffffffffff01', 'ffffffffffffffffff01']) {
-      const refusal = refusalOf(one(`1e 00 ${delta} 00 01 01 00`))
-      expect(refusal.error.name).toBe('INVALID_TIMESTAMP')
+      const rejection = rejectionOf(one(`1e 00 ${delta} 00 01 01 00`))
+      expect(rejection.error.name).toBe('INVALID_TIMESTAMP')
     }
   })
 })

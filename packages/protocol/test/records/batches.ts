@@ -34,7 +34,7 @@ export function validate(batch: Buffer, rules: Partial<BatchRules> = {}): BatchS
 }
 
 /** The error with which `batch` is rejected. Fails if it is accepted. */
-export function refusalOf(batch: Buffer, rules: Partial<BatchRules> = {}): BatchRefused {
+export function rejectionOf(batch: Buffer, rules: Partial<BatchRules> = {}): BatchRefused {
   try {
     validate(batch, rules)
   } catch (error) {

@@ -59,8 +59,8 @@ test.each(CODECS)('a batch of %s that is large when decompressed', async codec =
   expect(checkedMaxTimestamp).toBe(NOW_MS + 29)
   // Nothing is decompressed again: the limit would not allow it.
   expect(validate(batch, { ...rules, checkedMaxTimestamp, decompressedBytesMax: 1 }).recordCount).toBe(30)
-  const refusal = checkLargeBatch(batch, { ...rules, isCompacted: true, decompressedBytesMax: 5_000_000 }, never)
-  if (codec === 'none') return expect(await refusal).toBe(NOW_MS + 29)
-  await expect(refusal).rejects.toThrow(BatchRefused)
-  await expect(refusal).rejects.toMatchObject({ error: { name: 'MESSAGE_TOO_LARGE' } })
+  const rejection = checkLargeBatch(batch, { ...rules, isCompacted: true, decompressedBytesMax: 5_000_000 }, never)
+  if (codec === 'none') return expect(await rejection).toBe(NOW_MS + 29)
+  await expect(rejection).rejects.toThrow(BatchRefused)
+  await expect(rejection).rejects.toMatchObject({ error: { name: 'MESSAGE_TOO_LARGE' } })
 })

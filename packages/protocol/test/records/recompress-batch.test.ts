@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { recompressBatch } from '../../src/records/index.ts'
-import { anyRecords, batchOf, CODECS, changed, goodBatch, refusalOf, validate } from './batches.ts'
+import { anyRecords, batchOf, CODECS, changed, goodBatch, rejectionOf, validate } from './batches.ts'
 
 const LIMIT = 1024 * 1024
 const options = { producerId: 5, producerEpoch: 1, baseSequence: 77, isTransactional: true }
@@ -26,7 +26,7 @@ test('a batch of that codec is not touched', () => {
 
 test('bad and too large records are rejected', () => {
   const corrupt = changed(goodBatch({ codec: 'zstd' }), copy => copy.fill(0, 61))
-  expect(() => recompressBatch(corrupt, 'lz4', LIMIT)).toThrow(refusalOf(corrupt))
+  expect(() => recompressBatch(corrupt, 'lz4', LIMIT)).toThrow(rejectionOf(corrupt))
   const large = goodBatch({ codec: 'zstd' })
-  expect(() => recompressBatch(large, 'lz4', 10)).toThrow(refusalOf(large, { decompressedBytesMax: 10 }))
+  expect(() => recompressBatch(large, 'lz4', 10)).toThrow(rejectionOf(large, { decompressedBytesMax: 10 }))
 })

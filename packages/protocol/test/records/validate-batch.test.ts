@@ -12,15 +12,15 @@ import {
   goodBatch,
   NOW_MS,
   record,
-  refusalOf,
+  rejectionOf,
   validate
 } from './batches.ts'
 
 test('LZ4 that Java consumers cannot read is rejected with the reason', () => {
   const records = goodBatch().subarray(61)
-  const packed = Buffer.concat([header(0x40, 0x40), stored(records), end])
-  const batch = changed(batchAround(packed, 3), copy => copy.writeInt16BE(3, 21))
-  expect(refusalOf(batch)).toMatchObject({
+  const compressed = Buffer.concat([header(0x40, 0x40), stored(records), end])
+  const batch = changed(batchAround(compressed, 3), copy => copy.writeInt16BE(3, 21))
+  expect(rejectionOf(batch)).toMatchObject({
     error: { name: 'INVALID_RECORD' },
     message: expect.stringContaining('Java')
   })
@@ -127,17 +127,17 @@ describe('record timestamps', () => {
       expect(validate(batch, rules).recordCount).toBe(3)
       return
     }
-    const refusal = refusalOf(batch, rules)
-    expect(refusal.error.name).toBe('INVALID_TIMESTAMP')
-    expect(refusal.recordErrors.map(one => one.index)).toEqual([1])
-    expect(refusal.message).toContain(`${NOW_MS - 1000} … ${NOW_MS + 100}`)
+    const rejection = rejectionOf(batch, rules)
+    expect(rejection.error.name).toBe('INVALID_TIMESTAMP')
+    expect(rejection.recordErrors.map(one => one.index)).toEqual([1])
+    expect(rejection.message).toContain(`${NOW_MS - 1000} … ${NOW_MS + 100}`)
   })
 
   test('−1 is always allowed, and other negative timestamps if the topic allows them', () => {
     expect(validate(batchOf([record({ timestamp: -1 })]), rules).maxTimestamp).toBe(-1)
     // The year 1, which is the zero time in some languages.
     const old = batchOf([record({ timestamp: -62_135_596_800_000 })])
-    expect(refusalOf(old, rules).error.name).toBe('INVALID_TIMESTAMP')
+    expect(rejectionOf(old, rules).error.name).toBe('INVALID_TIMESTAMP')
     expect(validate(old)).toMatchObject({ baseTimestamp: -62_135_596_800_000, maxTimestamp: -1 })
     expect(readRecords(old)[0]?.timestamp).toBe(-62_135_596_800_000)
   })
@@ -149,7 +149,7 @@ describe('record timestamps', () => {
 
   test('are validated from the header when record checks are off', () => {
     const batch = batchOf([record({ timestamp: NOW_MS + 101 })])
-    expect(refusalOf(batch, { ...rules, checkRecords: false }).error.name).toBe('INVALID_TIMESTAMP')
+    expect(rejectionOf(batch, { ...rules, checkRecords: false }).error.name).toBe('INVALID_TIMESTAMP')
     expect(validate(batch, { checkRecords: false }).maxTimestamp).toBe(NOW_MS + 101)
     expect(validate(batchOf([record({ timestamp: -1 })]), { ...rules, checkRecords: false }).maxTimestamp).toBe(-1)
   })
@@ -163,29 +163,31 @@ describe('compacted topics', () => {
         keys.map(key => record({ key: key === null ? null : Buffer.from(key) })),
         { codec }
       )
-      const refusal = refusalOf(batch, { isCompacted: true })
-      expect(refusal.error.name).toBe('INVALID_RECORD')
-      expect(refusal.recordErrors.map(one => one.index)).toEqual([1, 3])
+      const rejection = rejectionOf(batch, { isCompacted: true })
+      expect(rejection.error.name).toBe('INVALID_RECORD')
+      expect(rejection.recordErrors.map(one => one.index)).toEqual([1, 3])
       expect(validate(batch).recordCount).toBe(4)
     }
   })
 
   test('list a hundred records at most', () => {
-    const refusal = refusalOf(batchOf(Array.from({ length: 5000 }, () => record({ key: null }))), { isCompacted: true })
-    expect(refusal.recordErrors).toHaveLength(100)
-    expect(refusal.message).toContain('5000 record(s)')
+    const rejection = rejectionOf(batchOf(Array.from({ length: 5000 }, () => record({ key: null }))), {
+      isCompacted: true
+    })
+    expect(rejection.recordErrors).toHaveLength(100)
+    expect(rejection.message).toContain('5000 record(s)')
   })
 
   test('a wrong timestamp outweighs a missing key', () => {
     const batch = batchOf([record({ key: null }), record({ timestamp: NOW_MS * 2 })])
-    const refusal = refusalOf(batch, { isCompacted: true })
-    expect(refusal.error.name).toBe('INVALID_TIMESTAMP')
-    expect(refusal.recordErrors.map(one => one.index)).toEqual([0, 1])
+    const rejection = rejectionOf(batch, { isCompacted: true })
+    expect(rejection.error.name).toBe('INVALID_TIMESTAMP')
+    expect(rejection.recordErrors.map(one => one.index)).toEqual([0, 1])
   })
 })
 
 test('zstd needs Produce version 7', () => {
-  expect(refusalOf(goodBatch({ codec: 'zstd' }), { apiVersion: 6 }).error.name).toBe('UNSUPPORTED_COMPRESSION_TYPE')
+  expect(rejectionOf(goodBatch({ codec: 'zstd' }), { apiVersion: 6 }).error.name).toBe('UNSUPPORTED_COMPRESSION_TYPE')
   for (const codec of CODECS) {
     const apiVersion = codec === 'zstd' ? 7 : 3
     expect(validate(goodBatch({ codec }), { apiVersion }).codec).toBe(codec)

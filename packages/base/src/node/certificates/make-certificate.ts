@@ -35,7 +35,7 @@ export interface CertificateWish {
 
 const DAY_MS = 86_400_000
 /** Certificates are backdated to tolerate clock skew. */
-const EARLIER_MS = DAY_MS
+const BACKDATE_MS = DAY_MS
 
 /** The signature algorithm for each type of signing key. */
 const SIGNATURES: Readonly<Record<string, { readonly algorithm: Buffer; readonly hash: string | null }>> = {
@@ -50,10 +50,10 @@ const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
 /** Creates a certificate with a new P-256 key, which all clients support, including Java 7 and later. */
-export function makeCertificate(wish: CertificateWish): KeyAndCertificate {
+export function makeCertificate(options: CertificateWish): KeyAndCertificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
   const spki = publicKey.export({ type: 'spki', format: 'der' })
-  const { authority, commonName, fromMs, days } = wish
+  const { authority, commonName, fromMs, days } = options
   const subject = nameOf(commonName)
   const issuer = authority === null ? null : new X509Certificate(authority.certificate)
   const signer: KeyObject = authority === null ? privateKey : createPrivateKey(authority.key)
@@ -64,12 +64,14 @@ export function makeCertificate(wish: CertificateWish): KeyAndCertificate {
     integer(serialNumber()),
     algorithm,
     issuer === null ? subject : subjectFieldOf(issuer.raw).whole,
-    sequence(time(fromMs - EARLIER_MS), time(fromMs + days * DAY_MS)),
+    sequence(time(fromMs - BACKDATE_MS), time(fromMs + days * DAY_MS)),
     subject,
     spki,
     der(
       0xa3,
-      sequence(...extensions(wish, { own: keyId(spki), issuer: issuer === null ? null : keyIdentifierOf(issuer.raw) }))
+      sequence(
+        ...extensions(options, { own: keyId(spki), issuer: issuer === null ? null : keyIdentifierOf(issuer.raw) })
+      )
     )
   )
   const certificate = sequence(signed, algorithm, bits(sign(hash, signed, signer)))
@@ -83,16 +85,16 @@ function extensions(
   { authority, hosts = [], isIntermediate = false }: CertificateWish,
   keys: { readonly own: Buffer; readonly issuer: Buffer | null }
 ): readonly Buffer[] {
-  const isAuthority = authority === null || isIntermediate
+  const isCa = authority === null || isIntermediate
   // keyCertSign and cRLSign for a CA, otherwise digitalSignature.
-  const usage = isAuthority ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
+  const usage = isCa ? bits(Buffer.from([0x06]), 1) : bits(Buffer.from([0x80]), 7)
   const all = [
-    extension('2.5.29.19', isAuthority ? sequence(yes()) : sequence(), true),
+    extension('2.5.29.19', isCa ? sequence(yes()) : sequence(), true),
     extension('2.5.29.15', usage, true),
     extension('2.5.29.14', octets(keys.own))
   ]
   if (keys.issuer !== null) all.push(extension('2.5.29.35', sequence(der(0x80, keys.issuer))))
-  if (!isAuthority) all.push(extension('2.5.29.37', sequence(oid(SERVER_AUTH), oid(CLIENT_AUTH))))
+  if (!isCa) all.push(extension('2.5.29.37', sequence(oid(SERVER_AUTH), oid(CLIENT_AUTH))))
   if (hosts.length > 0) all.push(extension('2.5.29.17', sequence(...hosts.map(hostName))))
   return all
 }

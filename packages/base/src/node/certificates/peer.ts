@@ -14,17 +14,17 @@ export interface PeerWish {
 
 const DAY_MS = 86_400_000
 /** The validity is short because renewal is automatic. */
-const DAYS = 30
+const VALIDITY_DAYS = 30
 /** Renewal starts this long before expiry, which leaves time to notice failures. */
-const LEFT_MS_MIN = 10 * DAY_MS
+const RENEW_BEFORE_MS = 10 * DAY_MS
 /** Host names have no spaces, so a listener certificate cannot pass as a peer certificate. */
 const PEER = /^CN=peer (\d+)$/m
 
 /** Returns `current`, or a new key and certificate if it needs renewal. Call about once a day. */
-export function peerCertificate(current: KeyAndCertificate | null, wish: PeerWish): KeyAndCertificate {
-  if (current !== null && isGood(new X509Certificate(current.certificate), wish)) return current
-  const { authority, brokerId, hosts, nowMs: fromMs } = wish
-  return makeCertificate({ commonName: `peer ${brokerId}`, authority, hosts, fromMs, days: DAYS })
+export function peerCertificate(current: KeyAndCertificate | null, options: PeerWish): KeyAndCertificate {
+  if (current !== null && isReusable(new X509Certificate(current.certificate), options)) return current
+  const { authority, brokerId, hosts, nowMs: fromMs } = options
+  return makeCertificate({ commonName: `peer ${brokerId}`, authority, hosts, fromMs, days: VALIDITY_DAYS })
 }
 
 /**
@@ -36,15 +36,15 @@ export function peerIdOf(
   { authority, nowMs }: { readonly authority: string; readonly nowMs: number }
 ): number | null {
   const [, id] = PEER.exec(certificate.subject) ?? []
-  const isInTime = Date.parse(certificate.validFrom) <= nowMs && nowMs <= Date.parse(certificate.validTo)
-  if (id === undefined || !isInTime) return null
+  const isValidNow = Date.parse(certificate.validFrom) <= nowMs && nowMs <= Date.parse(certificate.validTo)
+  if (id === undefined || !isValidNow) return null
   return certificate.verify(new X509Certificate(authority).publicKey) ? Number(id) : null
 }
 
-function isGood(certificate: X509Certificate, { authority, brokerId, hosts, nowMs }: PeerWish): boolean {
+function isReusable(certificate: X509Certificate, { authority, brokerId, hosts, nowMs }: PeerWish): boolean {
   const isOwn = peerIdOf(certificate, { authority: authority.certificate, nowMs }) === brokerId
-  const isLasting = Date.parse(certificate.validTo) - nowMs > LEFT_MS_MIN
-  const isFor = (host: string): boolean =>
+  const isFarFromExpiry = Date.parse(certificate.validTo) - nowMs > RENEW_BEFORE_MS
+  const coversHost = (host: string): boolean =>
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined
-  return isOwn && isLasting && hosts.every(isFor)
+  return isOwn && isFarFromExpiry && hosts.every(coversHost)
 }

@@ -9,8 +9,8 @@ const DAY_MS = 86_400_000
 const nowMs = Date.now()
 const authority = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs: nowMs, days: 3_650 })
 const others = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs: nowMs, days: 3_650 })
-const wish: PeerWish = { authority, brokerId: 3, hosts: ['b3.example', '127.0.0.1', '::1'], nowMs }
-const own = peerCertificate(null, wish)
+const options: PeerWish = { authority, brokerId: 3, hosts: ['b3.example', '127.0.0.1', '::1'], nowMs }
+const own = peerCertificate(null, options)
 const idOf = ({ certificate }: typeof own, more: { authority?: string; nowMs?: number } = {}) =>
   peerIdOf(new X509Certificate(certificate), { authority: authority.certificate, nowMs, ...more })
 
@@ -23,10 +23,10 @@ test.each([
   ['is that of another broker', { brokerId: 4 }, true],
   ['is of another authority', { authority: others }, true]
 ])('a certificate that %s is renewed: %j, %s', (_, changed, isRenewed) => {
-  const next = peerCertificate(own, { ...wish, ...changed })
+  const next = peerCertificate(own, { ...options, ...changed })
   expect(next !== own).toBe(isRenewed)
   // The renewed certificate needs no further renewal.
-  expect(peerCertificate(next, { ...wish, ...changed })).toBe(next)
+  expect(peerCertificate(next, { ...options, ...changed })).toBe(next)
 })
 
 test('only a valid peer certificate yields a broker id', () => {
@@ -41,11 +41,11 @@ test('only a valid peer certificate yields a broker id', () => {
     days: 30
   })
   expect(idOf(listener)).toBeNull()
-  expect(idOf(peerCertificate(null, { ...wish, authority: others }))).toBeNull()
+  expect(idOf(peerCertificate(null, { ...options, authority: others }))).toBeNull()
 })
 
 test('two brokers authenticate each other with peer certificates', async () => {
-  const other = peerCertificate(null, { ...wish, brokerId: 4 })
+  const other = peerCertificate(null, { ...options, brokerId: 4 })
   const ca = authority.certificate
   const trust = { ca, requestCert: true, rejectUnauthorized: true }
   const server = tls.createServer({ ...trust, key: own.key, cert: own.certificate })

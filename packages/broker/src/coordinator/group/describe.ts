@@ -3,8 +3,8 @@ import type { ClassicGroup } from './classic/classic-group.ts'
 import { assignedPartitions } from './classic/classic-member.ts'
 import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ConsumerMember } from './consumer/consumer-member.ts'
-import { byTopicName, type TopicPartitions, union } from './consumer/topic-partitions.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
+import { byTopicName, type TopicPartitions, union } from './consumer/topic-partitions.ts'
 import type { GroupType } from './group.ts'
 
 const EMPTY = Buffer.alloc(0)
@@ -117,7 +117,7 @@ export function describeConsumer(group: ConsumerGroup, topics: GroupTopics): Con
 }
 
 /** Describes a classic or consumer protocol group in one common format. */
-export function overview(group: ClassicGroup | ConsumerGroup, topics: GroupTopics): GroupDescription {
+export function describeGroup(group: ClassicGroup | ConsumerGroup, topics: GroupTopics): GroupDescription {
   if (group.type === 'classic') return describeClassic(group)
   return {
     groupId: group.groupId,

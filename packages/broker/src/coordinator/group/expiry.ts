@@ -1,26 +1,26 @@
 // Regularly deletes offsets that have expired and groups that are no longer used.
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { Decision, ShardTimers } from '../runtime/shard.ts'
+import type { CoordinatorResult, ShardTimers } from '../runtime/shard.ts'
 import type { Group } from './group.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings } from './group-settings.ts'
-import type { Expired, OffsetVerbs } from './offsets/offset-metadata-manager.ts'
+import type { ExpiryResult, OffsetMetadataManager } from './offsets/offset-metadata-manager.ts'
 import { Tombstones } from './offsets/tombstones.ts'
 
 /** The offsets and groups that a shard scans per event loop turn. All shards may scan in the same turn. */
-const SEEN_MAX = 2_000
+const SCANNED_PER_TURN_MAX = 2_000
 /**
  * A group whose last offset was deleted manually is kept this long, so that a following DeleteGroups finds it. This
  * matches Kafka's defaults.
  */
-const BARE_MS = 600_000
+const EMPTY_GROUP_RETENTION_MS = 600_000
 const EXPIRY = 'expiry'
 
 export interface ExpiryOptions<G extends Group> {
   readonly timers: ShardTimers<GroupRecord>
   readonly settings: () => GroupSettings
   readonly probe: GroupProbe
-  readonly offsets: OffsetVerbs
+  readonly offsets: OffsetMetadataManager
   /** Returns an iterator that stays valid while groups are added and removed. */
   readonly groups: () => Iterator<G>
   /** Called once the group's tombstones are committed. */
@@ -31,8 +31,8 @@ export interface ExpiryOptions<G extends Group> {
 export class Expiry<G extends Group> {
   readonly #options: ExpiryOptions<G>
   /** When a scan first found each group without members and offsets. */
-  readonly #bareSinceMs = new WeakMap<G, number>()
-  #left: Iterator<G> | null = null
+  readonly #emptySinceMs = new WeakMap<G, number>()
+  #remainingGroups: Iterator<G> | null = null
   /** A group whose expired offsets did not all fit in the last batch. */
   #unfinished: G | null = null
 
@@ -46,55 +46,55 @@ export class Expiry<G extends Group> {
     timers.setSweep(EXPIRY, settings().expiryCheckMs, nowMs => this.#step(nowMs))
   }
 
-  #step(nowMs: number): Decision<GroupRecord, void> {
+  #step(nowMs: number): CoordinatorResult<GroupRecord, void> {
     const { timers, probe, forget } = this.#options
     const tombstones = new Tombstones()
-    const ends: GroupRecord[] = []
-    const gone: G[] = []
+    const groupTombstones: GroupRecord[] = []
+    const expiredGroups: G[] = []
     let expiredCount = 0
     let seenCount = 0
     for (let group = this.#next(); group !== null; group = this.#next()) {
       const expired = this.#options.offsets.expire(group, nowMs, tombstones)
       expiredCount += expired.expiredCount
       seenCount += expired.expiredCount + expired.keptCount + 1
-      if (expired.isCut) {
+      if (expired.hasMore) {
         this.#unfinished = group
         break
       }
-      if (this.#isOver(group, expired, nowMs)) {
-        gone.push(group)
-        if (group.isStored) ends.push(...group.tombstones())
+      if (this.#isExpired(group, expired, nowMs)) {
+        expiredGroups.push(group)
+        if (group.isStored) groupTombstones.push(...group.tombstones())
       }
-      if (seenCount >= SEEN_MAX) break
+      if (seenCount >= SCANNED_PER_TURN_MAX) break
     }
-    if (this.#left === null) this.start()
+    if (this.#remainingGroups === null) this.start()
     else timers.setSweep(EXPIRY, 0, laterMs => this.#step(laterMs))
     const committed = (): void => {
-      for (const group of gone) forget(group)
+      for (const group of expiredGroups) forget(group)
       if (expiredCount > 0) probe.offsetsExpired(expiredCount)
     }
-    return { records: [...tombstones.records, ...ends], answer: undefined, committed }
+    return { records: [...tombstones.records, ...groupTombstones], answer: undefined, committed }
   }
 
   #next(): G | null {
     const unfinished = this.#unfinished
     this.#unfinished = null
     if (unfinished !== null) return unfinished
-    this.#left ??= this.#options.groups()
-    const { done, value } = this.#left.next()
+    this.#remainingGroups ??= this.#options.groups()
+    const { done, value } = this.#remainingGroups.next()
     if (done !== true) return value
-    this.#left = null
+    this.#remainingGroups = null
     return null
   }
 
-  #isOver(group: G, { expiredCount, keptCount }: Expired, nowMs: number): boolean {
+  #isExpired(group: G, { expiredCount, keptCount }: ExpiryResult, nowMs: number): boolean {
     if (keptCount > 0 || !group.isUnused) {
-      this.#bareSinceMs.delete(group)
+      this.#emptySinceMs.delete(group)
       return false
     }
     if (expiredCount > 0) return true
-    const sinceMs = this.#bareSinceMs.get(group) ?? nowMs
-    this.#bareSinceMs.set(group, sinceMs)
-    return this.#options.timers.ageMs(sinceMs, nowMs) >= BARE_MS
+    const sinceMs = this.#emptySinceMs.get(group) ?? nowMs
+    this.#emptySinceMs.set(group, sinceMs)
+    return this.#options.timers.ageMs(sinceMs, nowMs) >= EMPTY_GROUP_RETENTION_MS
   }
 }

@@ -4,17 +4,17 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
-import type { JoinAnswer, SyncAnswer } from './classic/classic-member.ts'
-import type { JoinRequest, Leaver, SyncRequest } from './classic/classic-group-manager.ts'
+import type { JoinRequest, MemberIdentity, SyncRequest } from './classic/classic-group-manager.ts'
+import type { JoinResponse, SyncResponse } from './classic/classic-member.ts'
 import { joinFailure } from './classic/rebalance.ts'
-import type { ConsumerHeartbeat, HeartbeatAnswer } from './consumer/heartbeat.ts'
+import type { ConsumerHeartbeat, HeartbeatResponse } from './consumer/heartbeat.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { type ConsumerDescription, describeClassic, describeConsumer, type GroupDescription } from './describe.ts'
 import type { GroupType, OffsetCaller } from './group.ts'
 import type { CommitRequest, GroupShard } from './group-shard.ts'
-import type { CommittedOffset } from './offsets/offset-store.ts'
 import type { TopicPartition } from './offsets/offset-metadata-manager.ts'
+import type { CommittedOffset } from './offsets/offset-store.ts'
 import { ShareCoordinator } from './share/share-coordinator.ts'
 
 export interface GroupSummary {
@@ -49,8 +49,8 @@ export class GroupCoordinator {
   }
 
   /** Resolves when the join phase ends. A CoordinatorError becomes a response with its error code. */
-  join(groupId: string, request: JoinRequest): Promise<JoinAnswer> {
-    const { promise, resolve, reject } = Promise.withResolvers<JoinAnswer>()
+  join(groupId: string, request: JoinRequest): Promise<JoinResponse> {
+    const { promise, resolve, reject } = Promise.withResolvers<JoinResponse>()
     this.#runtime
       .decide(groupId, (shard, nowMs) => shard.join(groupId, request, resolve, nowMs))
       .catch((error: unknown) => resolve(joinFailure(errorNameOf(error), request.memberId)))
@@ -58,8 +58,8 @@ export class GroupCoordinator {
     return promise
   }
 
-  sync(groupId: string, request: SyncRequest): Promise<SyncAnswer> {
-    const { promise, resolve, reject } = Promise.withResolvers<SyncAnswer>()
+  sync(groupId: string, request: SyncRequest): Promise<SyncResponse> {
+    const { promise, resolve, reject } = Promise.withResolvers<SyncResponse>()
     this.#runtime
       .decide(groupId, (shard, nowMs) => shard.sync(groupId, request, resolve, nowMs))
       // If the assignment could not be committed, the promise already has an error response.
@@ -67,17 +67,17 @@ export class GroupCoordinator {
     return promise
   }
 
-  heartbeat(groupId: string, member: Leaver, generation: number): Promise<void> {
+  heartbeat(groupId: string, member: MemberIdentity, generation: number): Promise<void> {
     return this.#runtime.decide(groupId, shard => shard.heartbeat(groupId, member, generation))
   }
 
   /** Resolves with one error code per member, in request order. */
-  leave(groupId: string, leavers: readonly Leaver[]): Promise<readonly ErrorName[]> {
-    return this.#runtime.decide(groupId, (shard, nowMs) => shard.leave(groupId, leavers, nowMs))
+  leave(groupId: string, leaving: readonly MemberIdentity[]): Promise<readonly ErrorName[]> {
+    return this.#runtime.decide(groupId, (shard, nowMs) => shard.leave(groupId, leaving, nowMs))
   }
 
   /** Handles a consumer protocol heartbeat: the member joins, stays or leaves. */
-  async consumerHeartbeat(groupId: string, request: ConsumerHeartbeat): Promise<HeartbeatAnswer> {
+  async consumerHeartbeat(groupId: string, request: ConsumerHeartbeat): Promise<HeartbeatResponse> {
     const { subscribedRegex } = request
     if (subscribedRegex !== null && subscribedRegex !== '') {
       const compile = await this.#options.patterns.load()
@@ -85,14 +85,14 @@ export class GroupCoordinator {
     }
     return this.#runtime
       .decide(groupId, (shard, nowMs) => shard.consumerHeartbeat(groupId, request, nowMs))
-      .catch((error: unknown) => insteadOfTooLarge(error, 'INVALID_REQUEST'))
+      .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_REQUEST'))
   }
 
   /** Resolves with one error code per partition, in request order. */
   commitOffsets(groupId: string, caller: OffsetCaller, request: CommitRequest): Promise<readonly ErrorName[]> {
     return this.#runtime
       .decide(groupId, (shard, nowMs) => shard.commitOffsets(groupId, caller, { ...request, nowMs }))
-      .catch((error: unknown) => insteadOfTooLarge(error, 'INVALID_COMMIT_OFFSET_SIZE'))
+      .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_COMMIT_OFFSET_SIZE'))
   }
 
   /** The producer's transaction state in the group's offsets partition; null if this broker is not its leader. */
@@ -113,13 +113,13 @@ export class GroupCoordinator {
       const offsets = shard.offsetsOf(groupId, caller)
       if (wanted === null) {
         const isUnstable = (topic: string, partition: number) => shard.isUnstable(groupId, topic, partition)
-        return { records: [], answer: everything(offsets, isUnstable), isLatest: true }
+        return { records: [], answer: allOffsets(offsets, isUnstable), confirmsLeadership: true }
       }
       const answer = wanted.map(({ topic, partition }) => {
         const committed = offsets.get(topic)?.get(partition) ?? null
         return { topic, partition, committed, isUnstable: shard.isUnstable(groupId, topic, partition) }
       })
-      return { records: [], answer, isLatest: true }
+      return { records: [], answer, confirmsLeadership: true }
     })
   }
 
@@ -129,8 +129,8 @@ export class GroupCoordinator {
   }
 
   async deleteGroup(groupId: string): Promise<void> {
-    const isGone = await this.#runtime.decide(groupId, shard => shard.deleteGroup(groupId))
-    if (!isGone) return this.deleteGroup(groupId)
+    const isDeleted = await this.#runtime.decide(groupId, shard => shard.deleteGroup(groupId))
+    if (!isDeleted) return this.deleteGroup(groupId)
   }
 
   /** Resolves with null if no classic group has this id. */
@@ -151,14 +151,14 @@ export class GroupCoordinator {
 
   /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly GroupSummary[]> {
-    const { answers, isLoading } = await this.#runtime.decideAll(shard => {
+    const { responses, isLoading } = await this.#runtime.executeAll(shard => {
       const answer = [...shard.groups()].map(({ groupId, protocolTypeName, stateName, type }): GroupSummary => {
         return { groupId, protocolType: protocolTypeName, state: stateName, type }
       })
       return { records: [], answer }
     })
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
-    return answers.flat()
+    return responses.flat()
   }
 }
 
@@ -169,12 +169,12 @@ export function errorNameOf(error: unknown): ErrorName {
 }
 
 /** Rethrows `error`, with RECORD_LIST_TOO_LARGE replaced by the API's own error code. */
-function insteadOfTooLarge(error: unknown, errorName: ErrorName): never {
+function rethrowTooLargeAs(error: unknown, errorName: ErrorName): never {
   const isTooLarge = error instanceof CoordinatorError && error.errorName === 'RECORD_LIST_TOO_LARGE'
   throw isTooLarge ? new CoordinatorError(errorName, error.message) : error
 }
 
-function everything(
+function allOffsets(
   offsets: ReadonlyMap<string, ReadonlyMap<number, CommittedOffset>>,
   isUnstable: (topic: string, partition: number) => boolean
 ): FetchedOffset[] {

@@ -1,30 +1,36 @@
 // Manages all groups and offsets that are stored in one partition of __consumer_offsets.
-import type { LazyPatterns } from './consumer/subscription-regex.ts'
+
 import { type Prng, unreachable } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import {
+  type CoordinatorResult,
   type CoordinatorShard,
-  type Decision,
   nothing,
   type ShardTimers,
   type TransactionalWrite
 } from '../runtime/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
-import type { JoinAnswer, SyncAnswer } from './classic/classic-member.ts'
-import { ClassicVerbs, type JoinRequest, type Leaver, type SyncRequest } from './classic/classic-group-manager.ts'
+import {
+  ClassicGroupManager,
+  type JoinRequest,
+  type MemberIdentity,
+  type SyncRequest
+} from './classic/classic-group-manager.ts'
+import type { JoinResponse, SyncResponse } from './classic/classic-member.ts'
 import { joinFailure } from './classic/rebalance.ts'
 import { ConsumerGroup, type ConsumerRecord } from './consumer/consumer-group.ts'
-import { type ConsumerParts, consumerParts } from './consumer/consumer-parts.ts'
-import { type ConsumerHeartbeat, checkHeartbeat, type HeartbeatAnswer, JOIN_EPOCH } from './consumer/heartbeat.ts'
+import { type ConsumerManagers, createConsumerManagers } from './consumer/consumer-parts.ts'
+import { type ConsumerHeartbeat, checkHeartbeat, type HeartbeatResponse, JOIN_EPOCH } from './consumer/heartbeat.ts'
+import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { Expiry } from './expiry.ts'
 import type { OffsetCaller } from './group.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
-import { type OffsetListener, type CommittedOffset, OffsetStore } from './offsets/offset-store.ts'
-import { type Commit, OffsetVerbs, type TopicPartition } from './offsets/offset-metadata-manager.ts'
+import { type Commit, OffsetMetadataManager, type TopicPartition } from './offsets/offset-metadata-manager.ts'
+import { type CommittedOffset, type OffsetListener, OffsetStore } from './offsets/offset-store.ts'
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import { notConsumerGroup, type ShareGroup } from './share/share-group.ts'
@@ -52,7 +58,7 @@ export interface CommitRequest {
 
 /** A group of any type. */
 export type AnyGroup = ClassicGroup | ConsumerGroup | ShareGroup
-type Decided<T> = Decision<GroupRecord, T>
+type ShardResult<T> = CoordinatorResult<GroupRecord, T>
 /** The first versions of OffsetCommit and TxnOffsetCommit that may return GROUP_ID_NOT_FOUND. */
 const GROUP_NOT_FOUND_VERSION = 9
 const TXN_GROUP_NOT_FOUND_VERSION = 6
@@ -61,9 +67,9 @@ const TXN_GROUP_NOT_FOUND_VERSION = 6
 export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #options: GroupShardOptions
   readonly #groups = new Map<string, AnyGroup>()
-  readonly #classic: ClassicVerbs
-  readonly #consumer: ConsumerParts
-  readonly #offsets: OffsetVerbs
+  readonly #classic: ClassicGroupManager
+  readonly #consumer: ConsumerManagers
+  readonly #offsets: OffsetMetadataManager
   readonly #orphans: OrphanedOffsets
   readonly #expiry: Expiry<AnyGroup>
   readonly share: ShareShard
@@ -73,16 +79,16 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   constructor(options: GroupShardOptions) {
     this.#options = options
-    this.#classic = new ClassicVerbs({ ...options, find: groupId => this.#classicGroup(groupId) })
-    this.#consumer = consumerParts({ ...options, find: groupId => this.#consumerGroup(groupId) })
+    this.#classic = new ClassicGroupManager({ ...options, find: groupId => this.#classicGroup(groupId) })
+    this.#consumer = createConsumerManagers({ ...options, find: groupId => this.#consumerGroup(groupId) })
     this.share = new ShareShard({ ...options, groups: this.#groups })
-    this.#offsets = new OffsetVerbs({ ...options, store: this.store, pending: this.#pending })
+    this.#offsets = new OffsetMetadataManager({ ...options, store: this.store, pending: this.#pending })
     this.#orphans = new OrphanedOffsets(this.store, this.#pending, options.timers)
     this.#expiry = new Expiry({
       ...options,
       offsets: this.#offsets,
       groups: () => this.#groups.values(),
-      forget: group => this.#forget(group)
+      forget: group => this.#removeExpired(group)
     })
   }
 
@@ -98,7 +104,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     switch (record.kind) {
       case 'offset':
         if (producerId >= 0) return this.#pending.add(producerId, record)
-        this.#pending.overtaken(record)
+        this.#pending.supersede(record)
         return this.#replayOffset(record)
       case 'classic-group':
         return this.#replayClassic(record)
@@ -134,7 +140,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     for (const groupId of this.store.groupIds()) if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
     for (const group of this.#groups.values()) {
       if (group.type === 'classic') this.#classic.loaded(group, nowMs)
-      else if (group.type === 'consumer') this.#consumer.lifetimes.loaded(group)
+      else if (group.type === 'consumer') this.#consumer.timeouts.loaded(group)
     }
     this.share.loaded()
     this.#expiry.start()
@@ -146,7 +152,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /** `reply` is called once. */
-  join(groupId: string, request: JoinRequest, reply: (answer: JoinAnswer) => void, nowMs: number): Decided<void> {
+  join(groupId: string, request: JoinRequest, reply: (answer: JoinResponse) => void, nowMs: number): ShardResult<void> {
     const { memberId, sessionTimeoutMs } = request
     const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = this.#options.settings()
     if (sessionTimeoutMs < sessionTimeoutMinMs || sessionTimeoutMs > sessionTimeoutMaxMs) {
@@ -173,42 +179,43 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /** `reply` is called once, unless it throws CoordinatorError. */
-  sync(groupId: string, request: SyncRequest, reply: (answer: SyncAnswer) => void, nowMs: number): Decided<void> {
-    const group = this.#member(groupId)
+  sync(groupId: string, request: SyncRequest, reply: (answer: SyncResponse) => void, nowMs: number): ShardResult<void> {
+    const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') return this.#classic.sync(group, request, reply, nowMs)
     return this.#consumer.classicMembers.sync(group, request, reply)
   }
 
-  heartbeat(groupId: string, member: Leaver, generation: number): Decided<void> {
-    const group = this.#member(groupId)
+  heartbeat(groupId: string, member: MemberIdentity, generation: number): ShardResult<void> {
+    const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') this.#classic.heartbeat(group, member, generation)
     else this.#consumer.classicMembers.heartbeat(group, member, generation)
     return nothing()
   }
 
-  leave(groupId: string, leavers: readonly Leaver[], nowMs: number): Decided<readonly ErrorName[]> {
-    const group = this.#member(groupId)
-    if (group.type === 'classic') return this.#classic.leave(group, leavers, nowMs)
-    return this.#consumer.classicMembers.leave(group, leavers, nowMs)
+  leave(groupId: string, leaving: readonly MemberIdentity[], nowMs: number): ShardResult<readonly ErrorName[]> {
+    const group = this.#groupForClassicRequest(groupId)
+    if (group.type === 'classic') return this.#classic.leave(group, leaving, nowMs)
+    return this.#consumer.classicMembers.leave(group, leaving, nowMs)
   }
 
   /** Used only by the testkit. */
-  forceRebalance(group: ClassicGroup, nowMs: number): Decided<void> {
+  forceRebalance(group: ClassicGroup, nowMs: number): ShardResult<void> {
     return this.#classic.forceRebalance(group, nowMs)
   }
 
   /** The member epoch selects a join, a regular heartbeat or a leave. Throws CoordinatorError. */
-  consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): Decided<HeartbeatAnswer> {
-    const { verbs } = this.#consumer
+  consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): ShardResult<HeartbeatResponse> {
+    const { manager } = this.#consumer
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
     if (this.share.find(groupId) !== undefined) throw notConsumerGroup(groupId)
     const present = this.#consumerGroup(groupId)
     if (present === undefined && request.memberEpoch !== JOIN_EPOCH) throw notFound(groupId)
-    if (request.memberEpoch < JOIN_EPOCH) return verbs.leave(present ?? this.#newConsumerGroup(groupId), request, nowMs)
-    if (present !== undefined) return verbs.heartbeat(present, request, nowMs)
+    if (request.memberEpoch < JOIN_EPOCH)
+      return manager.leave(present ?? this.#newConsumerGroup(groupId), request, nowMs)
+    if (present !== undefined) return manager.heartbeat(present, request, nowMs)
     const { group, records } = this.#asConsumer(groupId, nowMs)
-    const decision = verbs.heartbeat(group, request, nowMs)
-    return { ...decision, records: [...records, ...decision.records] }
+    const result = manager.heartbeat(group, request, nowMs)
+    return { ...result, records: [...records, ...result.records] }
   }
 
   /** Responds with one error code per partition. Throws CoordinatorError if the caller may not commit. */
@@ -216,9 +223,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     groupId: string,
     caller: OffsetCaller,
     request: CommitRequest & { readonly nowMs: number }
-  ): Decided<readonly ErrorName[]> {
+  ): ShardResult<readonly ErrorName[]> {
     const group = this.#groups.get(groupId)
-    const judge = group?.checkCommit(caller) ?? null
+    const validator = group?.checkCommit(caller) ?? null
     if (group === undefined && caller.epoch >= 0) {
       const notFoundVersion = caller.isTransactional ? TXN_GROUP_NOT_FOUND_VERSION : GROUP_NOT_FOUND_VERSION
       if (caller.apiVersion >= notFoundVersion) throw notFound(groupId)
@@ -226,8 +233,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     }
     if (group === undefined) this.#findOrCreate(groupId, request.nowMs)
     if (group?.type === 'classic') this.#classic.committed(group, caller.memberId)
-    const decision = this.#offsets.commit(groupId, request.commits, { ...request, judge })
-    return request.transaction === undefined ? decision : { ...decision, transaction: request.transaction }
+    const result = this.#offsets.commit(groupId, request.commits, { ...request, validator })
+    return request.transaction === undefined ? result : { ...result, transaction: request.transaction }
   }
 
   /**
@@ -244,26 +251,26 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#pending.has(groupId, topic, partition)
   }
 
-  deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): Decided<readonly ErrorName[]> {
+  deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): ShardResult<readonly ErrorName[]> {
     const group = this.#existing(groupId)
     group.checkOffsetDeletion()
     return this.#offsets.delete(group, partitions)
   }
 
   /** Deletes all groups' offsets for these topics. Called once per topic deletion. */
-  topicsDeleted(topics: ReadonlySet<string>): Decided<void> {
+  topicsDeleted(topics: ReadonlySet<string>): ShardResult<void> {
     return this.#orphans.topicsDeleted(topics)
   }
 
   /**
    * Responds with false if the tombstones need another batch, and so another call. `withMembers` is for the testkit.
    */
-  deleteGroup(groupId: string, { withMembers = false } = {}): Decided<boolean> {
+  deleteGroup(groupId: string, { withMembers = false } = {}): ShardResult<boolean> {
     const group = this.#existing(groupId)
     if (!withMembers) group.checkDeletion()
     const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]
     const records = [...offsets.records, ...shares.records]
-    if (offsets.isCut || shares.isCut) return { records, answer: false }
+    if (offsets.hasMore || shares.hasMore) return { records, answer: false }
     const committed = (): void => this.#options.probe.groupDeleted(groupId)
     return { records: [...records, ...group.tombstones()], answer: true, committed }
   }
@@ -335,13 +342,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const present = this.#classicGroup(groupId)
     if (present === undefined) return { group, records: [] }
     if (present.isEmpty) return { group, records: present.isStored ? present.tombstones() : [] }
-    const { migration, lifetimes } = this.#consumer
+    const { migration, timeouts } = this.#consumer
     const records = migration.upgrade(present, nowMs)
     if (records === null) throw notConsumerGroup(groupId)
     for (const record of records) {
       if (record.kind !== 'offset' && record.kind !== 'classic-group') group.replay(record as ConsumerRecord, nowMs)
     }
-    lifetimes.loaded(group)
+    timeouts.loaded(group)
     return { group, records }
   }
 
@@ -352,14 +359,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /** Finds the group for a classic protocol request, or throws UNKNOWN_MEMBER_ID. */
-  #member(groupId: string): ClassicGroup | ConsumerGroup {
+  #groupForClassicRequest(groupId: string): ClassicGroup | ConsumerGroup {
     const group = this.#classicGroup(groupId) ?? this.#consumerGroup(groupId)
     if (group !== undefined) return group
     throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} does not exist`)
   }
 
   /** Drops an expired group unless a member has joined since. Tombstones have already removed a stored group. */
-  #forget(group: AnyGroup): void {
+  #removeExpired(group: AnyGroup): void {
     const present = this.#groups.get(group.groupId)
     if (present !== undefined && (present !== group || !group.isUnused)) return
     this.#groups.delete(group.groupId)

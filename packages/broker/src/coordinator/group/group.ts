@@ -17,7 +17,7 @@ export interface OffsetCaller {
 }
 
 /** Whether an offset of this partition may be committed. */
-export type CommitJudge = (topicId: string, partition: number) => ErrorName
+export type CommitPartitionValidator = (topicId: string, partition: number) => ErrorName
 
 /** The `check` methods throw CoordinatorError. */
 export interface Group {
@@ -38,12 +38,12 @@ export interface Group {
   /** Also true if a consumer's subscription cannot be decoded. */
   isSubscribedTo(topic: string): boolean
   /** Returns a validator for each partition, or null if all partitions may be committed. */
-  checkCommit(caller: OffsetCaller): CommitJudge | null
+  checkCommit(caller: OffsetCaller): CommitPartitionValidator | null
   checkFetch(caller: OffsetCaller): void
   checkOffsetDeletion(): void
   checkDeletion(): void
   /** The wall time at which retention starts for an offset committed at `commitMs`; null if it cannot expire now. */
-  agingSinceMs(commitMs: number): number | null
+  retentionStartMs(commitMs: number): number | null
   /** The records that delete the group. */
   tombstones(): readonly GroupRecord[]
 }

@@ -13,7 +13,7 @@ import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { HostProbe } from '../runtime/shard-host.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
-import { type GroupDescription, overview } from './describe.ts'
+import { describeGroup, type GroupDescription } from './describe.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
@@ -86,7 +86,7 @@ export class Groups {
   /** Returns null for a share group, an unknown group, or a group that another broker coordinates. */
   describe(groupId: string): GroupDescription | null {
     const group = this.runtime.shardOf(groupId)?.find(groupId)
-    return group === undefined || group.type === 'share' ? null : overview(group, this.#topics)
+    return group === undefined || group.type === 'share' ? null : describeGroup(group, this.#topics)
   }
 
   /** The share groups of the shards that are active on this broker. */

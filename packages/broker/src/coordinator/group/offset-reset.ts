@@ -17,7 +17,11 @@ export function offsetResetHandlers(
         const offsets = [...shard.offsetsOf(groupId, ADMINISTRATOR)].flatMap(([topic, partitions]) =>
           Array.from(partitions, ([partition, { offset }]) => ({ topic, partition, offset }))
         )
-        return { records: [], answer: shard.find(groupId) === undefined ? null : offsets, isLatest: true as const }
+        return {
+          records: [],
+          answer: shard.find(groupId) === undefined ? null : offsets,
+          confirmsLeadership: true as const
+        }
       }),
     // A compare-and-set in one decision: neither a repeated request nor a concurrent commit is overwritten.
     resetOffsets: (groupId, resets) =>
@@ -30,16 +34,16 @@ export function offsetResetHandlers(
             const topicId = image.topicByName(topic)?.id ?? ''
             return { topic, topicId, partition, offset, leaderEpoch: -1, metadata: null }
           })
-        const decision =
+        const result =
           commits.length === 0
-            ? { records: [], answer: [] as readonly ErrorName[], isLatest: true as const }
+            ? { records: [], answer: [] as readonly ErrorName[], confirmsLeadership: true as const }
             : shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
-        const errors = decision.answer.values()
+        const errors = result.answer.values()
         const answer = resets.map(({ from }, at) => {
           const previous = found[at] ?? null
           return { previous, error: previous === from ? (errors.next().value ?? 'NONE') : 'NONE' }
         })
-        return { ...decision, answer }
+        return { ...result, answer }
       })
   }
 }

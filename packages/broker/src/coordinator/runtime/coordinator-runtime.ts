@@ -6,7 +6,7 @@ import type { EndMarker } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import type { CoordinatorShard, Decision } from './shard.ts'
+import type { CoordinatorResult, CoordinatorShard } from './shard.ts'
 import { type HostOptions, ShardHost } from './shard-host.ts'
 
 export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<HostOptions<S, R>, 'leadership'> {
@@ -53,7 +53,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   }
 
   /** Runs an operation on the key's shard. Rejects with CoordinatorError, or with the error that `run` throws. */
-  decide<T>(key: string, run: (shard: S, nowMs: number) => Decision<R, T>): Promise<T> {
+  decide<T>(key: string, run: (shard: S, nowMs: number) => CoordinatorResult<R, T>): Promise<T> {
     const host = this.#hostOfKey(key)
     if (host !== undefined) return host.decide(run)
     // FindCoordinator may have named this broker before it has learned of the new topic, or opened the partition.
@@ -65,12 +65,14 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   }
 
   /** Runs an operation on every active shard. `isLoading` reports whether a loading shard was skipped. */
-  async decideAll<T>(run: (shard: S, nowMs: number) => Decision<R, T>): Promise<{ answers: T[]; isLoading: boolean }> {
+  async executeAll<T>(
+    run: (shard: S, nowMs: number) => CoordinatorResult<R, T>
+  ): Promise<{ responses: T[]; isLoading: boolean }> {
     if (this.#isClosed) throw this.#noHost()
     const hosts = [...this.#hosts.values()]
     const active = hosts.filter(({ shard }) => shard !== null)
     return {
-      answers: await Promise.all(active.map(host => host.decide(run))),
+      responses: await Promise.all(active.map(host => host.decide(run))),
       isLoading: hosts.some(host => host.isLoading)
     }
   }
@@ -94,8 +96,8 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   }
 
   /** Runs an operation on every shard without waiting for it; see ShardHost.schedule. */
-  tellAll(run: (shard: S, nowMs: number) => Decision<R, void>): void {
-    for (const host of this.#hosts.values()) host.tell(run)
+  tellAll(run: (shard: S, nowMs: number) => CoordinatorResult<R, void>): void {
+    for (const host of this.#hosts.values()) host.schedule(run)
   }
 
   /** The key's shard, for read-only use; null unless it is active on this broker. */

@@ -2,7 +2,7 @@
 import type { Clock, Timer } from '@streambus/base'
 
 /** A response that waits for the high watermark to reach `endOffset`. Exactly one callback is called. */
-export interface PendingAnswer {
+export interface DeferredResponse {
   /** The log end offset when the response was computed. */
   readonly endOffset: number
   committed(): void
@@ -10,13 +10,13 @@ export interface PendingAnswer {
 }
 
 interface Entry {
-  readonly answer: PendingAnswer
+  readonly answer: DeferredResponse
   /** The deadline on the monotonic clock. */
   readonly dueMs: number
 }
 
 /** A FIFO queue, which is therefore ordered by both offset and deadline. */
-export class PendingAnswers {
+export class DeferredResponses {
   readonly #clock: Clock
   readonly #timeoutMs: () => number
   #entries: Entry[] = []
@@ -32,7 +32,7 @@ export class PendingAnswers {
     return this.#head === this.#entries.length
   }
 
-  push(answer: PendingAnswer): void {
+  push(answer: DeferredResponse): void {
     const timeoutMs = this.#timeoutMs()
     this.#entries.push({ answer, dueMs: this.#clock.monotonicMs() + timeoutMs })
     this.#timer ??= this.#clock.after(timeoutMs, () => this.#expire())
@@ -44,7 +44,7 @@ export class PendingAnswers {
       this.#head++
       entry.answer.committed()
     }
-    this.#tidy()
+    this.#compact()
   }
 
   /** Times out all responses. Their records may or may not be committed later. */
@@ -52,7 +52,7 @@ export class PendingAnswers {
     const entries = this.#entries.slice(this.#head)
     this.#entries = []
     this.#head = 0
-    this.#tidy()
+    this.#compact()
     for (const { answer } of entries) answer.timedOut()
   }
 
@@ -67,10 +67,10 @@ export class PendingAnswers {
       this.#head++
       entry.answer.timedOut()
     }
-    this.#tidy()
+    this.#compact()
   }
 
-  #tidy(): void {
+  #compact(): void {
     if (this.isEmpty) {
       this.#timer?.cancel()
       this.#timer = null

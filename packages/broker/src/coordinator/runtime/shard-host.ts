@@ -5,16 +5,16 @@ import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import { PendingAnswers } from './deferred-responses.ts'
+import { DeferredResponses } from './deferred-responses.ts'
 import { replayLog } from './replay-log.ts'
 import {
+  type CoordinatorResult,
   type CoordinatorShard,
   type Deadline,
-  type Decision,
   nothing,
   type RecordFormat,
   type ShardTimers,
-  type TimerDecision,
+  type TimerOperation,
   type TransactionalWrite
 } from './shard.ts'
 import { Timers } from './timers.ts'
@@ -46,8 +46,8 @@ export interface HostOptions<S extends CoordinatorShard<R>, R> {
 }
 
 /** A timer that fires earlier when a test skips time. */
-interface AgingTimer<R> {
-  readonly decide: TimerDecision<R>
+interface SkippableTimer<R> {
+  readonly decide: TimerOperation<R>
   readonly delayMs: number
   /** Null for a periodic expiry scan. */
   readonly deadline: Deadline | null
@@ -63,13 +63,13 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership
   readonly #options: HostOptions<S, R>
   readonly #timers: Timers
-  readonly #aging = new Map<string, AgingTimer<R>>()
-  readonly #pending: PendingAnswers
+  readonly #skippableTimers = new Map<string, SkippableTimer<R>>()
+  readonly #pending: DeferredResponses
   readonly #builder = new RecordBatchBuilder()
   readonly #shard: S
   #state: State = 'loading'
   /** The operations to run as soon as the shard is loaded. */
-  #awaiting: (() => void)[] = []
+  #afterLoad: (() => void)[] = []
   /** The log end offset after the last append. */
   #endOffset = 0
 
@@ -77,13 +77,13 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.leadership = options.leadership
     this.#options = options
     this.#timers = new Timers(options.clock)
-    this.#pending = new PendingAnswers(options.clock, options.commitTimeoutMs)
+    this.#pending = new DeferredResponses(options.clock, options.commitTimeoutMs)
     this.#shard = options.createShard(
       {
         set: (key, delayMs, decide) => this.#setTimer(key, delayMs, decide),
         setDeadline: (key, deadline, decide) =>
-          this.#setAging(key, { decide, deadline, delayMs: this.#leftMs(deadline) }),
-        setSweep: (key, delayMs, decide) => this.#setAging(key, { decide, deadline: null, delayMs }),
+          this.#setSkippable(key, { decide, deadline, delayMs: this.#leftMs(deadline) }),
+        setSweep: (key, delayMs, decide) => this.#setSkippable(key, { decide, deadline: null, delayMs }),
         ageMs: (sinceMs, nowMs) => ageMs(options.clock.skips, sinceMs, nowMs),
         cancel: key => this.#cancelTimer(key),
         has: key => this.#timers.has(key)
@@ -136,25 +136,28 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#endOffset = replica.log.logEndOffset
     this.#shard.loaded(clock.wallMs())
     probe.loaded(index, clock.monotonicMs() - startedMs, records)
-    for (const decide of this.#awaiting.splice(0)) decide()
+    for (const decide of this.#afterLoad.splice(0)) decide()
   }
 
   /** Runs an operation and commits its records. Rejects with CoordinatorError, or with the error that `run` throws. */
-  async decide<T>(run: (shard: S, nowMs: number) => Decision<R, T>): Promise<T> {
+  async decide<T>(run: (shard: S, nowMs: number) => CoordinatorResult<R, T>): Promise<T> {
     this.#checkActive()
     try {
-      const decision = run(this.#shard, this.#options.clock.wallMs())
-      const answered = new Promise<T>((resolve, reject) => this.#carryOut(decision, resolve, reject))
-      const [answer] = await Promise.all([answered, decision.isLatest === true ? this.#confirm() : undefined])
+      const result = run(this.#shard, this.#options.clock.wallMs())
+      const responded = new Promise<T>((resolve, reject) => this.#applyResult(result, resolve, reject))
+      const [answer] = await Promise.all([
+        responded,
+        result.confirmsLeadership === true ? this.#confirmLeadership() : undefined
+      ])
       return answer
     } catch (error) {
-      if (error instanceof CoordinatorError && !ASKS_AGAIN.has(error.errorName)) await this.#confirm()
+      if (error instanceof CoordinatorError && !REDISCOVERY_ERRORS.has(error.errorName)) await this.#confirmLeadership()
       throw error
     }
   }
 
   /** Guards against a stale response: another broker may have become the coordinator without this one knowing. */
-  async #confirm(): Promise<void> {
+  async #confirmLeadership(): Promise<void> {
     if ((await this.leadership.confirmLeadership()) !== null) throw notCoordinator()
   }
 
@@ -162,9 +165,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
    * Runs an operation without waiting for its result. A loading shard runs it right after the load, and an unloaded
    * shard drops it. The shard itself must retry a failed write.
    */
-  tell(run: (shard: S, nowMs: number) => Decision<R, void>): void {
+  schedule(run: (shard: S, nowMs: number) => CoordinatorResult<R, void>): void {
     if (this.#state === 'loading') {
-      this.#awaiting.push(() => this.tell(run))
+      this.#afterLoad.push(() => this.schedule(run))
       return
     }
     if (this.#state !== 'active') return
@@ -184,7 +187,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       this.#endOffset = appended.lastOffset + 1
       this.leadership.commitLater(appended)
       this.#shard.transactionEnded?.(marker.producerId, marker.isCommit, marker.timestamp)
-      this.#carryOut({ records: [], answer: undefined }, resolve, reject)
+      this.#applyResult({ records: [], answer: undefined }, resolve, reject)
     })
   }
 
@@ -194,11 +197,12 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
    */
   async catchUp(): Promise<void> {
     this.#checkActive()
-    for (const [key, timer] of Array.from(this.#aging)) {
-      this.#setAging(key, { ...timer, delayMs: timer.deadline === null ? 0 : this.#leftMs(timer.deadline) })
+    for (const [key, timer] of Array.from(this.#skippableTimers)) {
+      this.#setSkippable(key, { ...timer, delayMs: timer.deadline === null ? 0 : this.#leftMs(timer.deadline) })
     }
     // A long sweep continues through further timers without a delay.
-    const nextDue = (): [string, AgingTimer<R>] | undefined => [...this.#aging].find(([, { delayMs }]) => delayMs === 0)
+    const nextDue = (): [string, SkippableTimer<R>] | undefined =>
+      [...this.#skippableTimers].find(([, { delayMs }]) => delayMs === 0)
     for (let due = nextDue(); due !== undefined; due = nextDue()) await this.#fire(due[0], due[1].decide)
     await this.decide(nothing)
   }
@@ -207,10 +211,10 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   close(error: ErrorName): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
-    this.#awaiting = []
+    this.#afterLoad = []
     this.leadership.unwatch(this)
     this.#timers.cancelAll()
-    this.#aging.clear()
+    this.#skippableTimers.clear()
     this.#pending.failAll()
     this.#shard.unloaded(error)
   }
@@ -234,19 +238,19 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     }
   }
 
-  #carryOut<T>(decision: Decision<R, T>, resolve: (answer: T) => void, reject: (error: Error) => void): void {
-    const { records, answer, committed, failed } = decision
+  #applyResult<T>(result: CoordinatorResult<R, T>, resolve: (answer: T) => void, reject: (error: Error) => void): void {
+    const { records, answer, committed, failed } = result
     if (records.length > 0) {
       let writtenMs: number
       try {
-        writtenMs = this.#append(records, decision.transaction)
+        writtenMs = this.#append(records, result.transaction)
       } catch (error) {
-        const refused = refusedBy(error)
-        failed?.(refused.errorName)
-        throw refused
+        const failure = appendErrorOf(error)
+        failed?.(failure.errorName)
+        throw failure
       }
-      if (decision.isApplied !== true) {
-        const producerId = decision.transaction?.producerId ?? -1
+      if (result.isApplied !== true) {
+        const producerId = result.transaction?.producerId ?? -1
         for (const record of records) this.#shard.replay(record, writtenMs, producerId)
       }
     }
@@ -281,9 +285,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     return timestamp
   }
 
-  #setTimer(key: string, delayMs: number, decide: TimerDecision<R>): void {
+  #setTimer(key: string, delayMs: number, decide: TimerOperation<R>): void {
     if (this.#state === 'closed') return
-    this.#aging.delete(key)
+    this.#skippableTimers.delete(key)
     this.#timers.set(key, delayMs, () => {
       if (this.#state !== 'active') return
       this.#fire(key, decide).catch((error: unknown) => {
@@ -292,14 +296,14 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     })
   }
 
-  #setAging(key: string, timer: AgingTimer<R>): void {
+  #setSkippable(key: string, timer: SkippableTimer<R>): void {
     this.#setTimer(key, timer.delayMs, timer.decide)
-    if (this.#state !== 'closed' && this.#options.clock.skips !== undefined) this.#aging.set(key, timer)
+    if (this.#state !== 'closed' && this.#options.clock.skips !== undefined) this.#skippableTimers.set(key, timer)
   }
 
   #cancelTimer(key: string): void {
     this.#timers.cancel(key)
-    this.#aging.delete(key)
+    this.#skippableTimers.delete(key)
   }
 
   #leftMs({ sinceMs, afterMs }: Deadline): number {
@@ -307,14 +311,14 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     return Math.max(0, afterMs - ageMs(clock.skips, sinceMs, clock.wallMs()))
   }
 
-  async #fire(key: string, decide: TimerDecision<R>): Promise<void> {
-    const isAging = this.#aging.has(key)
+  async #fire(key: string, decide: TimerOperation<R>): Promise<void> {
+    const isSkippable = this.#skippableTimers.has(key)
     this.#cancelTimer(key)
     try {
       await this.decide((_shard, nowMs) => decide(nowMs))
     } catch (error) {
       if (error instanceof CoordinatorError && this.#state === 'active') {
-        if (isAging) this.#setAging(key, { decide, deadline: null, delayMs: TIMER_RETRY_MS })
+        if (isSkippable) this.#setSkippable(key, { decide, deadline: null, delayMs: TIMER_RETRY_MS })
         else this.#setTimer(key, TIMER_RETRY_MS, decide)
       }
       throw error
@@ -327,13 +331,13 @@ function notCoordinator(): CoordinatorError {
 }
 
 /** The errors after which a client sends FindCoordinator again. */
-const ASKS_AGAIN: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'])
+const REDISCOVERY_ERRORS: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'])
 
 /** Errors that an append of transactional records can return. */
 const PRODUCER_ERRORS: ReadonlySet<string> = new Set(['INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE'])
 
 /** Maps an append failure to the error that the client receives. */
-function refusedBy(error: unknown): CoordinatorError {
+function appendErrorOf(error: unknown): CoordinatorError {
   if (error instanceof CoordinatorError) return error
   if (error instanceof AppendRefused && PRODUCER_ERRORS.has(error.errorName)) {
     return new CoordinatorError(error.errorName, error.message)

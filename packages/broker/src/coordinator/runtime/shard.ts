@@ -2,7 +2,7 @@
 import type { ErrorName } from '@streambus/protocol'
 
 /** The result of a shard operation, like Kafka's CoordinatorResult: records to append, and a response. */
-export interface Decision<R, T> {
+export interface CoordinatorResult<R, T> {
   /** Appended atomically, as one batch. */
   readonly records: readonly R[]
   /** The records belong to a transaction of this producer, and take effect when it is committed. */
@@ -12,7 +12,7 @@ export interface Decision<R, T> {
   /**
    * For reads that must not be stale: the response waits until this broker has confirmed that it is still the leader.
    */
-  readonly isLatest?: true
+  readonly confirmsLeadership?: true
   /** The shard has already applied the records, so they are not replayed. */
   readonly isApplied?: boolean
   /** Called after the commit, before the response is sent. */
@@ -46,7 +46,7 @@ export interface CoordinatorShard<R> {
   unloaded(error: ErrorName): void
 }
 
-export type TimerDecision<R> = (nowMs: number) => Decision<R, void>
+export type TimerOperation<R> = (nowMs: number) => CoordinatorResult<R, void>
 
 /** A deadline `afterMs` after the wall time `sinceMs`. */
 export interface Deadline {
@@ -57,11 +57,11 @@ export interface Deadline {
 /** A shard's timers by key. The records that a timer returns are written like those of a request. */
 export interface ShardTimers<R> {
   /** Replaces the timer of that key. Counts real time only, as a session or rebalance timeout must. */
-  set(key: string, delayMs: number, decide: TimerDecision<R>): void
+  set(key: string, delayMs: number, decide: TimerOperation<R>): void
   /** Like `set`, for a deadline of stored state, which a test's time skips bring closer. */
-  setDeadline(key: string, deadline: Deadline, decide: TimerDecision<R>): void
+  setDeadline(key: string, deadline: Deadline, decide: TimerOperation<R>): void
   /** Like `set`, for a periodic search for expired state, which also runs after every time skip. */
-  setSweep(key: string, delayMs: number, decide: TimerDecision<R>): void
+  setSweep(key: string, delayMs: number, decide: TimerOperation<R>): void
   /** The age by which stored state expires: it includes time skips. */
   ageMs(sinceMs: number, nowMs: number): number
   cancel(key: string): void
@@ -75,9 +75,9 @@ export interface RecordFormat<R> {
   decode(key: Buffer, value: Buffer | null): R | null
 }
 
-const NOTHING: Decision<never, void> = { records: [], answer: undefined }
+const NOTHING: CoordinatorResult<never, void> = { records: [], answer: undefined }
 
 /** A result without records or a response. */
-export function nothing(): Decision<never, void> {
+export function nothing(): CoordinatorResult<never, void> {
   return NOTHING
 }

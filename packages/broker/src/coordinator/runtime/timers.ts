@@ -6,7 +6,7 @@ interface Entry {
   dueMs: number
   run: () => void
   /** When the underlying timer fires, which may be before `dueMs`. */
-  callMs: number
+  firesAtMs: number
   timer: Timer
 }
 
@@ -30,13 +30,13 @@ export class Timers {
     const dueMs = this.#clock.monotonicMs() + delayMs
     const entry = this.#entries.get(key)
     if (entry === undefined) {
-      const timer = this.#clock.after(delayMs, () => this.#called(key))
-      this.#entries.set(key, { dueMs, run, callMs: dueMs, timer })
+      const timer = this.#clock.after(delayMs, () => this.#onFire(key))
+      this.#entries.set(key, { dueMs, run, firesAtMs: dueMs, timer })
       return
     }
     entry.dueMs = dueMs
     entry.run = run
-    if (dueMs < entry.callMs) this.#callAt(key, entry, delayMs)
+    if (dueMs < entry.firesAtMs) this.#reschedule(key, entry, delayMs)
   }
 
   cancel(key: string): void {
@@ -53,18 +53,18 @@ export class Timers {
     this.#entries.clear()
   }
 
-  #called(key: string): void {
+  #onFire(key: string): void {
     const entry = this.#entries.get(key)
     if (entry === undefined) return
     const leftMs = entry.dueMs - this.#clock.monotonicMs()
-    if (leftMs > 0) return this.#callAt(key, entry, leftMs)
+    if (leftMs > 0) return this.#reschedule(key, entry, leftMs)
     this.#entries.delete(key)
     entry.run()
   }
 
-  #callAt(key: string, entry: Entry, delayMs: number): void {
+  #reschedule(key: string, entry: Entry, delayMs: number): void {
     entry.timer.cancel()
-    entry.callMs = this.#clock.monotonicMs() + delayMs
-    entry.timer = this.#clock.after(delayMs, () => this.#called(key))
+    entry.firesAtMs = this.#clock.monotonicMs() + delayMs
+    entry.timer = this.#clock.after(delayMs, () => this.#onFire(key))
   }
 }

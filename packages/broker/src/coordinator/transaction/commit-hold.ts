@@ -63,7 +63,7 @@ export class CommitHold {
   }
 
   /** Resolves with true when the id's delayed markers start, or false on `close`. Null if none are delayed. */
-  whenFreed(transactionalId: string): Promise<boolean> | null {
+  whenReleased(transactionalId: string): Promise<boolean> | null {
     return this.#delayed.findLast(each => each.transactionalId === transactionalId)?.freed.promise ?? null
   }
 

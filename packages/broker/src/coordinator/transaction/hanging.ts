@@ -1,8 +1,9 @@
 // Finds hanging transactions: those that are open in a partition but unknown to their coordinator.
-import type { Replica } from '../../replica/replica.ts'
-import { isEnding, type Partitions, type Transaction } from './transaction.ts'
+
 import type { Clock } from '@streambus/base'
+import type { Replica } from '../../replica/replica.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import { isEnding, type Partitions, type Transaction } from './transaction.ts'
 
 /** A partition's view of an open transaction that its coordinator does not know. */
 export interface HangingTransaction {
@@ -43,13 +44,13 @@ export function* hangingIn(
 }
 
 /** The minimum interval between searches. A hanging transaction stays open, so detection is not urgent. */
-const LOOK_MS = 5_000
+const SEARCH_INTERVAL_MS = 5_000
 
 /** One coordinator's response about the open transactions of some producers. */
-export interface KnownPlaces {
+export interface OpenTransactionPartitions {
   /** The __transaction_state partitions whose transactional ids this coordinator knows. */
   readonly shards: readonly number[]
-  /** The partitions of the producers' open transactions, as keys from `placeOf`. */
+  /** The partitions of the producers' open transactions, as keys from `producerPartitionKey`. */
   readonly places: readonly string[]
 }
 
@@ -60,18 +61,18 @@ export interface HangingSearchOptions {
   /** How many partitions __transaction_state has. */
   readonly shardCount: () => number
   /** Queries all transaction coordinators. Rejects with CoordinatorError if one of them cannot respond. */
-  readonly ask: (producerIds: readonly number[]) => Promise<readonly KnownPlaces[]>
+  readonly queryCoordinators: (producerIds: readonly number[]) => Promise<readonly OpenTransactionPartitions[]>
   readonly bug: (error: unknown) => void
 }
 
-export function placeOf(topic: string, partition: number, producerId: number): string {
+export function producerPartitionKey(topic: string, partition: number, producerId: number): string {
   return `${topic} ${partition} ${producerId}`
 }
 
 /** Queries the coordinators on other brokers about transactions that the local coordinator does not know. */
 export class HangingSearch {
   readonly #options: HangingSearchOptions
-  #lookedMs = Number.NEGATIVE_INFINITY
+  #lastSearchMs = Number.NEGATIVE_INFINITY
   /** The keys of the transactions that no coordinator knew in the last search. */
   #unknown: ReadonlySet<string> = new Set()
 
@@ -83,23 +84,23 @@ export class HangingSearch {
   find(): readonly HangingTransaction[] {
     const { clock, suspects, bug } = this.#options
     const found = suspects()
-    if (found.length > 0 && clock.monotonicMs() - this.#lookedMs >= LOOK_MS) {
-      this.#lookedMs = clock.monotonicMs()
-      this.#look(found).catch(bug)
+    if (found.length > 0 && clock.monotonicMs() - this.#lastSearchMs >= SEARCH_INTERVAL_MS) {
+      this.#lastSearchMs = clock.monotonicMs()
+      this.#search(found).catch(bug)
     }
     // This excludes transactions that were merely completing during the search.
-    return found.filter(each => this.#unknown.has(nameOf(each)))
+    return found.filter(each => this.#unknown.has(transactionKeyOf(each)))
   }
 
-  async #look(found: readonly HangingTransaction[]): Promise<void> {
-    const { ask, shardCount } = this.#options
+  async #search(found: readonly HangingTransaction[]): Promise<void> {
+    const { queryCoordinators, shardCount } = this.#options
     try {
-      const answers = await ask([...new Set(found.map(({ producerId }) => producerId))])
-      const shards = new Set(answers.flatMap(each => each.shards))
-      const known = new Set(answers.flatMap(({ places }) => places))
+      const responses = await queryCoordinators([...new Set(found.map(({ producerId }) => producerId))])
+      const shards = new Set(responses.flatMap(each => each.shards))
+      const known = new Set(responses.flatMap(({ places }) => places))
       // During a coordinator failover, no broker reports that shard's transactions.
-      const unknown = shards.size < shardCount() ? [] : found.filter(each => !known.has(whereOf(each)))
-      this.#unknown = new Set(unknown.map(nameOf))
+      const unknown = shards.size < shardCount() ? [] : found.filter(each => !known.has(partitionKeyOf(each)))
+      this.#unknown = new Set(unknown.map(transactionKeyOf))
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       this.#unknown = new Set()
@@ -107,10 +108,10 @@ export class HangingSearch {
   }
 }
 
-function whereOf({ topic, partition, producerId }: HangingTransaction): string {
-  return placeOf(topic, partition, producerId)
+function partitionKeyOf({ topic, partition, producerId }: HangingTransaction): string {
+  return producerPartitionKey(topic, partition, producerId)
 }
 
-function nameOf(transaction: HangingTransaction): string {
-  return `${whereOf(transaction)} ${transaction.firstOffset}`
+function transactionKeyOf(transaction: HangingTransaction): string {
+  return `${partitionKeyOf(transaction)} ${transaction.firstOffset}`
 }

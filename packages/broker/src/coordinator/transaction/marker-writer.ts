@@ -1,5 +1,5 @@
 // Writes the commit or abort markers of a transaction to its partitions.
-import { type Clock, type Timer, DiskError } from '@streambus/base'
+import { type Clock, DiskError, type Timer } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
@@ -30,12 +30,12 @@ export interface MarkerWriterOptions {
 /** `failed` is retriable. A number is the newer coordinator epoch that fenced the marker. */
 export type MarkerResult = 'done' | 'failed' | number
 
-interface Place {
+interface MarkerPartition {
   readonly topic: string
   readonly index: number
 }
 
-export interface PendingCommit extends Place {
+export interface PendingCommit extends MarkerPartition {
   readonly producerId: number
 }
 
@@ -69,11 +69,11 @@ export class MarkerWriter {
     const producer = { producerId, producerEpoch, endsEpoch: version >= 2 }
     const marker = { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() }
     const beganMs = clock.monotonicMs()
-    const places: Place[] = []
-    for (const [topic, indexes] of transaction.partitions) for (const index of indexes) places.push({ topic, index })
-    this.#pendingCount += places.length
+    const targets: MarkerPartition[] = []
+    for (const [topic, indexes] of transaction.partitions) for (const index of indexes) targets.push({ topic, index })
+    this.#pendingCount += targets.length
     const isCurrent = (): boolean => this.#options.isCurrent(transaction.transactionalId, coordinatorEpoch)
-    const pending = places.map(place => ({ ...place, producerId }))
+    const pending = targets.map(target => ({ ...target, producerId }))
     if (isCommit) for (const each of pending) this.#pendingCommits.set(each, isCurrent)
     // A loaded decision may be on too few replicas. The next coordinator could lack it, and decide the opposite.
     const isFinal = (): boolean => this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)
@@ -85,7 +85,7 @@ export class MarkerWriter {
         this.#pendingCommits.delete(each)
       })
     )
-    this.#pendingCount -= places.length
+    this.#pendingCount -= targets.length
     probe.phaseEnded('markers', clock.monotonicMs() - beganMs)
   }
 
@@ -95,9 +95,9 @@ export class MarkerWriter {
     this.#retries.clear()
   }
 
-  async #writeTo(place: Place, marker: EndMarker, isCurrent: () => boolean): Promise<void> {
+  async #writeTo(target: MarkerPartition, marker: EndMarker, isCurrent: () => boolean): Promise<void> {
     for (let own = marker; ; ) {
-      const result = await this.#attemptWhereItIsLed(place, own)
+      const result = await this.#attemptOnLeader(target, own)
       if (result === 'done' || (typeof result === 'number' && !isCurrent())) return
       if (typeof result === 'number') {
         // This coordinator is current, so a client sent the higher epoch, or __transaction_state was recreated.
@@ -109,12 +109,12 @@ export class MarkerWriter {
     }
   }
 
-  async #attemptWhereItIsLed(place: Place, marker: EndMarker): Promise<MarkerResult> {
+  async #attemptOnLeader(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
     const { others = NO_OTHER_BROKERS } = this.#options
-    const leader = others.leaderOf(place.topic, place.index)
-    if (leader === null) return this.attempt(place, marker)
+    const leader = others.leaderOf(target.topic, target.index)
+    if (leader === null) return this.attempt(target, marker)
     try {
-      return (await others.ask(leader, 'writeMarker', [place, marker])) as MarkerResult
+      return (await others.ask(leader, 'writeMarker', [target, marker])) as MarkerResult
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return 'failed'
@@ -122,25 +122,25 @@ export class MarkerWriter {
   }
 
   /** Serves a remote coordinator. An unknown topic is retriable, because this broker may still be starting. */
-  async attemptForOther(place: Place, marker: EndMarker): Promise<MarkerResult> {
-    const leader = this.#options.partitions.leader(place.topic, place.index)
-    return leader === 'UNKNOWN_TOPIC_OR_PARTITION' ? 'failed' : this.attempt(place, marker)
+  async attemptForRemoteCoordinator(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
+    const leader = this.#options.partitions.leader(target.topic, target.index)
+    return leader === 'UNKNOWN_TOPIC_OR_PARTITION' ? 'failed' : this.attempt(target, marker)
   }
 
   /** Writes a marker to a local leader partition. A stale producer epoch also counts as `done`. */
-  async attempt(place: Place, marker: EndMarker): Promise<MarkerResult> {
+  async attempt(target: MarkerPartition, marker: EndMarker): Promise<MarkerResult> {
     try {
-      await this.end(place, marker)
+      await this.end(target, marker)
       return 'done'
     } catch (error) {
       if (error instanceof CoordinatorError || error instanceof DiskError) return 'failed'
       if (!(error instanceof AppendRefused)) throw error
-      if (error.errorName === 'TRANSACTION_COORDINATOR_FENCED') return this.#epochIn(place, marker)
+      if (error.errorName === 'TRANSACTION_COORDINATOR_FENCED') return this.#epochIn(target, marker)
       return error.errorName === 'KAFKA_STORAGE_ERROR' ? 'failed' : 'done'
     }
   }
 
-  #epochIn({ topic, index }: Place, { producerId, coordinatorEpoch }: EndMarker): number {
+  #epochIn({ topic, index }: MarkerPartition, { producerId, coordinatorEpoch }: EndMarker): number {
     const leader = this.#options.partitions.leader(topic, index)
     return typeof leader === 'string' ? coordinatorEpoch : leader.replica.log.transactionOf(producerId).coordinatorEpoch
   }
@@ -149,7 +149,7 @@ export class MarkerWriter {
    * Ends the producer's transaction in one partition, once. Resolves when that is committed, or when there is no such
    * partition. Rejects with AppendRefused, CoordinatorError, DiskError.
    */
-  async end({ topic, index }: Place, marker: EndMarker): Promise<void> {
+  async end({ topic, index }: MarkerPartition, marker: EndMarker): Promise<void> {
     const leader = this.#options.partitions.leader(topic, index)
     // The topic was deleted, and the transaction's records with it.
     if (leader === 'UNKNOWN_TOPIC_OR_PARTITION') return

@@ -4,20 +4,20 @@ import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import type { InternalTopic } from '../runtime/internal-topic.ts'
-import type { Decision } from '../runtime/shard.ts'
+import type { CoordinatorResult } from '../runtime/shard.ts'
 import type { CommitHold } from './commit-hold.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { Partitions, ProducerName, Transaction, TransactionChange } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
-import type { AddRequest, InitRequest, Pause, TransactionShard } from './transaction-shard.ts'
+import type { AddRequest, InitRequest, RetryReason, TransactionShard } from './transaction-shard.ts'
 
 /** How long a request waits for the previous transaction to complete before it gets CONCURRENT_TRANSACTIONS. */
-const ENDING_MS_MAX = 1_000
+const COMPLETION_WAIT_MS_MAX = 1_000
 
 export interface TransactionCoordinatorOptions {
   readonly clock: Clock
   readonly producerIds: ProducerIds
-  readonly hold: Pick<CommitHold, 'whenFreed'>
+  readonly hold: Pick<CommitHold, 'whenReleased'>
   readonly probe: Pick<TransactionProbe, 'phaseEnded'>
   /** Locates a group's partition of __consumer_offsets. */
   readonly groups: {
@@ -42,7 +42,9 @@ export class TransactionCoordinator {
   /** Handles InitProducerId, which fences the previous producer of the transactional id. */
   async init(transactionalId: string, request: Omit<InitRequest, 'newProducerId'>): Promise<ProducerName> {
     return this.#withProducerId(newProducerId =>
-      this.#decide(transactionalId, (shard, nowMs) => shard.init(transactionalId, { ...request, newProducerId }, nowMs))
+      this.#execute(transactionalId, (shard, nowMs) =>
+        shard.init(transactionalId, { ...request, newProducerId }, nowMs)
+      )
     )
   }
 
@@ -52,7 +54,7 @@ export class TransactionCoordinator {
     producer: ProducerName,
     { partitions, version }: Omit<AddRequest, 'nowMs'>
   ): Promise<void> {
-    await this.#decide(transactionalId, (shard, nowMs) =>
+    await this.#execute(transactionalId, (shard, nowMs) =>
       shard.add(transactionalId, producer, { partitions, version, nowMs })
     )
   }
@@ -80,7 +82,9 @@ export class TransactionCoordinator {
   async end(transactionalId: string, producer: ProducerName, isCommit: boolean): Promise<void> {
     const { clock, probe } = this.#options
     const beganMs = clock.monotonicMs()
-    await this.#disclose(transactionalId, (shard, nowMs) => shard.end(transactionalId, producer, isCommit, nowMs))
+    await this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
+      shard.end(transactionalId, producer, isCommit, nowMs)
+    )
     probe.phaseEnded('prepare', clock.monotonicMs() - beganMs)
   }
 
@@ -89,7 +93,7 @@ export class TransactionCoordinator {
     const { clock, probe } = this.#options
     const beganMs = clock.monotonicMs()
     const next = await this.#withProducerId(newProducerId =>
-      this.#disclose(transactionalId, (shard, nowMs) =>
+      this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
         shard.endWithEpoch(transactionalId, producer, { isCommit, newProducerId, nowMs })
       )
     )
@@ -99,21 +103,21 @@ export class TransactionCoordinator {
 
   /** Resolves with null for an unknown transactional id. */
   describe(transactionalId: string): Promise<Transaction | null> {
-    return this.#disclose(transactionalId, shard => {
+    return this.#executeAndAwaitHold(transactionalId, shard => {
       return { records: [], answer: shard.find(transactionalId) ?? null }
     })
   }
 
   /** Rejects with COORDINATOR_LOAD_IN_PROGRESS while any shard is loading. */
   async list(): Promise<readonly Transaction[]> {
-    const { answers, isLoading } = await this.#runtime.decideAll(shard => {
+    const { responses, isLoading } = await this.#runtime.executeAll(shard => {
       return { records: [], answer: [...shard.transactions()] }
     })
     if (isLoading) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is loading its state')
-    const all = answers.flat()
+    const all = responses.flat()
     const commits = all.filter(({ state }) => state === 'PrepareCommit')
     for (const commit of commits) this.#runtime.shardOf(commit.transactionalId)?.decided(commit)
-    await Promise.all(commits.map(({ transactionalId }) => this.#whileHeld(transactionalId)))
+    await Promise.all(commits.map(({ transactionalId }) => this.#awaitCommitHold(transactionalId)))
     return all
   }
 
@@ -121,13 +125,13 @@ export class TransactionCoordinator {
    * Delays a response that may reveal a commit while a backup holds that commit's markers. Otherwise the client could
    * act on it, for example by committing an offset, and the backup would have that offset without the transaction.
    */
-  async #disclose<T>(
+  async #executeAndAwaitHold<T>(
     transactionalId: string,
-    run: (shard: TransactionShard, nowMs: number) => Decision<TransactionChange, T>
+    run: (shard: TransactionShard, nowMs: number) => CoordinatorResult<TransactionChange, T>
   ): Promise<Exclude<T, 'ending'>> {
     let seen: Transaction | undefined
     try {
-      const answer = await this.#decide(transactionalId, (shard, nowMs) => {
+      const answer = await this.#execute(transactionalId, (shard, nowMs) => {
         seen = shard.find(transactionalId)
         return run(shard, nowMs)
       })
@@ -135,13 +139,13 @@ export class TransactionCoordinator {
       if (seen !== undefined) this.#runtime.shardOf(transactionalId)?.decided(seen)
       return answer
     } finally {
-      await this.#whileHeld(transactionalId)
+      await this.#awaitCommitHold(transactionalId)
     }
   }
 
   /** Takes at most HOLD_MS_MAX, which is below the request timeouts of clients. Rejects if the shard is unloaded. */
-  async #whileHeld(transactionalId: string): Promise<void> {
-    const freed = this.#options.hold.whenFreed(transactionalId)
+  async #awaitCommitHold(transactionalId: string): Promise<void> {
+    const freed = this.#options.hold.whenReleased(transactionalId)
     if (freed === null) return
     const shard = this.#runtime.shardOf(transactionalId)
     // A held commit cannot complete, so only the unloading ends it.
@@ -164,15 +168,15 @@ export class TransactionCoordinator {
   }
 
   /** Waits for the previous transaction to complete, which is faster than a client retry. */
-  async #decide<T>(
+  async #execute<T>(
     transactionalId: string,
-    run: (shard: TransactionShard, nowMs: number) => Decision<TransactionChange, T>
+    run: (shard: TransactionShard, nowMs: number) => CoordinatorResult<TransactionChange, T>
   ): Promise<Exclude<T, 'ending'>> {
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + ENDING_MS_MAX
+    const untilMs = clock.monotonicMs() + COMPLETION_WAIT_MS_MAX
     for (;;) {
       const answer: T = await this.#runtime.decide(transactionalId, run)
-      if (answer !== ('ending' satisfies Pause)) return answer as Exclude<T, 'ending'>
+      if (answer !== ('ending' satisfies RetryReason)) return answer as Exclude<T, 'ending'>
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0 || !(await this.#hasEnded(transactionalId, leftMs))) {
         throw new CoordinatorError(

@@ -4,42 +4,42 @@ import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { OtherBrokers, Services } from '../../rpc/other-brokers.ts'
 import type { TransactionCoordinator } from './transaction-coordinator.ts'
 
-const NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const
+const METHOD_NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const
 
 /** Each method takes the transactional id first, and rejects with CoordinatorError. */
-export type TransactionStarts = Pick<TransactionCoordinator, (typeof NAMES)[number]>
+export type TransactionStarts = Pick<TransactionCoordinator, (typeof METHOD_NAMES)[number]>
 
-type Verb = (transactionalId: string, ...args: unknown[]) => Promise<void>
+type Method = (transactionalId: string, ...args: unknown[]) => Promise<void>
 
 /** `coordinatorOf` returns the id of a remote coordinator, or null if the coordinator is local or unavailable. */
-export function startsAnywhere(
-  own: TransactionCoordinator,
+export function transactionRouter(
+  coordinator: TransactionCoordinator,
   others: OtherBrokers,
   coordinatorOf: (transactionalId: string) => number | null
 ): TransactionStarts {
-  const verbs = NAMES.map(name => {
-    const here = own[name].bind(own) as Verb
-    const anywhere: Verb = async (transactionalId, ...args) => {
+  const methods = METHOD_NAMES.map(name => {
+    const local = coordinator[name].bind(coordinator) as Method
+    const routed: Method = async (transactionalId, ...args) => {
       const brokerId = coordinatorOf(transactionalId)
-      if (brokerId === null) return here(transactionalId, ...args)
+      if (brokerId === null) return local(transactionalId, ...args)
       await others.ask(brokerId, name, [transactionalId, ...args])
     }
-    return [name, anywhere] as const
+    return [name, routed] as const
   })
-  return Object.fromEntries(verbs) as unknown as TransactionStarts
+  return Object.fromEntries(methods) as unknown as TransactionStarts
 }
 
 /** The RPC handlers for remote partition leaders. Errors cross the connection by name only. */
-export function startServices(own: TransactionCoordinator): Services {
+export function transactionServices(coordinator: TransactionCoordinator): Services {
   return new Map(
-    NAMES.map(name => {
-      const verb = own[name].bind(own) as Verb
-      return [name, (...args: Parameters<Verb>) => verb(...args).catch(refuseAsCoordinator)] as const
+    METHOD_NAMES.map(name => {
+      const method = coordinator[name].bind(coordinator) as Method
+      return [name, (...args: Parameters<Method>) => method(...args).catch(rethrowAsCoordinatorError)] as const
     })
   )
 }
 
-function refuseAsCoordinator(error: unknown): never {
+function rethrowAsCoordinatorError(error: unknown): never {
   if (!(error instanceof AppendRefused)) throw error
   throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', error.message)
 }

@@ -1,17 +1,17 @@
 // Manages the transactional ids that are stored in one partition of __transaction_state.
 import type { ErrorName } from '@streambus/protocol'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import { type CoordinatorShard, type Decision, nothing, type ShardTimers } from '../runtime/shard.ts'
+import { type CoordinatorResult, type CoordinatorShard, nothing, type ShardTimers } from '../runtime/shard.ts'
 import {
   hasAll,
-  hasEndedAs,
   isEnding,
+  isEndTxnRetry,
   isExhausted,
   LAST_EPOCH,
   NO_PARTITIONS,
+  nextProducerOf,
   type Partitions,
   type ProducerName,
-  successorOf,
   type Transaction,
   type TransactionChange,
   union
@@ -65,9 +65,9 @@ export interface EndRequest {
  * Why an operation must be repeated. `ending`: the previous transaction is still completing. `needs-id`: the caller
  * must allocate a producer id.
  */
-export type Pause = 'ending' | 'needs-id'
+export type RetryReason = 'ending' | 'needs-id'
 
-type Decided<T> = Decision<TransactionChange, T>
+type ShardResult<T> = CoordinatorResult<TransactionChange, T>
 
 /** Operations throw CoordinatorError. */
 export class TransactionShard implements CoordinatorShard<TransactionChange> {
@@ -95,13 +95,13 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   replay({ transactionalId, transaction }: TransactionChange): void {
     if (transaction === null) this.#transactions.delete(transactionalId)
     else this.#transactions.set(transactionalId, transaction)
-    if (this.#isLoaded) this.#follow(transactionalId, transaction)
+    if (this.#isLoaded) this.#onStateChange(transactionalId, transaction)
   }
 
   loaded(): void {
     this.#isLoaded = true
     for (const transaction of this.#transactions.values()) {
-      if (transaction.state === 'Ongoing') this.#follow(transaction.transactionalId, transaction)
+      if (transaction.state === 'Ongoing') this.#onStateChange(transaction.transactionalId, transaction)
       else this.decided(transaction)
     }
     this.#options.timers.setSweep(EXPIRY, this.#options.settings().expiryCheckMs, laterMs => this.#expire(laterMs))
@@ -120,16 +120,19 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Handles InitProducerId: fences the previous producer and aborts its open transaction. */
-  init(transactionalId: string, request: InitRequest, nowMs: number): Decided<ProducerName | Pause> {
+  init(transactionalId: string, request: InitRequest, nowMs: number): ShardResult<ProducerName | RetryReason> {
     const { timeoutMs, current, newProducerId } = request
     const timeoutMaxMs = this.#options.settings().timeoutMaxMs
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
-      throw refused('INVALID_TRANSACTION_TIMEOUT', `the timeout ${timeoutMs} ms is outside 1 … ${timeoutMaxMs} ms`)
+      throw coordinatorError(
+        'INVALID_TRANSACTION_TIMEOUT',
+        `the timeout ${timeoutMs} ms is outside 1 … ${timeoutMaxMs} ms`
+      )
     }
     const present = this.#transactions.get(transactionalId)
-    const fresh = { ...NOTHING_BEGUN, transactionalId, timeoutMs } as const
+    const fresh = { ...EMPTY_TRANSACTION, transactionalId, timeoutMs } as const
     if (present === undefined) {
-      if (newProducerId === null) return said('needs-id')
+      if (newProducerId === null) return respond('needs-id')
       const producer = { producerId: newProducerId, producerEpoch: 0 }
       return write({ ...fresh, ...producer, previousProducerId: -1, updatedMs: nowMs, resumedEpoch: -1 }, producer)
     }
@@ -139,82 +142,96 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       current.producerEpoch === resumedEpoch &&
       (current.producerId === producerId || current.producerId === previousProducerId)
     // This precedes the fencing check, because the producer may already use its next id and epoch.
-    if (isEnding(present)) return said('ending')
+    if (isEnding(present)) return respond('ending')
     if (current !== null && !isRetry) checkProducer(present, current, 'PRODUCER_FENCED')
     if (present.state === 'Ongoing') {
       const resumed = { resumedEpoch: current?.producerEpoch ?? -1 }
       return this.#abort({ ...present, ...resumed }, { nowMs, reason: 'fenced', answer: 'ending' })
     }
-    if (isRetry) return said({ producerId, producerEpoch })
+    if (isRetry) return respond({ producerId, producerEpoch })
     const resumed = { updatedMs: nowMs, resumedEpoch: current === null ? -1 : producerEpoch }
     if (!isExhausted(producerEpoch)) {
       const next = { producerId, producerEpoch: producerEpoch + 1 }
       return write({ ...fresh, ...next, previousProducerId, ...resumed }, next)
     }
-    if (newProducerId === null) return said('needs-id')
+    if (newProducerId === null) return respond('needs-id')
     const next = { producerId: newProducerId, producerEpoch: 0 }
     return write({ ...fresh, ...next, previousProducerId: producerId, ...resumed }, next)
   }
 
   /** Adds partitions to the transaction, and starts it if none is ongoing. */
-  add(transactionalId: string, producer: ProducerName, request: AddRequest): Decided<'added' | Pause> {
+  add(transactionalId: string, producer: ProducerName, request: AddRequest): ShardResult<'added' | RetryReason> {
     const { partitions, version, nowMs } = request
-    if (this.#isAwaitedBy(producer, transactionalId)) return said('ending')
+    if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
     const present = this.#existing(transactionalId, producer)
     const isOngoing = present.state === 'Ongoing'
-    if (isOngoing && hasAll(present.partitions, partitions)) return said('added')
-    const before = isOngoing ? present : { ...present, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
+    if (isOngoing && hasAll(present.partitions, partitions)) return respond('added')
+    const before = isOngoing
+      ? present
+      : { ...present, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
     const committed = isOngoing ? undefined : (): void => this.#options.probe.started()
     const all = union(before.partitions, partitions)
     return {
       ...write({ ...before, state: 'Ongoing', partitions: all, updatedMs: nowMs, version }, 'added'),
-      ...when(committed)
+      ...optionalCallback(committed)
     }
   }
 
   /** Checks that the partitions are in the ongoing transaction. A write to any other would create a hanging one. */
-  verify(transactionalId: string, producer: ProducerName, partitions: Partitions): Decided<void> {
+  verify(transactionalId: string, producer: ProducerName, partitions: Partitions): ShardResult<void> {
     const present = this.#existing(transactionalId, producer)
     if (present.state === 'Ongoing' && hasAll(present.partitions, partitions)) return nothing()
     this.#options.probe.verificationFailed()
-    throw refused('INVALID_TXN_STATE', `these partitions were not added to the transaction of ${transactionalId}`)
+    throw coordinatorError(
+      'INVALID_TXN_STATE',
+      `these partitions were not added to the transaction of ${transactionalId}`
+    )
   }
 
   /** Handles EndTxn. The outcome is final once the response is sent. */
-  end(transactionalId: string, producer: ProducerName, isCommit: boolean, nowMs: number): Decided<'ended' | Pause> {
+  end(
+    transactionalId: string,
+    producer: ProducerName,
+    isCommit: boolean,
+    nowMs: number
+  ): ShardResult<'ended' | RetryReason> {
     const present = this.#existing(transactionalId, producer)
     const { state } = present
     if (state === 'Ongoing') {
       if (!isCommit) return this.#abort(present, { nowMs, reason: 'client', answer: 'ended' })
-      return this.#decide({ ...present, state: 'PrepareCommit', updatedMs: nowMs }, 'ended')
+      return this.#prepare({ ...present, state: 'PrepareCommit', updatedMs: nowMs }, 'ended')
     }
     // The request is a retry after a lost response.
-    if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return said('ended')
-    if (state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')) return said('ended')
-    throw refused('INVALID_TXN_STATE', `the transaction of ${transactionalId} is in state ${state}`)
+    if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return respond('ended')
+    if (state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')) return respond('ended')
+    throw coordinatorError('INVALID_TXN_STATE', `the transaction of ${transactionalId} is in state ${state}`)
   }
 
   /**
    * Handles EndTxn with an epoch bump (KIP-890), which keeps late writes out of the next transaction. Responds with the
    * producer's next id and epoch.
    */
-  endWithEpoch(transactionalId: string, producer: ProducerName, request: EndRequest): Decided<ProducerName | Pause> {
+  endWithEpoch(
+    transactionalId: string,
+    producer: ProducerName,
+    request: EndRequest
+  ): ShardResult<ProducerName | RetryReason> {
     const { isCommit, newProducerId, nowMs } = request
     const known = this.#transactions.get(transactionalId)
-    if (known !== undefined && hasEndedAs(known, producer)) {
+    if (known !== undefined && isEndTxnRetry(known, producer)) {
       const wasCommit = known.state === 'PrepareCommit' || known.state === 'CompleteCommit'
-      if (wasCommit === isCommit) return said(successorOf(known))
-      throw refused(
+      if (wasCommit === isCommit) return respond(nextProducerOf(known))
+      throw coordinatorError(
         'INVALID_TXN_STATE',
         `the transaction of ${transactionalId} has already ended with the opposite result`
       )
     }
-    if (this.#isAwaitedBy(producer, transactionalId)) return said('ending')
+    if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
     const present = this.#existing(transactionalId, producer)
     const isOngoing = present.state === 'Ongoing'
-    if (!isOngoing && isCommit) throw refused('INVALID_TXN_STATE', `${transactionalId} has nothing to commit`)
+    if (!isOngoing && isCommit) throw coordinatorError('INVALID_TXN_STATE', `${transactionalId} has nothing to commit`)
     const isLast = isExhausted(present.producerEpoch)
-    if (isLast && newProducerId === null) return said('needs-id')
+    if (isLast && newProducerId === null) return respond('needs-id')
     if (!isCommit) this.#reasons.set(transactionalId, 'client')
     const transaction: Transaction = {
       ...present,
@@ -225,7 +242,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       updatedMs: nowMs,
       version: 2
     }
-    return this.#decide(transaction, successorOf(transaction))
+    return this.#prepare(transaction, nextProducerOf(transaction))
   }
 
   /** Called with a committed state. Starts the markers, once, if it is the current PrepareCommit or PrepareAbort. */
@@ -237,7 +254,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Writes CompleteCommit or CompleteAbort after all markers are written. */
-  complete({ transactionalId, producerId, producerEpoch }: Transaction, nowMs: number): Decided<void> {
+  complete({ transactionalId, producerId, producerEpoch }: Transaction, nowMs: number): ShardResult<void> {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return nothing()
     if (present.producerId !== producerId || present.producerEpoch !== producerEpoch) return nothing()
@@ -251,7 +268,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     }
     const state = isCommit ? 'CompleteCommit' : 'CompleteAbort'
     const previousProducerId = present.nextProducerId < 0 ? present.previousProducerId : present.producerId
-    const successor = { ...successorOf(present), previousProducerId, nextProducerId: -1 }
+    const successor = { ...nextProducerOf(present), previousProducerId, nextProducerId: -1 }
     return {
       ...write({ ...present, ...successor, state, partitions: NO_PARTITIONS, updatedMs: nowMs }, undefined),
       committed
@@ -259,15 +276,15 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Expires the id now, for the testkit's reset. Its transaction must have ended, or it would hang. */
-  delete(transactionalId: string): Decided<void> {
+  delete(transactionalId: string): ShardResult<void> {
     const present = this.#transactions.get(transactionalId)
     if (present !== undefined && (present.state === 'Ongoing' || isEnding(present)))
-      throw refused('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
+      throw coordinatorError('CONCURRENT_TRANSACTIONS', `${transactionalId} has an open transaction`)
     return { records: [{ transactionalId, transaction: null }], answer: undefined }
   }
 
   /** Unless the producer requested the abort, the same record bumps the epoch to fence it. */
-  #abort<T>(present: Transaction, of: { nowMs: number; reason: AbortReason; answer: T }): Decided<T> {
+  #abort<T>(present: Transaction, of: { nowMs: number; reason: AbortReason; answer: T }): ShardResult<T> {
     const { nowMs: updatedMs, reason, answer } = of
     this.#reasons.set(present.transactionalId, reason)
     // With KIP-890, fencing bumps by 2, so that the old producer's EndTxn is not mistaken for a retry. A timeout bumps
@@ -275,10 +292,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const step = present.version >= 2 && reason === 'fenced' ? 2 : 1
     const producerEpoch =
       reason === 'client' ? present.producerEpoch : Math.min(present.producerEpoch + step, LAST_EPOCH)
-    return this.#decide({ ...present, producerEpoch, state: 'PrepareAbort', updatedMs }, answer)
+    return this.#prepare({ ...present, producerEpoch, state: 'PrepareAbort', updatedMs }, answer)
   }
 
-  #decide<T>(transaction: Transaction, answer: T): Decided<T> {
+  #prepare<T>(transaction: Transaction, answer: T): ShardResult<T> {
     const { timers } = this.#options
     const committed = (): void => this.decided(transaction)
     // The record may be in the log although its commit timed out. The markers must start once it is committed.
@@ -288,7 +305,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     return { ...write(transaction, answer), committed, failed }
   }
 
-  #follow(transactionalId: string, transaction: Transaction | null): void {
+  #onStateChange(transactionalId: string, transaction: Transaction | null): void {
     const { timers } = this.#options
     const timer = `timeout ${transactionalId}`
     if (transaction?.state === 'Ongoing') {
@@ -300,7 +317,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (transaction === null || !isEnding(transaction)) this.#ended(transactionalId)
   }
 
-  #timeOut(transactionalId: string, nowMs: number): Decided<void> {
+  #timeOut(transactionalId: string, nowMs: number): ShardResult<void> {
     const present = this.#transactions.get(transactionalId)
     if (present?.state !== 'Ongoing') return nothing()
     return this.#abort(present, { nowMs, reason: 'timeout', answer: undefined })
@@ -313,7 +330,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     for (const done of waiting) done()
   }
 
-  #expire(nowMs: number): Decided<void> {
+  #expire(nowMs: number): ShardResult<void> {
     const { timers, settings } = this.#options
     const { idExpirationMs, expiryCheckMs } = settings()
     const records: TransactionChange[] = []
@@ -331,23 +348,26 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Whether the producer is starting its next transaction while the markers of the previous one are pending. */
-  #isAwaitedBy({ producerId, producerEpoch }: ProducerName, transactionalId: string): boolean {
+  #isPreviousCompleting({ producerId, producerEpoch }: ProducerName, transactionalId: string): boolean {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined || !isEnding(present)) return false
-    const successor = successorOf(present)
+    const successor = nextProducerOf(present)
     return successor.producerId === producerId && successor.producerEpoch === producerEpoch
   }
 
   #existing(transactionalId: string, producer: ProducerName): Transaction {
     const present = this.#transactions.get(transactionalId)
     if (present === undefined)
-      throw refused('INVALID_PRODUCER_ID_MAPPING', `transactional id ${transactionalId} is unknown to this coordinator`)
+      throw coordinatorError(
+        'INVALID_PRODUCER_ID_MAPPING',
+        `transactional id ${transactionalId} is unknown to this coordinator`
+      )
     checkProducer(present, producer, 'INVALID_PRODUCER_ID_MAPPING')
     return present
   }
 }
 
-const NOTHING_BEGUN = {
+const EMPTY_TRANSACTION = {
   state: 'Empty',
   partitions: NO_PARTITIONS,
   startedMs: -1,
@@ -359,25 +379,25 @@ const NOTHING_BEGUN = {
 function checkProducer(present: Transaction, { producerId, producerEpoch }: ProducerName, error: ErrorName): void {
   const { transactionalId } = present
   if (producerId !== present.producerId) {
-    throw refused(error, `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`)
+    throw coordinatorError(error, `${transactionalId} belongs to producer ${present.producerId}, not to ${producerId}`)
   }
   if (producerEpoch === present.producerEpoch) return
   const message = `epoch ${producerEpoch} of ${transactionalId} is not ${present.producerEpoch}: the producer was fenced by a newer instance`
-  throw refused('PRODUCER_FENCED', message)
+  throw coordinatorError('PRODUCER_FENCED', message)
 }
 
-function refused(errorName: ErrorName, message: string): CoordinatorError {
+function coordinatorError(errorName: ErrorName, message: string): CoordinatorError {
   return new CoordinatorError(errorName, message)
 }
 
-function said<T>(answer: T): Decided<T> {
+function respond<T>(answer: T): ShardResult<T> {
   return { records: [], answer }
 }
 
-function write<T>(transaction: Transaction, answer: T): Decided<T> {
+function write<T>(transaction: Transaction, answer: T): ShardResult<T> {
   return { records: [{ transactionalId: transaction.transactionalId, transaction }], answer }
 }
 
-function when(committed: (() => void) | undefined): { readonly committed?: () => void } {
+function optionalCallback(committed: (() => void) | undefined): { readonly committed?: () => void } {
   return committed === undefined ? {} : { committed }
 }

@@ -86,12 +86,12 @@ export function fromRecord({ transactionalId, value }: TransactionRecord): Trans
 }
 
 /** The producer id and epoch to use after the transaction completes. */
-export function successorOf({ producerId, producerEpoch, nextProducerId }: Transaction): ProducerName {
+export function nextProducerOf({ producerId, producerEpoch, nextProducerId }: Transaction): ProducerName {
   return nextProducerId < 0 ? { producerId, producerEpoch } : { producerId: nextProducerId, producerEpoch: 0 }
 }
 
 /** Whether this producer has already ended the transaction, so that its EndTxn is a retry (KIP-890). */
-export function hasEndedAs(transaction: Transaction, { producerId, producerEpoch }: ProducerName): boolean {
+export function isEndTxnRetry(transaction: Transaction, { producerId, producerEpoch }: ProducerName): boolean {
   const { state, version, previousProducerId, nextProducerId } = transaction
   if (version < 2 || state === 'Ongoing' || state === 'Empty') return false
   const isRotated = transaction.producerEpoch === 0 && producerId === previousProducerId

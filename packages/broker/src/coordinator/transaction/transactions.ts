@@ -15,14 +15,20 @@ import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinat
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { HostProbe } from '../runtime/shard-host.ts'
 import { CommitHold } from './commit-hold.ts'
-import { type HangingTransaction, hangingIn, HangingSearch, type KnownPlaces, placeOf } from './hanging.ts'
+import {
+  HangingSearch,
+  type HangingTransaction,
+  hangingIn,
+  type OpenTransactionPartitions,
+  producerPartitionKey
+} from './hanging.ts'
 import { MarkerWriter } from './marker-writer.ts'
 import { ProducerIds } from './producer-ids.ts'
 import { fromRecord, isEnding, type Transaction, type TransactionChange, toRecord } from './transaction.ts'
 import { TransactionCoordinator } from './transaction-coordinator.ts'
 import type { TransactionCounts, TransactionProbe, TransactionState } from './transaction-probe.ts'
+import { type TransactionStarts, transactionRouter, transactionServices } from './transaction-router.ts'
 import { TransactionShard } from './transaction-shard.ts'
-import { startServices, startsAnywhere, type TransactionStarts } from './transaction-router.ts'
 
 export interface TransactionsOptions {
   readonly controller: Commands
@@ -105,7 +111,7 @@ export class Transactions {
       groups
     })
     this.#search = this.#searchWith(others, hostProbe.bug)
-    this.starts = startsAnywhere(this.coordinator, others, id =>
+    this.starts = transactionRouter(this.coordinator, others, id =>
       others.leaderOf(this.topic.name, this.runtime.partitionOf(id))
     )
   }
@@ -114,30 +120,30 @@ export class Transactions {
     const shardCount = (): number => this.topic.partitionCount
     return new HangingSearch({
       clock: this.#clock,
-      suspects: () => this.#unknownHere(),
+      suspects: () => this.#unknownToLocalCoordinator(),
       shardCount,
       bug,
-      ask: producerIds => {
+      queryCoordinators: producerIds => {
         const leaders = Array.from({ length: shardCount() }, (_, index) => others.leaderOf(this.topic.name, index))
-        const asked = [...new Set(leaders)].map(async leader =>
+        const requests = [...new Set(leaders)].map(async leader =>
           leader === null
-            ? this.#placesOf(producerIds)
-            : ((await others.ask(leader, 'transactionPlaces', [producerIds])) as KnownPlaces)
+            ? this.#openPartitionsOf(producerIds)
+            : ((await others.ask(leader, 'transactionPlaces', [producerIds])) as OpenTransactionPartitions)
         )
-        return Promise.all(asked)
+        return Promise.all(requests)
       }
     })
   }
 
   /** The partitions of these producers' open transactions, according to this coordinator. */
-  #placesOf(producerIds: readonly number[]): KnownPlaces {
+  #openPartitionsOf(producerIds: readonly number[]): OpenTransactionPartitions {
     const wanted = new Set(producerIds)
     const places: string[] = []
     for (const transaction of this.all()) {
       const { producerId, state, partitions } = transaction
       if (!wanted.has(producerId) || !(state === 'Ongoing' || isEnding(transaction))) continue
       for (const [topic, indexes] of partitions)
-        for (const index of indexes) places.push(placeOf(topic, index, producerId))
+        for (const index of indexes) places.push(producerPartitionKey(topic, index, producerId))
     }
     return { shards: this.runtime.activePartitions(), places }
   }
@@ -145,9 +151,9 @@ export class Transactions {
   /** The RPC handlers for remote coordinators and partition leaders. */
   services(): Services {
     return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
-      ...startServices(this.coordinator),
-      ['writeMarker', this.markers.attemptForOther.bind(this.markers)],
-      ['transactionPlaces', async (producerIds: readonly number[]) => this.#placesOf(producerIds)]
+      ...transactionServices(this.coordinator),
+      ['writeMarker', this.markers.attemptForRemoteCoordinator.bind(this.markers)],
+      ['transactionPlaces', async (producerIds: readonly number[]) => this.#openPartitionsOf(producerIds)]
     ])
   }
 
@@ -174,10 +180,10 @@ export class Transactions {
   hanging(): readonly HangingTransaction[] {
     const { shards, loading, failed } = this.runtime.counts()
     if (loading > 0 || failed > 0) return []
-    return shards < this.topic.partitionCount ? this.#search.find() : this.#unknownHere()
+    return shards < this.topic.partitionCount ? this.#search.find() : this.#unknownToLocalCoordinator()
   }
 
-  #unknownHere(): readonly HangingTransaction[] {
+  #unknownToLocalCoordinator(): readonly HangingTransaction[] {
     const led = Array.from(this.#partitions.leaderships(), ({ replica }) => replica)
     return [...hangingIn(led, this.all())]
   }

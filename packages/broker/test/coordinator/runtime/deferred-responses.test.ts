@@ -1,10 +1,10 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { PendingAnswers } from '../../../src/coordinator/runtime/deferred-responses.ts'
+import { DeferredResponses } from '../../../src/coordinator/runtime/deferred-responses.ts'
 
 function open(timeoutMs = 5_000) {
   const clock = new ManualClock()
-  const pending = new PendingAnswers(clock, () => timeoutMs)
+  const pending = new DeferredResponses(clock, () => timeoutMs)
   const said: string[] = []
   const push = (endOffset: number): void =>
     pending.push({
@@ -52,7 +52,7 @@ test('no timer or memory is leaked', () => {
 
 test('a callback may defer another response', () => {
   const clock = new ManualClock()
-  const pending = new PendingAnswers(clock, () => 1_000)
+  const pending = new DeferredResponses(clock, () => 1_000)
   const said: number[] = []
   const next = (endOffset: number): void =>
     pending.push({

@@ -20,7 +20,7 @@ class Shard implements CoordinatorShard<string> {
     this.said.push('unloaded')
   }
 
-  tell(what: string) {
+  schedule(what: string) {
     this.said.push(what)
     return nothing()
   }
@@ -50,31 +50,31 @@ async function openHost() {
 
 test('operations scheduled during loading run in order after it', async () => {
   const { shard, host, load } = await openHost()
-  host.tell(each => each.tell('first'))
-  host.tell(each => each.tell('second'))
+  host.schedule(each => each.schedule('first'))
+  host.schedule(each => each.schedule('second'))
   expect(shard.said).toEqual([])
   load()
-  host.tell(each => each.tell('third'))
+  host.schedule(each => each.schedule('third'))
   expect(shard.said).toEqual(['loaded', 'first', 'second', 'third'])
 })
 
 test('scheduled operations are dropped when the shard is unloaded', async () => {
   const { shard, host, load } = await openHost()
-  host.tell(each => each.tell('first'))
+  host.schedule(each => each.schedule('first'))
   host.close('NOT_COORDINATOR')
   load()
-  host.tell(each => each.tell('second'))
+  host.schedule(each => each.schedule('second'))
   expect(shard.said).toEqual(['unloaded'])
 })
 
 test('a scheduled operation reports any error but CoordinatorError as a bug', async () => {
   const { host, bugs, load } = await openHost()
   load()
-  host.tell(() => {
+  host.schedule(() => {
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'full')
   })
   const error = new Error('a mistake')
-  host.tell(() => {
+  host.schedule(() => {
     throw error
   })
   await new Promise(setImmediate)

@@ -1,6 +1,10 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { HangingSearch, type KnownPlaces, placeOf } from '../../../src/coordinator/transaction/hanging.ts'
+import {
+  HangingSearch,
+  type OpenTransactionPartitions,
+  producerPartitionKey
+} from '../../../src/coordinator/transaction/hanging.ts'
 import { CoordinatorError } from '../../../src/rpc/coordinator-error.ts'
 
 const OPEN = { topic: 't', partition: 1, producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, lastTimestampMs: 0 }
@@ -11,13 +15,13 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
     { ...OPEN, firstOffset: 5 },
     { ...OPEN, producerId: 8, firstOffset: 6 }
   ]
-  let answer: () => readonly KnownPlaces[] = () => []
+  let answer: () => readonly OpenTransactionPartitions[] = () => []
   const asked: (readonly number[])[] = []
   const search = new HangingSearch({
     clock,
     suspects: () => found,
     shardCount: () => 3,
-    ask: async ids => {
+    queryCoordinators: async ids => {
       asked.push(ids)
       return answer()
     },
@@ -30,8 +34,8 @@ test('a transaction hangs if no coordinator knows it, and only if all coordinato
     return search.find().map(({ firstOffset }) => firstOffset)
   }
   answer = () => [
-    { shards: [0, 1], places: [placeOf('t', 1, 8)] },
-    { shards: [2], places: [placeOf('t', 2, 7)] }
+    { shards: [0, 1], places: [producerPartitionKey('t', 1, 8)] },
+    { shards: [2], places: [producerPartitionKey('t', 2, 7)] }
   ]
   expect(await look()).toEqual([5])
   expect(asked).toEqual([[7, 8]])

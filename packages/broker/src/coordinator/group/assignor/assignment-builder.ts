@@ -3,7 +3,7 @@ import { type AssignmentSpec, byId, type MemberAssignment, type MemberSpec } fro
 import { poolsOf } from './pools.ts'
 
 /** The owner value of an unassigned partition. */
-export const NOBODY = -1
+export const UNASSIGNED = -1
 
 /** A range of slots. A slot is a partition's index among all subscribed partitions. */
 interface Slots {
@@ -25,7 +25,7 @@ interface SlotTopic extends Slots {
  * An assignment under construction. Members are indexed in id order, and partitions are numbered consecutively as
  * "slots", by pool and topic. This makes the result independent of map order and needs little memory.
  */
-export class Ledger {
+export class AssignmentBuilder {
   readonly memberIds: readonly string[]
   readonly pools: readonly SlotPool[]
   readonly topics: readonly SlotTopic[]
@@ -52,7 +52,7 @@ export class Ledger {
     this.pools = pools
     this.topics = topics
     this.slots = end
-    this.#owners = new Int32Array(end).fill(NOBODY)
+    this.#owners = new Int32Array(end).fill(UNASSIGNED)
     this.loads = new Int32Array(specs.length)
     this.#keepOwned(specs)
   }
@@ -61,16 +61,16 @@ export class Ledger {
     return this.loads[member] as number
   }
 
-  /** The member that has the slot, or NOBODY. */
+  /** The member that has the slot, or UNASSIGNED. */
   owner(slot: number): number {
     return this.#owners[slot] as number
   }
 
-  /** Assigns a slot to `member`, which may be NOBODY. */
-  give(slot: number, member: number): void {
+  /** Assigns a slot to `member`, which may be UNASSIGNED. */
+  assignSlot(slot: number, member: number): void {
     const before = this.owner(slot)
-    if (before !== NOBODY) this.loads[before] = this.load(before) - 1
-    if (member !== NOBODY) this.loads[member] = this.load(member) + 1
+    if (before !== UNASSIGNED) this.loads[before] = this.load(before) - 1
+    if (member !== UNASSIGNED) this.loads[member] = this.load(member) + 1
     this.#owners[slot] = member
   }
 
@@ -95,7 +95,7 @@ export class Ledger {
         if (topic === undefined || !subscribedTopicIds.has(topicId)) continue
         for (const partition of partitions) {
           const slot = topic.first + partition
-          if (slot < topic.end && this.owner(slot) === NOBODY) this.give(slot, member)
+          if (slot < topic.end && this.owner(slot) === UNASSIGNED) this.assignSlot(slot, member)
         }
       }
     }

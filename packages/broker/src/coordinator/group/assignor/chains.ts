@@ -1,5 +1,5 @@
 // Improves the balance of an assignment by moving partitions along chains of members.
-import type { Ledger } from './assignment-builder.ts'
+import type { AssignmentBuilder } from './assignment-builder.ts'
 
 /**
  * The search stops after this many steps (about 50 ms), because a less balanced group is better than a stalled
@@ -11,10 +11,10 @@ const STEPS_MAX = 5_000_000
  * A chain is a series of moves: member A gives a slot to B, B gives a slot of another pool to C, and so on. Applies
  * chains until none leads to a member with at least two slots fewer than the first. The balance is then optimal.
  */
-export function shiftAlongChains(ledger: Ledger): void {
-  const search = new ChainSearch(ledger)
-  const least = ledger.loads.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY)
-  let level = ledger.loads.reduce((a, b) => Math.max(a, b), 0)
+export function shiftAlongChains(builder: AssignmentBuilder): void {
+  const search = new ChainSearch(builder)
+  const least = builder.loads.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY)
+  let level = builder.loads.reduce((a, b) => Math.max(a, b), 0)
   while (level - least >= 2 && search.steps < STEPS_MAX) if (!search.shiftOneFrom(level)) level--
 }
 
@@ -27,18 +27,18 @@ interface Link {
 
 class ChainSearch {
   steps = 0
-  readonly #ledger: Ledger
+  readonly #builder: AssignmentBuilder
   /** Each member's slots, by pool. */
   readonly #held: Map<number, number[]>[]
   /** Members and pools from which no chain reaches an underloaded member. Later moves cannot change that. */
   readonly #doneMembers = new Set<number>()
   readonly #donePools = new Set<number>()
 
-  constructor(ledger: Ledger) {
-    this.#ledger = ledger
-    this.#held = ledger.memberIds.map(() => new Map())
-    for (const [pool, { first, end }] of ledger.pools.entries()) {
-      for (let slot = first; slot < end; slot++) this.#hold(ledger.owner(slot), pool, slot)
+  constructor(builder: AssignmentBuilder) {
+    this.#builder = builder
+    this.#held = builder.memberIds.map(() => new Map())
+    for (const [pool, { first, end }] of builder.pools.entries()) {
+      for (let slot = first; slot < end; slot++) this.#hold(builder.owner(slot), pool, slot)
     }
   }
 
@@ -47,8 +47,8 @@ class ChainSearch {
     const chain: Link[] = []
     const members = new Set(this.#doneMembers)
     const pools = new Set(this.#donePools)
-    this.steps += members.size + pools.size + this.#ledger.loads.length
-    for (const [member, load] of this.#ledger.loads.entries()) {
+    this.steps += members.size + pools.size + this.#builder.loads.length
+    for (const [member, load] of this.#builder.loads.entries()) {
       if (load !== level || members.has(member)) continue
       members.add(member)
       chain.push({ from: -1, pool: -1, to: member })
@@ -59,12 +59,12 @@ class ChainSearch {
         this.steps++
         if (pools.has(pool)) continue
         pools.add(pool)
-        for (const to of this.#ledger.pools[pool]?.subscribers ?? []) {
+        for (const to of this.#builder.pools[pool]?.subscribers ?? []) {
           this.steps++
           if (members.has(to)) continue
           members.add(to)
           chain.push({ from: at, pool, to })
-          if (this.#ledger.load(to) > level - 2) continue
+          if (this.#builder.load(to) > level - 2) continue
           this.#shift(chain, chain.length - 1)
           return true
         }
@@ -81,7 +81,7 @@ class ChainSearch {
       const slots = this.#held[giver]?.get(link.pool) as number[]
       const slot = slots.pop() as number
       if (slots.length === 0) this.#held[giver]?.delete(link.pool)
-      this.#ledger.give(slot, link.to)
+      this.#builder.assignSlot(slot, link.to)
       this.#hold(link.to, link.pool, slot)
     }
   }

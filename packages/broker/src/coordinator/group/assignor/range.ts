@@ -2,7 +2,7 @@
 import { type AssignmentSpec, byId, type MemberAssignment, type PartitionAssignor } from './assignor.ts'
 import { poolsOf } from './pools.ts'
 
-interface Seat {
+interface RangeMember {
   readonly memberId: string
   readonly instanceId: string | null
   readonly topics: ReadonlySet<string>
@@ -17,22 +17,22 @@ interface Seat {
 export const rangeAssignor: PartitionAssignor = { name: 'range', assign }
 
 function assign({ members, partitionCounts }: AssignmentSpec): ReadonlyMap<string, MemberAssignment> {
-  const seats: Seat[] = []
+  const rangeMembers: RangeMember[] = []
   for (const [memberId, { instanceId, subscribedTopicIds: topics }] of members) {
-    seats.push({ memberId, instanceId, topics, assignment: new Map() })
+    rangeMembers.push({ memberId, instanceId, topics, assignment: new Map() })
   }
-  seats.sort(bySeat)
-  for (const { topicIds, subscribers } of poolsOf(seats.map(({ topics }) => topics))) {
+  rangeMembers.sort(staticMembersFirst)
+  for (const { topicIds, subscribers } of poolsOf(rangeMembers.map(({ topics }) => topics))) {
     for (const topicId of topicIds) {
       for (const [at, range] of rangesOf(partitionCounts.get(topicId) ?? 0, subscribers.length).entries()) {
-        seats[subscribers[at] as number]?.assignment.set(topicId, range)
+        rangeMembers[subscribers[at] as number]?.assignment.set(topicId, range)
       }
     }
   }
-  return new Map(seats.map(({ memberId, assignment }) => [memberId, assignment]))
+  return new Map(rangeMembers.map(({ memberId, assignment }) => [memberId, assignment]))
 }
 
-function bySeat(a: Seat, b: Seat): number {
+function staticMembersFirst(a: RangeMember, b: RangeMember): number {
   if (a.instanceId !== null && b.instanceId !== null && a.instanceId !== b.instanceId) {
     return byId(a.instanceId, b.instanceId)
   }

@@ -1,6 +1,7 @@
 // Kafka's `uniform` assignor, the default, which balances partitions and then keeps moves to a minimum.
+
+import { AssignmentBuilder, type SlotPool, UNASSIGNED } from './assignment-builder.ts'
 import type { AssignmentSpec, MemberAssignment, PartitionAssignor } from './assignor.ts'
-import { Ledger, NOBODY, type SlotPool } from './assignment-builder.ts'
 import { shiftAlongChains } from './chains.ts'
 
 /**
@@ -11,32 +12,32 @@ import { shiftAlongChains } from './chains.ts'
 export const uniformAssignor: PartitionAssignor = { name: 'uniform', assign }
 
 function assign(spec: AssignmentSpec): ReadonlyMap<string, MemberAssignment> {
-  const ledger = new Ledger(spec)
-  const [pool] = ledger.pools
-  const isEqual = ledger.pools.length === 1 && pool?.subscribers.length === ledger.memberIds.length
-  if (isEqual) shareEqually(ledger)
-  else shareAmongSubscribers(ledger)
-  return ledger.toAssignments()
+  const builder = new AssignmentBuilder(spec)
+  const [pool] = builder.pools
+  const isEqual = builder.pools.length === 1 && pool?.subscribers.length === builder.memberIds.length
+  if (isEqual) assignHomogeneous(builder)
+  else assignHeterogeneous(builder)
+  return builder.toAssignments()
 }
 
 /**
  * Balances a group whose members all have the same subscription. Partition counts differ by at most one, as few
  * partitions as possible move, and each topic is spread across the members.
  */
-function shareEqually(ledger: Ledger): void {
-  const quotas = quotasOf(ledger)
-  releaseSurplus(ledger, quotas)
-  dealOut(ledger, quotas)
+function assignHomogeneous(builder: AssignmentBuilder): void {
+  const quotas = quotasOf(builder)
+  releaseSurplus(builder, quotas)
+  assignRoundRobin(builder, quotas)
 }
 
 /** Computes each member's partition count. The remainder goes first to members above the minimum, to avoid moves. */
-function quotasOf({ loads, slots }: Ledger): Int32Array {
+function quotasOf({ loads, slots }: AssignmentBuilder): Int32Array {
   const smaller = Math.floor(slots / loads.length)
   let larger = slots % loads.length
   const quotas = new Int32Array(loads.length).fill(smaller)
-  for (const wanting of [true, false]) {
+  for (const isAboveMinimum of [true, false]) {
     for (let member = 0; member < loads.length && larger > 0; member++) {
-      if ((loads[member] as number) > smaller !== wanting) continue
+      if ((loads[member] as number) > smaller !== isAboveMinimum) continue
       quotas[member] = smaller + 1
       larger--
     }
@@ -45,36 +46,36 @@ function quotasOf({ loads, slots }: Ledger): Int32Array {
 }
 
 /** Unassigns a member's partitions above its quota, starting with the topics of which it has the most. */
-function releaseSurplus(ledger: Ledger, quotas: Int32Array): void {
+function releaseSurplus(builder: AssignmentBuilder, quotas: Int32Array): void {
   /** Each member's slots, with their rank among that member's slots of the same topic. */
-  const held = ledger.memberIds.map(() => [] as { slot: number; turn: number }[])
-  for (const { first, end } of ledger.topics) {
-    const turns = new Map<number, number>()
+  const held = builder.memberIds.map(() => [] as { slot: number; rank: number }[])
+  for (const { first, end } of builder.topics) {
+    const ranks = new Map<number, number>()
     for (let slot = first; slot < end; slot++) {
-      const member = ledger.owner(slot)
-      if (member === NOBODY || ledger.load(member) <= (quotas[member] as number)) continue
-      const turn = turns.get(member) ?? 0
-      turns.set(member, turn + 1)
-      held[member]?.push({ slot, turn })
+      const member = builder.owner(slot)
+      if (member === UNASSIGNED || builder.load(member) <= (quotas[member] as number)) continue
+      const rank = ranks.get(member) ?? 0
+      ranks.set(member, rank + 1)
+      held[member]?.push({ slot, rank })
     }
   }
   for (const [member, slots] of held.entries()) {
-    slots.sort((a, b) => a.turn - b.turn || a.slot - b.slot)
-    for (const { slot } of slots.slice(quotas[member])) ledger.give(slot, NOBODY)
+    slots.sort((a, b) => a.rank - b.rank || a.slot - b.slot)
+    for (const { slot } of slots.slice(quotas[member])) builder.assignSlot(slot, UNASSIGNED)
   }
 }
 
-function dealOut(ledger: Ledger, quotas: Int32Array): void {
-  const lacks = (member: number) => ledger.load(member) < (quotas[member] as number)
-  let open = ledger.memberIds.map((_, member) => member).filter(lacks)
+function assignRoundRobin(builder: AssignmentBuilder, quotas: Int32Array): void {
+  const isBelowQuota = (member: number) => builder.load(member) < (quotas[member] as number)
+  let open = builder.memberIds.map((_, member) => member).filter(isBelowQuota)
   let next = 0
-  for (let slot = 0; slot < ledger.slots; slot++) {
-    if (ledger.owner(slot) !== NOBODY) continue
+  for (let slot = 0; slot < builder.slots; slot++) {
+    if (builder.owner(slot) !== UNASSIGNED) continue
     if (next === open.length) {
-      open = open.filter(lacks)
+      open = open.filter(isBelowQuota)
       next = 0
     }
-    ledger.give(slot, open[next++] as number)
+    builder.assignSlot(slot, open[next++] as number)
   }
 }
 
@@ -85,53 +86,53 @@ const PASSES_MAX = 16
  * Gives unassigned slots to the least loaded subscribers, then balances each pool, and finally balances across pools
  * along chains of members (A gives to B, so that B can give to C).
  */
-function shareAmongSubscribers(ledger: Ledger): void {
-  const pools = hardestFirst(ledger)
-  for (const pool of pools) shareFree(ledger, pool)
+function assignHeterogeneous(builder: AssignmentBuilder): void {
+  const pools = mostConstrainedFirst(builder)
+  for (const pool of pools) assignUnowned(builder, pool)
   for (let pass = 0; pass < PASSES_MAX; pass++) {
     let moved = false
-    for (const pool of pools) moved = balance(ledger, pool) || moved
+    for (const pool of pools) moved = balance(builder, pool) || moved
     if (!moved) break
   }
-  shiftAlongChains(ledger)
+  shiftAlongChains(builder)
 }
 
 /** Sorts pools by most slots per subscriber, then by fewest subscribers. Later pools even out the imbalance. */
-function hardestFirst({ pools }: Ledger): SlotPool[] {
+function mostConstrainedFirst({ pools }: AssignmentBuilder): SlotPool[] {
   const density = ({ first, end, subscribers }: SlotPool) => (end - first) / subscribers.length
   return pools.toSorted((a, b) => {
     return density(b) - density(a) || a.subscribers.length - b.subscribers.length || a.first - b.first
   })
 }
 
-function shareFree(ledger: Ledger, { first, end, subscribers }: SlotPool): void {
-  const takers = leastLoaded(ledger, subscribers)
+function assignUnowned(builder: AssignmentBuilder, { first, end, subscribers }: SlotPool): void {
+  const takers = leastLoaded(builder, subscribers)
   for (let slot = first; slot < end; slot++) {
-    if (ledger.owner(slot) === NOBODY) ledger.give(slot, takers.next().value as number)
+    if (builder.owner(slot) === UNASSIGNED) builder.assignSlot(slot, takers.next().value as number)
   }
 }
 
 /** Balances one pool. Returns true if a slot moved. */
-function balance(ledger: Ledger, { first, end, subscribers }: SlotPool): boolean {
+function balance(builder: AssignmentBuilder, { first, end, subscribers }: SlotPool): boolean {
   const held = new Map<number, number[]>()
   for (let slot = first; slot < end; slot++) {
-    const slots = held.get(ledger.owner(slot))
-    if (slots === undefined) held.set(ledger.owner(slot), [slot])
+    const slots = held.get(builder.owner(slot))
+    if (slots === undefined) held.set(builder.owner(slot), [slot])
     else slots.push(slot)
   }
-  const takers = leastLoaded(ledger, subscribers)
+  const takers = leastLoaded(builder, subscribers)
   let moved = false
-  for (const giver of mostLoaded(ledger, held)) {
+  for (const giver of mostLoaded(builder, held)) {
     const taker = takers.next().value as number
-    if (ledger.load(giver) - ledger.load(taker) < 2) break
-    ledger.give(held.get(giver)?.pop() as number, taker)
+    if (builder.load(giver) - builder.load(taker) < 2) break
+    builder.assignSlot(held.get(giver)?.pop() as number, taker)
     moved = true
   }
   return moved
 }
 
 /** Repeatedly yields the least loaded member. The caller must give it one slot before taking the next. */
-function* leastLoaded({ loads }: Ledger, members: readonly number[]): Generator<number> {
+function* leastLoaded({ loads }: AssignmentBuilder, members: readonly number[]): Generator<number> {
   const load = (at: number) => loads[order[at] as number] as number
   const order = members.toSorted((a, b) => (loads[a] as number) - (loads[b] as number) || a - b)
   for (let level = load(0), end = 0; ; level++) {
@@ -141,7 +142,7 @@ function* leastLoaded({ loads }: Ledger, members: readonly number[]): Generator<
 }
 
 /** Repeatedly yields the most loaded member with slots in `held`. The caller must take one slot from it each time. */
-function* mostLoaded({ loads }: Ledger, held: ReadonlyMap<number, readonly number[]>): Generator<number> {
+function* mostLoaded({ loads }: AssignmentBuilder, held: ReadonlyMap<number, readonly number[]>): Generator<number> {
   const load = (at: number) => loads[order[at] as number] as number
   const order = [...held.keys()].sort((a, b) => (loads[b] as number) - (loads[a] as number) || a - b)
   if (order.length === 0) return

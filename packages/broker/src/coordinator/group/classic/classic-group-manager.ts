@@ -3,11 +3,24 @@ import { assert, type Prng } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { type Decision, nothing } from '../../runtime/shard.ts'
+import { type CoordinatorResult, nothing } from '../../runtime/shard.ts'
 import type { MemberEvent } from '../group-probe.ts'
 import type { ClassicGroup } from './classic-group.ts'
-import { ClassicMember, type JoinAnswer, type MemberProtocol, newMemberId, type SyncAnswer } from './classic-member.ts'
-import { joinAnswer, joinFailure, memberList, Rebalance, type RebalanceOptions, type Step } from './rebalance.ts'
+import {
+  ClassicMember,
+  type JoinResponse,
+  type MemberProtocol,
+  newMemberId,
+  type SyncResponse
+} from './classic-member.ts'
+import {
+  type GroupResult,
+  joinFailure,
+  joinResponse,
+  memberList,
+  Rebalance,
+  type RebalanceOptions
+} from './rebalance.ts'
 
 export interface JoinRequest {
   readonly apiVersion: number
@@ -31,20 +44,20 @@ export interface SyncRequest {
   readonly assignments: ReadonlyMap<string, Buffer>
 }
 
-export interface Leaver {
+export interface MemberIdentity {
   readonly memberId: string
   readonly instanceId: string | null
 }
 
-type JoinReply = (answer: JoinAnswer) => void
-type SyncReply = (answer: SyncAnswer) => void
+type JoinReply = (answer: JoinResponse) => void
+type SyncReply = (answer: SyncResponse) => void
 
 /** From this JoinGroup version, a new member must first obtain an id, so a lost response leaks no member (KIP-394). */
 export const KNOWN_MEMBER_ID_VERSION = 4
 /** From this JoinGroup version, the response can make the leader skip the assignment (KIP-814). */
 const SKIP_ASSIGNMENT_VERSION = 9
 
-export class ClassicVerbs {
+export class ClassicGroupManager {
   readonly #options: RebalanceOptions & { readonly prng: Prng }
   readonly #rebalance: Rebalance
 
@@ -53,14 +66,14 @@ export class ClassicVerbs {
     this.#rebalance = new Rebalance(options)
   }
 
-  forceRebalance(group: ClassicGroup, nowMs: number): Step {
+  forceRebalance(group: ClassicGroup, nowMs: number): GroupResult {
     return this.#rebalance.memberChanged(group, { reason: 'forced', nowMs })
   }
 
   /** `reply` is called once, immediately or when the join phase ends. */
-  join(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): Step {
+  join(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
     const { memberId, protocolType, protocols } = request
-    if (!this.#hasRoomFor(group, memberId)) {
+    if (!this.#hasCapacityFor(group, memberId)) {
       this.#rebalance.remove(group, memberId)
       reply(joinFailure('GROUP_MAX_SIZE_REACHED'))
       return this.#rebalance.completeIfAllJoined(group, nowMs)
@@ -69,13 +82,11 @@ export class ClassicVerbs {
       reply(joinFailure('INCONSISTENT_GROUP_PROTOCOL', memberId))
       return nothing()
     }
-    return memberId === ''
-      ? this.#joinAsNew(group, request, reply, nowMs)
-      : this.#joinAgain(group, request, reply, nowMs)
+    return memberId === '' ? this.#joinAsNew(group, request, reply, nowMs) : this.#rejoin(group, request, reply, nowMs)
   }
 
   /** `reply` is called once, now or when the leader's assignment is stored. Throws CoordinatorError. */
-  sync(group: ClassicGroup, request: SyncRequest, reply: SyncReply, nowMs: number): Step {
+  sync(group: ClassicGroup, request: SyncRequest, reply: SyncReply, nowMs: number): GroupResult {
     const member = group.memberFor(request.memberId, request.instanceId)
     group.checkGeneration(request.generation)
     if (differs(request.protocolType, group.protocolType) || differs(request.protocol, group.protocol)) {
@@ -86,7 +97,7 @@ export class ClassicVerbs {
       case 'PreparingRebalance':
         throw new CoordinatorError('REBALANCE_IN_PROGRESS', `group ${group.groupId} is rebalancing`)
       case 'CompletingRebalance':
-        member.answerSync({ errorCode: Errors.REBALANCE_IN_PROGRESS.code, assignment: member.assignment })
+        member.completeSync({ errorCode: Errors.REBALANCE_IN_PROGRESS.code, assignment: member.assignment })
         member.syncReply = reply
         this.#rebalance.synced(group, member.memberId)
         return group.isLeader(member.memberId) ? this.#storeAssignment(group, request.assignments, nowMs) : nothing()
@@ -102,7 +113,7 @@ export class ClassicVerbs {
   }
 
   /** Throws CoordinatorError. The session is extended even if the error is REBALANCE_IN_PROGRESS. */
-  heartbeat(group: ClassicGroup, { memberId, instanceId }: Leaver, generation: number): void {
+  heartbeat(group: ClassicGroup, { memberId, instanceId }: MemberIdentity, generation: number): void {
     const member = group.memberFor(memberId, instanceId)
     group.checkGeneration(generation)
     this.#rebalance.touch(group, member)
@@ -118,10 +129,14 @@ export class ClassicVerbs {
   }
 
   /** Responds with one error code per member, in request order. */
-  leave(group: ClassicGroup, leavers: readonly Leaver[], nowMs: number): Decision<GroupRecord, readonly ErrorName[]> {
+  leave(
+    group: ClassicGroup,
+    leaving: readonly MemberIdentity[],
+    nowMs: number
+  ): CoordinatorResult<GroupRecord, readonly ErrorName[]> {
     let hasLeft = false
-    const answer = leavers.map(leaver => {
-      const { memberId, errorName } = this.#resolve(group, leaver)
+    const answer = leaving.map(identity => {
+      const { memberId, errorName } = this.#resolve(group, identity)
       if (errorName !== 'NONE') return errorName
       hasLeft = true
       this.#report(group, 'left', memberId)
@@ -147,18 +162,18 @@ export class ClassicVerbs {
   forget(group: ClassicGroup, error: ErrorName): void {
     this.#rebalance.forget(group)
     for (const member of group.members.values()) {
-      member.answerJoin(joinFailure(error, member.isNew ? '' : member.memberId))
-      member.answerSync({ errorCode: Errors[error].code, assignment: Buffer.alloc(0) })
+      member.completeJoin(joinFailure(error, member.isNew ? '' : member.memberId))
+      member.completeSync({ errorCode: Errors[error].code, assignment: Buffer.alloc(0) })
     }
   }
 
-  #afterLeave(group: ClassicGroup, nowMs: number): Step {
+  #afterLeave(group: ClassicGroup, nowMs: number): GroupResult {
     if (group.isEmpty) return nothing()
     return this.#rebalance.memberChanged(group, { reason: 'member_left', nowMs })
   }
 
   /** Admin clients remove static members by instance id, without a member id. */
-  #resolve(group: ClassicGroup, { memberId, instanceId }: Leaver): { memberId: string; errorName: ErrorName } {
+  #resolve(group: ClassicGroup, { memberId, instanceId }: MemberIdentity): { memberId: string; errorName: ErrorName } {
     if (memberId === '') {
       const staticId = instanceId === null ? undefined : group.staticMemberId(instanceId)
       return { memberId: staticId ?? '', errorName: staticId === undefined ? 'UNKNOWN_MEMBER_ID' : 'NONE' }
@@ -174,7 +189,7 @@ export class ClassicVerbs {
   }
 
   /** During the join phase only rejoined members count, so a lowered group.max.size rejects the last ones to rejoin. */
-  #hasRoomFor(group: ClassicGroup, memberId: string): boolean {
+  #hasCapacityFor(group: ClassicGroup, memberId: string): boolean {
     const { membersMax } = this.#options.settings()
     const member = group.members.get(memberId)
     switch (group.state) {
@@ -188,7 +203,7 @@ export class ClassicVerbs {
     }
   }
 
-  #joinAsNew(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): Step {
+  #joinAsNew(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
     const { instanceId, apiVersion } = request
     const memberId = newMemberId(request, this.#options.prng)
     if (instanceId !== null) {
@@ -203,7 +218,7 @@ export class ClassicVerbs {
     return this.#add(group, { ...request, memberId }, reply, nowMs)
   }
 
-  #joinAgain(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): Step {
+  #rejoin(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
     const { memberId, instanceId, protocols } = request
     if (group.pendingMembers.has(memberId) && instanceId === null) return this.#add(group, request, reply, nowMs)
     let member: ClassicMember
@@ -216,16 +231,17 @@ export class ClassicVerbs {
     }
     const isUnchanged = member.hasProtocols(protocols)
     // An unchanged rejoin needs no rebalance, except from a stable group's leader, which may have seen new partitions.
-    const isAnswered = group.state === 'CompletingRebalance' || (group.state === 'Stable' && !group.isLeader(memberId))
-    if (isUnchanged && isAnswered) {
-      reply(joinAnswer(group, member))
+    const canSkipRebalance =
+      group.state === 'CompletingRebalance' || (group.state === 'Stable' && !group.isLeader(memberId))
+    if (isUnchanged && canSkipRebalance) {
+      reply(joinResponse(group, member))
       return nothing()
     }
     this.#update(member, request, reply)
     return this.#rebalance.memberChanged(group, { reason: 'member_rejoined', nowMs })
   }
 
-  #add(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): Step {
+  #add(group: ClassicGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
     const member = new ClassicMember(request)
     member.isNew = true
     member.joinReply = reply
@@ -242,12 +258,12 @@ export class ClassicVerbs {
     group: ClassicGroup,
     member: ClassicMember,
     { memberId, request, reply, nowMs }: { memberId: string; request: JoinRequest; reply: JoinReply; nowMs: number }
-  ): Step {
+  ): GroupResult {
     this.#report(group, 'fenced', member.memberId)
     const { leaderId } = group
-    this.#rebalance.forgetSession(group, member.memberId)
-    member.answerJoin(joinFailure('FENCED_INSTANCE_ID', member.memberId))
-    member.answerSync({ errorCode: Errors.FENCED_INSTANCE_ID.code, assignment: Buffer.alloc(0) })
+    this.#rebalance.cancelSessionTimeout(group, member.memberId)
+    member.completeJoin(joinFailure('FENCED_INSTANCE_ID', member.memberId))
+    member.completeSync({ errorCode: Errors.FENCED_INSTANCE_ID.code, assignment: Buffer.alloc(0) })
     group.replaceStatic(member, memberId)
     this.#update(member, request, reply)
     this.#rebalance.touch(group, member)
@@ -261,31 +277,31 @@ export class ClassicVerbs {
     const isLeader = group.isLeader(memberId)
     const canSkip = request.apiVersion >= SKIP_ASSIGNMENT_VERSION
     const answer = canSkip
-      ? { ...joinAnswer(group, member), skipAssignment: isLeader, members: isLeader ? memberList(group) : [] }
-      : { ...joinAnswer(group, member), leader: leaderId ?? '', members: [] }
+      ? { ...joinResponse(group, member), skipAssignment: isLeader, members: isLeader ? memberList(group) : [] }
+      : { ...joinResponse(group, member), leader: leaderId ?? '', members: [] }
     return {
       records: [group.toRecord(each => each.assignment)],
       answer: undefined,
       isApplied: true,
       // A newer instance may have replaced this member in the meantime.
-      committed: () => void (member.joinReply === reply && member.answerJoin(answer)),
-      failed: error => void (member.joinReply === reply && member.answerJoin(joinFailure(error)))
+      committed: () => void (member.joinReply === reply && member.completeJoin(answer)),
+      failed: error => void (member.joinReply === reply && member.completeJoin(joinFailure(error)))
     }
   }
 
-  #storeAssignment(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>, nowMs: number): Step {
+  #storeAssignment(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>, nowMs: number): GroupResult {
     const { generation } = group
-    const isStill = (): boolean => group.state === 'CompletingRebalance' && group.generation === generation
+    const isSameGeneration = (): boolean => group.state === 'CompletingRebalance' && group.generation === generation
     return {
       records: [group.toRecord(({ memberId }) => assignments.get(memberId) ?? Buffer.alloc(0))],
       answer: undefined,
       isApplied: true,
       committed: () => {
         group.isStored = true
-        if (isStill()) this.#rebalance.assigned(group, assignments, nowMs)
+        if (isSameGeneration()) this.#rebalance.assigned(group, assignments, nowMs)
       },
       failed: error => {
-        if (!isStill()) return
+        if (!isSameGeneration()) return
         this.#rebalance.failSyncs(group, error)
         this.#rebalance.prepare(group, { reason: 'assignment_not_stored', nowMs })
       }
@@ -293,7 +309,7 @@ export class ClassicVerbs {
   }
 
   #update(member: ClassicMember, request: JoinRequest, reply: JoinReply): void {
-    member.answerJoin(joinFailure('UNKNOWN_MEMBER_ID'))
+    member.completeJoin(joinFailure('UNKNOWN_MEMBER_ID'))
     member.joinReply = reply
     member.sessionTimeoutMs = request.sessionTimeoutMs
     member.rebalanceTimeoutMs = request.rebalanceTimeoutMs
@@ -306,6 +322,6 @@ export class ClassicVerbs {
   }
 }
 
-function differs(said: string | null, is: string | null): boolean {
-  return said !== null && is !== null && said !== is
+function differs(requested: string | null, actual: string | null): boolean {
+  return requested !== null && actual !== null && requested !== actual
 }

@@ -14,7 +14,7 @@ export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance
 /** The protocol type of groups whose members assign topic partitions among themselves. */
 const CONSUMER = 'consumer'
 
-/** Holds state only. Request handling is in ClassicVerbs, and timers are in Rebalance. */
+/** Holds state only. Request handling is in ClassicGroupManager, and timers are in Rebalance. */
 export class ClassicGroup implements Group {
   readonly type = 'classic'
   readonly groupId: string
@@ -244,7 +244,7 @@ export class ClassicGroup implements Group {
    * KIP-211: retention starts when the group becomes empty, or at a later commit. For a topic without subscribers it
    * starts at the commit.
    */
-  agingSinceMs(commitMs: number): number | null {
+  retentionStartMs(commitMs: number): number | null {
     if (this.protocolType === null || this.protocolType === '') return commitMs
     // `stateSinceMs` is −1 if the group was loaded from an old record version.
     if (this.isEmpty) return Math.max(this.stateSinceMs, commitMs)

@@ -1,8 +1,8 @@
 // A member of a classic group: its pending JoinGroup and SyncGroup requests, subscription and assignment.
 import type { Prng } from '@streambus/base'
-import { type Input, type JoinGroupResponse, type SyncGroupResponse, DecodeError } from '@streambus/protocol'
-import { randomUuid } from '../../../metadata/uuid.ts'
+import { DecodeError, type Input, type JoinGroupResponse, type SyncGroupResponse } from '@streambus/protocol'
 import { decodeAssignment, decodeSubscription } from '@streambus/protocol/consumer-protocol'
+import { randomUuid } from '../../../metadata/uuid.ts'
 
 export interface MemberProtocol {
   readonly name: string
@@ -10,19 +10,19 @@ export interface MemberProtocol {
   readonly metadata: Buffer
 }
 
-export type JoinAnswer = Input<JoinGroupResponse>
-export type SyncAnswer = Input<SyncGroupResponse>
+export type JoinResponse = Input<JoinGroupResponse>
+export type SyncResponse = Input<SyncGroupResponse>
 
 const EMPTY = Buffer.alloc(0)
 /** Limits the prefix of a member id, so that the whole id fits in a protocol string. */
-const WHO_MAX = 255
+const MEMBER_ID_PREFIX_MAX = 255
 
 /** Builds a member id as Kafka does: the instance id or client id, then a UUID. */
 export function newMemberId(
   { instanceId, clientId }: Pick<ClassicMember, 'instanceId' | 'clientId'>,
   prng: Prng
 ): string {
-  return `${(instanceId ?? clientId).slice(0, WHO_MAX)}-${randomUuid(prng)}`
+  return `${(instanceId ?? clientId).slice(0, MEMBER_ID_PREFIX_MAX)}-${randomUuid(prng)}`
 }
 
 export class ClassicMember {
@@ -39,8 +39,8 @@ export class ClassicMember {
   /** True while the member's first JoinGroup request is pending. */
   isNew = false
   /** The callbacks of the member's pending JoinGroup and SyncGroup requests. */
-  joinReply: ((answer: JoinAnswer) => void) | null = null
-  syncReply: ((answer: SyncAnswer) => void) | null = null
+  joinReply: ((answer: JoinResponse) => void) | null = null
+  syncReply: ((answer: SyncResponse) => void) | null = null
 
   constructor(of: {
     readonly memberId: string
@@ -75,14 +75,14 @@ export class ClassicMember {
     )
   }
 
-  answerJoin(answer: JoinAnswer): boolean {
+  completeJoin(answer: JoinResponse): boolean {
     const reply = this.joinReply
     this.joinReply = null
     reply?.(answer)
     return reply !== null
   }
 
-  answerSync(answer: SyncAnswer): boolean {
+  completeSync(answer: SyncResponse): boolean {
     const reply = this.syncReply
     this.syncReply = null
     reply?.(answer)

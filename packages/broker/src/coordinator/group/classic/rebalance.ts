@@ -1,13 +1,13 @@
 // Runs the rebalances of classic groups, and the timers for them and for the members' sessions.
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { GroupProbe, RebalanceReason } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'
 import type { ClassicGroup } from './classic-group.ts'
-import type { ClassicMember, JoinAnswer } from './classic-member.ts'
+import type { ClassicMember, JoinResponse } from './classic-member.ts'
 
-export type Step = Decision<GroupRecord, void>
+export type GroupResult = CoordinatorResult<GroupRecord, void>
 
 /** The timeout of a new member's pending JoinGroup. It cannot send heartbeats yet, so its client may be gone. */
 const NEW_MEMBER_JOIN_MS = 300_000
@@ -27,37 +27,39 @@ export interface RebalanceOptions {
  */
 export class Rebalance {
   readonly #options: RebalanceOptions
-  readonly #begun = new WeakMap<ClassicGroup, { readonly atMs: number; readonly reason: RebalanceReason }>()
+  readonly #rebalanceStarts = new WeakMap<ClassicGroup, { readonly atMs: number; readonly reason: RebalanceReason }>()
 
   constructor(options: RebalanceOptions) {
     this.#options = options
   }
 
   /** Starts or advances a rebalance after a member was added, updated or removed. */
-  memberChanged(group: ClassicGroup, cause: Cause): Step {
+  memberChanged(group: ClassicGroup, cause: Cause): GroupResult {
     const canPrepare = group.state === 'Empty' || group.state === 'Stable' || group.state === 'CompletingRebalance'
     return canPrepare ? this.prepare(group, cause) : this.completeIfAllJoined(group, cause.nowMs)
   }
 
   /** Moves the group to PreparingRebalance, in which every member must rejoin. */
-  prepare(group: ClassicGroup, { reason, nowMs }: Cause): Step {
+  prepare(group: ClassicGroup, { reason, nowMs }: Cause): GroupResult {
     const { timers, settings, probe } = this.#options
     if (group.state === 'CompletingRebalance') this.failSyncs(group, 'REBALANCE_IN_PROGRESS')
     this.#endSyncPhase(group)
     const isInitial = group.state === 'Empty'
     group.transitionTo('PreparingRebalance', nowMs)
-    this.#begun.set(group, { atMs: nowMs, reason })
+    this.#rebalanceStarts.set(group, { atMs: nowMs, reason })
     probe.rebalanceStarted(group.groupId, group.generation, reason)
     if (!isInitial) return this.#completeOrWait(group, nowMs)
     // The initial delay lets members that start together join in a single rebalance.
     const delayMs = settings().initialRebalanceDelayMs
     const leftMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0)
-    timers.set(joinKey(group), delayMs, laterMs => this.#initialDelayOver(group.groupId, { delayMs, leftMs }, laterMs))
+    timers.set(joinKey(group), delayMs, laterMs =>
+      this.#onInitialDelayExpired(group.groupId, { delayMs, leftMs }, laterMs)
+    )
     return nothing()
   }
 
   /** Ends the join phase early if all members have rejoined, except during the initial rebalance delay. */
-  completeIfAllJoined(group: ClassicGroup, nowMs: number): Step {
+  completeIfAllJoined(group: ClassicGroup, nowMs: number): GroupResult {
     if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.haveAllJoined)
       return nothing()
     return this.#complete(group, nowMs)
@@ -66,18 +68,18 @@ export class Rebalance {
   /** Completes the pending SyncGroup requests once the leader's assignment is stored. */
   assigned(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>, nowMs: number): void {
     for (const member of group.members.values()) member.assignment = assignments.get(member.memberId) ?? EMPTY
-    this.#answerSyncs(group, 'NONE')
+    this.#completeSyncs(group, 'NONE')
     group.transitionTo('Stable', nowMs)
-    const begun = this.#begun.get(group)
-    this.#begun.delete(group)
-    if (begun === undefined) return
-    const { reason, atMs } = begun
+    const start = this.#rebalanceStarts.get(group)
+    this.#rebalanceStarts.delete(group)
+    if (start === undefined) return
+    const { reason, atMs } = start
     this.#options.probe.rebalanceEnded(group.groupId, group.generation, { reason, tookMs: nowMs - atMs })
   }
 
   failSyncs(group: ClassicGroup, error: ErrorName): void {
     for (const member of group.members.values()) member.assignment = EMPTY
-    this.#answerSyncs(group, error)
+    this.#completeSyncs(group, error)
   }
 
   synced(group: ClassicGroup, memberId: string): void {
@@ -101,12 +103,12 @@ export class Rebalance {
     const { timers } = this.#options
     timers.cancel(sessionKey(group, memberId))
     const member = group.members.get(memberId)
-    member?.answerJoin(joinFailure('UNKNOWN_MEMBER_ID'))
-    member?.answerSync({ errorCode: Errors.UNKNOWN_MEMBER_ID.code, assignment: EMPTY })
+    member?.completeJoin(joinFailure('UNKNOWN_MEMBER_ID'))
+    member?.completeSync({ errorCode: Errors.UNKNOWN_MEMBER_ID.code, assignment: EMPTY })
     group.remove(memberId)
   }
 
-  forgetSession(group: ClassicGroup, memberId: string): void {
+  cancelSessionTimeout(group: ClassicGroup, memberId: string): void {
     this.#options.timers.cancel(sessionKey(group, memberId))
   }
 
@@ -119,32 +121,36 @@ export class Rebalance {
     timers.cancel(syncKey(group))
   }
 
-  #completeOrWait(group: ClassicGroup, nowMs: number): Step {
+  #completeOrWait(group: ClassicGroup, nowMs: number): GroupResult {
     if (group.haveAllJoined) return this.#complete(group, nowMs)
     this.#options.timers.set(joinKey(group), group.rebalanceTimeoutMs, laterMs =>
-      this.#joinTimeOver(group.groupId, laterMs)
+      this.#onJoinTimeout(group.groupId, laterMs)
     )
     return nothing()
   }
 
-  #joinTimeOver(groupId: string, nowMs: number): Step {
+  #onJoinTimeout(groupId: string, nowMs: number): GroupResult {
     const group = this.#options.find(groupId)
     return group?.state === 'PreparingRebalance' ? this.#complete(group, nowMs) : nothing()
   }
 
-  #initialDelayOver(groupId: string, { delayMs, leftMs }: { delayMs: number; leftMs: number }, nowMs: number): Step {
+  #onInitialDelayExpired(
+    groupId: string,
+    { delayMs, leftMs }: { delayMs: number; leftMs: number },
+    nowMs: number
+  ): GroupResult {
     const group = this.#options.find(groupId)
     if (group?.state !== 'PreparingRebalance') return nothing()
     if (!group.hasNewMember || leftMs === 0) return this.#complete(group, nowMs)
     group.hasNewMember = false
     const next = Math.min(this.#options.settings().initialRebalanceDelayMs, leftMs)
     const after = { delayMs: next, leftMs: Math.max(leftMs - delayMs, 0) }
-    this.#options.timers.set(joinKey(group), next, laterMs => this.#initialDelayOver(groupId, after, laterMs))
+    this.#options.timers.set(joinKey(group), next, laterMs => this.#onInitialDelayExpired(groupId, after, laterMs))
     return nothing()
   }
 
   /** Ends the join phase. Dynamic members that have not rejoined are removed; static members stay. */
-  #complete(group: ClassicGroup, nowMs: number): Step {
+  #complete(group: ClassicGroup, nowMs: number): GroupResult {
     const { timers, probe } = this.#options
     timers.cancel(joinKey(group))
     for (const member of group.members.values()) {
@@ -154,31 +160,31 @@ export class Rebalance {
     }
     if (group.members.size > 0 && !group.electJoinedLeader()) {
       // Only static members remain and none has rejoined. Wait until one rejoins or their sessions expire.
-      timers.set(joinKey(group), group.rebalanceTimeoutMs, laterMs => this.#joinTimeOver(group.groupId, laterMs))
+      timers.set(joinKey(group), group.rebalanceTimeoutMs, laterMs => this.#onJoinTimeout(group.groupId, laterMs))
       return nothing()
     }
     group.hasNewMember = false
     group.beginGeneration(nowMs)
-    if (group.isEmpty) return this.#emptied(group)
+    if (group.isEmpty) return this.#storeEmptyGroup(group)
     for (const member of group.members.values()) {
       member.isNew = false
-      member.answerJoin(joinAnswer(group, member))
+      member.completeJoin(joinResponse(group, member))
       this.touch(group, member)
       group.pendingSync.add(member.memberId)
     }
     const { generation, groupId } = group
-    timers.set(syncKey(group), group.rebalanceTimeoutMs, laterMs => this.#syncTimeOver(groupId, generation, laterMs))
+    timers.set(syncKey(group), group.rebalanceTimeoutMs, laterMs => this.#onSyncTimeout(groupId, generation, laterMs))
     return nothing()
   }
 
-  #emptied(group: ClassicGroup): Step {
-    this.#begun.delete(group)
+  #storeEmptyGroup(group: ClassicGroup): GroupResult {
+    this.#rebalanceStarts.delete(group)
     group.isStored = true
     return { records: [group.toRecord(() => EMPTY)], answer: undefined, isApplied: true }
   }
 
   /** Removes members that joined but never sent SyncGroup, because their partitions would not be consumed. */
-  #syncTimeOver(groupId: string, generation: number, nowMs: number): Step {
+  #onSyncTimeout(groupId: string, generation: number, nowMs: number): GroupResult {
     const group = this.#options.find(groupId)
     if (group === undefined || group.generation !== generation || group.pendingSync.size === 0) return nothing()
     if (group.state !== 'CompletingRebalance' && group.state !== 'Stable') return nothing()
@@ -192,11 +198,11 @@ export class Rebalance {
 
   #expectHeartbeat(group: ClassicGroup, memberId: string, timeoutMs: number): void {
     const { groupId } = group
-    const decide = (nowMs: number): Step => this.#sessionOver(groupId, memberId, nowMs)
+    const decide = (nowMs: number): GroupResult => this.#onSessionTimeout(groupId, memberId, nowMs)
     this.#options.timers.set(sessionKey(group, memberId), timeoutMs, decide)
   }
 
-  #sessionOver(groupId: string, memberId: string, nowMs: number): Step {
+  #onSessionTimeout(groupId: string, memberId: string, nowMs: number): GroupResult {
     const { find, probe } = this.#options
     const group = find(groupId)
     if (group === undefined) return nothing()
@@ -217,13 +223,13 @@ export class Rebalance {
     this.#options.timers.cancel(syncKey(group))
   }
 
-  #answerSyncs(group: ClassicGroup, error: ErrorName): void {
+  #completeSyncs(group: ClassicGroup, error: ErrorName): void {
     const { protocolType, protocol } = group
     const names = error === 'NONE' ? { protocolType, protocolName: protocol } : {}
     for (const member of group.members.values()) {
       const { assignment } = member
       // The session timeout was not enforced while the request was pending.
-      if (member.answerSync({ errorCode: Errors[error].code, ...names, assignment })) this.touch(group, member)
+      if (member.completeSync({ errorCode: Errors[error].code, ...names, assignment })) this.touch(group, member)
     }
   }
 }
@@ -234,7 +240,7 @@ export interface Cause {
 }
 
 /** Builds a successful JoinGroup response. Only the leader receives the member list. */
-export function joinAnswer(group: ClassicGroup, { memberId }: ClassicMember): JoinAnswer {
+export function joinResponse(group: ClassicGroup, { memberId }: ClassicMember): JoinResponse {
   return {
     errorCode: Errors.NONE.code,
     generationId: group.generation,
@@ -246,7 +252,7 @@ export function joinAnswer(group: ClassicGroup, { memberId }: ClassicMember): Jo
   }
 }
 
-export function memberList(group: ClassicGroup): JoinAnswer['members'] {
+export function memberList(group: ClassicGroup): JoinResponse['members'] {
   return [...group.members.values()].map(member => ({
     memberId: member.memberId,
     groupInstanceId: member.instanceId,
@@ -254,7 +260,7 @@ export function memberList(group: ClassicGroup): JoinAnswer['members'] {
   }))
 }
 
-export function joinFailure(error: ErrorName, memberId = ''): JoinAnswer {
+export function joinFailure(error: ErrorName, memberId = ''): JoinResponse {
   return { errorCode: Errors[error].code, protocolName: null, leader: '', memberId, members: [] }
 }
 

@@ -6,7 +6,7 @@ import type { GroupTiming } from '../group-settings.ts'
 import { type ConsumerGroup, preferredAssignor } from './consumer-group.ts'
 import { type ConsumerMember, withEpochs } from './consumer-member.ts'
 import {
-  currentRecord,
+  currentAssignmentRecord,
   epochRecord,
   memberRecord,
   memberTombstones,
@@ -36,7 +36,7 @@ export interface AdvanceOptions {
 }
 
 /** The change that one heartbeat makes to a member. */
-export interface MemberStep {
+export interface MemberUpdate {
   /** The member before the heartbeat; a new member has only its id. */
   readonly before: ConsumerMember
   readonly after: ConsumerMember
@@ -50,7 +50,7 @@ export interface MemberStep {
   readonly nowMs: number
 }
 
-export interface Advanced {
+export interface HeartbeatOutcome {
   readonly records: readonly GroupRecord[]
   readonly member: ConsumerMember
   /** Why the group epoch is bumped; null if it is unchanged. */
@@ -68,7 +68,7 @@ interface Members {
  * Applies one heartbeat (KIP-848): bumps the group epoch if a subscription or topic has changed, computes a target
  * assignment for a new epoch, and reconciles the member. Its only side effect is to set `group.checkedVersion`.
  */
-export function advance(options: AdvanceOptions, group: ConsumerGroup, step: MemberStep): Advanced {
+export function advance(options: AdvanceOptions, group: ConsumerGroup, step: MemberUpdate): HeartbeatOutcome {
   const { before, after, replaced, nowMs } = step
   const { groupId } = group
   const records: GroupRecord[] = []
@@ -91,13 +91,13 @@ export function advance(options: AdvanceOptions, group: ConsumerGroup, step: Mem
   else if (replaced !== null) records.push(targetRecord(groupId, after.memberId, target))
 
   const targetEpoch = hasTarget ? group.assignmentEpoch : epoch
-  const member = towards(options, group, { ...step, targetEpoch, target, subscriptionChanged })
-  if (member !== after || isNew) records.push(currentRecord(groupId, member))
+  const member = reconcileMember(options, group, { ...step, targetEpoch, target, subscriptionChanged })
+  if (member !== after || isNew) records.push(currentAssignmentRecord(groupId, member))
   return { records, member, reason, waitMs }
 }
 
 /** The group's members after the update. */
-export function membersWith(group: ConsumerGroup, { after, replaced }: Pick<MemberStep, 'after' | 'replaced'>) {
+export function membersWith(group: ConsumerGroup, { after, replaced }: Pick<MemberUpdate, 'after' | 'replaced'>) {
   const members = new Map(group.members)
   if (replaced !== null) members.delete(replaced.memberId)
   return members.set(after.memberId, after)
@@ -106,7 +106,7 @@ export function membersWith(group: ConsumerGroup, { after, replaced }: Pick<Memb
 function groupEpoch(
   { topics }: AdvanceOptions,
   group: ConsumerGroup,
-  step: MemberStep & Members & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
+  step: MemberUpdate & Members & { readonly isNew: boolean; readonly subscriptionChanged: boolean }
 ): { epoch: number; reason: RebalanceReason | null; hash: number } {
   const { subscriptionChanged, isMatchChanged, isNew } = step
   // Epoch 0 means "joining" in a heartbeat, so a group with members must move past it.
@@ -143,7 +143,7 @@ function untilNextTarget(
 function newTarget(
   { topics, assignorOf }: AdvanceOptions,
   group: ConsumerGroup,
-  step: MemberStep & Members,
+  step: MemberUpdate & Members,
   records: GroupRecord[]
 ): TopicPartitions {
   const { after, replaced, regexes } = step
@@ -163,14 +163,14 @@ function newTarget(
   return target.get(after.memberId) ?? NO_PARTITIONS
 }
 
-function towards(
+function reconcileMember(
   { topics }: AdvanceOptions,
   group: ConsumerGroup,
-  of: MemberStep & { targetEpoch: number; target: TopicPartitions; subscriptionChanged: boolean }
+  update: MemberUpdate & { targetEpoch: number; target: TopicPartitions; subscriptionChanged: boolean }
 ): ConsumerMember {
-  const { after, targetEpoch, target, owned, subscriptionChanged, regexes } = of
-  const isThere = after.state === 'stable' && after.memberEpoch === targetEpoch
-  if (isThere && !subscriptionChanged) return after
+  const { after, targetEpoch, target, owned, subscriptionChanged, regexes } = update
+  const isReconciled = after.state === 'stable' && after.memberEpoch === targetEpoch
+  if (isReconciled && !subscriptionChanged) return after
   const member = reconcile(after, {
     targetEpoch,
     target,

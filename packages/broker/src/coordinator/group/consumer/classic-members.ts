@@ -3,21 +3,31 @@ import { DecodeError, type ErrorName, Errors } from '@streambus/protocol'
 import { type ConsumerSubscription, decodeSubscription, encodeAssignment } from '@streambus/protocol/consumer-protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { type Decision, nothing } from '../../runtime/shard.ts'
-import { type JoinAnswer, newMemberId, type SyncAnswer } from '../classic/classic-member.ts'
-import { type JoinRequest, KNOWN_MEMBER_ID_VERSION, type Leaver, type SyncRequest } from '../classic/classic-group-manager.ts'
+import { type CoordinatorResult, nothing } from '../../runtime/shard.ts'
+import {
+  type JoinRequest,
+  KNOWN_MEMBER_ID_VERSION,
+  type MemberIdentity,
+  type SyncRequest
+} from '../classic/classic-group-manager.ts'
+import { type JoinResponse, newMemberId, type SyncResponse } from '../classic/classic-member.ts'
 import { joinFailure } from '../classic/rebalance.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
+import {
+  advanceMember,
+  type ConsumerGroupManagerOptions,
+  checkGroupSize,
+  replaceStaticMember
+} from './consumer-group-manager.ts'
 import { type ConsumerMember, newConsumerMember } from './consumer-member.ts'
-import { advanceMember, type ConsumerVerbsOptions, checkRoom, takeOver } from './consumer-group-manager.ts'
 import type { Migration } from './migration.ts'
 import { byTopicId, byTopicName } from './topic-partitions.ts'
 
-export interface ClassicMembersOptions extends ConsumerVerbsOptions {
+export interface ClassicMembersOptions extends ConsumerGroupManagerOptions {
   readonly migration: Migration
 }
 
-type Step = Decision<GroupRecord, void>
+type GroupResult = CoordinatorResult<GroupRecord, void>
 
 const CONSUMER = 'consumer'
 
@@ -33,12 +43,12 @@ export class ClassicMembers {
   }
 
   /** `reply` is called once, unless this throws CoordinatorError. */
-  join(group: ConsumerGroup, request: JoinRequest, reply: (answer: JoinAnswer) => void, nowMs: number): Step {
-    const { prng, lifetimes, probe, topics, migration } = this.#options
+  join(group: ConsumerGroup, request: JoinRequest, reply: (answer: JoinResponse) => void, nowMs: number): GroupResult {
+    const { prng, timeouts, probe, topics, migration } = this.#options
     const { instanceId, apiVersion, rebalanceTimeoutMs } = request
     const isUnknown = request.memberId === ''
     const memberId = isUnknown ? newMemberId(request, prng) : request.memberId
-    checkRoom(this.#options, group, memberId)
+    checkGroupSize(this.#options, group, memberId)
     const [protocol] = request.protocols
     if (protocol === undefined || !supports(group, request)) throw inconsistent(`of member ${memberId}`)
     if (isUnknown && instanceId === null && apiVersion >= KNOWN_MEMBER_ID_VERSION) {
@@ -46,7 +56,7 @@ export class ClassicMembers {
       return nothing()
     }
     const subscription = readSubscription(protocol.metadata, memberId)
-    const { before, replaced } = subscriber(group, { memberId, instanceId, isUnknown })
+    const { before, replaced } = resolveMember(group, { memberId, instanceId, isUnknown })
     const after = joined(before, request, subscription)
     const owned = byTopicId(subscription.ownedPartitions, topics)
     const { records, member, reason } = advanceMember(this.#options, group, { before, after, replaced, owned, nowMs })
@@ -54,8 +64,8 @@ export class ClassicMembers {
     const { groupId, epoch } = group
     const classicRecords = replaced && migration.downgrade(group, [replaced], { by: member, nowMs })
     if (classicRecords === null) {
-      lifetimes.touch(groupId, member)
-      lifetimes.expectSync(groupId, { ...member, rebalanceTimeoutMs })
+      timeouts.touch(groupId, member)
+      timeouts.expectSync(groupId, { ...member, rebalanceTimeoutMs })
     }
     const answer = {
       errorCode: Errors.NONE.code,
@@ -71,7 +81,7 @@ export class ClassicMembers {
       answer: undefined,
       committed: () => {
         if (before.memberEpoch === 0) probe.member(groupId, 'joined', member)
-        lifetimes.progressed(groupId, reason, nowMs)
+        timeouts.reportRebalance(groupId, reason, nowMs)
         reply(answer)
       },
       failed: error => reply(joinFailure(error, request.memberId))
@@ -79,8 +89,8 @@ export class ClassicMembers {
   }
 
   /** `reply` is called once, unless this throws CoordinatorError. */
-  sync(group: ConsumerGroup, request: SyncRequest, reply: (answer: SyncAnswer) => void): Step {
-    const { lifetimes, topics } = this.#options
+  sync(group: ConsumerGroup, request: SyncRequest, reply: (answer: SyncResponse) => void): GroupResult {
+    const { timeouts, topics } = this.#options
     const { protocolType, protocol: protocolName } = request
     const { member, classic } = classicMember(group, request, request.generation)
     const [first] = classic.protocols
@@ -88,11 +98,11 @@ export class ClassicMembers {
     if (protocolName !== null && protocolName !== first?.name) throw inconsistent(`name ${protocolName}`)
     // A revoking member needs its assignment first, and rejoins after the revocation.
     if (group.epoch > member.memberEpoch && member.state !== 'unrevoked') {
-      lifetimes.expectJoin(group.groupId, member)
+      timeouts.expectJoin(group.groupId, member)
       throw rebalancing(group)
     }
-    lifetimes.synced(group.groupId, member.memberId)
-    lifetimes.touch(group.groupId, member)
+    timeouts.synced(group.groupId, member.memberId)
+    timeouts.touch(group.groupId, member)
     const version = first === undefined ? 0 : readSubscription(first.metadata, member.memberId).version
     const assignment = encodeAssignment({ version, partitions: byTopicName(member.assigned, topics) })
     const committed = (): void => reply({ errorCode: Errors.NONE.code, protocolType, protocolName, assignment })
@@ -100,42 +110,46 @@ export class ClassicMembers {
   }
 
   /** Throws CoordinatorError. The session is extended even if the error is REBALANCE_IN_PROGRESS. */
-  heartbeat(group: ConsumerGroup, leaver: Leaver, generation: number): void {
-    const { lifetimes } = this.#options
-    const { member } = classicMember(group, leaver, generation)
-    lifetimes.touch(group.groupId, member)
+  heartbeat(group: ConsumerGroup, identity: MemberIdentity, generation: number): void {
+    const { timeouts } = this.#options
+    const { member } = classicMember(group, identity, generation)
+    timeouts.touch(group.groupId, member)
     const isBehind = member.memberEpoch < group.epoch
     const mayGetMore = member.state === 'unreleased' && !isWaiting(group, member)
     if (!isBehind && member.state !== 'unrevoked' && !mayGetMore) return
-    lifetimes.expectJoin(group.groupId, member)
+    timeouts.expectJoin(group.groupId, member)
     throw rebalancing(group)
   }
 
   /** Responds with one error code per member, in request order. */
-  leave(group: ConsumerGroup, leavers: readonly Leaver[], nowMs: number): Decision<GroupRecord, readonly ErrorName[]> {
-    const gone = new Set<ConsumerMember>()
-    const answer = leavers.map((leaver): ErrorName => {
+  leave(
+    group: ConsumerGroup,
+    leaving: readonly MemberIdentity[],
+    nowMs: number
+  ): CoordinatorResult<GroupRecord, readonly ErrorName[]> {
+    const removed = new Set<ConsumerMember>()
+    const answer = leaving.map((identity): ErrorName => {
       try {
-        gone.add(classicMember(group, leaver, null).member)
+        removed.add(classicMember(group, identity, null).member)
         return 'NONE'
       } catch (error) {
         if (error instanceof CoordinatorError) return error.errorName
         throw error
       }
     })
-    if (gone.size === 0) return { records: [], answer }
+    if (removed.size === 0) return { records: [], answer }
     const removal = { event: 'left', reason: 'member_left', nowMs } as const
-    return { ...this.#options.lifetimes.remove(group, [...gone], removal), answer }
+    return { ...this.#options.timeouts.remove(group, [...removed], removal), answer }
   }
 }
 
-function subscriber(
+function resolveMember(
   group: ConsumerGroup,
   { memberId, instanceId, isUnknown }: { memberId: string; instanceId: string | null; isUnknown: boolean }
 ): { before: ConsumerMember; replaced: ConsumerMember | null } {
   if (instanceId !== null && !isUnknown) return { before: group.staticMemberFor(instanceId, memberId), replaced: null }
   const present = instanceId === null ? undefined : group.staticMember(instanceId)
-  if (present !== undefined) return takeOver(present, { memberId, instanceId, isClassic: true })
+  if (present !== undefined) return replaceStaticMember(present, { memberId, instanceId, isClassic: true })
   return { before: group.members.get(memberId) ?? newConsumerMember(memberId), replaced: null }
 }
 
@@ -157,7 +171,7 @@ function joined(before: ConsumerMember, request: JoinRequest, subscription: Cons
 /**
  * Finds and validates a classic member. Admin clients may give only an instance id. A null generation is not checked.
  */
-function classicMember(group: ConsumerGroup, { memberId, instanceId }: Leaver, generation: number | null) {
+function classicMember(group: ConsumerGroup, { memberId, instanceId }: MemberIdentity, generation: number | null) {
   const staticId = memberId === '' && instanceId !== null ? group.staticMember(instanceId)?.memberId : undefined
   const id = staticId ?? memberId
   const member = instanceId === null ? group.memberFor(id) : group.staticMemberFor(instanceId, id)

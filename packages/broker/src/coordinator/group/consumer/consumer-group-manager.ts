@@ -3,42 +3,48 @@ import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { randomUuid } from '../../../metadata/uuid.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { Decision, ShardTimers } from '../../runtime/shard.ts'
+import type { CoordinatorResult, ShardTimers } from '../../runtime/shard.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'
-import { type Advanced, type AdvanceOptions, advance, type MemberStep, membersWith } from './advance.ts'
+import { type AdvanceOptions, advance, type HeartbeatOutcome, type MemberUpdate, membersWith } from './advance.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { type ConsumerMember, newConsumerMember } from './consumer-member.ts'
-import { currentRecord } from './consumer-records.ts'
-import { type ConsumerHeartbeat, type HeartbeatAnswer, isFull, JOIN_EPOCH, STATIC_LEAVE_EPOCH } from './heartbeat.ts'
-import type { Lifetimes } from './member-timeouts.ts'
+import { currentAssignmentRecord } from './consumer-records.ts'
+import {
+  type ConsumerHeartbeat,
+  type HeartbeatResponse,
+  isFullHeartbeat,
+  JOIN_EPOCH,
+  STATIC_LEAVE_EPOCH
+} from './heartbeat.ts'
+import type { MemberTimeouts } from './member-timeouts.ts'
 import type { RegexRefresh } from './regex-refresh.ts'
 import { includesAll, isSame, NO_PARTITIONS } from './topic-partitions.ts'
 
-export interface ConsumerVerbsOptions extends AdvanceOptions {
+export interface ConsumerGroupManagerOptions extends AdvanceOptions {
   readonly timers: ShardTimers<GroupRecord>
   readonly settings: () => GroupSettings
   readonly prng: Prng
   readonly probe: GroupProbe
-  readonly lifetimes: Lifetimes
+  readonly timeouts: MemberTimeouts
   readonly regexes: RegexRefresh
 }
 
-type Beat = Decision<GroupRecord, HeartbeatAnswer>
+type HeartbeatResult = CoordinatorResult<GroupRecord, HeartbeatResponse>
 
-export class ConsumerVerbs {
-  readonly #options: ConsumerVerbsOptions
+export class ConsumerGroupManager {
+  readonly #options: ConsumerGroupManagerOptions
 
-  constructor(options: ConsumerVerbsOptions) {
+  constructor(options: ConsumerGroupManagerOptions) {
     this.#options = options
   }
 
   /** `group` may be new and not stored yet. Throws CoordinatorError. */
-  heartbeat(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): Beat {
-    const { lifetimes, prng, timing, probe } = this.#options
+  heartbeat(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): HeartbeatResult {
+    const { timeouts, prng, timing, probe } = this.#options
     const memberId = request.memberId === '' ? randomUuid(prng) : request.memberId
-    checkRoom(this.#options, group, memberId)
-    const { before, replaced } = this.#subscriber(group, { ...request, memberId })
+    checkGroupSize(this.#options, group, memberId)
+    const { before, replaced } = this.#resolveMember(group, { ...request, memberId })
     const after = withHeartbeat(before, request)
     const { records, member, reason, waitMs } = advanceMember(this.#options, group, {
       before,
@@ -49,9 +55,9 @@ export class ConsumerVerbs {
       nowMs
     })
 
-    lifetimes.touch(group.groupId, member)
+    timeouts.touch(group.groupId, member)
     if (member.state === 'unrevoked' && !isSame(before.pendingRevocation, member.pendingRevocation)) {
-      lifetimes.expectRevocation(group.groupId, member)
+      timeouts.expectRevocation(group.groupId, member)
     }
     const hasJoined = request.memberEpoch === JOIN_EPOCH && !group.members.has(memberId)
     const { heartbeatIntervalMs } = timing(group.groupId)
@@ -60,38 +66,38 @@ export class ConsumerVerbs {
       memberEpoch: member.memberEpoch,
       // A member that waits for a target assignment sends its next heartbeat when one can be computed.
       heartbeatIntervalMs: waitMs > 0 ? Math.min(waitMs, heartbeatIntervalMs) : heartbeatIntervalMs,
-      assignment: isFull(request) || !isSame(before.assigned, member.assigned) ? member.assigned : null
+      assignment: isFullHeartbeat(request) || !isSame(before.assigned, member.assigned) ? member.assigned : null
     }
     if (records.length === 0) return { records, answer }
     const committed = (): void => {
       if (hasJoined) probe.member(group.groupId, 'joined', member)
-      lifetimes.progressed(group.groupId, reason, nowMs)
+      timeouts.reportRebalance(group.groupId, reason, nowMs)
     }
     return { records, answer, committed }
   }
 
   /** Throws CoordinatorError. */
-  leave(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): Beat {
-    const { lifetimes } = this.#options
+  leave(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): HeartbeatResult {
+    const { timeouts } = this.#options
     const { memberId, memberEpoch, instanceId } = request
     const member = instanceId === null ? group.memberFor(memberId) : group.staticMemberFor(instanceId, memberId)
     const answer = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }
     if (memberEpoch === STATIC_LEAVE_EPOCH) {
       // The static member keeps its partitions until its session expires.
-      const away = { ...member, memberEpoch, pendingRevocation: NO_PARTITIONS }
-      return { records: [currentRecord(group.groupId, away)], answer }
+      const departed = { ...member, memberEpoch, pendingRevocation: NO_PARTITIONS }
+      return { records: [currentAssignmentRecord(group.groupId, departed)], answer }
     }
-    return { ...lifetimes.remove(group, [member], { event: 'left', reason: 'member_left', nowMs }), answer }
+    return { ...timeouts.remove(group, [member], { event: 'left', reason: 'member_left', nowMs }), answer }
   }
 
-  #subscriber(group: ConsumerGroup, request: ConsumerHeartbeat) {
+  #resolveMember(group: ConsumerGroup, request: ConsumerHeartbeat) {
     const { memberId, memberEpoch, instanceId, owned } = request
     const isJoin = memberEpoch === JOIN_EPOCH
     const present = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId)
     if (isJoin && present === undefined) {
       return { before: group.members.get(memberId) ?? newConsumerMember(memberId), replaced: null }
     }
-    if (isJoin && present !== undefined && present.memberId !== memberId) return takeOver(present, request)
+    if (isJoin && present !== undefined && present.memberId !== memberId) return replaceStaticMember(present, request)
     const member = instanceId === null ? group.memberFor(memberId) : group.staticMemberFor(instanceId, memberId)
     if (!isJoin) checkEpoch(member, memberEpoch, owned)
     return { before: member, replaced: null }
@@ -100,10 +106,10 @@ export class ConsumerVerbs {
 
 /** Refreshes the group's regex subscriptions if needed, then calls `advance`. */
 export function advanceMember(
-  options: ConsumerVerbsOptions,
+  options: ConsumerGroupManagerOptions,
   group: ConsumerGroup,
-  step: Omit<MemberStep, 'regexes' | 'isMatchChanged'> & Pick<ConsumerHeartbeat, 'isVisible'>
-): Advanced {
+  step: Omit<MemberUpdate, 'regexes' | 'isMatchChanged'> & Pick<ConsumerHeartbeat, 'isVisible'>
+): HeartbeatOutcome {
   const { before, after, nowMs } = step
   const isSameRegex = before.subscribedRegex === after.subscribedRegex
   if (isSameRegex && options.regexes.isUpToDate(group, after.subscribedRegex, nowMs)) {
@@ -115,8 +121,8 @@ export function advanceMember(
 }
 
 /** Throws GROUP_MAX_SIZE_REACHED. */
-export function checkRoom(
-  { settings }: Pick<ConsumerVerbsOptions, 'settings'>,
+export function checkGroupSize(
+  { settings }: Pick<ConsumerGroupManagerOptions, 'settings'>,
   group: ConsumerGroup,
   memberId: string
 ): void {
@@ -130,7 +136,7 @@ export function checkRoom(
  * Gives a static member's assignment to its new member id. The assignment epochs are reset, because the id may have
  * been used before and may still have commits in flight.
  */
-export function takeOver(
+export function replaceStaticMember(
   present: ConsumerMember,
   { memberId, instanceId, isClassic = false }: { memberId: string; instanceId: string | null; isClassic?: boolean }
 ) {
@@ -138,7 +144,7 @@ export function takeOver(
     const message = `instance id ${instanceId} is in use: ${present.memberId} must leave before ${memberId} can join`
     throw new CoordinatorError('UNRELEASED_INSTANCE_ID', message)
   }
-  const before = { ...present, memberId, memberEpoch: 0, previousEpoch: 0, sinceEpochs: new Map() }
+  const before = { ...present, memberId, memberEpoch: 0, previousEpoch: 0, partitionEpochs: new Map() }
   return { before, replaced: present }
 }
 
@@ -152,7 +158,7 @@ function checkEpoch(member: ConsumerMember, epoch: number, owned: ConsumerHeartb
 }
 
 /** The defaults of the fields that a joining member omits. */
-const UNSAID = { rackId: null, serverAssignor: null, subscribedTopics: [], subscribedRegex: '' } as const
+const JOIN_DEFAULTS = { rackId: null, serverAssignor: null, subscribedTopics: [], subscribedRegex: '' } as const
 
 /**
  * Applies the heartbeat's fields to the member, and returns the same object if nothing changed. A joining member does
@@ -160,20 +166,20 @@ const UNSAID = { rackId: null, serverAssignor: null, subscribedTopics: [], subsc
  */
 function withHeartbeat(before: ConsumerMember, request: ConsumerHeartbeat): ConsumerMember {
   const { rebalanceTimeoutMs, clientId, clientHost } = request
-  const unsaid = request.memberEpoch === JOIN_EPOCH ? UNSAID : before
-  const said = {
+  const defaults = request.memberEpoch === JOIN_EPOCH ? JOIN_DEFAULTS : before
+  const fields = {
     instanceId: request.instanceId ?? before.instanceId,
-    rackId: request.rackId ?? unsaid.rackId,
+    rackId: request.rackId ?? defaults.rackId,
     rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
-    serverAssignor: request.serverAssignor ?? unsaid.serverAssignor,
-    subscribedTopics: sameList(before.subscribedTopics, request.subscribedTopics ?? unsaid.subscribedTopics),
-    subscribedRegex: request.subscribedRegex ?? unsaid.subscribedRegex,
+    serverAssignor: request.serverAssignor ?? defaults.serverAssignor,
+    subscribedTopics: sameList(before.subscribedTopics, request.subscribedTopics ?? defaults.subscribedTopics),
+    subscribedRegex: request.subscribedRegex ?? defaults.subscribedRegex,
     clientId,
     clientHost,
     classic: null
   }
-  const keys = Object.keys(said) as (keyof typeof said)[]
-  return keys.every(key => said[key] === before[key]) ? before : { ...before, ...said }
+  const keys = Object.keys(fields) as (keyof typeof fields)[]
+  return keys.every(key => fields[key] === before[key]) ? before : { ...before, ...fields }
 }
 
 function sameList(before: readonly string[], now: readonly string[]): readonly string[] {

@@ -7,7 +7,7 @@ import type {
   ShareRecord
 } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { CommitJudge, Group, OffsetCaller } from '../group.ts'
+import type { CommitPartitionValidator, Group, OffsetCaller } from '../group.ts'
 import { type ConsumerMember, newConsumerMember, withAssignment, withMetadata } from './consumer-member.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
@@ -175,21 +175,21 @@ export class ConsumerGroup implements Group {
    * Accepts an older member epoch for partitions that the member has owned since that epoch, because the epoch may have
    * been bumped while the commit was in flight (KIP-1251).
    */
-  checkCommit({ memberId, epoch, apiVersion, isTransactional = false }: OffsetCaller): CommitJudge | null {
+  checkCommit({ memberId, epoch, apiVersion, isTransactional = false }: OffsetCaller): CommitPartitionValidator | null {
     if (epoch < 0 && (this.isEmpty || (isTransactional && memberId === ''))) return null
     const member = this.memberFor(memberId)
     if (!isTransactional && member.classic === null && apiVersion < MEMBER_EPOCH_VERSION) {
       const message = `a consumer protocol member must use OffsetCommit version ${MEMBER_EPOCH_VERSION} or later`
       throw new CoordinatorError('UNSUPPORTED_VERSION', message)
     }
-    const { sinceEpochs, memberEpoch, classic } = member
+    const { partitionEpochs, memberEpoch, classic } = member
     if (epoch < 0 || epoch >= memberEpoch) {
       this.#checkEpoch(member, epoch)
       return null
     }
     return (topicId, partition) => {
-      const sinceEpoch = sinceEpochs.get(topicId)?.get(partition)
-      if (sinceEpoch !== undefined && epoch >= sinceEpoch) return 'NONE'
+      const assignmentEpoch = partitionEpochs.get(topicId)?.get(partition)
+      if (assignmentEpoch !== undefined && epoch >= assignmentEpoch) return 'NONE'
       return classic === null ? 'STALE_MEMBER_EPOCH' : 'ILLEGAL_GENERATION'
     }
   }
@@ -210,7 +210,7 @@ export class ConsumerGroup implements Group {
   }
 
   /** Offset retention starts as in classic groups (KIP-211). */
-  agingSinceMs(commitMs: number): number {
+  retentionStartMs(commitMs: number): number {
     return this.isEmpty ? Math.max(this.emptySinceMs, commitMs) : commitMs
   }
 

@@ -34,7 +34,7 @@ export interface ConsumerMember {
   /** The partitions that the member still owns but must revoke. */
   readonly pendingRevocation: TopicPartitions
   /** The member epoch in which each partition was assigned. Commits from that epoch on are valid (KIP-1251). */
-  readonly sinceEpochs: PartitionEpochs
+  readonly partitionEpochs: PartitionEpochs
 }
 
 /** Epochs by topic id and partition. */
@@ -59,7 +59,7 @@ export function newConsumerMember(memberId: string): ConsumerMember {
     state: 'stable',
     assigned: NO_PARTITIONS,
     pendingRevocation: NO_PARTITIONS,
-    sinceEpochs: NO_EPOCHS
+    partitionEpochs: NO_EPOCHS
   }
 }
 
@@ -83,7 +83,7 @@ export function withMetadata(member: ConsumerMember, value: ConsumerMemberValue)
 /** Applies a current assignment record. A tombstone resets the assignment. */
 export function withAssignment(member: ConsumerMember, value: CurrentAssignmentValue | null): ConsumerMember {
   if (value === null) {
-    const none = { assigned: NO_PARTITIONS, pendingRevocation: NO_PARTITIONS, sinceEpochs: NO_EPOCHS }
+    const none = { assigned: NO_PARTITIONS, pendingRevocation: NO_PARTITIONS, partitionEpochs: NO_EPOCHS }
     return { ...member, ...none, memberEpoch: 0, previousEpoch: -1, state: 'stable' }
   }
   return {
@@ -93,22 +93,22 @@ export function withAssignment(member: ConsumerMember, value: CurrentAssignmentV
     state: MEMBER_STATES[value.state] ?? 'stable',
     assigned: fromList(value.assignedPartitions),
     pendingRevocation: fromList(value.partitionsPendingRevocation),
-    sinceEpochs: epochsOf(value)
+    partitionEpochs: epochsOf(value)
   }
 }
 
 /** Sets the assignment epochs: retained partitions keep those of `before`, and new ones get the member epoch. */
 export function withEpochs(member: ConsumerMember, before: ConsumerMember): ConsumerMember {
-  const sinceEpochs = new Map<string, Map<number, number>>()
+  const partitionEpochs = new Map<string, Map<number, number>>()
   for (const partitions of [member.assigned, member.pendingRevocation]) {
     for (const [topicId, numbers] of partitions) {
-      const known = before.sinceEpochs.get(topicId)
-      const epochs = sinceEpochs.get(topicId) ?? new Map<number, number>()
+      const known = before.partitionEpochs.get(topicId)
+      const epochs = partitionEpochs.get(topicId) ?? new Map<number, number>()
       for (const number of numbers) epochs.set(number, known?.get(number) ?? member.memberEpoch)
-      sinceEpochs.set(topicId, epochs)
+      partitionEpochs.set(topicId, epochs)
     }
   }
-  return { ...member, sinceEpochs }
+  return { ...member, partitionEpochs }
 }
 
 /** Old record versions lack assignment epochs, which then default to the member epoch. */

@@ -1,5 +1,5 @@
 // Creates and connects the classes that manage consumer protocol groups.
-import type { LazyPatterns } from './subscription-regex.ts'
+
 import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { ShardTimers } from '../../runtime/shard.ts'
@@ -10,13 +10,14 @@ import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings, GroupTiming } from '../group-settings.ts'
 import { ClassicMembers } from './classic-members.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
-import { ConsumerVerbs } from './consumer-group-manager.ts'
-import { Lifetimes } from './member-timeouts.ts'
+import { ConsumerGroupManager } from './consumer-group-manager.ts'
+import { MemberTimeouts } from './member-timeouts.ts'
 import { Migration } from './migration.ts'
 import { RegexRefresh } from './regex-refresh.ts'
+import type { LazyPatterns } from './subscription-regex.ts'
 import type { GroupTopics } from './subscriptions.ts'
 
-export interface ConsumerPartsOptions {
+export interface ConsumerManagersOptions {
   readonly timers: ShardTimers<GroupRecord>
   readonly settings: () => GroupSettings
   readonly timing: (groupId: string) => GroupTiming
@@ -28,10 +29,10 @@ export interface ConsumerPartsOptions {
   readonly find: (groupId: string) => ConsumerGroup | undefined
 }
 
-export interface ConsumerParts {
-  readonly verbs: ConsumerVerbs
+export interface ConsumerManagers {
+  readonly manager: ConsumerGroupManager
   readonly classicMembers: ClassicMembers
-  readonly lifetimes: Lifetimes
+  readonly timeouts: MemberTimeouts
   readonly migration: Migration
 }
 
@@ -39,18 +40,18 @@ const ASSIGNORS: ReadonlyMap<string, PartitionAssignor> = new Map(
   [uniformAssignor, rangeAssignor].map(assignor => [assignor.name, assignor])
 )
 
-export function consumerParts(options: ConsumerPartsOptions): ConsumerParts {
+export function createConsumerManagers(options: ConsumerManagersOptions): ConsumerManagers {
   const { settings } = options
   const migration = new Migration(options)
-  const lifetimes = new Lifetimes({
+  const timeouts = new MemberTimeouts({
     ...options,
     downgrade: (group, without, nowMs) => migration.downgrade(group, without, { by: null, nowMs })
   })
   const changed = (group: ConsumerGroup, nowMs: number): void =>
-    lifetimes.progressed(group.groupId, 'topics_changed', nowMs)
+    timeouts.reportRebalance(group.groupId, 'topics_changed', nowMs)
   const regexes = new RegexRefresh({ ...options, changed })
   const assignorOf = (name: string): PartitionAssignor =>
     ASSIGNORS.get(name) ?? ASSIGNORS.get(settings().consumer.assignors[0] ?? '') ?? uniformAssignor
-  const all = { ...options, migration, lifetimes, regexes, assignorOf }
-  return { verbs: new ConsumerVerbs(all), classicMembers: new ClassicMembers(all), lifetimes, migration }
+  const all = { ...options, migration, timeouts, regexes, assignorOf }
+  return { manager: new ConsumerGroupManager(all), classicMembers: new ClassicMembers(all), timeouts, migration }
 }

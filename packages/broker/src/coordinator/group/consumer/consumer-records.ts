@@ -3,7 +3,6 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import { type ConsumerMember, MEMBER_STATES } from './consumer-member.ts'
 import { type TopicPartitions, toList } from './topic-partitions.ts'
 
-
 export function epochRecord(groupId: string, epoch: number, metadataHash: number): GroupRecord {
   return { kind: 'consumer-group', groupId, value: { epoch, metadataHash } }
 }
@@ -33,12 +32,12 @@ export function memberRecord(groupId: string, member: ConsumerMember): GroupReco
 }
 
 /** Builds the record of a member's current assignment and reconciliation state. */
-export function currentRecord(groupId: string, member: ConsumerMember): GroupRecord {
-  const { memberId, memberEpoch, previousEpoch, state, assigned, pendingRevocation, sinceEpochs } = member
+export function currentAssignmentRecord(groupId: string, member: ConsumerMember): GroupRecord {
+  const { memberId, memberEpoch, previousEpoch, state, assigned, pendingRevocation, partitionEpochs } = member
   const withEpochs = (partitions: TopicPartitions) =>
     toList(partitions).map(each => ({
       ...each,
-      assignmentEpochs: each.partitions.map(partition => epochOf(sinceEpochs, each.topicId, partition))
+      assignmentEpochs: each.partitions.map(partition => epochOf(partitionEpochs, each.topicId, partition))
     }))
   return {
     kind: 'current-assignment',
@@ -76,6 +75,6 @@ export function regexTombstone(groupId: string, regularExpression: string): Grou
   return { kind: 'regex', groupId, regularExpression, value: null }
 }
 
-function epochOf(epochs: ConsumerMember['sinceEpochs'], topicId: string, partition: number): number {
+function epochOf(epochs: ConsumerMember['partitionEpochs'], topicId: string, partition: number): number {
   return epochs.get(topicId)?.get(partition) ?? 0
 }

@@ -29,7 +29,7 @@ export interface ConsumerHeartbeat {
   readonly owned: TopicPartitions | null
 }
 
-export interface HeartbeatAnswer {
+export interface HeartbeatResponse {
   readonly memberId: string
   readonly memberEpoch: number
   /** 0 in the response to a leaving member. */
@@ -39,7 +39,7 @@ export interface HeartbeatAnswer {
 }
 
 /** Whether the heartbeat sets all fields, as it does on a join or after a lost response. */
-export function isFull({
+export function isFullHeartbeat({
   memberEpoch,
   rebalanceTimeoutMs,
   subscribedTopics,
@@ -50,7 +50,7 @@ export function isFull({
   return rebalanceTimeoutMs !== -1 && (subscribedTopics !== null || subscribedRegex !== null) && owned !== null
 }
 
-/** Throws CoordinatorError for a heartbeat that is invalid in any group. */
+/** Throws CoordinatorError for a heartbeat that is invalid in any group. The messages are Kafka's. */
 export function checkHeartbeat(request: ConsumerHeartbeat, assignors: readonly string[]): void {
   const { memberId, memberEpoch, instanceId, serverAssignor, apiVersion } = request
   if (instanceId?.trim() === '') throw invalid("InstanceId can't be empty.")

@@ -1,15 +1,15 @@
 // Removes members of consumer protocol groups that miss a deadline, such as their session timeout.
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { GroupProbe, MemberEvent, RebalanceReason } from '../group-probe.ts'
 import type { GroupTiming } from '../group-settings.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 import { epochRecord, memberTombstones } from './consumer-records.ts'
-import { unused, wantedBy } from './regex-refresh.ts'
+import { subscribedRegexes, unusedRegexTombstones } from './regex-refresh.ts'
 import { type GroupTopics, metadataHash, subscribedNames } from './subscriptions.ts'
 
-export interface LifetimesOptions {
+export interface MemberTimeoutsOptions {
   readonly timers: ShardTimers<GroupRecord>
   readonly timing: (groupId: string) => GroupTiming
   readonly topics: GroupTopics
@@ -30,51 +30,55 @@ export interface Removal {
   readonly nowMs: number
 }
 
-const WATCHES = ['session', 'revoke', 'join', 'sync'] as const
-type Watch = (typeof WATCHES)[number]
-type Step = Decision<GroupRecord, void>
-type Watched = Pick<ConsumerMember, 'memberId' | 'classic'>
+const TIMEOUT_KINDS = ['session', 'revoke', 'join', 'sync'] as const
+type TimeoutKind = (typeof TIMEOUT_KINDS)[number]
+type GroupResult = CoordinatorResult<GroupRecord, void>
+type SessionMember = Pick<ConsumerMember, 'memberId' | 'classic'>
 
 /** Enforces the session and revocation timeouts, and for classic members also the join and sync timeouts. */
-export class Lifetimes {
-  readonly #options: LifetimesOptions
+export class MemberTimeouts {
+  readonly #options: MemberTimeoutsOptions
   /** The rebalances in progress, by group id. */
-  readonly #begun = new Map<string, { readonly atMs: number; readonly reason: RebalanceReason }>()
+  readonly #rebalanceStarts = new Map<string, { readonly atMs: number; readonly reason: RebalanceReason }>()
 
-  constructor(options: LifetimesOptions) {
+  constructor(options: MemberTimeoutsOptions) {
     this.#options = options
   }
 
   /** Restarts the timeouts of all members after the group was loaded or upgraded. */
   loaded(group: ConsumerGroup): void {
     for (const member of group.members.values()) {
-      this.#forget(group.groupId, member.memberId)
-      this.#watchAgain(group.groupId, member)
+      this.#cancelTimeouts(group.groupId, member.memberId)
+      this.#restartTimeouts(group.groupId, member)
     }
   }
 
   /** Restarts the member's session timeout. */
-  touch(groupId: string, member: Watched): void {
+  touch(groupId: string, member: SessionMember): void {
     const timeoutMs = member.classic?.sessionTimeoutMs ?? this.#options.timing(groupId).sessionTimeoutMs
-    this.#watch('session', groupId, member.memberId, { timeoutMs, reason: 'member_expired' })
+    this.#startTimeout('session', groupId, member.memberId, { timeoutMs, reason: 'member_expired' })
   }
 
   /** Starts the timeout within which the member must revoke its partitions. */
   expectRevocation(groupId: string, { memberId, memberEpoch, rebalanceTimeoutMs }: ConsumerMember): void {
     const isLate = (member: ConsumerMember) => member.memberEpoch === memberEpoch && member.state === 'unrevoked'
-    this.#watch('revoke', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'revocation_timeout', isLate })
+    this.#startTimeout('revoke', groupId, memberId, {
+      timeoutMs: rebalanceTimeoutMs,
+      reason: 'revocation_timeout',
+      isLate
+    })
   }
 
   /** Starts the timeout within which a classic member must rejoin. */
   expectJoin(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
     if (this.#options.timers.has(key('join', groupId, memberId))) return
-    this.#watch('join', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'member_expired' })
+    this.#startTimeout('join', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'member_expired' })
   }
 
   /** Starts the timeout within which a classic member must send SyncGroup. */
   expectSync(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
     this.#options.timers.cancel(key('join', groupId, memberId))
-    this.#watch('sync', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'sync_timeout' })
+    this.#startTimeout('sync', groupId, memberId, { timeoutMs: rebalanceTimeoutMs, reason: 'sync_timeout' })
   }
 
   synced(groupId: string, memberId: string): void {
@@ -82,21 +86,21 @@ export class Lifetimes {
   }
 
   /** Removes the members, so that their partitions are reassigned. */
-  remove(group: ConsumerGroup, members: readonly ConsumerMember[], { event, reason, nowMs }: Removal): Step {
+  remove(group: ConsumerGroup, members: readonly ConsumerMember[], { event, reason, nowMs }: Removal): GroupResult {
     const { downgrade, probe } = this.#options
     const { groupId } = group
     const records = downgrade(group, members, nowMs) ?? this.#removal(group, members)
-    for (const { memberId } of members) this.#forget(groupId, memberId)
+    for (const { memberId } of members) this.#cancelTimeouts(groupId, memberId)
     return {
       records,
       answer: undefined,
       committed: () => {
         for (const member of members) probe.member(groupId, event, member)
-        this.progressed(groupId, reason, nowMs)
+        this.reportRebalance(groupId, reason, nowMs)
       },
       // The removal was not committed, so their timeouts must run again.
       failed: () => {
-        for (const member of members) this.#watchAgain(groupId, member)
+        for (const member of members) this.#restartTimeouts(groupId, member)
       }
     }
   }
@@ -104,46 +108,46 @@ export class Lifetimes {
   /**
    * Reports the start or end of a rebalance to the probe. A non-null `reason` means that the group epoch was bumped.
    */
-  progressed(groupId: string, reason: RebalanceReason | null, nowMs: number): void {
+  reportRebalance(groupId: string, reason: RebalanceReason | null, nowMs: number): void {
     const { find, probe } = this.#options
     const group = find(groupId)
     const epoch = group?.epoch ?? 0
     if (reason !== null) {
       // Overlapping rebalances are timed as one.
-      if (!this.#begun.has(groupId)) this.#begun.set(groupId, { atMs: nowMs, reason })
+      if (!this.#rebalanceStarts.has(groupId)) this.#rebalanceStarts.set(groupId, { atMs: nowMs, reason })
       probe.rebalanceStarted(groupId, epoch, reason)
     }
-    const begun = this.#begun.get(groupId)
-    const state = begun === undefined ? null : (group?.state ?? 'Empty')
-    if (begun === undefined || (state !== 'Stable' && state !== 'Empty')) return
-    this.#begun.delete(groupId)
+    const start = this.#rebalanceStarts.get(groupId)
+    const state = start === undefined ? null : (group?.state ?? 'Empty')
+    if (start === undefined || (state !== 'Stable' && state !== 'Empty')) return
+    this.#rebalanceStarts.delete(groupId)
     if (state === 'Empty') return
-    probe.rebalanceEnded(groupId, epoch, { reason: begun.reason, tookMs: nowMs - begun.atMs })
+    probe.rebalanceEnded(groupId, epoch, { reason: start.reason, tookMs: nowMs - start.atMs })
   }
 
-  #watchAgain(groupId: string, member: ConsumerMember): void {
+  #restartTimeouts(groupId: string, member: ConsumerMember): void {
     this.touch(groupId, member)
     if (member.classic === null && member.state === 'unrevoked') this.expectRevocation(groupId, member)
   }
 
-  #forget(groupId: string, memberId: string): void {
-    for (const kind of WATCHES) this.#options.timers.cancel(key(kind, groupId, memberId))
+  #cancelTimeouts(groupId: string, memberId: string): void {
+    for (const kind of TIMEOUT_KINDS) this.#options.timers.cancel(key(kind, groupId, memberId))
   }
 
-  #removal(group: ConsumerGroup, leavers: readonly ConsumerMember[]): GroupRecord[] {
+  #removal(group: ConsumerGroup, leaving: readonly ConsumerMember[]): GroupRecord[] {
     const { groupId } = group
     const members = new Map(group.members)
-    for (const { memberId } of leavers) members.delete(memberId)
+    for (const { memberId } of leaving) members.delete(memberId)
     const hash = metadataHash(subscribedNames(members.values(), group.regexes), this.#options.topics)
     return [
-      ...leavers.flatMap(({ memberId }) => memberTombstones(groupId, memberId)),
-      ...unused(group, wantedBy(members)),
+      ...leaving.flatMap(({ memberId }) => memberTombstones(groupId, memberId)),
+      ...unusedRegexTombstones(group, subscribedRegexes(members)),
       epochRecord(groupId, group.epoch + 1, hash)
     ]
   }
 
-  #watch(
-    kind: Watch,
+  #startTimeout(
+    kind: TimeoutKind,
     groupId: string,
     memberId: string,
     of: { timeoutMs: number; reason: RebalanceReason; isLate?: (member: ConsumerMember) => boolean }
@@ -159,6 +163,6 @@ export class Lifetimes {
 }
 
 // The prefix avoids the timer keys of classic groups. The member id precedes the group id because it has no spaces.
-function key(kind: Watch, groupId: string, memberId: string): string {
+function key(kind: TimeoutKind, groupId: string, memberId: string): string {
   return `consumer ${kind} ${memberId} ${groupId}`
 }

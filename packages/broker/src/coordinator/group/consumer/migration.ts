@@ -7,9 +7,15 @@ import { ClassicMember } from '../classic/classic-member.ts'
 import type { GroupSettings } from '../group-settings.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { type ConsumerMember, newConsumerMember, withEpochs } from './consumer-member.ts'
-import { currentRecord, epochRecord, memberRecord, targetEpochRecord, targetRecord } from './consumer-records.ts'
-import { byTopicId, byTopicName, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
+import {
+  currentAssignmentRecord,
+  epochRecord,
+  memberRecord,
+  targetEpochRecord,
+  targetRecord
+} from './consumer-records.ts'
 import type { GroupTopics } from './subscriptions.ts'
+import { byTopicId, byTopicName, NO_PARTITIONS, type TopicPartitions } from './topic-partitions.ts'
 
 export interface MigrationOptions {
   readonly settings: () => GroupSettings
@@ -39,7 +45,7 @@ export class Migration {
     if (group.protocolType !== CONSUMER || group.members.size > membersMax) return null
     const protocol = group.protocol ?? group.selectProtocol()
     try {
-      const members = withoutDoubles(
+      const members = withUniqueOwners(
         [...group.members.values()].map(member => this.#toConsumer(group, member, protocol))
       )
       const { groupId, generation } = group
@@ -49,7 +55,7 @@ export class Migration {
         epochRecord(groupId, generation, 0),
         ...members.map(member => targetRecord(groupId, member.memberId, member.assigned)),
         targetEpochRecord(groupId, generation, nowMs),
-        ...members.map(member => currentRecord(groupId, member))
+        ...members.map(member => currentAssignmentRecord(groupId, member))
       ]
     } catch (error) {
       // A member's metadata is not in the format of the "consumer" protocol type.
@@ -114,7 +120,7 @@ export class Migration {
  * Gives each partition one owner, because a classic leader may have assigned it to several members. A partition that a
  * member owned when it joined and that is now unassigned stays pending revocation (KIP-429).
  */
-function withoutDoubles(members: readonly ConsumerMember[]): ConsumerMember[] {
+function withUniqueOwners(members: readonly ConsumerMember[]): ConsumerMember[] {
   const taken = new Set<string>()
   const once = (all: TopicPartitions): TopicPartitions => {
     const left = new Map<string, readonly number[]>()

@@ -8,7 +8,7 @@ export type MemberProgress = Pick<
   'memberEpoch' | 'previousEpoch' | 'state' | 'assigned' | 'pendingRevocation'
 >
 
-export interface Goal {
+export interface ReconciliationInput {
   /** The group's assignment epoch, to which `target` belongs. */
   readonly targetEpoch: number
   readonly target: TopicPartitions
@@ -30,74 +30,82 @@ export interface Goal {
  * prevent double ownership: a member keeps its epoch until it acknowledges a revocation, and it receives only
  * partitions without an owner. This pure function is called on every heartbeat and after every new target.
  */
-export function reconcile<M extends MemberProgress>(member: M, goal: Goal): M {
+export function reconcile<M extends MemberProgress>(member: M, goal: ReconciliationInput): M {
   switch (member.state) {
     case 'stable':
       if (member.memberEpoch !== goal.targetEpoch) return towardsTarget(member, goal)
-      return goal.subscriptionChanged ? withoutUnwanted(member, goal) : member
+      return goal.subscriptionChanged ? revokeUnsubscribed(member, goal) : member
     case 'unrevoked':
       if (!mayOwn(goal.owned, member.pendingRevocation)) return towardsTarget(member, goal, nextEpoch(member, goal))
-      return goal.subscriptionChanged ? withoutUnwanted(member, goal) : member
+      return goal.subscriptionChanged ? revokeUnsubscribed(member, goal) : member
     case 'unreleased':
       return towardsTarget(member, goal)
   }
 }
 
-interface Parts {
+interface AssignmentDiff {
   readonly kept: number[]
   readonly revoked: number[]
   readonly granted: number[]
   /** Other members still own some of the target partitions. */
-  readonly isHeld: boolean
+  readonly hasUnreleased: boolean
 }
 
 /**
  * The next epoch of a member that has revoked its partitions, which fences its earlier commits for partitions that
  * other members may own now. If the member released them itself and the target is outdated, the epoch stays.
  */
-function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: Goal): number {
+function nextEpoch({ memberEpoch }: MemberProgress, { targetEpoch }: ReconciliationInput): number {
   return Math.min(memberEpoch + 1, targetEpoch)
 }
 
 /** `memberEpoch` is the member's epoch if it must revoke partitions before it can move to the target epoch. */
-function towardsTarget<M extends MemberProgress>(member: M, goal: Goal, memberEpoch = member.memberEpoch): M {
+function towardsTarget<M extends MemberProgress>(
+  member: M,
+  goal: ReconciliationInput,
+  memberEpoch = member.memberEpoch
+): M {
   const kept = new Map<string, readonly number[]>()
   const revoked = new Map<string, readonly number[]>()
   const assigned = new Map<string, readonly number[]>()
   let state: MemberState = 'stable'
   for (const topicId of new Set([...goal.target.keys(), ...member.assigned.keys()])) {
-    const parts = partsOf(topicId, member, goal)
-    if (parts.isHeld) state = 'unreleased'
-    if (parts.kept.length > 0) kept.set(topicId, parts.kept)
-    if (parts.revoked.length > 0) revoked.set(topicId, parts.revoked)
-    const all = [...parts.kept, ...parts.granted].sort((a, b) => a - b)
+    const diff = diffOf(topicId, member, goal)
+    if (diff.hasUnreleased) state = 'unreleased'
+    if (diff.kept.length > 0) kept.set(topicId, diff.kept)
+    if (diff.revoked.length > 0) revoked.set(topicId, diff.revoked)
+    const all = [...diff.kept, ...diff.granted].sort((a, b) => a - b)
     if (all.length > 0) assigned.set(topicId, all)
   }
   if (revoked.size > 0 && mayOwn(goal.owned, revoked)) {
-    return moved(member, { state: 'unrevoked', memberEpoch, assigned: kept, pendingRevocation: revoked })
+    return transition(member, { state: 'unrevoked', memberEpoch, assigned: kept, pendingRevocation: revoked })
   }
-  return moved(member, { state, memberEpoch: goal.targetEpoch, assigned, pendingRevocation: NO_PARTITIONS })
+  return transition(member, { state, memberEpoch: goal.targetEpoch, assigned, pendingRevocation: NO_PARTITIONS })
 }
 
-function partsOf(topicId: string, member: MemberProgress, { target, subscribedTopicIds, ownerEpoch }: Goal): Parts {
+function diffOf(
+  topicId: string,
+  member: MemberProgress,
+  { target, subscribedTopicIds, ownerEpoch }: ReconciliationInput
+): AssignmentDiff {
   const wanted = new Set(subscribedTopicIds.has(topicId) ? target.get(topicId) : [])
-  const had = member.assigned.get(topicId) ?? []
-  const known = new Set(had)
+  const current = member.assigned.get(topicId) ?? []
+  const known = new Set(current)
   const missing = [...wanted].filter(partition => !known.has(partition))
   // A partition that the member has just revoked is still registered to it, so it can get that partition back.
-  const givenUp = new Set(member.pendingRevocation.get(topicId))
-  const isFree = (partition: number) => givenUp.has(partition) || ownerEpoch(topicId, partition) === -1
+  const justRevoked = new Set(member.pendingRevocation.get(topicId))
+  const isFree = (partition: number) => justRevoked.has(partition) || ownerEpoch(topicId, partition) === -1
   const granted = missing.filter(isFree)
   return {
-    kept: had.filter(partition => wanted.has(partition)),
-    revoked: had.filter(partition => !wanted.has(partition)),
+    kept: current.filter(partition => wanted.has(partition)),
+    revoked: current.filter(partition => !wanted.has(partition)),
     granted,
-    isHeld: granted.length < missing.length
+    hasUnreleased: granted.length < missing.length
   }
 }
 
 /** Revokes the partitions of unsubscribed topics without changing the member epoch. */
-function withoutUnwanted<M extends MemberProgress>(member: M, goal: Goal): M {
+function revokeUnsubscribed<M extends MemberProgress>(member: M, goal: ReconciliationInput): M {
   const assigned = new Map(member.assigned)
   const revoked = new Map(member.pendingRevocation)
   for (const [topicId, partitions] of member.assigned) {
@@ -111,9 +119,9 @@ function withoutUnwanted<M extends MemberProgress>(member: M, goal: Goal): M {
   if (assigned.size === member.assigned.size) return member
   const { memberEpoch } = member
   if (mayOwn(goal.owned, revoked)) {
-    return moved(member, { state: 'unrevoked', memberEpoch, assigned, pendingRevocation: revoked })
+    return transition(member, { state: 'unrevoked', memberEpoch, assigned, pendingRevocation: revoked })
   }
-  return moved(member, { state: member.state, memberEpoch, assigned, pendingRevocation: member.pendingRevocation })
+  return transition(member, { state: member.state, memberEpoch, assigned, pendingRevocation: member.pendingRevocation })
 }
 
 /** Whether the member may still own any of `partitions`. True if it did not report its partitions. */
@@ -127,11 +135,11 @@ function mayOwn(owned: TopicPartitions | null, partitions: TopicPartitions): boo
 }
 
 /** Any change also updates `previousEpoch`, so the epoch before that is no longer accepted. */
-function moved<M extends MemberProgress>(member: M, to: Omit<MemberProgress, 'previousEpoch'>): M {
-  const isThere =
+function transition<M extends MemberProgress>(member: M, to: Omit<MemberProgress, 'previousEpoch'>): M {
+  const isUnchanged =
     member.state === to.state &&
     member.memberEpoch === to.memberEpoch &&
     isSame(member.assigned, to.assigned) &&
     isSame(member.pendingRevocation, to.pendingRevocation)
-  return isThere ? member : { ...member, ...to, previousEpoch: member.memberEpoch }
+  return isUnchanged ? member : { ...member, ...to, previousEpoch: member.memberEpoch }
 }

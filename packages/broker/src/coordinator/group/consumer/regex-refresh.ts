@@ -1,10 +1,11 @@
 // Updates the topics that a group's regular expressions match when subscriptions or topics change.
-import { type LazyPatterns, type IsVisible, PatternMatching } from './subscription-regex.ts'
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { ConsumerGroup, ResolvedRegex } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 import { epochRecord, regexTombstone } from './consumer-records.ts'
+import { type IsVisible, type LazyPatterns, PatternMatching } from './subscription-regex.ts'
 import { type GroupTopics, metadataHash, type Regexes, subscribedNames } from './subscriptions.ts'
 
 /** Includes the ACL version, because ACLs decide which topics a regex may match. */
@@ -32,7 +33,7 @@ const REFRESH_MIN_MS = 10_000
 /** The poll interval while the compiler is loading. */
 const LOAD_POLL_MS = 20
 
-interface Continued {
+interface RefreshProgress {
   readonly before: PatternMatching | null
   readonly isVisible: IsVisible
   readonly nowMs: number
@@ -63,18 +64,18 @@ export class RegexRefresh {
     members: ReadonlyMap<string, ConsumerMember>,
     { nowMs, isVisible = () => true }: { readonly nowMs: number; readonly isVisible?: IsVisible | undefined }
   ): RegexStep {
-    const wanted = wantedBy(members)
-    const records = unused(group, wanted)
-    const isIdle = this.#running.has(group.groupId) || !this.#isDue(group, wanted, nowMs)
-    if (wanted.size === 0 || isIdle) return { records, regexes: group.regexes, isChanged: false }
-    const matching = this.#begin(wanted, isVisible)
+    const subscribed = subscribedRegexes(members)
+    const records = unusedRegexTombstones(group, subscribed)
+    const isIdle = this.#running.has(group.groupId) || !this.#isDue(group, subscribed, nowMs)
+    if (subscribed.size === 0 || isIdle) return { records, regexes: group.regexes, isChanged: false }
+    const matching = this.#begin(subscribed, isVisible)
     if (matching !== null && matching.advance()) {
       const resolved = this.#resolve(group, matching, nowMs)
       for (const [text, regex] of resolved) records.push(regexRecord(group.groupId, text, regex))
       return { records, regexes: new Map([...group.regexes, ...resolved]), isChanged: resolved.length > 0 }
     }
     this.#running.add(group.groupId)
-    this.#later(group.groupId, matching, isVisible)
+    this.#scheduleNextStep(group.groupId, matching, isVisible)
     return { records, regexes: group.regexes, isChanged: false }
   }
 
@@ -83,8 +84,8 @@ export class RegexRefresh {
     return text === '' || (group.regexes.has(text) && !this.#isOutdated(group, nowMs))
   }
 
-  #isDue(group: ConsumerGroup, wanted: ReadonlySet<string>, nowMs: number): boolean {
-    for (const text of wanted) if (!group.regexes.has(text)) return true
+  #isDue(group: ConsumerGroup, subscribed: ReadonlySet<string>, nowMs: number): boolean {
+    for (const text of subscribed) if (!group.regexes.has(text)) return true
     return this.#isOutdated(group, nowMs)
   }
 
@@ -100,7 +101,7 @@ export class RegexRefresh {
   }
 
   /** Returns null while the compiler is loading. */
-  #begin(wanted: ReadonlySet<string>, isVisible: IsVisible): PatternMatching | null {
+  #begin(subscribed: ReadonlySet<string>, isVisible: IsVisible): PatternMatching | null {
     const { patterns, topics } = this.#options
     const { compile } = patterns
     if (compile === null) {
@@ -108,28 +109,28 @@ export class RegexRefresh {
       return null
     }
     const names = Array.from(topics.topics(), ({ name }) => name)
-    return new PatternMatching({ texts: wanted, names, version: this.#version, compile, isVisible })
+    return new PatternMatching({ texts: subscribed, names, version: this.#version, compile, isVisible })
   }
 
-  #later(groupId: string, matching: PatternMatching | null, isVisible: IsVisible): void {
+  #scheduleNextStep(groupId: string, matching: PatternMatching | null, isVisible: IsVisible): void {
     const delayMs = matching === null ? LOAD_POLL_MS : 0
     this.#options.timers.set(`regex ${groupId}`, delayMs, nowMs =>
       this.#continue(groupId, { before: matching, isVisible, nowMs })
     )
   }
 
-  #continue(groupId: string, { before, isVisible, nowMs }: Continued): Decision<GroupRecord, void> {
+  #continue(groupId: string, { before, isVisible, nowMs }: RefreshProgress): CoordinatorResult<GroupRecord, void> {
     const { find, changed, topics } = this.#options
     const group = find(groupId)
-    const wanted = group === undefined ? new Set<string>() : wantedBy(group.members)
-    const matching = before ?? this.#begin(wanted, isVisible)
+    const subscribed = group === undefined ? new Set<string>() : subscribedRegexes(group.members)
+    const matching = before ?? this.#begin(subscribed, isVisible)
     if (group !== undefined && (matching === null || !matching.advance())) {
-      this.#later(groupId, matching, isVisible)
+      this.#scheduleNextStep(groupId, matching, isVisible)
       return nothing()
     }
     this.#running.delete(groupId)
     if (group === undefined || matching === null) return nothing()
-    const resolved = this.#resolve(group, matching, nowMs).filter(([text]) => wanted.has(text))
+    const resolved = this.#resolve(group, matching, nowMs).filter(([text]) => subscribed.has(text))
     if (resolved.length === 0) return nothing()
     const regexes = new Map([...group.regexes, ...resolved])
     const hash = metadataHash(subscribedNames(group.members.values(), regexes), topics)
@@ -154,14 +155,16 @@ export class RegexRefresh {
 }
 
 /** Builds tombstones for the regexes that no member subscribes to. */
-export function unused(group: ConsumerGroup, wanted: ReadonlySet<string>): GroupRecord[] {
-  return [...group.regexes.keys()].filter(text => !wanted.has(text)).map(text => regexTombstone(group.groupId, text))
+export function unusedRegexTombstones(group: ConsumerGroup, subscribed: ReadonlySet<string>): GroupRecord[] {
+  return [...group.regexes.keys()]
+    .filter(text => !subscribed.has(text))
+    .map(text => regexTombstone(group.groupId, text))
 }
 
-export function wantedBy(members: ReadonlyMap<string, ConsumerMember>): Set<string> {
-  const wanted = new Set<string>()
-  for (const { subscribedRegex } of members.values()) if (subscribedRegex !== '') wanted.add(subscribedRegex)
-  return wanted
+export function subscribedRegexes(members: ReadonlyMap<string, ConsumerMember>): Set<string> {
+  const subscribed = new Set<string>()
+  for (const { subscribedRegex } of members.values()) if (subscribedRegex !== '') subscribed.add(subscribedRegex)
+  return subscribed
 }
 
 function regexRecord(groupId: string, regularExpression: string, regex: ResolvedRegex): GroupRecord {

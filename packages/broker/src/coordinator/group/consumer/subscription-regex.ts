@@ -8,7 +8,7 @@ export type TopicPattern = NamePattern
 export type PatternCompiler = (text: string, limits?: PatternLimits) => TopicPattern
 
 /** Maximum length of a pattern quoted in an error message. */
-const SHOWN_MAX = 100
+const QUOTED_LENGTH_MAX = 100
 
 /**
  * Loads RE2 on the first call (7 ms), because few groups need it. The returned compiler throws CoordinatorError with
@@ -20,13 +20,14 @@ export async function loadPatternCompiler(): Promise<PatternCompiler> {
     try {
       return compilePattern(re2, text, limits)
     } catch (error) {
-      throw error instanceof PatternError ? refused(text, error.message) : error
+      throw error instanceof PatternError ? invalidRegex(text, error.message) : error
     }
   }
 }
 
-function refused(text: string, why: string): CoordinatorError {
-  const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text
+/** The message is Kafka's. */
+function invalidRegex(text: string, why: string): CoordinatorError {
+  const shown = text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text
   const message = `SubscribedTopicRegex \`${shown}\` is not a valid regular expression: ${why}.`
   return new CoordinatorError('INVALID_REGULAR_EXPRESSION', message)
 }
@@ -50,7 +51,7 @@ export class LazyPatterns {
 /** Names matched in one turn of the event loop: each takes microseconds, the worst half a millisecond. */
 const MATCHES_PER_TURN = 200
 /** The cost of compiling a pattern, counted in matches. */
-const COMPILATION = 50
+const COMPILE_COST = 50
 
 export interface MatchingOptions {
   readonly texts: Iterable<string>
@@ -110,11 +111,11 @@ export class PatternMatching {
       // A stored pattern that this version cannot compile matches no topic.
       if (!(error instanceof CoordinatorError)) throw error
     }
-    return COMPILATION
+    return COMPILE_COST
   }
 
-  #match(pattern: TopicPattern, most: number): number {
-    const names = this.#names.slice(this.#at, this.#at + most)
+  #match(pattern: TopicPattern, countMax: number): number {
+    const names = this.#names.slice(this.#at, this.#at + countMax)
     const found = this.#found.get(pattern.text)
     for (const name of names) if (pattern.matches(name) && this.#isVisible(name)) found?.push(name)
     this.#at += names.length

@@ -52,7 +52,10 @@ export function union(a: TopicPartitions, b: TopicPartitions): TopicPartitions {
 }
 
 /** Converts the topic names of classic members to topic ids, and drops duplicate and unknown partitions. */
-export function byTopicId(list: readonly NamedPartitions[], topics: Pick<MetadataImage, 'topicByName'>): TopicPartitions {
+export function byTopicId(
+  list: readonly NamedPartitions[],
+  topics: Pick<MetadataImage, 'topicByName'>
+): TopicPartitions {
   const all = new Map<string, readonly number[]>()
   for (const { topic: name, partitions } of list) {
     const topic = topics.topicByName(name)

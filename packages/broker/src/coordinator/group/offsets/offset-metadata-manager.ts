@@ -1,8 +1,8 @@
 // Commits, deletes and expires the offsets of a group.
 import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { Decision, ShardTimers } from '../../runtime/shard.ts'
-import type { CommitJudge, Group } from '../group.ts'
+import type { CoordinatorResult, ShardTimers } from '../../runtime/shard.ts'
+import type { CommitPartitionValidator, Group } from '../group.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
@@ -25,11 +25,11 @@ export interface TopicPartition {
   readonly partition: number
 }
 
-export interface Expired {
+export interface ExpiryResult {
   readonly expiredCount: number
   readonly keptCount: number
   /** More offsets have expired than fit in the batch. */
-  readonly isCut: boolean
+  readonly hasMore: boolean
 }
 
 export interface OffsetOptions {
@@ -41,7 +41,7 @@ export interface OffsetOptions {
 }
 
 /** The caller must first validate the request against the group. */
-export class OffsetVerbs {
+export class OffsetMetadataManager {
   readonly #options: OffsetOptions
 
   constructor(options: OffsetOptions) {
@@ -52,15 +52,15 @@ export class OffsetVerbs {
   commit(
     groupId: string,
     commits: readonly Commit[],
-    of: { readonly judge: CommitJudge | null; readonly retentionMs: number; readonly nowMs: number }
-  ): Decision<GroupRecord, readonly ErrorName[]> {
+    of: { readonly validator: CommitPartitionValidator | null; readonly retentionMs: number; readonly nowMs: number }
+  ): CoordinatorResult<GroupRecord, readonly ErrorName[]> {
     const { settings, probe } = this.#options
     const { metadataBytesMax } = settings()
-    const { judge, retentionMs, nowMs } = of
+    const { validator, retentionMs, nowMs } = of
     const records: GroupRecord[] = []
     const answer = commits.map(({ topic, topicId, partition, offset, leaderEpoch, metadata }): ErrorName => {
-      const refusal = judge?.(topicId, partition) ?? 'NONE'
-      if (refusal !== 'NONE') return refusal
+      const errorName = validator?.(topicId, partition) ?? 'NONE'
+      if (errorName !== 'NONE') return errorName
       if (metadata !== null && metadata.length > metadataBytesMax) return 'OFFSET_METADATA_TOO_LARGE'
       const expireTimestamp = retentionMs === -1 ? -1 : nowMs + retentionMs
       const value = {
@@ -79,7 +79,7 @@ export class OffsetVerbs {
   }
 
   /** Responds with one error code per partition. Deleting a missing offset succeeds. */
-  delete(group: Group, partitions: readonly TopicPartition[]): Decision<GroupRecord, readonly ErrorName[]> {
+  delete(group: Group, partitions: readonly TopicPartition[]): CoordinatorResult<GroupRecord, readonly ErrorName[]> {
     const { store } = this.#options
     const records: GroupRecord[] = []
     const answer = partitions.map(({ topic, partition }): ErrorName => {
@@ -93,24 +93,24 @@ export class OffsetVerbs {
   }
 
   /** One batch of tombstones for the group's offsets, including pending transactional ones. */
-  deletion(groupId: string): { readonly records: readonly GroupRecord[]; readonly isCut: boolean } {
+  deletion(groupId: string): { readonly records: readonly GroupRecord[]; readonly hasMore: boolean } {
     const { store, pending } = this.#options
     const tombstones = new Tombstones()
     const { records } = tombstones
     for (const [topic, partitions] of store.of(groupId)) {
       for (const partition of partitions.keys()) {
-        if (!tombstones.add(groupId, topic, partition)) return { records, isCut: true }
+        if (!tombstones.add(groupId, topic, partition)) return { records, hasMore: true }
       }
     }
     for (const { topic, partition, ...of } of pending.open()) {
       if (of.groupId !== groupId || store.get(groupId, topic, partition) !== undefined) continue
-      if (!tombstones.add(groupId, topic, partition)) return { records, isCut: true }
+      if (!tombstones.add(groupId, topic, partition)) return { records, hasMore: true }
     }
-    return { records, isCut: false }
+    return { records, hasMore: false }
   }
 
   /** Adds tombstones for the group's expired offsets (KIP-211). */
-  expire(group: Group, nowMs: number, tombstones: Tombstones): Expired {
+  expire(group: Group, nowMs: number, tombstones: Tombstones): ExpiryResult {
     const { store, pending } = this.#options
     const { groupId } = group
     let expiredCount = 0
@@ -119,20 +119,20 @@ export class OffsetVerbs {
       const isNeeded = group.isSubscribedTo(topic)
       for (const [partition, offset] of partitions) {
         // A tombstone would also delete the pending offset of an open transaction.
-        const isKept = isNeeded || !this.#isOver(group, offset, nowMs) || pending.has(groupId, topic, partition)
+        const isKept = isNeeded || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
         if (isKept) {
           keptCount++
           continue
         }
-        if (!tombstones.add(groupId, topic, partition)) return { expiredCount, keptCount, isCut: true }
+        if (!tombstones.add(groupId, topic, partition)) return { expiredCount, keptCount, hasMore: true }
         expiredCount++
       }
     }
-    return { expiredCount, keptCount, isCut: false }
+    return { expiredCount, keptCount, hasMore: false }
   }
 
-  #isOver(group: Group, { commitMs, expireMs }: CommittedOffset, nowMs: number): boolean {
-    const sinceMs = group.agingSinceMs(commitMs)
+  #isExpired(group: Group, { commitMs, expireMs }: CommittedOffset, nowMs: number): boolean {
+    const sinceMs = group.retentionStartMs(commitMs)
     if (sinceMs === null) return false
     const { timers, settings } = this.#options
     if (expireMs !== -1) return timers.ageMs(commitMs, nowMs) >= expireMs - commitMs

@@ -1,6 +1,6 @@
 // Deletes committed offsets of topics that no longer exist.
 import type { GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
-import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
 import { Tombstones } from './tombstones.ts'
@@ -33,7 +33,7 @@ export class OrphanedOffsets {
     this.#timers = timers
   }
 
-  topicsDeleted(topics: ReadonlySet<string>): Decision<GroupRecord, void> {
+  topicsDeleted(topics: ReadonlySet<string>): CoordinatorResult<GroupRecord, void> {
     for (const groupId of this.#store.groupIds()) {
       for (const [topic, partitions] of this.#store.of(groupId)) {
         if (!topics.has(topic)) continue
@@ -48,7 +48,7 @@ export class OrphanedOffsets {
   }
 
   /** Writes tombstones for the orphaned offsets that still exist, and schedules a retry. */
-  #sweep(): Decision<GroupRecord, void> {
+  #sweep(): CoordinatorResult<GroupRecord, void> {
     const open = new Set<Orphan['committed']>(this.#orphans.length === 0 ? [] : this.#pending.open())
     this.#orphans = this.#orphans.filter(
       ({ groupId, topic, partition, committed }) =>

@@ -21,7 +21,7 @@ export class PendingOffsets {
   }
 
   /** Notes a non-transactional commit or a deletion, which supersedes earlier pending offsets of its partition. */
-  overtaken(record: OffsetRecord): void {
+  supersede(record: OffsetRecord): void {
     if (this.#byProducer.size > 0) this.#settled.set(keyOf(record), ++this.#order)
   }
 
@@ -32,7 +32,7 @@ export class PendingOffsets {
     this.#byProducer.delete(producerId)
     const records: OffsetRecord[] = []
     for (const [key, { record, order }] of pending) {
-      if (!isCommit || this.#isOvertaken(key, order)) continue
+      if (!isCommit || this.#isSuperseded(key, order)) continue
       this.#settled.set(key, order)
       records.push(record)
     }
@@ -43,7 +43,7 @@ export class PendingOffsets {
   /** The pending offsets that take effect if their transactions commit. */
   *open(): Generator<OffsetRecord, void> {
     for (const pending of this.#byProducer.values()) {
-      for (const [key, { record, order }] of pending) if (!this.#isOvertaken(key, order)) yield record
+      for (const [key, { record, order }] of pending) if (!this.#isSuperseded(key, order)) yield record
     }
   }
 
@@ -54,7 +54,7 @@ export class PendingOffsets {
     return false
   }
 
-  #isOvertaken(key: string, order: number): boolean {
+  #isSuperseded(key: string, order: number): boolean {
     return order < (this.#settled.get(key) ?? 0)
   }
 }

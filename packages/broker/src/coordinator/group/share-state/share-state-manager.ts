@@ -3,17 +3,17 @@ import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streamb
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { ShareLoad, ShareLoaded, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
-import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
-import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
-import { Tombstones } from '../offsets/tombstones.ts'
+import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
 import type { Group } from '../group.ts'
+import { Tombstones } from '../offsets/tombstones.ts'
+import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
 
 /** A load's response ends with the page that reaches this size. */
 const LOAD_BYTES_MAX = 256 * 1024
 const PAGE_FRAME_BYTES = 16
 const SWEEP = 'obsolete-share-state'
 
-export interface StateVerbsOptions {
+export interface ShareStateManagerOptions {
   readonly store: ShareStateStore
   readonly timers: Pick<ShardTimers<GroupRecord>, 'set'>
   readonly topics: Pick<MetadataImage, 'wasDeleted'>
@@ -28,22 +28,22 @@ export interface StartOffsets {
 }
 
 /** Methods throw CoordinatorError. */
-export class StateVerbs {
-  readonly #options: StateVerbsOptions
+export class ShareStateManager {
+  readonly #options: ShareStateManagerOptions
 
-  constructor(options: StateVerbsOptions) {
+  constructor(options: ShareStateManagerOptions) {
     this.#options = options
   }
 
   /** Responds with null if obsolete pages must be deleted first, because a new owner would revive them. Call again. */
-  load(request: ShareLoad): Decision<GroupRecord, ShareLoaded | null> {
+  load(request: ShareLoad): CoordinatorResult<GroupRecord, ShareLoaded | null> {
     const { ownerId, fromSlot } = request
     const state = this.#options.store.get(request)
     if (state === undefined) {
       const message = `share group ${request.groupId} has no state for this partition`
       throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', message)
     }
-    if (state.ownerId === ownerId) return { records: [], answer: this.#read(state, fromSlot), isLatest: true }
+    if (state.ownerId === ownerId) return { records: [], answer: this.#read(state, fromSlot), confirmsLeadership: true }
     if (fromSlot > 0) throw fenced()
     if (state.ownerId === null) {
       const { records } = firstBatch(this.#pageTombstones(state))
@@ -52,7 +52,7 @@ export class StateVerbs {
     return { records: [progressRecord({ ...state, ownerId, sequence: 0 })], answer: this.#read(state, 0) }
   }
 
-  write(write: ShareWrite): Decision<GroupRecord, void> {
+  write(write: ShareWrite): CoordinatorResult<GroupRecord, void> {
     const state = this.#options.store.get(write)
     // An owner has one write in flight, so after a gap its state differs from the stored one.
     if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fenced()
@@ -61,18 +61,18 @@ export class StateVerbs {
     return { records: [...write.pages.map(page => pageRecord(write, page)), progressRecord(write)], answer: undefined }
   }
 
-/**
- * Initializes the partitions of `topic` for which the group has no state. Those created while the group subscribed to
- * the topic start at 0, or their first records would be skipped (KAFKA-20742).
- */
-initialize(group: SubscribingGroup, topic: TopicImage): ShareProgressRecord[] {
-  const { groupId } = group
-  const known = this.#options.store.topicsOf(groupId).get(topic.id)
-  const missing = [...topic.partitions.keys()].filter(partition => known?.has(partition) !== true)
-  if (missing.length === 0) return []
-  const offset = known !== undefined || group.isSubscribedTo(topic.name) ? 0 : -1
-  return missing.map(partition => startRecord({ groupId, topicId: topic.id, partition }, offset))
-}
+  /**
+   * Initializes the partitions of `topic` for which the group has no state. Those created while the group subscribed to
+   * the topic start at 0, or their first records would be skipped (KAFKA-20742).
+   */
+  initialize(group: SubscribingGroup, topic: TopicImage): ShareProgressRecord[] {
+    const { groupId } = group
+    const known = this.#options.store.topicsOf(groupId).get(topic.id)
+    const missing = [...topic.partitions.keys()].filter(partition => known?.has(partition) !== true)
+    if (missing.length === 0) return []
+    const offset = known !== undefined || group.isSubscribedTo(topic.name) ? 0 : -1
+    return missing.map(partition => startRecord({ groupId, topicId: topic.id, partition }, offset))
+  }
 
   /** Returns the records that set new start offsets and discard the in-flight records. */
   reset(group: SubscribingGroup, starts: readonly StartOffsets[]): ShareProgressRecord[] {
@@ -86,12 +86,16 @@ initialize(group: SubscribingGroup, topic: TopicImage): ShareProgressRecord[] {
     return records
   }
 
-  deleteTopics(groupId: string, topicIds: readonly string[]): Decision<GroupRecord, ReadonlySet<string>> {
+  deleteTopics(groupId: string, topicIds: readonly string[]): CoordinatorResult<GroupRecord, ReadonlySet<string>> {
     const topics = this.#options.store.topicsOf(groupId)
     const found = new Set(topicIds.filter(topicId => topics.has(topicId)))
     const states = [...this.#options.store.partitionsOf(groupId)].filter(({ topicId }) => found.has(topicId))
     this.sweepSoon()
-    return { records: states.map(progressTombstone), answer: found, ...(found.size === 0 && { isLatest: true }) }
+    return {
+      records: states.map(progressTombstone),
+      answer: found,
+      ...(found.size === 0 && { confirmsLeadership: true })
+    }
   }
 
   /** One batch of tombstones for the group's share partitions. The background sweep deletes their pages. */
@@ -158,12 +162,12 @@ function progressRecord(state: SharePartitionState): ShareProgressRecord {
 }
 
 /** Initializes or resets a share partition: it has no owner and no in-flight records. */
-function startRecord(id: SharePartitionId, offset: number): ShareProgressRecord {
+export function startRecord(id: SharePartitionId, offset: number): ShareProgressRecord {
   const progress = { startOffset: offset, nextOffset: offset, unfinishedCount: 0, leaderEpoch: -1 }
   return progressRecord({ ...id, progress, ownerId: null, sequence: 0 })
 }
 
-function progressTombstone({ groupId, topicId, partition }: SharePartitionId): ShareProgressRecord {
+export function progressTombstone({ groupId, topicId, partition }: SharePartitionId): ShareProgressRecord {
   return { kind: 'share-progress', groupId, topicId, partition, value: null }
 }
 
@@ -176,10 +180,10 @@ function pageRecord(id: SharePartitionId, { slot, bytes }: SharePage): SharePage
 /** The first tombstones that fit in one batch. */
 function firstBatch(all: Iterable<ShareProgressRecord | SharePageRecord>): {
   readonly records: readonly GroupRecord[]
-  readonly isCut: boolean
+  readonly hasMore: boolean
 } {
   const tombstones = new Tombstones()
   const { records } = tombstones
-  for (const record of all) if (!tombstones.addRecord(record, record.topicId)) return { records, isCut: true }
-  return { records, isCut: false }
+  for (const record of all) if (!tombstones.addRecord(record, record.topicId)) return { records, hasMore: true }
+  return { records, hasMore: false }
 }

@@ -2,14 +2,14 @@
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { type Decision, nothing, type ShardTimers } from '../../runtime/shard.ts'
-import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
+import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { GroupTopics } from '../consumer/subscriptions.ts'
 import { toList } from '../consumer/topic-partitions.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { ShareSettings } from '../group-settings.ts'
+import type { ShareStateManager } from '../share-state/share-state-manager.ts'
 import { memberTombstones, nextEpochRecord, type ShareGroup, type ShareMember } from './share-group.ts'
-import type { StateVerbs } from '../share-state/share-state-manager.ts'
 
 export const MEMBER_ID_LENGTH_MAX = 36
 const LEAVE_EPOCH = -1
@@ -34,7 +34,7 @@ export interface MembershipOptions {
   readonly shareSettings: (groupId: string) => ShareSettings
   readonly topics: GroupTopics
   readonly probe: GroupProbe
-  readonly states: Pick<StateVerbs, 'initialize'>
+  readonly states: Pick<ShareStateManager, 'initialize'>
   /** A timer may outlive its group. */
   readonly find: (groupId: string) => ShareGroup | undefined
 }
@@ -53,7 +53,11 @@ export class Membership {
   }
 
   /** `group` may be new and not stored yet. */
-  heartbeat(group: ShareGroup, request: ShareHeartbeat, nowMs: number): Decision<GroupRecord, HeartbeatAnswer> {
+  heartbeat(
+    group: ShareGroup,
+    request: ShareHeartbeat,
+    nowMs: number
+  ): CoordinatorResult<GroupRecord, HeartbeatResponse> {
     const { memberId, memberEpoch } = request
     const { groupId } = group
     if (memberEpoch === LEAVE_EPOCH) {
@@ -97,7 +101,7 @@ export class Membership {
     return { records, answer, committed }
   }
 
-  #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): Decision<GroupRecord, void> {
+  #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): CoordinatorResult<GroupRecord, void> {
     const { groupId } = group
     const { timers, probe } = this.#options
     timers.cancel(sessionKey(groupId, member.memberId))

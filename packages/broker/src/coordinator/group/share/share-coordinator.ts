@@ -4,12 +4,12 @@ import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
 import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
-import type { Decision } from '../../runtime/shard.ts'
-import type { HeartbeatAnswer } from '../consumer/heartbeat.ts'
+import type { CoordinatorResult } from '../../runtime/shard.ts'
+import type { HeartbeatResponse } from '../consumer/heartbeat.ts'
 import type { GroupShard } from '../group-shard.ts'
+import type { StartOffsets } from '../share-state/share-state-manager.ts'
 import type { ShareHeartbeat } from './membership.ts'
 import type { ShareGroupSnapshot, ShareShard } from './share-shard.ts'
-import type { StartOffsets } from '../share-state/share-state-manager.ts'
 
 const LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
 const VERSION_TOO_LOW =
@@ -30,34 +30,41 @@ export class ShareCoordinator {
   }
 
   /** The member joins, stays or leaves. */
-  heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatAnswer> {
-    return this.#decide(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
+  heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatResponse> {
+    return this.#execute(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
   }
 
   describe(groupId: string): Promise<ShareGroupSnapshot> {
-    return this.#decide(groupId, shard => {
-      return { records: [], answer: shard.snapshot(shard.existing(groupId)), isLatest: true }
+    return this.#execute(groupId, shard => {
+      return { records: [], answer: shard.snapshot(shard.existing(groupId)), confirmsLeadership: true }
     })
   }
 
   /** Empty if there is no such share group. */
   partitions(groupId: string): Promise<ShareGroupSnapshot['partitions']> {
-    return this.#decide(groupId, shard => {
+    return this.#execute(groupId, shard => {
       const group = shard.find(groupId)
-      return { records: [], answer: group === undefined ? [] : shard.snapshot(group).partitions, isLatest: true }
+      return {
+        records: [],
+        answer: group === undefined ? [] : shard.snapshot(group).partitions,
+        confirmsLeadership: true
+      }
     })
   }
 
   alterOffsets(groupId: string, starts: readonly StartOffsets[]): Promise<void> {
-    return this.#decide(groupId, shard => shard.alterOffsets(groupId, starts))
+    return this.#execute(groupId, shard => shard.alterOffsets(groupId, starts))
   }
 
   /** Resolves with the topics that had state. */
   deleteOffsets(groupId: string, topicIds: readonly string[]): Promise<ReadonlySet<string>> {
-    return this.#decide(groupId, shard => shard.deleteOffsets(groupId, topicIds))
+    return this.#execute(groupId, shard => shard.deleteOffsets(groupId, topicIds))
   }
 
-  async #decide<T>(groupId: string, run: (shard: ShareShard, nowMs: number) => Decision<GroupRecord, T>): Promise<T> {
+  async #execute<T>(
+    groupId: string,
+    run: (shard: ShareShard, nowMs: number) => CoordinatorResult<GroupRecord, T>
+  ): Promise<T> {
     if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', "GroupId can't be empty.")
     try {
       return await this.#runtime.decide(groupId, ({ share }, nowMs) => {

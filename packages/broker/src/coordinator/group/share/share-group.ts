@@ -112,7 +112,7 @@ export class ShareGroup implements Group {
     throw new CoordinatorError('NON_EMPTY_GROUP', `Share group ${this.groupId} has members; stop them first.`)
   }
 
-  agingSinceMs(commitMs: number): number {
+  retentionStartMs(commitMs: number): number {
     return commitMs
   }
 

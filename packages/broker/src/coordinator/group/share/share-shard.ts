@@ -1,13 +1,13 @@
 // The share groups of one shard: routes their records and requests to the membership or to the share state.
 import type { GroupRecord, ShareRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { type Decision, nothing } from '../../runtime/shard.ts'
-import { type HeartbeatAnswer, JOIN_EPOCH } from '../consumer/heartbeat.ts'
+import { type CoordinatorResult, nothing } from '../../runtime/shard.ts'
+import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { Group } from '../group.ts'
+import { ShareStateManager, type StartOffsets } from '../share-state/share-state-manager.ts'
+import { type SharePartitionState, ShareStateStore } from '../share-state/share-state-store.ts'
 import { checkShareHeartbeat, Membership, type MembershipOptions, type ShareHeartbeat } from './membership.ts'
 import { nextEpochRecord, ShareGroup, type ShareMember } from './share-group.ts'
-import { type StartOffsets, StateVerbs } from '../share-state/share-state-manager.ts'
-import { type SharePartitionState, ShareStateStore } from '../share-state/share-state-store.ts'
 
 export interface ShareShardOptions extends Omit<MembershipOptions, 'states' | 'find'> {
   /** The shard's groups of all types, which have one namespace. */
@@ -28,13 +28,13 @@ export interface ShareGroupSnapshot {
 /** Methods that return a Decision throw CoordinatorError. */
 export class ShareShard {
   readonly store = new ShareStateStore()
-  readonly states: StateVerbs
+  readonly states: ShareStateManager
   readonly #options: ShareShardOptions
   readonly #membership: Membership
 
   constructor(options: ShareShardOptions) {
     this.#options = options
-    this.states = new StateVerbs({ ...options, store: this.store })
+    this.states = new ShareStateManager({ ...options, store: this.store })
     this.#membership = new Membership({ ...options, states: this.states, find: groupId => this.find(groupId) })
   }
 
@@ -83,14 +83,18 @@ export class ShareShard {
     throw new CoordinatorError('GROUP_ID_NOT_FOUND', message)
   }
 
-  heartbeat(groupId: string, request: ShareHeartbeat, nowMs: number): Decision<GroupRecord, HeartbeatAnswer> {
+  heartbeat(
+    groupId: string,
+    request: ShareHeartbeat,
+    nowMs: number
+  ): CoordinatorResult<GroupRecord, HeartbeatResponse> {
     checkShareHeartbeat(request)
     const group = request.memberEpoch === JOIN_EPOCH ? this.#existingOrNew(groupId) : this.existing(groupId)
     return this.#membership.heartbeat(group, request, nowMs)
   }
 
   /** Creates the group if needed. */
-  alterOffsets(groupId: string, starts: readonly StartOffsets[]): Decision<GroupRecord, void> {
+  alterOffsets(groupId: string, starts: readonly StartOffsets[]): CoordinatorResult<GroupRecord, void> {
     const group = this.#existingOrNew(groupId)
     group.checkDeletion()
     if (starts.length === 0) return nothing()
@@ -99,7 +103,7 @@ export class ShareShard {
   }
 
   /** Responds with the topics that had state. */
-  deleteOffsets(groupId: string, topicIds: readonly string[]): Decision<GroupRecord, ReadonlySet<string>> {
+  deleteOffsets(groupId: string, topicIds: readonly string[]): CoordinatorResult<GroupRecord, ReadonlySet<string>> {
     this.existing(groupId).checkDeletion()
     return this.states.deleteTopics(groupId, topicIds)
   }

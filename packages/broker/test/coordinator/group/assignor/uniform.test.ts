@@ -80,11 +80,11 @@ describe('equal subscriptions', () => {
 
   test('as many partitions as balance allows stay where they are', () => {
     fc.assert(
-      fc.property(equalSpec, fc.nat(40), fc.nat(40), (spec, leaver, joiner) => {
+      fc.property(equalSpec, fc.nat(40), fc.nat(40), (spec, identity, joiner) => {
         const before = assign(spec)
         const members = new Map(owning(spec, before).members)
         const [topics] = [...members.values()].map(each => each.subscribedTopicIds)
-        members.delete(`m${leaver}`)
+        members.delete(`m${identity}`)
         if (topics !== undefined) members.set(`j${joiner}`, member(topics))
         const after = assign({ ...spec, members })
         const total = [...after.values()].reduce((sum, each) => sum + loadOf(each), 0)

@@ -25,19 +25,19 @@ export interface Request {
   readonly isFull: boolean
 }
 
-export interface Answer {
+export interface HeartbeatResponse {
   readonly epoch: number
   readonly assignment: TopicPartitions | null
 }
 
-interface Seat {
+interface ModelMember {
   progress: MemberProgress
   topics: readonly string[]
 }
 
 /** A minimal coordinator, which returns one assignment per heartbeat. */
 export class GroupModel {
-  readonly seats = new Map<string, Seat>()
+  readonly seats = new Map<string, ModelMember>()
   readonly counts: Map<string, number>
   target: ReadonlyMap<string, TopicPartitions> = new Map()
   epoch = 0
@@ -47,7 +47,7 @@ export class GroupModel {
   }
 
   /** Returns null for an unknown or fenced member. `late` postpones the target assignment, as in a busy group. */
-  heartbeat(id: string, { epoch, owned, topics, isFull }: Request, late: boolean): Answer | null {
+  heartbeat(id: string, { epoch, owned, topics, isFull }: Request, late: boolean): HeartbeatResponse | null {
     const seat = this.seats.get(id) ?? (epoch === 0 ? { progress: NEW, topics: [] } : undefined)
     if (seat === undefined || !knows(seat.progress, epoch, owned)) return null
     if (!this.seats.has(id)) this.#isDue = true
@@ -127,12 +127,12 @@ export class ClientModel {
   /** The partitions that the client consumes. */
   owned: TopicPartitions = NONE
   request: Request | null = null
-  answer: Answer | null | undefined
+  answer: HeartbeatResponse | null | undefined
   /** The assignment that the client has received but not yet applied. */
   #goal: TopicPartitions | null = null
-  #hasTold = false
+  #isReportInFlight = false
   /** Whether the next request must send all fields, or at least the owned partitions. */
-  #mustTell: 'all' | 'owned' | null = 'all'
+  #mustReport: 'all' | 'owned' | null = 'all'
 
   constructor(id: string, topics: readonly string[]) {
     this.id = id
@@ -141,17 +141,17 @@ export class ClientModel {
 
   send(): void {
     if (this.request !== null || this.answer !== undefined) return
-    const owned = this.#mustTell === null ? null : this.owned
-    this.request = { epoch: this.epoch, owned, topics: this.topics, isFull: this.#mustTell === 'all' }
-    this.#hasTold ||= owned !== null
-    this.#mustTell = null
+    const owned = this.#mustReport === null ? null : this.owned
+    this.request = { epoch: this.epoch, owned, topics: this.topics, isFull: this.#mustReport === 'all' }
+    this.#isReportInFlight ||= owned !== null
+    this.#mustReport = null
   }
 
   receive(): void {
     const { answer } = this
     if (answer === undefined) return
     this.answer = undefined
-    this.#hasTold = false
+    this.#isReportInFlight = false
     if (answer === null) return this.restart()
     this.epoch = answer.epoch
     if (answer.assignment !== null) this.#goal = answer.assignment
@@ -161,7 +161,7 @@ export class ClientModel {
   fail(): void {
     this.request = null
     this.answer = undefined
-    this.#mustTell = 'all'
+    this.#mustReport = 'all'
     // The coordinator may have processed the request, so the next response must repeat the assignment.
     this.#goal = null
   }
@@ -180,11 +180,11 @@ export class ClientModel {
       return
     }
     // The owned partitions must not change while a request that reports them is in flight.
-    if (this.#hasTold) return
+    if (this.#isReportInFlight) return
     this.owned = this.#goal
     this.#goal = null
     // The client acknowledges the assignment even if its owned partitions are unchanged.
-    this.#mustTell ??= 'owned'
+    this.#mustReport ??= 'owned'
   }
 
   /** Resets the client after it was fenced. */

@@ -1,6 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { type Goal, type MemberProgress, reconcile } from '../../../../src/coordinator/group/consumer/reconcile.ts'
+import {
+  type MemberProgress,
+  type ReconciliationInput,
+  reconcile
+} from '../../../../src/coordinator/group/consumer/reconcile.ts'
 import type { TopicPartitions } from '../../../../src/coordinator/group/consumer/topic-partitions.ts'
 import { ClientModel, GroupModel, names } from './group-model.ts'
 
@@ -10,7 +14,7 @@ function at(more: Partial<MemberProgress>): MemberProgress {
   return { memberEpoch: 5, previousEpoch: 4, state: 'stable', assigned: of(), pendingRevocation: of(), ...more }
 }
 
-function towards(target: TopicPartitions, more: Partial<Goal> = {}): Goal {
+function towards(target: TopicPartitions, more: Partial<ReconciliationInput> = {}): ReconciliationInput {
   const free = { owned: null, ownerEpoch: () => -1 }
   return { targetEpoch: 6, target, subscribedTopicIds: new Set(['t']), subscriptionChanged: false, ...free, ...more }
 }

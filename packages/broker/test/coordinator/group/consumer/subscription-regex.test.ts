@@ -12,7 +12,7 @@ function matchingTopics(pattern: TopicPattern, topics: Iterable<string>): string
 
 const compile = await loadPatternCompiler()
 
-function complaint(text: string, limits?: { lengthMax: number; programMax: number }): string {
+function errorMessageOf(text: string, limits?: { lengthMax: number; programMax: number }): string {
   try {
     compile(text, limits)
   } catch (error) {
@@ -63,31 +63,31 @@ describe('matching', () => {
 
 describe('rejected', () => {
   test('invalid RE2 syntax, with the reason', () => {
-    expect(complaint('orders-(')).toBe(
+    expect(errorMessageOf('orders-(')).toBe(
       'SubscribedTopicRegex `orders-(` is not a valid regular expression: ' +
         'error parsing regexp: missing closing ): `orders-(`.'
     )
-    expect(complaint('(?=a)b')).toContain('unsupported Perl syntax: `(?=`')
-    expect(complaint('(a)\\1')).toContain('invalid escape sequence: `\\1`')
+    expect(errorMessageOf('(?=a)b')).toContain('unsupported Perl syntax: `(?=`')
+    expect(errorMessageOf('(a)\\1')).toContain('invalid escape sequence: `\\1`')
     for (const text of ['[', '*a', 'a**', 'a{1001}', '((a{100}){100})', '(?<=a)b', '[z-a]', '('.repeat(2000)]) {
-      expect(complaint(text)).toContain('is not a valid regular expression')
+      expect(errorMessageOf(text)).toContain('is not a valid regular expression')
     }
   })
 
   test('an overlong pattern, which the message truncates', () => {
-    const message = complaint('a'.repeat(1_048_576))
+    const message = errorMessageOf('a'.repeat(1_048_576))
     expect(message).toContain('it has 1048576 characters, at most 4096 are allowed')
     expect(message.length).toBeLessThan(300)
     expect(compile('a'.repeat(4096 - 3)).matches('a')).toBe(false)
   })
 
   test('a pattern whose program is too large, before compilation in extreme cases', () => {
-    expect(complaint('x{1000}'.repeat(500))).toContain('its repetitions {n,m} are too large')
-    expect(complaint(`((?:${'ab'.repeat(100)}){31}){32}`)).toContain('its repetitions {n,m} are too large')
-    expect(complaint('(?:x?){1000}(?:y?){1000}(?:z?){1000}')).toMatch(
+    expect(errorMessageOf('x{1000}'.repeat(500))).toContain('its repetitions {n,m} are too large')
+    expect(errorMessageOf(`((?:${'ab'.repeat(100)}){31}){32}`)).toContain('its repetitions {n,m} are too large')
+    expect(errorMessageOf('(?:x?){1000}(?:y?){1000}(?:z?){1000}')).toMatch(
       /it compiles to 6\d\d\d instructions, at most 4096/
     )
-    expect(complaint('abc', { lengthMax: 10, programMax: 4 })).toContain('at most 4 are allowed')
+    expect(errorMessageOf('abc', { lengthMax: 10, programMax: 4 })).toContain('at most 4 are allowed')
     expect(compile('[a-z]{1,100}-[a-z.]{1,100}').matches('orders-eu')).toBe(true)
   })
 

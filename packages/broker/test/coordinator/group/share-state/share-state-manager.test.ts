@@ -2,9 +2,13 @@
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { progressTombstone, startRecord, StateVerbs } from '../../../../src/coordinator/group/share-state/share-state-manager.ts'
+import {
+  progressTombstone,
+  ShareStateManager,
+  startRecord
+} from '../../../../src/coordinator/group/share-state/share-state-manager.ts'
 import { ShareStateStore } from '../../../../src/coordinator/group/share-state/share-state-store.ts'
-import type { Decision, TimerDecision } from '../../../../src/coordinator/runtime/shard.ts'
+import type { CoordinatorResult, TimerOperation } from '../../../../src/coordinator/runtime/shard.ts'
 import { CoordinatorError } from '../../../../src/rpc/coordinator-error.ts'
 import type {
   ShareLoad,
@@ -24,8 +28,8 @@ class Shard {
   log: ReturnType<typeof encodeGroupRecord>[] = []
   readonly deletedTopics = new Set<string>()
   store!: ShareStateStore
-  verbs!: StateVerbs
-  #sweep: TimerDecision<GroupRecord> | null = null
+  manager!: ShareStateManager
+  #sweep: TimerOperation<GroupRecord> | null = null
 
   constructor() {
     this.restart()
@@ -34,13 +38,13 @@ class Shard {
   restart(): void {
     this.store = new ShareStateStore()
     this.#sweep = null
-    this.verbs = new StateVerbs({
+    this.manager = new ShareStateManager({
       store: this.store,
       timers: { set: (_key, _delayMs, decide) => void (this.#sweep = decide) },
       topics: { wasDeleted: topicId => this.deletedTopics.has(topicId) }
     })
     for (const { key, value } of this.log) this.#replay(decodeGroupRecord(key, value))
-    this.verbs.sweepIfNeeded()
+    this.manager.sweepIfNeeded()
   }
 
   /** Keeps the last record of each key among the first `count`, unless it is a tombstone. */
@@ -51,7 +55,7 @@ class Shard {
     this.log = [...head.filter(isLive), ...this.log.slice(count)]
   }
 
-  apply<T>({ records, answer }: Decision<GroupRecord, T>): T {
+  apply<T>({ records, answer }: CoordinatorResult<GroupRecord, T>): T {
     for (const record of records) {
       this.log.push(encodeGroupRecord(record))
       this.#replay(record)
@@ -68,7 +72,7 @@ class Shard {
   }
 
   load(request: ShareLoad): ShareLoaded {
-    return this.apply(this.verbs.load(request)) ?? this.load(request)
+    return this.apply(this.manager.load(request)) ?? this.load(request)
   }
 
   #replay(record: GroupRecord | null): void {
@@ -125,7 +129,7 @@ const step = fc.oneof(
 
 function checkWrite(shard: Shard, expected: Expected | undefined, write: ShareWrite): void {
   const logLength = shard.log.length
-  const error = errorOf(() => shard.apply(shard.verbs.write(write)))
+  const error = errorOf(() => shard.apply(shard.manager.write(write)))
   if (expected?.ownerId !== write.ownerId || write.sequence > expected.sequence + 1) {
     return expect([error, shard.log.length]).toEqual(['FENCED_STATE_EPOCH', logLength])
   }
@@ -167,7 +171,7 @@ test('the state equals the model after every request, restart and compaction, an
       } else {
         const record = each.kind === 'reset' ? startRecord(each.id, each.offset) : progressTombstone(each.id)
         shard.apply({ records: [record], answer: undefined })
-        shard.verbs.sweepSoon()
+        shard.manager.sweepSoon()
         if (each.kind === 'delete') model.delete(each.id)
         else model.set(each.id, { ownerId: null, sequence: 0, progress: progressAt(each.offset), pages: new Map() })
       }
@@ -191,7 +195,7 @@ function largeShard(): Shard {
   shard.apply({ records: [startRecord(ID, 0)], answer: undefined })
   shard.load(loadOf(ID, 'x'))
   const all = Array.from({ length: 2_500 }, (_, at): SharePage => ({ slot: 2_499 - at, bytes: new Uint8Array(1_300) }))
-  shard.apply(shard.verbs.write({ ...ID, ownerId: 'x', sequence: 1, progress: progressAt(0), pages: all }))
+  shard.apply(shard.manager.write({ ...ID, ownerId: 'x', sequence: 1, progress: progressAt(0), pages: all }))
   return shard
 }
 
@@ -210,7 +214,7 @@ test('a large state is loaded in parts of about 256 KiB, by ascending slot', () 
 test('a restart during the sweep of a large reset does not revive the remaining pages', () => {
   const shard = largeShard()
   shard.apply({ records: [startRecord(ID, 7)], answer: undefined })
-  shard.verbs.sweepSoon()
+  shard.manager.sweepSoon()
   shard.sweepOnce()
   shard.restart()
   expect(shard.store.pagesOf(ID).size).toBeGreaterThan(1_000)
@@ -229,7 +233,7 @@ test('a page does not share memory with its request', () => {
   const shard = largeShard()
   const request = Buffer.alloc(65_536, 1)
   const page = { slot: 0, bytes: request.subarray(10, 13) }
-  shard.apply(shard.verbs.write({ ...ID, ownerId: 'x', sequence: 2, progress: progressAt(0), pages: [page] }))
+  shard.apply(shard.manager.write({ ...ID, ownerId: 'x', sequence: 2, progress: progressAt(0), pages: [page] }))
   request.fill(0)
   expect(new Uint8Array(shard.store.pagesOf(ID).get(0)?.buffer as ArrayBuffer)).toEqual(Uint8Array.of(1, 1, 1))
 })
