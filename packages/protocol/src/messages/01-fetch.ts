@@ -128,4 +128,4 @@ export const fetchResponse = message({
 })
 export type FetchResponse = Message<typeof fetchResponse>
 
-export const fetchApi = api({ key: 1, name: 'Fetch', request: fetchRequest, response: fetchResponse })
+export const fetchApi = api(1, fetchRequest, fetchResponse)

@@ -43,9 +43,4 @@ export const listOffsetsResponse = message({
 })
 export type ListOffsetsResponse = Message<typeof listOffsetsResponse>
 
-export const listOffsetsApi = api({
-  key: 2,
-  name: 'ListOffsets',
-  request: listOffsetsRequest,
-  response: listOffsetsResponse
-})
+export const listOffsetsApi = api(2, listOffsetsRequest, listOffsetsResponse)

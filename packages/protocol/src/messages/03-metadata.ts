@@ -54,4 +54,4 @@ export const metadataResponse = message({
 })
 export type MetadataResponse = Message<typeof metadataResponse>
 
-export const metadataApi = api({ key: 3, name: 'Metadata', request: metadataRequest, response: metadataResponse })
+export const metadataApi = api(3, metadataRequest, metadataResponse)

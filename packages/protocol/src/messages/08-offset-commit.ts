@@ -42,9 +42,4 @@ export const offsetCommitResponse = message({
 })
 export type OffsetCommitResponse = Message<typeof offsetCommitResponse>
 
-export const offsetCommitApi = api({
-  key: 8,
-  name: 'OffsetCommit',
-  request: offsetCommitRequest,
-  response: offsetCommitResponse
-})
+export const offsetCommitApi = api(8, offsetCommitRequest, offsetCommitResponse)

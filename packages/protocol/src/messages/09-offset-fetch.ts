@@ -84,9 +84,4 @@ export const offsetFetchResponse = message({
 })
 export type OffsetFetchResponse = Message<typeof offsetFetchResponse>
 
-export const offsetFetchApi = api({
-  key: 9,
-  name: 'OffsetFetch',
-  request: offsetFetchRequest,
-  response: offsetFetchResponse
-})
+export const offsetFetchApi = api(9, offsetFetchRequest, offsetFetchResponse)

@@ -42,9 +42,4 @@ export const findCoordinatorResponse = message({
 })
 export type FindCoordinatorResponse = Message<typeof findCoordinatorResponse>
 
-export const findCoordinatorApi = api({
-  key: 10,
-  name: 'FindCoordinator',
-  request: findCoordinatorRequest,
-  response: findCoordinatorResponse
-})
+export const findCoordinatorApi = api(10, findCoordinatorRequest, findCoordinatorResponse)

@@ -43,9 +43,4 @@ export const apiVersionsResponse = message({
 })
 export type ApiVersionsResponse = Message<typeof apiVersionsResponse>
 
-export const apiVersionsApi = api({
-  key: 18,
-  name: 'ApiVersions',
-  request: apiVersionsRequest,
-  response: apiVersionsResponse
-})
+export const apiVersionsApi = api(18, apiVersionsRequest, apiVersionsResponse)

@@ -40,9 +40,4 @@ export const offsetForLeaderEpochResponse = message({
 })
 export type OffsetForLeaderEpochResponse = Message<typeof offsetForLeaderEpochResponse>
 
-export const offsetForLeaderEpochApi = api({
-  key: 23,
-  name: 'OffsetForLeaderEpoch',
-  request: offsetForLeaderEpochRequest,
-  response: offsetForLeaderEpochResponse
-})
+export const offsetForLeaderEpochApi = api(23, offsetForLeaderEpochRequest, offsetForLeaderEpochResponse)

@@ -44,9 +44,4 @@ export const describeTopicPartitionsResponse = message({
 })
 export type DescribeTopicPartitionsResponse = Message<typeof describeTopicPartitionsResponse>
 
-export const describeTopicPartitionsApi = api({
-  key: 75,
-  name: 'DescribeTopicPartitions',
-  request: describeTopicPartitionsRequest,
-  response: describeTopicPartitionsResponse
-})
+export const describeTopicPartitionsApi = api(75, describeTopicPartitionsRequest, describeTopicPartitionsResponse)

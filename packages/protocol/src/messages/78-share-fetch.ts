@@ -83,9 +83,4 @@ export const shareFetchResponse = message({
 })
 export type ShareFetchResponse = Message<typeof shareFetchResponse>
 
-export const shareFetchApi = api({
-  key: 78,
-  name: 'ShareFetch',
-  request: shareFetchRequest,
-  response: shareFetchResponse
-})
+export const shareFetchApi = api(78, shareFetchRequest, shareFetchResponse)

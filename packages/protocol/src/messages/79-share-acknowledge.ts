@@ -67,9 +67,4 @@ export const shareAcknowledgeResponse = message({
 })
 export type ShareAcknowledgeResponse = Message<typeof shareAcknowledgeResponse>
 
-export const shareAcknowledgeApi = api({
-  key: 79,
-  name: 'ShareAcknowledge',
-  request: shareAcknowledgeRequest,
-  response: shareAcknowledgeResponse
-})
+export const shareAcknowledgeApi = api(79, shareAcknowledgeRequest, shareAcknowledgeResponse)

@@ -38,12 +38,7 @@ export const describeAclsResponse = message({
 })
 export type DescribeAclsResponse = Message<typeof describeAclsResponse>
 
-export const describeAclsApi = api({
-  key: 29,
-  name: 'DescribeAcls',
-  request: describeAclsRequest,
-  response: describeAclsResponse
-})
+export const describeAclsApi = api(29, describeAclsRequest, describeAclsResponse)
 
 export const createAclsRequest = message({
   name: 'CreateAclsRequest',
@@ -74,12 +69,7 @@ export const createAclsResponse = message({
 })
 export type CreateAclsResponse = Message<typeof createAclsResponse>
 
-export const createAclsApi = api({
-  key: 30,
-  name: 'CreateAcls',
-  request: createAclsRequest,
-  response: createAclsResponse
-})
+export const createAclsApi = api(30, createAclsRequest, createAclsResponse)
 
 export const deleteAclsRequest = message({
   name: 'DeleteAclsRequest',
@@ -114,9 +104,4 @@ export const deleteAclsResponse = message({
 })
 export type DeleteAclsResponse = Message<typeof deleteAclsResponse>
 
-export const deleteAclsApi = api({
-  key: 31,
-  name: 'DeleteAcls',
-  request: deleteAclsRequest,
-  response: deleteAclsResponse
-})
+export const deleteAclsApi = api(31, deleteAclsRequest, deleteAclsResponse)

@@ -46,12 +46,7 @@ export const exportMetadataResponse = message({
 })
 export type ExportMetadataResponse = Message<typeof exportMetadataResponse>
 
-export const exportMetadataApi = api({
-  key: 1000,
-  name: 'ExportMetadata',
-  request: exportMetadataRequest,
-  response: exportMetadataResponse
-})
+export const exportMetadataApi = api(1000, exportMetadataRequest, exportMetadataResponse)
 
 /** Begins or releases a hold on the commit markers of one transaction coordinator. The client chooses `holdId`. */
 export const holdCommitsRequest = message({
@@ -76,9 +71,4 @@ export const holdCommitsResponse = message({
 })
 export type HoldCommitsResponse = Message<typeof holdCommitsResponse>
 
-export const holdCommitsApi = api({
-  key: 1001,
-  name: 'HoldCommits',
-  request: holdCommitsRequest,
-  response: holdCommitsResponse
-})
+export const holdCommitsApi = api(1001, holdCommitsRequest, holdCommitsResponse)

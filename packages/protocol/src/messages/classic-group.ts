@@ -42,7 +42,7 @@ export const joinGroupResponse = message({
 })
 export type JoinGroupResponse = Message<typeof joinGroupResponse>
 
-export const joinGroupApi = api({ key: 11, name: 'JoinGroup', request: joinGroupRequest, response: joinGroupResponse })
+export const joinGroupApi = api(11, joinGroupRequest, joinGroupResponse)
 
 export const heartbeatRequest = message({
   name: 'HeartbeatRequest',
@@ -66,7 +66,7 @@ export const heartbeatResponse = message({
 })
 export type HeartbeatResponse = Message<typeof heartbeatResponse>
 
-export const heartbeatApi = api({ key: 12, name: 'Heartbeat', request: heartbeatRequest, response: heartbeatResponse })
+export const heartbeatApi = api(12, heartbeatRequest, heartbeatResponse)
 
 /** One member up to version 2; many from 3, by member id or by instance id. */
 export const leaveGroupRequest = message({
@@ -104,12 +104,7 @@ export const leaveGroupResponse = message({
 })
 export type LeaveGroupResponse = Message<typeof leaveGroupResponse>
 
-export const leaveGroupApi = api({
-  key: 13,
-  name: 'LeaveGroup',
-  request: leaveGroupRequest,
-  response: leaveGroupResponse
-})
+export const leaveGroupApi = api(13, leaveGroupRequest, leaveGroupResponse)
 
 /** The leader sends the assignments of all members; the other members send an empty list. */
 export const syncGroupRequest = message({
@@ -143,4 +138,4 @@ export const syncGroupResponse = message({
 })
 export type SyncGroupResponse = Message<typeof syncGroupResponse>
 
-export const syncGroupApi = api({ key: 14, name: 'SyncGroup', request: syncGroupRequest, response: syncGroupResponse })
+export const syncGroupApi = api(14, syncGroupRequest, syncGroupResponse)

@@ -32,12 +32,7 @@ export const describeClientQuotasResponse = message({
 })
 export type DescribeClientQuotasResponse = Message<typeof describeClientQuotasResponse>
 
-export const describeClientQuotasApi = api({
-  key: 48,
-  name: 'DescribeClientQuotas',
-  request: describeClientQuotasRequest,
-  response: describeClientQuotasResponse
-})
+export const describeClientQuotasApi = api(48, describeClientQuotasRequest, describeClientQuotasResponse)
 
 export const alterClientQuotasRequest = message({
   name: 'AlterClientQuotasRequest',
@@ -68,9 +63,4 @@ export const alterClientQuotasResponse = message({
 })
 export type AlterClientQuotasResponse = Message<typeof alterClientQuotasResponse>
 
-export const alterClientQuotasApi = api({
-  key: 49,
-  name: 'AlterClientQuotas',
-  request: alterClientQuotasRequest,
-  response: alterClientQuotasResponse
-})
+export const alterClientQuotasApi = api(49, alterClientQuotasRequest, alterClientQuotasResponse)

@@ -29,12 +29,7 @@ export const electLeadersResponse = message({
 })
 export type ElectLeadersResponse = Message<typeof electLeadersResponse>
 
-export const electLeadersApi = api({
-  key: 43,
-  name: 'ElectLeaders',
-  request: electLeadersRequest,
-  response: electLeadersResponse
-})
+export const electLeadersApi = api(43, electLeadersRequest, electLeadersResponse)
 
 /** Level 0 disables a feature. `upgradeType`: 1 upgrade, 2 safe downgrade, 3 unsafe downgrade. */
 export const updateFeaturesRequest = message({
@@ -71,12 +66,7 @@ export const updateFeaturesResponse = message({
 })
 export type UpdateFeaturesResponse = Message<typeof updateFeaturesResponse>
 
-export const updateFeaturesApi = api({
-  key: 57,
-  name: 'UpdateFeatures',
-  request: updateFeaturesRequest,
-  response: updateFeaturesResponse
-})
+export const updateFeaturesApi = api(57, updateFeaturesRequest, updateFeaturesResponse)
 
 /** Endpoint types: 1 brokers, 2 controllers (KIP-919). */
 export const describeClusterRequest = message({
@@ -115,12 +105,7 @@ export const describeClusterResponse = message({
 })
 export type DescribeClusterResponse = Message<typeof describeClusterResponse>
 
-export const describeClusterApi = api({
-  key: 60,
-  name: 'DescribeCluster',
-  request: describeClusterRequest,
-  response: describeClusterResponse
-})
+export const describeClusterApi = api(60, describeClusterRequest, describeClusterResponse)
 
 export const unregisterBrokerRequest = message({
   name: 'UnregisterBrokerRequest',
@@ -138,9 +123,4 @@ export const unregisterBrokerResponse = message({
 })
 export type UnregisterBrokerResponse = Message<typeof unregisterBrokerResponse>
 
-export const unregisterBrokerApi = api({
-  key: 64,
-  name: 'UnregisterBroker',
-  request: unregisterBrokerRequest,
-  response: unregisterBrokerResponse
-})
+export const unregisterBrokerApi = api(64, unregisterBrokerRequest, unregisterBrokerResponse)

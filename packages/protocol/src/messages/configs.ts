@@ -45,12 +45,7 @@ export const describeConfigsResponse = message({
 })
 export type DescribeConfigsResponse = Message<typeof describeConfigsResponse>
 
-export const describeConfigsApi = api({
-  key: 32,
-  name: 'DescribeConfigs',
-  request: describeConfigsRequest,
-  response: describeConfigsResponse
-})
+export const describeConfigsApi = api(32, describeConfigsRequest, describeConfigsResponse)
 
 /** Replaces all dynamic configuration of a resource: what is not listed goes back to its default. */
 export const alterConfigsRequest = message({
@@ -85,12 +80,7 @@ export const alterConfigsResponse = message({
 })
 export type AlterConfigsResponse = Message<typeof alterConfigsResponse>
 
-export const alterConfigsApi = api({
-  key: 33,
-  name: 'AlterConfigs',
-  request: alterConfigsRequest,
-  response: alterConfigsResponse
-})
+export const alterConfigsApi = api(33, alterConfigsRequest, alterConfigsResponse)
 
 /** Changes single keys. Operations: 0 set, 1 delete, 2 append, 3 subtract (KIP-339). */
 export const incrementalAlterConfigsRequest = message({
@@ -125,12 +115,7 @@ export const incrementalAlterConfigsResponse = message({
 })
 export type IncrementalAlterConfigsResponse = Message<typeof incrementalAlterConfigsResponse>
 
-export const incrementalAlterConfigsApi = api({
-  key: 44,
-  name: 'IncrementalAlterConfigs',
-  request: incrementalAlterConfigsRequest,
-  response: incrementalAlterConfigsResponse
-})
+export const incrementalAlterConfigsApi = api(44, incrementalAlterConfigsRequest, incrementalAlterConfigsResponse)
 
 /** Version 0 asks for client metrics resources only; from 1 the types to list, none meaning all (KIP-1142). */
 export const listConfigResourcesRequest = message({
@@ -157,9 +142,4 @@ export const listConfigResourcesResponse = message({
 })
 export type ListConfigResourcesResponse = Message<typeof listConfigResourcesResponse>
 
-export const listConfigResourcesApi = api({
-  key: 74,
-  name: 'ListConfigResources',
-  request: listConfigResourcesRequest,
-  response: listConfigResourcesResponse
-})
+export const listConfigResourcesApi = api(74, listConfigResourcesRequest, listConfigResourcesResponse)

@@ -53,12 +53,7 @@ export const consumerGroupHeartbeatResponse = message({
 })
 export type ConsumerGroupHeartbeatResponse = Message<typeof consumerGroupHeartbeatResponse>
 
-export const consumerGroupHeartbeatApi = api({
-  key: 68,
-  name: 'ConsumerGroupHeartbeat',
-  request: consumerGroupHeartbeatRequest,
-  response: consumerGroupHeartbeatResponse
-})
+export const consumerGroupHeartbeatApi = api(68, consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse)
 
 /** Groups of the consumer protocol (KIP-848). */
 export const consumerGroupDescribeRequest = message({
@@ -107,9 +102,4 @@ export const consumerGroupDescribeResponse = message({
 })
 export type ConsumerGroupDescribeResponse = Message<typeof consumerGroupDescribeResponse>
 
-export const consumerGroupDescribeApi = api({
-  key: 69,
-  name: 'ConsumerGroupDescribe',
-  request: consumerGroupDescribeRequest,
-  response: consumerGroupDescribeResponse
-})
+export const consumerGroupDescribeApi = api(69, consumerGroupDescribeRequest, consumerGroupDescribeResponse)

@@ -38,12 +38,7 @@ export const describeGroupsResponse = message({
 })
 export type DescribeGroupsResponse = Message<typeof describeGroupsResponse>
 
-export const describeGroupsApi = api({
-  key: 15,
-  name: 'DescribeGroups',
-  request: describeGroupsRequest,
-  response: describeGroupsResponse
-})
+export const describeGroupsApi = api(15, describeGroupsRequest, describeGroupsResponse)
 
 /** An empty filter matches all groups. */
 export const listGroupsRequest = message({
@@ -72,12 +67,7 @@ export const listGroupsResponse = message({
 })
 export type ListGroupsResponse = Message<typeof listGroupsResponse>
 
-export const listGroupsApi = api({
-  key: 16,
-  name: 'ListGroups',
-  request: listGroupsRequest,
-  response: listGroupsResponse
-})
+export const listGroupsApi = api(16, listGroupsRequest, listGroupsResponse)
 
 /** Deletes groups with their offsets. */
 export const deleteGroupsRequest = message({
@@ -104,12 +94,7 @@ export const deleteGroupsResponse = message({
 })
 export type DeleteGroupsResponse = Message<typeof deleteGroupsResponse>
 
-export const deleteGroupsApi = api({
-  key: 42,
-  name: 'DeleteGroups',
-  request: deleteGroupsRequest,
-  response: deleteGroupsResponse
-})
+export const deleteGroupsApi = api(42, deleteGroupsRequest, deleteGroupsResponse)
 
 /** Deletes offsets of partitions to which the group is not subscribed (KIP-496). */
 export const offsetDeleteRequest = message({
@@ -133,9 +118,4 @@ export const offsetDeleteResponse = message({
 })
 export type OffsetDeleteResponse = Message<typeof offsetDeleteResponse>
 
-export const offsetDeleteApi = api({
-  key: 47,
-  name: 'OffsetDelete',
-  request: offsetDeleteRequest,
-  response: offsetDeleteResponse
-})
+export const offsetDeleteApi = api(47, offsetDeleteRequest, offsetDeleteResponse)

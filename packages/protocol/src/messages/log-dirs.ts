@@ -20,12 +20,7 @@ export const alterReplicaLogDirsResponse = message({
 })
 export type AlterReplicaLogDirsResponse = Message<typeof alterReplicaLogDirsResponse>
 
-export const alterReplicaLogDirsApi = api({
-  key: 34,
-  name: 'AlterReplicaLogDirs',
-  request: alterReplicaLogDirsRequest,
-  response: alterReplicaLogDirsResponse
-})
+export const alterReplicaLogDirsApi = api(34, alterReplicaLogDirsRequest, alterReplicaLogDirsResponse)
 
 /** Null topics mean all partitions of this broker. */
 export const describeLogDirsRequest = message({
@@ -64,9 +59,4 @@ export const describeLogDirsResponse = message({
 })
 export type DescribeLogDirsResponse = Message<typeof describeLogDirsResponse>
 
-export const describeLogDirsApi = api({
-  key: 35,
-  name: 'DescribeLogDirs',
-  request: describeLogDirsRequest,
-  response: describeLogDirsResponse
-})
+export const describeLogDirsApi = api(35, describeLogDirsRequest, describeLogDirsResponse)

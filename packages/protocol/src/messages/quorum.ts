@@ -59,12 +59,7 @@ export const describeQuorumResponse = message({
 })
 export type DescribeQuorumResponse = Message<typeof describeQuorumResponse>
 
-export const describeQuorumApi = api({
-  key: 55,
-  name: 'DescribeQuorum',
-  request: describeQuorumRequest,
-  response: describeQuorumResponse
-})
+export const describeQuorumApi = api(55, describeQuorumRequest, describeQuorumResponse)
 
 /** If `ackWhenCommitted` is false, the response may be sent before the change is committed. */
 export const addRaftVoterRequest = message({
@@ -94,12 +89,7 @@ export const addRaftVoterResponse = message({
 })
 export type AddRaftVoterResponse = Message<typeof addRaftVoterResponse>
 
-export const addRaftVoterApi = api({
-  key: 80,
-  name: 'AddRaftVoter',
-  request: addRaftVoterRequest,
-  response: addRaftVoterResponse
-})
+export const addRaftVoterApi = api(80, addRaftVoterRequest, addRaftVoterResponse)
 
 export const removeRaftVoterRequest = message({
   name: 'RemoveRaftVoterRequest',
@@ -121,9 +111,4 @@ export const removeRaftVoterResponse = message({
 })
 export type RemoveRaftVoterResponse = Message<typeof removeRaftVoterResponse>
 
-export const removeRaftVoterApi = api({
-  key: 81,
-  name: 'RemoveRaftVoter',
-  request: removeRaftVoterRequest,
-  response: removeRaftVoterResponse
-})
+export const removeRaftVoterApi = api(81, removeRaftVoterRequest, removeRaftVoterResponse)

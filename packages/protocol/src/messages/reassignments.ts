@@ -34,12 +34,7 @@ export const alterPartitionReassignmentsResponse = message({
 })
 export type AlterPartitionReassignmentsResponse = Message<typeof alterPartitionReassignmentsResponse>
 
-export const alterPartitionReassignmentsApi = api({
-  key: 45,
-  name: 'AlterPartitionReassignments',
-  request: alterPartitionReassignmentsRequest,
-  response: alterPartitionReassignmentsResponse
-})
+export const alterPartitionReassignmentsApi = api(45, alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse)
 
 /** Null topics mean all. */
 export const listPartitionReassignmentsRequest = message({
@@ -74,9 +69,4 @@ export const listPartitionReassignmentsResponse = message({
 })
 export type ListPartitionReassignmentsResponse = Message<typeof listPartitionReassignmentsResponse>
 
-export const listPartitionReassignmentsApi = api({
-  key: 46,
-  name: 'ListPartitionReassignments',
-  request: listPartitionReassignmentsRequest,
-  response: listPartitionReassignmentsResponse
-})
+export const listPartitionReassignmentsApi = api(46, listPartitionReassignmentsRequest, listPartitionReassignmentsResponse)

@@ -18,12 +18,7 @@ export const saslHandshakeResponse = message({
 })
 export type SaslHandshakeResponse = Message<typeof saslHandshakeResponse>
 
-export const saslHandshakeApi = api({
-  key: 17,
-  name: 'SaslHandshake',
-  request: saslHandshakeRequest,
-  response: saslHandshakeResponse
-})
+export const saslHandshakeApi = api(17, saslHandshakeRequest, saslHandshakeResponse)
 
 export const saslAuthenticateRequest = message({
   name: 'SaslAuthenticateRequest',
@@ -47,9 +42,4 @@ export const saslAuthenticateResponse = message({
 })
 export type SaslAuthenticateResponse = Message<typeof saslAuthenticateResponse>
 
-export const saslAuthenticateApi = api({
-  key: 36,
-  name: 'SaslAuthenticate',
-  request: saslAuthenticateRequest,
-  response: saslAuthenticateResponse
-})
+export const saslAuthenticateApi = api(36, saslAuthenticateRequest, saslAuthenticateResponse)

@@ -27,12 +27,7 @@ export const describeUserScramCredentialsResponse = message({
 })
 export type DescribeUserScramCredentialsResponse = Message<typeof describeUserScramCredentialsResponse>
 
-export const describeUserScramCredentialsApi = api({
-  key: 50,
-  name: 'DescribeUserScramCredentials',
-  request: describeUserScramCredentialsRequest,
-  response: describeUserScramCredentialsResponse
-})
+export const describeUserScramCredentialsApi = api(50, describeUserScramCredentialsRequest, describeUserScramCredentialsResponse)
 
 /** The password stays with the client, which sends what SCRAM derives from it. */
 export const alterUserScramCredentialsRequest = message({
@@ -63,9 +58,4 @@ export const alterUserScramCredentialsResponse = message({
 })
 export type AlterUserScramCredentialsResponse = Message<typeof alterUserScramCredentialsResponse>
 
-export const alterUserScramCredentialsApi = api({
-  key: 51,
-  name: 'AlterUserScramCredentials',
-  request: alterUserScramCredentialsRequest,
-  response: alterUserScramCredentialsResponse
-})
+export const alterUserScramCredentialsApi = api(51, alterUserScramCredentialsRequest, alterUserScramCredentialsResponse)

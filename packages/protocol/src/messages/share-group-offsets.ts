@@ -43,12 +43,7 @@ export const describeShareGroupOffsetsResponse = message({
 })
 export type DescribeShareGroupOffsetsResponse = Message<typeof describeShareGroupOffsetsResponse>
 
-export const describeShareGroupOffsetsApi = api({
-  key: 90,
-  name: 'DescribeShareGroupOffsets',
-  request: describeShareGroupOffsetsRequest,
-  response: describeShareGroupOffsetsResponse
-})
+export const describeShareGroupOffsetsApi = api(90, describeShareGroupOffsetsRequest, describeShareGroupOffsetsResponse)
 
 /** Sets the start offsets of a share group that has no members. */
 export const alterShareGroupOffsetsRequest = message({
@@ -87,12 +82,7 @@ export const alterShareGroupOffsetsResponse = message({
 })
 export type AlterShareGroupOffsetsResponse = Message<typeof alterShareGroupOffsetsResponse>
 
-export const alterShareGroupOffsetsApi = api({
-  key: 91,
-  name: 'AlterShareGroupOffsets',
-  request: alterShareGroupOffsetsRequest,
-  response: alterShareGroupOffsetsResponse
-})
+export const alterShareGroupOffsetsApi = api(91, alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse)
 
 /** Deletes the state of whole topics from a share group that has no members. */
 export const deleteShareGroupOffsetsRequest = message({
@@ -122,9 +112,4 @@ export const deleteShareGroupOffsetsResponse = message({
 })
 export type DeleteShareGroupOffsetsResponse = Message<typeof deleteShareGroupOffsetsResponse>
 
-export const deleteShareGroupOffsetsApi = api({
-  key: 92,
-  name: 'DeleteShareGroupOffsets',
-  request: deleteShareGroupOffsetsRequest,
-  response: deleteShareGroupOffsetsResponse
-})
+export const deleteShareGroupOffsetsApi = api(92, deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse)

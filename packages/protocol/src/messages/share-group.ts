@@ -36,12 +36,7 @@ export const shareGroupHeartbeatResponse = message({
 })
 export type ShareGroupHeartbeatResponse = Message<typeof shareGroupHeartbeatResponse>
 
-export const shareGroupHeartbeatApi = api({
-  key: 76,
-  name: 'ShareGroupHeartbeat',
-  request: shareGroupHeartbeatRequest,
-  response: shareGroupHeartbeatResponse
-})
+export const shareGroupHeartbeatApi = api(76, shareGroupHeartbeatRequest, shareGroupHeartbeatResponse)
 
 /** Describes the members of share groups (KIP-932). */
 export const shareGroupDescribeRequest = message({
@@ -84,9 +79,4 @@ export const shareGroupDescribeResponse = message({
 })
 export type ShareGroupDescribeResponse = Message<typeof shareGroupDescribeResponse>
 
-export const shareGroupDescribeApi = api({
-  key: 77,
-  name: 'ShareGroupDescribe',
-  request: shareGroupDescribeRequest,
-  response: shareGroupDescribeResponse
-})
+export const shareGroupDescribeApi = api(77, shareGroupDescribeRequest, shareGroupDescribeResponse)

@@ -51,12 +51,7 @@ export const createTopicsResponse = message({
 })
 export type CreateTopicsResponse = Message<typeof createTopicsResponse>
 
-export const createTopicsApi = api({
-  key: 19,
-  name: 'CreateTopics',
-  request: createTopicsRequest,
-  response: createTopicsResponse
-})
+export const createTopicsApi = api(19, createTopicsRequest, createTopicsResponse)
 
 /** Names up to version 5; names or ids from 6. */
 export const deleteTopicsRequest = message({
@@ -88,12 +83,7 @@ export const deleteTopicsResponse = message({
 })
 export type DeleteTopicsResponse = Message<typeof deleteTopicsResponse>
 
-export const deleteTopicsApi = api({
-  key: 20,
-  name: 'DeleteTopics',
-  request: deleteTopicsRequest,
-  response: deleteTopicsResponse
-})
+export const deleteTopicsApi = api(20, deleteTopicsRequest, deleteTopicsResponse)
 
 /** Advances log start offsets. −1 means the high watermark. A huge offset is clamped, then rejected by the handler. */
 export const deleteRecordsRequest = message({
@@ -125,12 +115,7 @@ export const deleteRecordsResponse = message({
 })
 export type DeleteRecordsResponse = Message<typeof deleteRecordsResponse>
 
-export const deleteRecordsApi = api({
-  key: 21,
-  name: 'DeleteRecords',
-  request: deleteRecordsRequest,
-  response: deleteRecordsResponse
-})
+export const deleteRecordsApi = api(21, deleteRecordsRequest, deleteRecordsResponse)
 
 /** `count` is the new total. Null assignments leave the placement to the broker. */
 export const createPartitionsRequest = message({
@@ -161,9 +146,4 @@ export const createPartitionsResponse = message({
 })
 export type CreatePartitionsResponse = Message<typeof createPartitionsResponse>
 
-export const createPartitionsApi = api({
-  key: 37,
-  name: 'CreatePartitions',
-  request: createPartitionsRequest,
-  response: createPartitionsResponse
-})
+export const createPartitionsApi = api(37, createPartitionsRequest, createPartitionsResponse)

@@ -37,12 +37,7 @@ export const describeProducersResponse = message({
 })
 export type DescribeProducersResponse = Message<typeof describeProducersResponse>
 
-export const describeProducersApi = api({
-  key: 61,
-  name: 'DescribeProducers',
-  request: describeProducersRequest,
-  response: describeProducersResponse
-})
+export const describeProducersApi = api(61, describeProducersRequest, describeProducersResponse)
 
 /** Requests the state of transactional ids from their coordinator. */
 export const describeTransactionsRequest = message({
@@ -74,12 +69,7 @@ export const describeTransactionsResponse = message({
 })
 export type DescribeTransactionsResponse = Message<typeof describeTransactionsResponse>
 
-export const describeTransactionsApi = api({
-  key: 65,
-  name: 'DescribeTransactions',
-  request: describeTransactionsRequest,
-  response: describeTransactionsResponse
-})
+export const describeTransactionsApi = api(65, describeTransactionsRequest, describeTransactionsResponse)
 
 /** Lists the coordinator's transactional ids that match the filters. An empty filter matches all. */
 export const listTransactionsRequest = message({
@@ -109,9 +99,4 @@ export const listTransactionsResponse = message({
 })
 export type ListTransactionsResponse = Message<typeof listTransactionsResponse>
 
-export const listTransactionsApi = api({
-  key: 66,
-  name: 'ListTransactions',
-  request: listTransactionsRequest,
-  response: listTransactionsResponse
-})
+export const listTransactionsApi = api(66, listTransactionsRequest, listTransactionsResponse)

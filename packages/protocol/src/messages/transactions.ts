@@ -33,12 +33,7 @@ export const initProducerIdResponse = message({
 })
 export type InitProducerIdResponse = Message<typeof initProducerIdResponse>
 
-export const initProducerIdApi = api({
-  key: 22,
-  name: 'InitProducerId',
-  request: initProducerIdRequest,
-  response: initProducerIdResponse
-})
+export const initProducerIdApi = api(22, initProducerIdRequest, initProducerIdResponse)
 
 /** Partitions that a transaction is about to write to. From version 4 on only brokers send it, in another shape. */
 export const addPartitionsToTxnRequest = message({
@@ -69,12 +64,7 @@ export const addPartitionsToTxnResponse = message({
 })
 export type AddPartitionsToTxnResponse = Message<typeof addPartitionsToTxnResponse>
 
-export const addPartitionsToTxnApi = api({
-  key: 24,
-  name: 'AddPartitionsToTxn',
-  request: addPartitionsToTxnRequest,
-  response: addPartitionsToTxnResponse
-})
+export const addPartitionsToTxnApi = api(24, addPartitionsToTxnRequest, addPartitionsToTxnResponse)
 
 /** A transaction is about to commit offsets of this group. */
 export const addOffsetsToTxnRequest = message({
@@ -93,12 +83,7 @@ export const addOffsetsToTxnResponse = message({
 })
 export type AddOffsetsToTxnResponse = Message<typeof addOffsetsToTxnResponse>
 
-export const addOffsetsToTxnApi = api({
-  key: 25,
-  name: 'AddOffsetsToTxn',
-  request: addOffsetsToTxnRequest,
-  response: addOffsetsToTxnResponse
-})
+export const addOffsetsToTxnApi = api(25, addOffsetsToTxnRequest, addOffsetsToTxnResponse)
 
 /** Commits or aborts a transaction. */
 export const endTxnRequest = message({
@@ -128,12 +113,7 @@ export const endTxnResponse = message({
 })
 export type EndTxnResponse = Message<typeof endTxnResponse>
 
-export const endTxnApi = api({
-  key: 26,
-  name: 'EndTxn',
-  request: endTxnRequest,
-  response: endTxnResponse
-})
+export const endTxnApi = api(26, endTxnRequest, endTxnResponse)
 
 /** Ends transactions in partitions: sent by coordinators, and by the tool that ends a hanging one. */
 export const writeTxnMarkersRequest = message({
@@ -167,12 +147,7 @@ export const writeTxnMarkersResponse = message({
 })
 export type WriteTxnMarkersResponse = Message<typeof writeTxnMarkersResponse>
 
-export const writeTxnMarkersApi = api({
-  key: 27,
-  name: 'WriteTxnMarkers',
-  request: writeTxnMarkersRequest,
-  response: writeTxnMarkersResponse
-})
+export const writeTxnMarkersApi = api(27, writeTxnMarkersRequest, writeTxnMarkersResponse)
 
 /**
  * Offsets that are committed with their transaction. Version 3 names the member, so that zombies are fenced. From
@@ -220,10 +195,4 @@ export const txnOffsetCommitResponse = message({
 })
 export type TxnOffsetCommitResponse = Message<typeof txnOffsetCommitResponse>
 
-export const txnOffsetCommitApi = api({
-  key: 28,
-  name: 'TxnOffsetCommit',
-  request: txnOffsetCommitRequest,
-  response: txnOffsetCommitResponse,
-  namesUntil: 5
-})
+export const txnOffsetCommitApi = api(28, txnOffsetCommitRequest, txnOffsetCommitResponse, {namesUntil: 5})

@@ -107,16 +107,14 @@ export interface ApiSchema<Req, Res> {
   readonly response: MessageCodec<Res>
 }
 
-/** Joins the two tables of an API. They must cover the same versions. */
-export function api<Req, Res>(definition: {
-  readonly key: number
-  readonly name: string
-  readonly request: MessageCodec<Req>
-  readonly response: MessageCodec<Res>
-  readonly advertised?: VersionRange
-  readonly namesUntil?: number
-}): ApiSchema<Req, Res> {
-  const { key, name, request, response, advertised, namesUntil } = definition
+/** Pairs the two tables of an API, which must cover the same versions. The API is named after its request. */
+export function api<Req, Res>(
+  key: number,
+  request: MessageCodec<Req>,
+  response: MessageCodec<Res>,
+  { advertised, namesUntil }: { readonly advertised?: VersionRange; readonly namesUntil?: number } = {}
+): ApiSchema<Req, Res> {
+  const name = request.name.replace(/Request$/, '')
   const accepted = request.versions
   if (accepted.min !== response.versions.min || accepted.max !== response.versions.max) {
     throw new TypeError(`${name}: request and response cover different versions`)
