@@ -95,7 +95,7 @@ test('a member that the leader does not hear of', async () => {
     if (second === undefined || this.isLeader(second.memberId)) return
     Object.defineProperty(second, 'completeJoin', {
       configurable: true,
-      value(this: typeof second, answer: Parameters<typeof second.answerJoin>[0]) {
+      value(this: typeof second, answer: Parameters<typeof second.completeJoin>[0]) {
         const reply = this.joinReply
         this.joinReply = null
         reply?.({ ...answer, memberId: `${answer.memberId}x` })

@@ -1,5 +1,5 @@
 // Time slicing: splits long work, such as opening thousands of partitions, over several turns of the event loop. Use
-// `runSliced` and its variants when a caller waits for the work, and SlicedWork for background tasks.
+// `runSliced` and its variants when a caller waits for the work, and `SlicedWork` for background tasks.
 import type { Clock, Timer } from '../clock.ts'
 import type { DiskWork } from '../disk.ts'
 

@@ -143,7 +143,7 @@ export class Dispatcher {
     }
   }
 
-  #acquireAvailable({ holder, bytesMax, isFirst }: AcquireRequest, share: number): Grant | null {
+  #acquireAvailable({ holder: memberHash, bytesMax, isFirst }: AcquireRequest, share: number): Grant | null {
     const { delivery, log, settings } = this.#options
     const bytesLimit = log.bytesRead + WORK_BYTES_MAX
     const { deliveryCountLimit } = settings()
@@ -163,7 +163,7 @@ export class Dispatcher {
         continue
       }
       if (acquired.bytesWith(location) > bytesMax && (acquired.count > 0 || !isFirst)) break
-      delivery.acquireNext(holder)
+      delivery.acquireNext(memberHash)
       acquired.add(record, location)
       countMax = allowed
       isAlone = isLastAttempt

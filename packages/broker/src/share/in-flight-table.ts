@@ -106,7 +106,7 @@ export class InFlightTable {
     const page = this.#pages[index] as Page
     const records = this.#edit(page)
     const [deleted] = records.splice(positionOf(records, offset), 1)
-    assert(deleted?.offset === offset, 'only a listed job is deleted')
+    assert(deleted?.offset === offset, 'only an in-flight record is deleted')
     this.#size--
     if (--page.size === 0) this.#deletePage(index)
   }

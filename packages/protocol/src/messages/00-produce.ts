@@ -75,5 +75,4 @@ export const produceResponse = message({
 export type ProduceResponse = Message<typeof produceResponse>
 
 // librdkafka up to 2.11.0 sends uncompressed unless 0 is advertised; Kafka does the same (KAFKA-18659).
-export const produceApi = api(0, produceRequest, produceResponse, {advertised: { min: 0, max: 13 },
-  namesUntil: 12})
+export const produceApi = api(0, produceRequest, produceResponse, { advertised: { min: 0, max: 13 }, namesUntil: 12 })

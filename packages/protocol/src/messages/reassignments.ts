@@ -34,7 +34,11 @@ export const alterPartitionReassignmentsResponse = message({
 })
 export type AlterPartitionReassignmentsResponse = Message<typeof alterPartitionReassignmentsResponse>
 
-export const alterPartitionReassignmentsApi = api(45, alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse)
+export const alterPartitionReassignmentsApi = api(
+  45,
+  alterPartitionReassignmentsRequest,
+  alterPartitionReassignmentsResponse
+)
 
 /** Null topics mean all. */
 export const listPartitionReassignmentsRequest = message({
@@ -69,4 +73,8 @@ export const listPartitionReassignmentsResponse = message({
 })
 export type ListPartitionReassignmentsResponse = Message<typeof listPartitionReassignmentsResponse>
 
-export const listPartitionReassignmentsApi = api(46, listPartitionReassignmentsRequest, listPartitionReassignmentsResponse)
+export const listPartitionReassignmentsApi = api(
+  46,
+  listPartitionReassignmentsRequest,
+  listPartitionReassignmentsResponse
+)

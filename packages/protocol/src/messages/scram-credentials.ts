@@ -27,7 +27,11 @@ export const describeUserScramCredentialsResponse = message({
 })
 export type DescribeUserScramCredentialsResponse = Message<typeof describeUserScramCredentialsResponse>
 
-export const describeUserScramCredentialsApi = api(50, describeUserScramCredentialsRequest, describeUserScramCredentialsResponse)
+export const describeUserScramCredentialsApi = api(
+  50,
+  describeUserScramCredentialsRequest,
+  describeUserScramCredentialsResponse
+)
 
 /** The password stays with the client, which sends what SCRAM derives from it. */
 export const alterUserScramCredentialsRequest = message({

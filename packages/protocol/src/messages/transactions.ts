@@ -195,4 +195,4 @@ export const txnOffsetCommitResponse = message({
 })
 export type TxnOffsetCommitResponse = Message<typeof txnOffsetCommitResponse>
 
-export const txnOffsetCommitApi = api(28, txnOffsetCommitRequest, txnOffsetCommitResponse, {namesUntil: 5})
+export const txnOffsetCommitApi = api(28, txnOffsetCommitRequest, txnOffsetCommitResponse, { namesUntil: 5 })

@@ -1,7 +1,8 @@
 // Regularly deletes offsets that have expired and groups that are no longer used.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { CoordinatorResult, ShardTimers } from '../runtime/shard.ts'
-import type { Group } from './group.ts'
+import type { ShardTimers } from '../runtime/shard.ts'
+import type { Group, GroupResult } from './group.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings } from './group-settings.ts'
 import type { ExpiryResult, OffsetMetadataManager } from './offsets/offset-metadata-manager.ts'
@@ -46,7 +47,7 @@ export class Expiry<G extends Group> {
     timers.setSweep(EXPIRY, settings().expiryCheckMs, nowMs => this.#step(nowMs))
   }
 
-  #step(nowMs: number): CoordinatorResult<GroupRecord, void> {
+  #step(nowMs: number): GroupResult {
     const { timers, probe, forget } = this.#options
     const tombstones = new Tombstones()
     const groupTombstones: GroupRecord[] = []

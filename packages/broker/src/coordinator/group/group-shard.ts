@@ -4,13 +4,7 @@ import { type Prng, unreachable } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import {
-  type CoordinatorResult,
-  type CoordinatorShard,
-  nothing,
-  type ShardTimers,
-  type TransactionalWrite
-} from '../runtime/shard.ts'
+import { type CoordinatorShard, nothing, type ShardTimers, type TransactionalWrite } from '../runtime/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import {
   ClassicGroupManager,
@@ -21,12 +15,12 @@ import {
 import type { JoinResponse, SyncResponse } from './classic/classic-member.ts'
 import { joinFailure } from './classic/rebalance.ts'
 import { ConsumerGroup, type ConsumerRecord } from './consumer/consumer-group.ts'
-import { type ConsumerManagers, createConsumerManagers } from './consumer/consumer-parts.ts'
+import { type ConsumerManagers, createConsumerManagers } from './consumer/consumer-managers.ts'
 import { type ConsumerHeartbeat, checkHeartbeat, type HeartbeatResponse, JOIN_EPOCH } from './consumer/heartbeat.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { Expiry } from './expiry.ts'
-import type { OffsetCaller } from './group.ts'
+import type { GroupResult, OffsetCaller } from './group.ts'
 import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
 import { type Commit, OffsetMetadataManager, type TopicPartition } from './offsets/offset-metadata-manager.ts'
@@ -58,7 +52,6 @@ export interface CommitRequest {
 
 /** A group of any type. */
 export type AnyGroup = ClassicGroup | ConsumerGroup | ShareGroup
-type ShardResult<T> = CoordinatorResult<GroupRecord, T>
 /** The first versions of OffsetCommit and TxnOffsetCommit that may return GROUP_ID_NOT_FOUND. */
 const GROUP_NOT_FOUND_VERSION = 9
 const TXN_GROUP_NOT_FOUND_VERSION = 6
@@ -152,7 +145,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /** `reply` is called once. */
-  join(groupId: string, request: JoinRequest, reply: (answer: JoinResponse) => void, nowMs: number): ShardResult<void> {
+  join(groupId: string, request: JoinRequest, reply: (answer: JoinResponse) => void, nowMs: number): GroupResult {
     const { memberId, sessionTimeoutMs } = request
     const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = this.#options.settings()
     if (sessionTimeoutMs < sessionTimeoutMinMs || sessionTimeoutMs > sessionTimeoutMaxMs) {
@@ -179,32 +172,32 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   }
 
   /** `reply` is called once, unless it throws CoordinatorError. */
-  sync(groupId: string, request: SyncRequest, reply: (answer: SyncResponse) => void, nowMs: number): ShardResult<void> {
+  sync(groupId: string, request: SyncRequest, reply: (answer: SyncResponse) => void, nowMs: number): GroupResult {
     const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') return this.#classic.sync(group, request, reply, nowMs)
     return this.#consumer.classicMembers.sync(group, request, reply)
   }
 
-  heartbeat(groupId: string, member: MemberIdentity, generation: number): ShardResult<void> {
+  heartbeat(groupId: string, member: MemberIdentity, generation: number): GroupResult {
     const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') this.#classic.heartbeat(group, member, generation)
     else this.#consumer.classicMembers.heartbeat(group, member, generation)
     return nothing()
   }
 
-  leave(groupId: string, leaving: readonly MemberIdentity[], nowMs: number): ShardResult<readonly ErrorName[]> {
+  leave(groupId: string, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
     const group = this.#groupForClassicRequest(groupId)
     if (group.type === 'classic') return this.#classic.leave(group, leaving, nowMs)
     return this.#consumer.classicMembers.leave(group, leaving, nowMs)
   }
 
   /** Used only by the testkit. */
-  forceRebalance(group: ClassicGroup, nowMs: number): ShardResult<void> {
+  forceRebalance(group: ClassicGroup, nowMs: number): GroupResult {
     return this.#classic.forceRebalance(group, nowMs)
   }
 
   /** The member epoch selects a join, a regular heartbeat or a leave. Throws CoordinatorError. */
-  consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): ShardResult<HeartbeatResponse> {
+  consumerHeartbeat(groupId: string, request: ConsumerHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     const { manager } = this.#consumer
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
     if (this.share.find(groupId) !== undefined) throw notConsumerGroup(groupId)
@@ -223,7 +216,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     groupId: string,
     caller: OffsetCaller,
     request: CommitRequest & { readonly nowMs: number }
-  ): ShardResult<readonly ErrorName[]> {
+  ): GroupResult<readonly ErrorName[]> {
     const group = this.#groups.get(groupId)
     const validator = group?.checkCommit(caller) ?? null
     if (group === undefined && caller.epoch >= 0) {
@@ -251,21 +244,21 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return this.#pending.has(groupId, topic, partition)
   }
 
-  deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): ShardResult<readonly ErrorName[]> {
+  deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): GroupResult<readonly ErrorName[]> {
     const group = this.#existing(groupId)
     group.checkOffsetDeletion()
     return this.#offsets.delete(group, partitions)
   }
 
   /** Deletes all groups' offsets for these topics. Called once per topic deletion. */
-  topicsDeleted(topics: ReadonlySet<string>): ShardResult<void> {
+  topicsDeleted(topics: ReadonlySet<string>): GroupResult {
     return this.#orphans.topicsDeleted(topics)
   }
 
   /**
    * Responds with false if the tombstones need another batch, and so another call. `withMembers` is for the testkit.
    */
-  deleteGroup(groupId: string, { withMembers = false } = {}): ShardResult<boolean> {
+  deleteGroup(groupId: string, { withMembers = false } = {}): GroupResult<boolean> {
     const group = this.#existing(groupId)
     if (!withMembers) group.checkDeletion()
     const [offsets, shares] = [this.#offsets.deletion(groupId), this.share.states.deletion(groupId)]

@@ -1,6 +1,12 @@
-// The interface of groups of every type, used when offsets are committed or fetched.
+// The interface and types that classic, consumer and share groups have in common.
 import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
+import type { CoordinatorResult } from '../runtime/shard.ts'
+
+/** The protocol type of groups that consume topics, as opposed to Kafka Connect's, for example. */
+export const CONSUMER_PROTOCOL_TYPE = 'consumer'
+
+export type GroupResult<T = void> = CoordinatorResult<GroupRecord, T>
 
 export type GroupType = 'classic' | 'consumer' | 'share'
 

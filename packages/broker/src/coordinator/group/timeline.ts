@@ -1,12 +1,12 @@
 // Keeps the most recent events of each group, such as rebalances and members that joined or left.
+import type { MemberEvent } from './group-probe.ts'
+
 /** Longer names are truncated: clients choose them. */
 const TEXT_MAX = 256
 
-export type MemberEventKind = 'joined' | 'left' | 'expired' | 'fenced'
-
 export type GroupEvent =
   | {
-      readonly kind: MemberEventKind
+      readonly kind: MemberEvent
       readonly memberId: string
       readonly clientId: string
       /** `group.instance.id` of a static member, or null. */

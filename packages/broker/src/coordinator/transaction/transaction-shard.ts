@@ -166,9 +166,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const present = this.#existing(transactionalId, producer)
     const isOngoing = present.state === 'Ongoing'
     if (isOngoing && hasAll(present.partitions, partitions)) return respond('added')
-    const before = isOngoing
-      ? present
-      : { ...present, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
+    const before = isOngoing ? present : { ...present, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
     const committed = isOngoing ? undefined : (): void => this.#options.probe.started()
     const all = union(before.partitions, partitions)
     return {

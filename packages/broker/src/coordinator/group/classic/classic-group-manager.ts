@@ -1,9 +1,10 @@
 // Handles join, sync, heartbeat and leave requests from members of classic groups.
+
 import { assert, type Prng } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import type { GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { type CoordinatorResult, nothing } from '../../runtime/shard.ts'
+import { nothing } from '../../runtime/shard.ts'
+import type { GroupResult } from '../group.ts'
 import type { MemberEvent } from '../group-probe.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import {
@@ -13,14 +14,7 @@ import {
   newMemberId,
   type SyncResponse
 } from './classic-member.ts'
-import {
-  type GroupResult,
-  joinFailure,
-  joinResponse,
-  memberList,
-  Rebalance,
-  type RebalanceOptions
-} from './rebalance.ts'
+import { joinFailure, joinResponse, memberList, Rebalance, type RebalanceOptions } from './rebalance.ts'
 
 export interface JoinRequest {
   readonly apiVersion: number
@@ -129,11 +123,7 @@ export class ClassicGroupManager {
   }
 
   /** Responds with one error code per member, in request order. */
-  leave(
-    group: ClassicGroup,
-    leaving: readonly MemberIdentity[],
-    nowMs: number
-  ): CoordinatorResult<GroupRecord, readonly ErrorName[]> {
+  leave(group: ClassicGroup, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
     let hasLeft = false
     const answer = leaving.map(identity => {
       const { memberId, errorName } = this.#resolve(group, identity)

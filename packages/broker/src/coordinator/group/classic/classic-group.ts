@@ -1,8 +1,9 @@
 // The state of a group that uses the classic protocol: its members, generation and assignment.
+
 import { assert } from '@streambus/base'
 import type { ClassicGroupValue, GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { Group, OffsetCaller } from '../group.ts'
+import { CONSUMER_PROTOCOL_TYPE, type Group, type OffsetCaller } from '../group.ts'
 import { ClassicMember, type MemberProtocol, subscribedTopics } from './classic-member.ts'
 
 /**
@@ -10,9 +11,6 @@ import { ClassicMember, type MemberProtocol, subscribedTopics } from './classic-
  * waiting for the leader's assignment. Stable: the assignment is stored.
  */
 export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
-
-/** The protocol type of groups whose members assign topic partitions among themselves. */
-const CONSUMER = 'consumer'
 
 /** Holds state only. Request handling is in ClassicGroupManager, and timers are in Rebalance. */
 export class ClassicGroup implements Group {
@@ -205,7 +203,7 @@ export class ClassicGroup implements Group {
   }
 
   isSubscribedTo(topic: string): boolean {
-    if (this.protocolType !== CONSUMER) return false
+    if (this.protocolType !== CONSUMER_PROTOCOL_TYPE) return false
     return this.#topics?.has(topic) ?? true
   }
 
@@ -230,7 +228,7 @@ export class ClassicGroup implements Group {
   }
 
   checkOffsetDeletion(): void {
-    if (this.isEmpty || this.protocolType === CONSUMER) return
+    if (this.isEmpty || this.protocolType === CONSUMER_PROTOCOL_TYPE) return
     const message = `group ${this.groupId} has members, and their subscription is unknown`
     throw new CoordinatorError('NON_EMPTY_GROUP', message)
   }
@@ -248,7 +246,9 @@ export class ClassicGroup implements Group {
     if (this.protocolType === null || this.protocolType === '') return commitMs
     // `stateSinceMs` is −1 if the group was loaded from an old record version.
     if (this.isEmpty) return Math.max(this.stateSinceMs, commitMs)
-    return this.protocolType === CONSUMER && this.#state === 'Stable' && this.#topics !== null ? commitMs : null
+    return this.protocolType === CONSUMER_PROTOCOL_TYPE && this.#state === 'Stable' && this.#topics !== null
+      ? commitMs
+      : null
   }
 
   tombstones(): readonly GroupRecord[] {
@@ -281,7 +281,7 @@ export class ClassicGroup implements Group {
   /** Creates the classic replacement of a group that became empty at `emptySinceMs`. */
   static emptySince(groupId: string, emptySinceMs: number): ClassicGroup {
     const group = new ClassicGroup(groupId, emptySinceMs)
-    group.protocolType = CONSUMER
+    group.protocolType = CONSUMER_PROTOCOL_TYPE
     group.isStored = true
     return group
   }
@@ -322,7 +322,7 @@ export class ClassicGroup implements Group {
 
   #readTopics(): void {
     this.#topics = null
-    if (this.protocolType !== CONSUMER) return
+    if (this.protocolType !== CONSUMER_PROTOCOL_TYPE) return
     const topics = new Set<string>()
     for (const member of this.members.values()) {
       const names = subscribedTopics(member.metadataFor(this.protocol))

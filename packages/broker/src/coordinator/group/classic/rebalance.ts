@@ -1,13 +1,13 @@
 // Runs the rebalances of classic groups, and the timers for them and for the members' sessions.
+
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import type { GroupResult } from '../group.ts'
 import type { GroupProbe, RebalanceReason } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicMember, JoinResponse } from './classic-member.ts'
-
-export type GroupResult = CoordinatorResult<GroupRecord, void>
 
 /** The timeout of a new member's pending JoinGroup. It cannot send heartbeats yet, so its client may be gone. */
 const NEW_MEMBER_JOIN_MS = 300_000

@@ -1,9 +1,9 @@
 // Serves members that still use the classic protocol in a group that uses the consumer protocol.
+
 import { DecodeError, type ErrorName, Errors } from '@streambus/protocol'
 import { type ConsumerSubscription, decodeSubscription, encodeAssignment } from '@streambus/protocol/consumer-protocol'
-import type { GroupRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { type CoordinatorResult, nothing } from '../../runtime/shard.ts'
+import { nothing } from '../../runtime/shard.ts'
 import {
   type JoinRequest,
   KNOWN_MEMBER_ID_VERSION,
@@ -12,6 +12,7 @@ import {
 } from '../classic/classic-group-manager.ts'
 import { type JoinResponse, newMemberId, type SyncResponse } from '../classic/classic-member.ts'
 import { joinFailure } from '../classic/rebalance.ts'
+import { CONSUMER_PROTOCOL_TYPE, type GroupResult } from '../group.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import {
   advanceMember,
@@ -26,10 +27,6 @@ import { byTopicId, byTopicName } from './topic-partitions.ts'
 export interface ClassicMembersOptions extends ConsumerGroupManagerOptions {
   readonly migration: Migration
 }
-
-type GroupResult = CoordinatorResult<GroupRecord, void>
-
-const CONSUMER = 'consumer'
 
 /**
  * Serves classic members during an online migration (KIP-848). JoinGroup acts as a heartbeat with a subscription, and
@@ -70,7 +67,7 @@ export class ClassicMembers {
     const answer = {
       errorCode: Errors.NONE.code,
       generationId: classicRecords === null ? member.memberEpoch : epoch,
-      protocolType: CONSUMER,
+      protocolType: CONSUMER_PROTOCOL_TYPE,
       protocolName: protocol.name,
       leader: '',
       memberId,
@@ -94,7 +91,7 @@ export class ClassicMembers {
     const { protocolType, protocol: protocolName } = request
     const { member, classic } = classicMember(group, request, request.generation)
     const [first] = classic.protocols
-    if (protocolType !== null && protocolType !== CONSUMER) throw inconsistent(`type ${protocolType}`)
+    if (protocolType !== null && protocolType !== CONSUMER_PROTOCOL_TYPE) throw inconsistent(`type ${protocolType}`)
     if (protocolName !== null && protocolName !== first?.name) throw inconsistent(`name ${protocolName}`)
     // A revoking member needs its assignment first, and rejoins after the revocation.
     if (group.epoch > member.memberEpoch && member.state !== 'unrevoked') {
@@ -122,11 +119,7 @@ export class ClassicMembers {
   }
 
   /** Responds with one error code per member, in request order. */
-  leave(
-    group: ConsumerGroup,
-    leaving: readonly MemberIdentity[],
-    nowMs: number
-  ): CoordinatorResult<GroupRecord, readonly ErrorName[]> {
+  leave(group: ConsumerGroup, leaving: readonly MemberIdentity[], nowMs: number): GroupResult<readonly ErrorName[]> {
     const removed = new Set<ConsumerMember>()
     const answer = leaving.map((identity): ErrorName => {
       try {
@@ -188,7 +181,7 @@ function classicMember(group: ConsumerGroup, { memberId, instanceId }: MemberIde
 
 /** All classic members must have one protocol in common. */
 function supports(group: ConsumerGroup, { protocolType, protocols }: JoinRequest): boolean {
-  if (protocolType !== CONSUMER) return false
+  if (protocolType !== CONSUMER_PROTOCOL_TYPE) return false
   const others = [...group.members.values()].flatMap(({ classic }) => (classic === null ? [] : [classic.protocols]))
   return protocols.some(({ name }) => others.every(theirs => theirs.some(each => each.name === name)))
 }

@@ -1,9 +1,11 @@
 // Handles heartbeats from members of consumer protocol groups, including those that join or leave.
+
 import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { randomUuid } from '../../../metadata/uuid.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import type { CoordinatorResult, ShardTimers } from '../../runtime/shard.ts'
+import type { ShardTimers } from '../../runtime/shard.ts'
+import type { GroupResult } from '../group.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'
 import { type AdvanceOptions, advance, type HeartbeatOutcome, type MemberUpdate, membersWith } from './advance.ts'
@@ -30,7 +32,7 @@ export interface ConsumerGroupManagerOptions extends AdvanceOptions {
   readonly regexes: RegexRefresh
 }
 
-type HeartbeatResult = CoordinatorResult<GroupRecord, HeartbeatResponse>
+type HeartbeatResult = GroupResult<HeartbeatResponse>
 
 export class ConsumerGroupManager {
   readonly #options: ConsumerGroupManagerOptions

@@ -1,6 +1,8 @@
 // Removes members of consumer protocol groups that miss a deadline, such as their session timeout.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import type { GroupResult } from '../group.ts'
 import type { GroupProbe, MemberEvent, RebalanceReason } from '../group-probe.ts'
 import type { GroupTiming } from '../group-settings.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
@@ -32,7 +34,6 @@ export interface Removal {
 
 const TIMEOUT_KINDS = ['session', 'revoke', 'join', 'sync'] as const
 type TimeoutKind = (typeof TIMEOUT_KINDS)[number]
-type GroupResult = CoordinatorResult<GroupRecord, void>
 type SessionMember = Pick<ConsumerMember, 'memberId' | 'classic'>
 
 /** Enforces the session and revocation timeouts, and for classic members also the join and sync timeouts. */

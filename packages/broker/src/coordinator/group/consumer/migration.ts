@@ -1,9 +1,11 @@
 // Converts groups between the classic and the consumer protocol while they have members.
+
 import { DecodeError } from '@streambus/protocol'
 import { decodeAssignment, decodeSubscription, encodeAssignment } from '@streambus/protocol/consumer-protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { ClassicGroup } from '../classic/classic-group.ts'
 import { ClassicMember } from '../classic/classic-member.ts'
+import { CONSUMER_PROTOCOL_TYPE } from '../group.ts'
 import type { GroupSettings } from '../group-settings.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { type ConsumerMember, newConsumerMember, withEpochs } from './consumer-member.ts'
@@ -21,8 +23,6 @@ export interface MigrationOptions {
   readonly settings: () => GroupSettings
   readonly topics: GroupTopics
 }
-
-const CONSUMER = 'consumer'
 
 /**
  * Upgrades a classic group when the first consumer protocol member joins, and downgrades it when the last one leaves
@@ -42,7 +42,7 @@ export class Migration {
   upgrade(group: ClassicGroup, nowMs: number): readonly GroupRecord[] | null {
     const { migrationPolicy, membersMax } = this.#options.settings().consumer
     if (migrationPolicy !== 'upgrade' && migrationPolicy !== 'bidirectional') return null
-    if (group.protocolType !== CONSUMER || group.members.size > membersMax) return null
+    if (group.protocolType !== CONSUMER_PROTOCOL_TYPE || group.members.size > membersMax) return null
     const protocol = group.protocol ?? group.selectProtocol()
     try {
       const members = withUniqueOwners(
@@ -84,7 +84,7 @@ export class Migration {
 
     const classicGroup = new ClassicGroup(group.groupId, nowMs)
     classicGroup.generation = group.epoch
-    for (const member of members) classicGroup.add(toClassic(member), CONSUMER)
+    for (const member of members) classicGroup.add(toClassic(member), CONSUMER_PROTOCOL_TYPE)
     classicGroup.protocol = classicGroup.selectProtocol()
     classicGroup.leaderId = null
     // Use the current assignment, because partitions in a member's target may still have another owner.

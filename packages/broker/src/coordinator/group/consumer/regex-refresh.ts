@@ -1,7 +1,8 @@
 // Updates the topics that a group's regular expressions match when subscriptions or topics change.
 
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import type { GroupResult } from '../group.ts'
 import type { ConsumerGroup, ResolvedRegex } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 import { epochRecord, regexTombstone } from './consumer-records.ts'
@@ -119,7 +120,7 @@ export class RegexRefresh {
     )
   }
 
-  #continue(groupId: string, { before, isVisible, nowMs }: RefreshProgress): CoordinatorResult<GroupRecord, void> {
+  #continue(groupId: string, { before, isVisible, nowMs }: RefreshProgress): GroupResult {
     const { find, changed, topics } = this.#options
     const group = find(groupId)
     const subscribed = group === undefined ? new Set<string>() : subscribedRegexes(group.members)

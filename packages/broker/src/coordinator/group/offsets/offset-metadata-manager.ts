@@ -1,8 +1,9 @@
 // Commits, deletes and expires the offsets of a group.
+
 import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { CoordinatorResult, ShardTimers } from '../../runtime/shard.ts'
-import type { CommitPartitionValidator, Group } from '../group.ts'
+import type { ShardTimers } from '../../runtime/shard.ts'
+import type { CommitPartitionValidator, Group, GroupResult } from '../group.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { GroupSettings } from '../group-settings.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
@@ -53,7 +54,7 @@ export class OffsetMetadataManager {
     groupId: string,
     commits: readonly Commit[],
     of: { readonly validator: CommitPartitionValidator | null; readonly retentionMs: number; readonly nowMs: number }
-  ): CoordinatorResult<GroupRecord, readonly ErrorName[]> {
+  ): GroupResult<readonly ErrorName[]> {
     const { settings, probe } = this.#options
     const { metadataBytesMax } = settings()
     const { validator, retentionMs, nowMs } = of
@@ -79,7 +80,7 @@ export class OffsetMetadataManager {
   }
 
   /** Responds with one error code per partition. Deleting a missing offset succeeds. */
-  delete(group: Group, partitions: readonly TopicPartition[]): CoordinatorResult<GroupRecord, readonly ErrorName[]> {
+  delete(group: Group, partitions: readonly TopicPartition[]): GroupResult<readonly ErrorName[]> {
     const { store } = this.#options
     const records: GroupRecord[] = []
     const answer = partitions.map(({ topic, partition }): ErrorName => {

@@ -1,6 +1,8 @@
 // Deletes committed offsets of topics that no longer exist.
+
 import type { GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
-import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import type { GroupResult } from '../group.ts'
 import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
 import { Tombstones } from './tombstones.ts'
@@ -33,7 +35,7 @@ export class OrphanedOffsets {
     this.#timers = timers
   }
 
-  topicsDeleted(topics: ReadonlySet<string>): CoordinatorResult<GroupRecord, void> {
+  topicsDeleted(topics: ReadonlySet<string>): GroupResult {
     for (const groupId of this.#store.groupIds()) {
       for (const [topic, partitions] of this.#store.of(groupId)) {
         if (!topics.has(topic)) continue
@@ -48,7 +50,7 @@ export class OrphanedOffsets {
   }
 
   /** Writes tombstones for the orphaned offsets that still exist, and schedules a retry. */
-  #sweep(): CoordinatorResult<GroupRecord, void> {
+  #sweep(): GroupResult {
     const open = new Set<Orphan['committed']>(this.#orphans.length === 0 ? [] : this.#pending.open())
     this.#orphans = this.#orphans.filter(
       ({ groupId, topic, partition, committed }) =>

@@ -1,10 +1,11 @@
 // Initializes, resets and deletes the state of share partitions, and serves their leaders' loads and writes.
+
 import type { GroupRecord, SharePageRecord, ShareProgressRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { ShareLoad, ShareLoaded, SharePage, SharePartitionId, ShareWrite } from '../../../rpc/share-state.ts'
-import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
-import type { Group } from '../group.ts'
+import { nothing, type ShardTimers } from '../../runtime/shard.ts'
+import type { Group, GroupResult } from '../group.ts'
 import { Tombstones } from '../offsets/tombstones.ts'
 import type { SharePartitionState, ShareStateStore } from './share-state-store.ts'
 
@@ -36,7 +37,7 @@ export class ShareStateManager {
   }
 
   /** Responds with null if obsolete pages must be deleted first, because a new owner would revive them. Call again. */
-  load(request: ShareLoad): CoordinatorResult<GroupRecord, ShareLoaded | null> {
+  load(request: ShareLoad): GroupResult<ShareLoaded | null> {
     const { ownerId, fromSlot } = request
     const state = this.#options.store.get(request)
     if (state === undefined) {
@@ -52,7 +53,7 @@ export class ShareStateManager {
     return { records: [progressRecord({ ...state, ownerId, sequence: 0 })], answer: this.#read(state, 0) }
   }
 
-  write(write: ShareWrite): CoordinatorResult<GroupRecord, void> {
+  write(write: ShareWrite): GroupResult {
     const state = this.#options.store.get(write)
     // An owner has one write in flight, so after a gap its state differs from the stored one.
     if (state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1) throw fenced()
@@ -86,7 +87,7 @@ export class ShareStateManager {
     return records
   }
 
-  deleteTopics(groupId: string, topicIds: readonly string[]): CoordinatorResult<GroupRecord, ReadonlySet<string>> {
+  deleteTopics(groupId: string, topicIds: readonly string[]): GroupResult<ReadonlySet<string>> {
     const topics = this.#options.store.topicsOf(groupId)
     const found = new Set(topicIds.filter(topicId => topics.has(topicId)))
     const states = [...this.#options.store.partitionsOf(groupId)].filter(({ topicId }) => found.has(topicId))

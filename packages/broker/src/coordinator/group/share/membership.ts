@@ -1,11 +1,13 @@
 // Handles the heartbeats and session timeouts of share group members. Every member gets all its topics' partitions.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { type CoordinatorResult, nothing, type ShardTimers } from '../../runtime/shard.ts'
+import { nothing, type ShardTimers } from '../../runtime/shard.ts'
 import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { GroupTopics } from '../consumer/subscriptions.ts'
 import { toList } from '../consumer/topic-partitions.ts'
+import type { GroupResult } from '../group.ts'
 import type { GroupProbe } from '../group-probe.ts'
 import type { ShareSettings } from '../group-settings.ts'
 import type { ShareStateManager } from '../share-state/share-state-manager.ts'
@@ -53,11 +55,7 @@ export class Membership {
   }
 
   /** `group` may be new and not stored yet. */
-  heartbeat(
-    group: ShareGroup,
-    request: ShareHeartbeat,
-    nowMs: number
-  ): CoordinatorResult<GroupRecord, HeartbeatResponse> {
+  heartbeat(group: ShareGroup, request: ShareHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     const { memberId, memberEpoch } = request
     const { groupId } = group
     if (memberEpoch === LEAVE_EPOCH) {
@@ -101,7 +99,7 @@ export class Membership {
     return { records, answer, committed }
   }
 
-  #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): CoordinatorResult<GroupRecord, void> {
+  #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): GroupResult {
     const { groupId } = group
     const { timers, probe } = this.#options
     timers.cancel(sessionKey(groupId, member.memberId))

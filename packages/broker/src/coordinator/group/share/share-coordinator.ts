@@ -1,11 +1,12 @@
 // The coordinator of share groups as request handlers use it, with one method for each kind of request.
+
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
 import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
-import type { CoordinatorResult } from '../../runtime/shard.ts'
 import type { HeartbeatResponse } from '../consumer/heartbeat.ts'
+import type { GroupResult } from '../group.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { StartOffsets } from '../share-state/share-state-manager.ts'
 import type { ShareHeartbeat } from './membership.ts'
@@ -61,10 +62,7 @@ export class ShareCoordinator {
     return this.#execute(groupId, shard => shard.deleteOffsets(groupId, topicIds))
   }
 
-  async #execute<T>(
-    groupId: string,
-    run: (shard: ShareShard, nowMs: number) => CoordinatorResult<GroupRecord, T>
-  ): Promise<T> {
+  async #execute<T>(groupId: string, run: (shard: ShareShard, nowMs: number) => GroupResult<T>): Promise<T> {
     if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', "GroupId can't be empty.")
     try {
       return await this.#runtime.decide(groupId, ({ share }, nowMs) => {

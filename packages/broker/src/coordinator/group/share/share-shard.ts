@@ -1,9 +1,10 @@
 // The share groups of one shard: routes their records and requests to the membership or to the share state.
-import type { GroupRecord, ShareRecord } from '@streambus/protocol/group-records'
+
+import type { ShareRecord } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { type CoordinatorResult, nothing } from '../../runtime/shard.ts'
+import { nothing } from '../../runtime/shard.ts'
 import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
-import type { Group } from '../group.ts'
+import type { Group, GroupResult } from '../group.ts'
 import { ShareStateManager, type StartOffsets } from '../share-state/share-state-manager.ts'
 import { type SharePartitionState, ShareStateStore } from '../share-state/share-state-store.ts'
 import { checkShareHeartbeat, Membership, type MembershipOptions, type ShareHeartbeat } from './membership.ts'
@@ -83,18 +84,14 @@ export class ShareShard {
     throw new CoordinatorError('GROUP_ID_NOT_FOUND', message)
   }
 
-  heartbeat(
-    groupId: string,
-    request: ShareHeartbeat,
-    nowMs: number
-  ): CoordinatorResult<GroupRecord, HeartbeatResponse> {
+  heartbeat(groupId: string, request: ShareHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     checkShareHeartbeat(request)
     const group = request.memberEpoch === JOIN_EPOCH ? this.#existingOrNew(groupId) : this.existing(groupId)
     return this.#membership.heartbeat(group, request, nowMs)
   }
 
   /** Creates the group if needed. */
-  alterOffsets(groupId: string, starts: readonly StartOffsets[]): CoordinatorResult<GroupRecord, void> {
+  alterOffsets(groupId: string, starts: readonly StartOffsets[]): GroupResult {
     const group = this.#existingOrNew(groupId)
     group.checkDeletion()
     if (starts.length === 0) return nothing()
@@ -103,7 +100,7 @@ export class ShareShard {
   }
 
   /** Responds with the topics that had state. */
-  deleteOffsets(groupId: string, topicIds: readonly string[]): CoordinatorResult<GroupRecord, ReadonlySet<string>> {
+  deleteOffsets(groupId: string, topicIds: readonly string[]): GroupResult<ReadonlySet<string>> {
     this.existing(groupId).checkDeletion()
     return this.states.deleteTopics(groupId, topicIds)
   }

@@ -1,5 +1,4 @@
 // Creates and connects the classes that manage consumer protocol groups.
-
 import type { Prng } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { ShardTimers } from '../../runtime/shard.ts'
