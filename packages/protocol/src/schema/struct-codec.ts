@@ -42,7 +42,7 @@ export function structDecoder(decoding: StructDecoding): (reader: WireReader) =>
         ${names.map((_, index) => `const value${index} = decode${index}(reader); index++`).join('\n')}
         target = { ${properties.join()} }
       } catch (error) {
-        throw located(error, names[index])
+        throw withFieldPath(error, names[index])
       }
       decodeRest(reader, target)
       return target
@@ -60,7 +60,7 @@ export function structEncoder(encoding: StructEncoding): (writer: WireWriter, va
       try {
         ${names.map((name, index) => `encode${index}(writer, ${access('members', name)}); index++`).join('\n')}
       } catch (error) {
-        throw located(error, names[index])
+        throw withFieldPath(error, names[index])
       }
       encodeRest(writer, ${hasRest} ? members : null)
     }`
