@@ -16,7 +16,7 @@ type Configs = Record<string, string>
 /** Every topic has three partitions. `rejects` stands for the leader of the dead-letter topic. */
 function fixture(topics: Record<string, Configs> = { 'dlq.jobs': OPT_IN }) {
   const state = {
-    topics: { records: {}, ...topics } as Record<string, Configs>,
+    topics: { jobs: {}, ...topics } as Record<string, Configs>,
     group: { 'errors.deadletterqueue.topic.name': 'dlq.jobs', 'errors.deadletterqueue.copy.record.enable': 'true' },
     broker: {},
     rejects: (_records: readonly BatchRecord[]): DataAccessError | null => null
@@ -102,7 +102,7 @@ test('the prefix and the opt-in are checked for each write', async () => {
 })
 
 test('a missing topic is created only if the broker allows it, with space for the headers', async () => {
-  const { write, state } = fixture({ records: { 'max.message.bytes': '5000000' } })
+  const { write, state } = fixture({ jobs: { 'max.message.bytes': '5000000' } })
   expect(await write([letter(0)])).toEqual([expect.stringContaining('it does not exist: create it')])
   state.broker = { 'errors.deadletterqueue.auto.create.topics.enable': true }
   expect(await write([letter(0)])).toEqual([null])
