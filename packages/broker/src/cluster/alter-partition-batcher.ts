@@ -30,7 +30,7 @@ export class AlterPartitionBatcher {
     this.#request = ask
   }
 
-  /** Rejects if the request fails. */
+  /** Adds an ISR change to the next request. Rejects if that request fails. */
   ask(change: IsrChange): Promise<ErrorName> {
     return new Promise((resolve, reject) => {
       const enqueue = (): void => {

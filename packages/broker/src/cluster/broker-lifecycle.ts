@@ -7,7 +7,7 @@ import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { sendRpc } from '../rpc/rpc.ts'
 import type { RoutedCluster } from './peers.ts'
 
-/** The response may be lost. Joining twice is harmless. */
+/** The timeout of a join request, whose response may be lost. Joining twice is harmless. */
 const JOIN_TIMEOUT_MS = 5_000
 /** A new controller needs time to expire the old registration of this node id. */
 const DUPLICATE_REGISTRATION_RETRY_MS = 2_500

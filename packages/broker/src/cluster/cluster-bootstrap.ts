@@ -20,13 +20,13 @@ export interface ClusterBootstrapOptions {
   readonly clock: Clock
   readonly prng: Prng
   readonly sockets: Sockets
-  /** These three are as in ClusterConfig. */
+  /** See ClusterConfig for `seeds`, `seedSetting` and `mappedAddress`. */
   readonly seeds: readonly string[]
   readonly seedSetting?: string
   readonly mappedAddress?: string
   /** This broker's inter-broker address; null: not known yet. */
   readonly listen: string | null
-  /** Null: the cluster assigns one. */
+  /** The configured node id, or null to let the cluster assign one. */
   readonly nodeId: number | null
   /** Called with the reason for a long wait, and again whenever the reason changes. */
   readonly onWaiting: (what: string) => void
@@ -35,12 +35,12 @@ export interface ClusterBootstrapOptions {
 }
 
 export interface Belonging {
-  /** Null: this broker creates the cluster. */
+  /** The id of the cluster to join, or null if this broker creates the cluster. */
   readonly clusterId: string | null
   readonly nodeId: number | null
 }
 
-/** Fails the startup if it persists. */
+/** An error that fails the startup if it persists. */
 interface Problem {
   readonly problem: string
 }
@@ -60,7 +60,7 @@ export async function findCluster(options: ClusterBootstrapOptions): Promise<Bel
   const { clock, prng, sockets, listen } = options
   const id = Buffer.from(prng.bytes(8)).toString('hex')
   const bootstrap = new ClusterBootstrap(options, id)
-  // Other new brokers need this one's ballot.
+  // Other new brokers need this broker's vote on which of them creates the cluster.
   const transport = new TcpTransport({
     cluster: '',
     id,
@@ -177,7 +177,7 @@ class ClusterBootstrap {
     return { problem: `${mismatch}: ${remedy}` }
   }
 
-  /** The active controller decides; any member knows where it is. */
+  /** Requests a node id from the active controller. Any other member redirects the request. */
   async #admission({ address, cluster: clusterId }: Member): Promise<Belonging | Problem | Obstacle> {
     const { sockets, nodeId } = this.#options
     const ask = async (at: string): Promise<Admission> => {
@@ -228,7 +228,7 @@ function membersIn(survey: Survey): readonly Member[] {
   )
 }
 
-/** A program listens there that does not speak the inter-broker protocol. */
+/** Whether the address belongs to a program that does not speak the inter-broker protocol. */
 function isStranger(response: Welcome | Error): response is Error {
   if (!(response instanceof Error)) return false
   const { code, message } = (response.cause ?? response) as NodeJS.ErrnoException

@@ -7,9 +7,9 @@ const SKEW_MS_MAX = 60_000
 const POLL_MS = 10_000
 /** The polling interval while a broker has not reported its time yet. */
 const MISSING_MS = 1_000
-/** A slower response is too imprecise. */
+/** A response that takes longer gives too imprecise a time, and is ignored. */
 const RESPONSE_TIMEOUT_MS = 5_000
-/** A live broker responds immediately. */
+/** How long startup waits for a peer's time. A live broker responds immediately. */
 const START_MS_MAX = 500
 
 export interface ClusterClockOptions {

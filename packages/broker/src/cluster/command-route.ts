@@ -6,9 +6,9 @@ import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import type { RpcResponse } from '../rpc/rpc.ts'
 import { RPCS, type RpcHandlers, type RpcName } from '../rpc/table.ts'
 
-/** An election usually takes a fraction of a second. */
+/** The longest retry backoff. A controller election usually takes a fraction of a second. */
 const RETRY_MS_MAX = 50
-/** A connection can lose a request or its response. An idempotent command is repeated after this, then twice this. */
+/** The timeout of an idempotent command's first attempt, whose request or response may be lost. It then doubles. */
 const FIRST_ATTEMPT_MS = 3_000
 /** How often a pending command checks that its controller is still the active one. */
 const FAILOVER_POLL_MS = 250

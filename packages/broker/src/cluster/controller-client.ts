@@ -34,7 +34,7 @@ export interface ControllerClientOptions extends MemberContext {
 }
 
 export class ControllerClient {
-  /** These reject with ProposalRefused if no controller responds in time. */
+  /** The commands of `cluster` and `member` reject with ProposalRefused if no controller responds in time. */
   readonly cluster: RoutedCluster
   readonly member: MemberCommands
   /** For request handlers: failures are returned as errors in the response, as by a local controller. */

@@ -90,10 +90,12 @@ interface Components {
 
 /** Bounds how long a transaction waits for a broker that may be down. */
 const RPC_TIMEOUT_MS = 5_000
-/** If the other brokers are down or do not respond, none of them can take over. */
+/** Bounds the controlled shutdown: if the other brokers do not respond, none of them can take over. */
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 3_000
 const FAILOVER_POLL_MS = 2
-/** The connections of a dead machine time out sooner than this, and an exited process has none. */
+/**
+ * How long another process may hold this node id before startup fails. A dead machine's connections time out sooner.
+ */
 const DUPLICATE_TIMEOUT_MS = 5_000
 const DUPLICATE_POLL_MS = 100
 /** How long startup waits for a member's first handshake, which tells whether this broker was declared lost. */
@@ -109,7 +111,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   readonly #memberId: PeerId
   readonly #inSync: AlterPartitionBatcher
   readonly #proposalFences: AlterPartitionBatcher
-  /** Both are null until `connect`. */
+  /** This field and the next are null until `connect`. */
   #parts: LocalMetadata | null = null
   #components: Components | null = null
   #services: Services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
@@ -117,7 +119,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     ['describeLogs', this.#describeLogs.bind(this)]
   ])
   #beforeRetry = (): void => {}
-  /** Null before `start` and after `ready`. */
+  /** Watches the startup steps; null before `start` and after `ready`. */
   #waits: StartupWaits | null = null
   #firstHandshakeUntilMs = 0
   #secondCluster: Error | null = null
@@ -319,7 +321,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     while (this.#connected.liveness.isFailoverPending)
   }
 
-  /** For the metrics. */
+  /** The replication state that the metrics report. */
   replicationState(): ReplicationState {
     const { nodeId } = this.#options
     let reassigning = 0
@@ -375,7 +377,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     return this.#connected.apis.handle(call, peerVersion, this.#connected.client.member)
   }
 
-  /** Empty if the broker is not a quorum member. */
+  /** A broker's quorum member id; empty if the broker is not a member. */
   #memberOf(brokerId: number): PeerId {
     return this.#components?.liveness.memberOf(brokerId) ?? ''
   }

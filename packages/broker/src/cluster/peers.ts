@@ -59,9 +59,9 @@ export interface Peers extends OtherBrokers {
   readonly network: QuorumNetwork | null
   readonly survey: ReplicaSurvey | null
 
-  /** Called once, before `start`. */
+  /** Connects the local controller to the cluster. Called once, before `start`. */
   connect(local: LocalMetadata): RoutedCommands
-  /** Registers RPC handlers for the other brokers. Calls add up. */
+  /** Registers RPC handlers for the other brokers. Each call adds to the earlier ones. */
   serve(services: Services): void
   /**
    * Calls `startLog` to open the metadata log, and resolves when this broker has caught up with the quorum, however

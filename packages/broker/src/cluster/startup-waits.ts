@@ -9,7 +9,7 @@ export interface StartupWaitsOptions {
   readonly clock: Clock
   /** Aborts the startup by throwing. */
   readonly check: () => void
-  /** Must end the waits that do not go through `during`. */
+  /** Called when the startup is aborted. Must end the waits that do not go through `during`. */
   readonly onAborted: () => void
   readonly onWaiting: (what: string) => void
 }

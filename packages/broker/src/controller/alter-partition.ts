@@ -47,7 +47,7 @@ export function alterInSync(
   return finishReassignment(relieve(changed(partition, { isr, eligible }), electorate), electorate)
 }
 
-/** As if the leader's broker had failed. */
+/** Elects another leader, as if the current leader's broker had failed. */
 function withoutLeader(partition: PartitionImage, electorate: Electorate): PartitionImage {
   const isAvailable = (id: number): boolean => id !== partition.leader && electorate.isAvailable(id)
   return elect(partition, { ...electorate, isAvailable, isUncleanAllowed: false })

@@ -43,7 +43,7 @@ export function registerBroker(
 
 export interface BrokerChange extends BrokerState {
   readonly nodeId: number
-  /** All other brokers seem live, so two or more remaining ISR members commit at once, without releasing this one. */
+  /** All other brokers seem live. If two or more ISR members remain, they commit without waiting for an ELR update. */
   readonly isOnlyFailure?: boolean
   /** The broker had an unclean shutdown. */
   readonly hasForgotten?: boolean
@@ -66,7 +66,7 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
   const state: MetadataRecord = { type: 'broker-state', nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
   const records: MetadataRecord[] = [state]
   const comparesLogs = image.protocolVersion >= LOG_COMPARISON_VERSION
-  // A broker that shuts down may take the quorum with it, and then no leader could release it.
+  // A broker that shuts down may take the quorum with it, and then no leader could remove it from the ELR.
   // A last ISR member may have failed too, unnoticed, and then one lost disk would leave no eligible replica.
   const isReleased = ({ isr }: PartitionImage): boolean =>
     (!isFenced && isStopping) || (change.isOnlyFailure === true && isr.length > 1)
@@ -102,7 +102,7 @@ function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds
   return { ...rest, directories: replicas.map((_, i) => (i === at ? '' : (directories[i] ?? ''))) }
 }
 
-/** Recorded here and not on the broker's disk, which is what is in doubt. */
+/** Marks an eligible replica as unverified. The metadata records this, because the broker's own disk is in doubt. */
 function withUnverified(partition: PartitionImage, nodeId: number): PartitionImage {
   const { eligible = [], unverified = [] } = partition
   return changed(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })

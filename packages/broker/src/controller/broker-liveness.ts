@@ -48,7 +48,7 @@ export class BrokerLiveness {
 
   /**
    * Called on each tick of the active controller. Requests and responses use different connections, so a broker can
-   * send signs of life although it gets no metadata, or cannot propose an ISR change. Only a round trip shows both.
+   * send heartbeats although it gets no metadata, or cannot propose an ISR change. Only a round trip shows both.
    */
   probe(nowMs: number): void {
     const { store, nodeId: ownId, network, sessionTimeoutMs } = this.#context
@@ -71,7 +71,7 @@ export class BrokerLiveness {
     }
   }
 
-  /** Twice the session timeout, because a busy broker responds later than its connections show life. */
+  /** Allows twice the session timeout, because a busy broker's RPC responses take longer than its heartbeats. */
   #isUnreachable(nodeId: number, nowMs: number): boolean {
     const { sinceMs = nowMs, failedCount = 0 } = this.#probes.get(nodeId)?.unanswered ?? {}
     const silentMs = nowMs - Math.max(sinceMs, this.pauses.sinceMs)
@@ -95,13 +95,13 @@ export class BrokerLiveness {
     return leader === null || leader.nodeId === this.#context.nodeId ? null : peerIdOf(leader)
   }
 
-  /** Null if the member was never in contact, or its process has exited. */
+  /** The time of the last contact. Null if the member was never in contact, or its process has exited. */
   lastContactMs(member: QuorumMember): number | null {
     const contact = this.#context.network.lastContactOf(peerIdOf(member))
     return typeof contact === 'number' ? contact : null
   }
 
-  /** Null if no controller is known. */
+  /** The monotonic time of the last contact with the active controller; null if no controller is known. */
   lastControllerContactMs(): number | null {
     const { queue, clock, quorum } = this.#context
     const { leader } = quorum.status

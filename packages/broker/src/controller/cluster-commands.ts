@@ -35,16 +35,16 @@ export interface IsrChange extends PartitionName, Omit<IsrChangeRequest, 'isr'> 
 }
 
 export interface Reassignment extends PartitionName {
-  /** Null cancels the reassignment. */
+  /** The target replicas, or null to cancel the reassignment. */
   readonly replicas: readonly number[] | null
 }
 
-/** The reports that still hold for a partition, by broker id. */
+/** Returns the log reports that are still valid for a partition, by broker id. */
 export type LogReports = (topicId: string, partition: PartitionImage) => ReadonlyMap<number, LogReport>
 
 /** What elections by log comparison need from the other brokers. */
 export interface ReplicaSurvey {
-  /** Never rejects: a broker that does not respond has no reports. */
+  /** Collects the replicas' log reports. Never rejects: a broker that does not respond has no reports. */
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports>
   /** The broker was decommissioned or declared lost. */
   isRemoved(nodeId: number): boolean
@@ -54,9 +54,9 @@ export interface ClusterCommandsOptions {
   readonly queue: CommandQueue
   readonly image: MetadataImage
   readonly rules: ElectionRules
-  /** Default: elections are not reported. */
+  /** Reports leader elections to metrics and the log. Default: they are not reported. */
   readonly elections?: Pick<ElectionWatch, 'decided'>
-  /** Default: there is no other broker. */
+  /** Undefined if this broker has no inter-broker listener. */
   readonly replicas?: ReplicaSurvey
 }
 
@@ -89,7 +89,9 @@ export class ClusterCommands {
     })
   }
 
-  /** After this, no broker can be rolled back to a release without `version`. */
+  /**
+   * Raises the inter-broker protocol version. After this, no broker can be rolled back to a release without `version`.
+   */
   raiseVersion({
     version,
     validateOnly
@@ -198,7 +200,7 @@ export class ClusterCommands {
     })
   }
 
-  /** Elects, where it is safe, for the leaderless partitions with an available replica. False: there are none. */
+  /** Elects leaders, where that is safe, for leaderless partitions with an available replica. False: there are none. */
   async recoverLeaders(): Promise<boolean> {
     const { image } = this.#options
     const leaderless: PartitionName[] = []
@@ -304,7 +306,7 @@ export class ClusterCommands {
     )
   }
 
-  /** Null: the partition does not change. */
+  /** The record for one partition's change, an error, or null if the partition does not change. */
   #next({ topicId, index }: PartitionName, change: Change): MetadataRecord | ErrorName | null {
     const topic = this.#options.image.topicById(topicId)
     const partition = topic?.partitions[index]
@@ -327,7 +329,7 @@ export class ClusterCommands {
   }
 }
 
-/** Registered, not fenced, and not shutting down. */
+/** Whether a broker is registered, not fenced, and not shutting down. */
 export function isAvailable(image: MetadataImage, nodeId: number): boolean {
   const broker = image.brokers.get(nodeId)
   return broker !== undefined && !broker.isFenced && !broker.isStopping

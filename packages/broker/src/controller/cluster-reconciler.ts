@@ -34,7 +34,7 @@ export interface ClusterReconcilerOptions extends ReconcileRules {
   readonly isAlive: (member: QuorumMember) => boolean
 }
 
-/** A joining broker is briefly unregistered, and may not be connected yet. */
+/** How long an unregistered member may be down before it is removed. A joining broker is briefly in that state. */
 const DOWN_MS_MAX = 5_000
 
 export class ClusterReconciler {

@@ -28,7 +28,7 @@ export interface CommandQueueOptions {
   readonly store: MetadataStore
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly probe?: ControllerProbe
-  /** For the partition invariants. Default: not set for any topic. */
+  /** A topic's min.insync.replicas, for the partition invariants. Default: not set for any topic. */
   readonly minInSync?: (topic: TopicImage) => MinInSyncSetting
   readonly onViolation?: (event: ControllerEvent, violation: Violation) => void
 }

@@ -113,7 +113,7 @@ export class ControllerApis {
     return this.#context.store.knownIndex
   }
 
-  /** False: other records were committed after `index`. */
+  /** Commits `records`, unless other records were committed after `index`; then it returns false. */
   commitIfUnchanged(event: ControllerEvent, index: number, records: readonly MetadataRecord[]): Promise<boolean> {
     const { queue, store } = this.#context
     return queue.run(event, () => {

@@ -31,7 +31,7 @@ export interface ControllerProbe {
   began(event: ControllerEvent, queuedMs: number): void
   /** The command has succeeded or failed, `durationMs` after it began. */
   ended(event: ControllerEvent, durationMs: number): void
-  /** Its records, if any, were committed `durationMs` after they were proposed. */
+  /** The command's records, if any, were committed `durationMs` after they were proposed. */
   committed(durationMs: number): void
   /** The metadata listeners have applied the records. */
   applied(durationMs: number): void

@@ -22,7 +22,7 @@ const ASSIGNMENTS_PER_BATCH = 1_000
 /** Kafka stops at about this many, too: each partition costs files and memory on its replicas. */
 export const PARTITIONS_PER_REQUEST_MAX = 10_000
 export const PARTITIONS_MAX = 100_000
-/** One broker may be down for a rolling upgrade while another one fails. */
+/** The highest default replication factor: one broker may be down for a rolling upgrade while another one fails. */
 const REPLICAS_ENOUGH = 3
 
 export interface NewTopic {
@@ -41,9 +41,9 @@ export interface PlannedBefore {
   readonly partitions: number
 }
 
-/** What the topics planned so far use, in this command and the request's earlier ones. */
+/** The names and partitions of the topics planned so far, in this command and the request's earlier ones. */
 interface Taken {
-  /** Collision keys of their names. */
+  /** The collision keys of the topic names. */
   readonly keys: Set<string>
   partitions: number
   /** The part of `partitions` that is already in the image. */
@@ -63,7 +63,7 @@ export interface ConfigAlteration {
   /** A topic, a broker's id, or '' for all brokers. */
   readonly name: string
   readonly validateOnly: boolean
-  /** At most one per setting. */
+  /** At most one operation per setting. */
   readonly operations: readonly ConfigOperation[]
   /** All other settings return to their defaults. */
   readonly isReplacement: boolean
@@ -81,7 +81,7 @@ export interface ControllerOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly defaults: () => {
     readonly partitionCount: number
-    /** −1: as many as there are brokers, and at most three. */
+    /** The default replication factor; −1: the number of brokers, but at most three. */
     readonly replicationFactor: number
   }
   readonly minInSync: Pick<MinInSyncPolicy, 'storedDefault' | 'effectsOf' | 'corrections'>

@@ -58,7 +58,7 @@ export class ElectionWatch {
     if (type === 'unclean') onUnclean(image.topicById(topicId)?.name ?? topicId, index, leader)
   }
 
-  /** Null: the partition becomes leaderless. */
+  /** Classifies an election. Returns null if the partition becomes leaderless. */
   #typeOf(before: PartitionImage, next: PartitionRecord, records: readonly MetadataRecord[]): ElectionType | null {
     if (next.leader === -1) return null
     const { leader, isr, eligible = [] } = before

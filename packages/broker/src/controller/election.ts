@@ -5,7 +5,7 @@ import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sy
 
 /** The inputs of an election besides the partition itself. */
 export interface Electorate {
-  /** Registered, not fenced, and not in controlled shutdown. */
+  /** Whether a broker is registered, not fenced, and not in controlled shutdown. */
   isAvailable(nodeId: number): boolean
   /** False: the broker's disk is full, so it leads only if no other ISR member can. Default: true. */
   hasSpace?(nodeId: number): boolean

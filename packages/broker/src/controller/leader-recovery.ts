@@ -21,7 +21,9 @@ export class LeaderRecovery {
     this.#options = options
   }
 
-  /** To be called often on the active controller. It does not wait: a slow replica must not delay a failover. */
+  /**
+   * Called often on the active controller. It does not await the elections: a slow replica must not delay a failover.
+   */
   tick(): void {
     const { clock, store, cluster } = this.#options
     if (this.#isRunning || (store.knownIndex === this.#index && clock.monotonicMs() < this.#retryMs)) return

@@ -6,7 +6,7 @@ import type { LogReport } from '../rpc/log-report.ts'
 import { changed } from './election.ts'
 
 export interface LogElection {
-  /** By broker id, from the available replicas that have responded. */
+  /** The log reports of the available replicas that have responded, by broker id. */
   readonly reports: ReadonlyMap<number, LogReport>
   /** The broker was removed from the cluster, so no election waits for it. */
   readonly isRemoved: (nodeId: number) => boolean
@@ -54,7 +54,7 @@ function withUncleanElection(partition: PartitionImage, winner: LogReport): Part
   return { ...partition, uncleanEpoch: leaderEpoch, ...end }
 }
 
-/** In the order of preferred leadership. */
+/** The replicas that have reported their logs, in the order of preferred leadership. */
 function candidatesOf(partition: PartitionImage, reports: LogElection['reports']): readonly Candidate[] {
   const { replicas, eligible = [], unverified = [], leaderEpoch } = partition
   const candidates = replicas.flatMap((nodeId): Candidate[] => {

@@ -5,13 +5,13 @@ import type { LogReport } from '../rpc/log-report.ts'
 import { isAvailable, type LogReports, type PartitionName } from './cluster-commands.ts'
 
 export interface DescribedLogs {
-  /** The registration of the process that has read the logs. */
+  /** The broker epoch of the process that has read the logs. */
   readonly brokerEpoch: number
-  /** In the order of the request; null: the broker has not opened the partition. */
+  /** The reports, in the order of the request; null: the broker has not opened the partition. */
   readonly reports: readonly (LogReport | null)[]
 }
 
-/** Null: the broker has not responded. */
+/** Requests a broker's log reports. Resolves with null if the broker does not respond. */
 export type DescribeLogs = (nodeId: number, partitions: readonly PartitionName[]) => Promise<DescribedLogs | null>
 
 /** Requests reports from the available replicas of those `partitions` that have no leader. */

@@ -27,7 +27,10 @@ export interface MembershipOptions extends MemberContext {
   readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
   /** This broker has lost contact with the controller, and the others have probably fenced it. */
   readonly onQuorumLost: () => void
-  /** This broker cannot apply committed metadata, so it may name former leaders. False: it can again. */
+  /**
+   * This broker cannot apply committed metadata, so it may name former leaders. Called with false when it has
+   * recovered.
+   */
   readonly onMetadataStalled: (isStalled: boolean) => void
 }
 
@@ -186,7 +189,7 @@ export class Membership {
       this.#recovery.tick()
       await this.#recordAddresses()
       await this.#reconciler.tick()
-      // Last, because it is rejected until the learner has caught up.
+      // Promotion comes last, because it is rejected until the learner has caught up.
       await this.#promote()
     } catch (error) {
       ignoreRefusal(error)
@@ -203,7 +206,7 @@ export class Membership {
     }
   }
 
-  /** One at a time, because each choice depends on the voters that the previous one left. */
+  /** Promotes learners to voters one at a time, because each choice depends on the previous one. */
   async #promote(): Promise<void> {
     if (this.#isPromoting) return
     this.#isPromoting = true

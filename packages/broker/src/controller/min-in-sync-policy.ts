@@ -18,7 +18,7 @@ const ALL_BROKERS = ''
 export interface MinInSyncPolicyOptions {
   readonly image: MetadataImage
   readonly nodeId: number
-  /** From this broker's static configuration. */
+  /** The min.insync.replicas of this broker's static configuration. */
   readonly staticSetting: MinInSyncSetting
   /**
    * Brokers of protocol version 0 may still run, or return after a rollback. They cannot compute the default, so the

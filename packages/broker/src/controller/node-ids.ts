@@ -19,13 +19,13 @@ export function nodeIdRequest(nodeId: number | null): string {
   return `node.id=${nodeId ?? ''}`
 }
 
-/** Null: the handshake request is of another kind. */
+/** Returns null if the handshake request is not a request for a node id. */
 export function parseNodeIdRequest(question: string): { readonly nodeId: number | null } | null {
   const [isOne, nodeId = ''] = /^node\.id=(\d*)$/.exec(question) ?? []
   return isOne === undefined ? null : { nodeId: nodeId === '' ? null : Number(nodeId) }
 }
 
-/** Null: the response has no admission, for example because that broker is itself still joining. */
+/** Parses the response to a node id request. Null if it is empty, as from a broker that is itself still joining. */
 export function readAdmission(greeting: string): Admission | null {
   return greeting === '' ? null : (JSON.parse(greeting) as Admission)
 }

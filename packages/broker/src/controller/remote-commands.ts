@@ -65,7 +65,7 @@ export function claimStore(
   return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
 }
 
-/** Tells all brokers that the store `storeId` has a complete cut of this time. */
+/** Records in the metadata that the store `storeId` has a complete backup (a cut) as of `lastCutMs`. */
 export function recordCut(controller: Controller, storeId: string, lastCutMs: number): Promise<Refusal | null> {
   const decide = () => {
     const isCurrent = controller.image.remote.store?.storeId === storeId
@@ -74,7 +74,7 @@ export function recordCut(controller: Controller, storeId: string, lastCutMs: nu
   return controller.execute<Refusal | null>('change_remote_store', decide, refusal => refusal)
 }
 
-/** Tells all brokers that the cut of this time is about to be deleted, unless a later one was recorded. */
+/** Records that the backup as of `lastCutMs` is about to be deleted, unless a later one was recorded. */
 export function recordCutExpiry(controller: Controller, storeId: string, lastCutMs: number): Promise<Refusal | null> {
   const decide = () => {
     const { store } = controller.image.remote

@@ -27,12 +27,12 @@ type PartitionAnswer = Input<DeleteRecordsResponse>['topics'][number]['partition
 export interface DeleteRecordsDependencies {
   readonly clock: Clock
   readonly partitions: Pick<PartitionSet, 'leader'>
-  /** Whether the topic's `cleanup.policy` is `compact` alone: there each key's last record is kept for good. */
+  /** Whether the topic's `cleanup.policy` is `compact` without `delete`, which forbids DeleteRecords. */
   readonly isOnlyCompacted: (topic: string) => boolean
   readonly controller: TrimController
 }
 
-/** A requested partition whose remote start was to be moved first. */
+/** A requested partition whose remote log start must be moved before the local one. */
 interface Trim {
   readonly leader: Leadership
   readonly offset: number
@@ -86,7 +86,7 @@ export function deleteRecordsHandler(
   }
 }
 
-/** What a producer with acks=1 has been told is written can be deleted: once it is on disk. */
+/** The partitions to wait for: records that were acknowledged with acks=1 can be deleted once they are committed. */
 function notYetCommitted(
   { partitions }: DeleteRecordsDependencies,
   topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>
@@ -153,7 +153,7 @@ function* answer(
   if (late.has(leader)) return refused(Errors.REQUEST_TIMED_OUT.code)
   if (isOnlyCompacted) return refused(Errors.POLICY_VIOLATION.code)
   const { replica } = leader
-  // Records that come meanwhile stay.
+  // Records that are appended during the deletion are kept.
   const target = offset === -1 ? replica.highWatermark : offset
   if (target <= replica.highWatermark) yield* replica.prepareLogStart(target)
   if (leader.endedBy !== null) return refused(Errors[leader.endedBy].code)

@@ -4,7 +4,7 @@
 export const DELETED_TOPICS_MAX = 10_000
 
 export class DeletedTopics {
-  /** Oldest first. */
+  /** The ids of deleted topics, oldest first. */
   readonly #ids = new Set<string>()
 
   get ids(): readonly string[] {

@@ -23,11 +23,11 @@ export interface TopicImage {
 
 /** Whether a broker may lead partitions and count among their replicas. */
 export interface BrokerState {
-  /** Its session has timed out, or its process is known to have exited. */
+  /** The broker's session has timed out, or its process is known to have exited. */
   readonly isFenced: boolean
-  /** It is in controlled shutdown, so its leaderships move to other brokers. */
+  /** The broker is in controlled shutdown, so its leaderships move to other brokers. */
   readonly isStopping: boolean
-  /** One of its disks is full, so elections prefer other ISR members. Undefined: false. */
+  /** One of the broker's disks is full, so elections prefer other ISR members. Undefined: false. */
   readonly isFull?: boolean
 }
 
@@ -39,12 +39,12 @@ export interface Endpoint {
 /** `host` and `port` are those of the first listener. */
 export interface BrokerInfo extends Endpoint {
   readonly nodeId: number
-  /** By the name of the listener. Undefined: written before this was recorded. */
+  /** The endpoints by listener name. Undefined in registrations of earlier releases. */
   readonly endpoints?: Readonly<Record<string, Endpoint>>
   readonly rack: string | null
-  /** The highest inter-broker protocol version of its release. Undefined: 0. */
+  /** The highest inter-broker protocol version of the broker's release. Undefined: 0. */
   readonly maxVersion?: number
-  /** Its release stores the broker epoch in the clean shutdown marker. Undefined: false. */
+  /** The broker's release stores the broker epoch in the clean shutdown marker. Undefined: false. */
   readonly hasEpochMarker?: boolean
 }
 
@@ -75,7 +75,7 @@ export interface MetadataImage {
   readonly remote: RemoteTable
   topicByName(name: string): TopicImage | undefined
   topicById(id: string): TopicImage | undefined
-  /** True only with evidence: false for an id that is unknown, or was deleted too long ago. */
+  /** Whether the topic is known to be deleted. False for an id that is unknown, or was deleted too long ago. */
   wasDeleted(topicId: string): boolean
   topics(): Iterable<TopicImage>
   configsOf(resource: ConfigResource, name: string): ReadonlyMap<string, string>

@@ -18,7 +18,7 @@ import type { RemoteLogRecord, RemoteStoreRecord } from './remote-table.ts'
 
 export interface PartitionImage {
   readonly index: number
-  /** −1: none. */
+  /** The leader's broker id, or −1 if there is no leader. */
   readonly leader: number
   readonly leaderEpoch: number
   readonly partitionEpoch: number
@@ -141,13 +141,13 @@ export class RecordCodec {
     )
   }
 
-  /** What `decodeAll` reads, for many records. Yields after each. */
+  /** Encodes many records in the format of `encodeAll`, and yields after each record. */
   *encodeInSteps(records: readonly MetadataRecord[]): Generator<void, Buffer> {
     const header = Buffer.of(MSGPACK_ARRAY_32, 0, 0, 0, 0)
     header.writeUInt32BE(records.length, 1)
     const parts: Buffer[] = [header]
     for (const record of records) {
-      // Without the header of an array of one.
+      // Drop the one-byte array header.
       parts.push(this.encodeAll([record]).subarray(1))
       yield
     }

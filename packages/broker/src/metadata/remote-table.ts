@@ -3,15 +3,15 @@
 /** A range of a partition's batches, as one object. */
 export interface RemoteSegment {
   readonly baseOffset: number
-  /** Exclusive. */
+  /** The offset after the segment's last record. */
   readonly endOffset: number
-  /** With `baseOffset` and `nonce`, gives the object's key. */
+  /** The object's key is built from `baseOffset`, `sequence` and `nonce`. */
   readonly sequence: number
   readonly nonce: number
   /** The size of the batches, which the index follows. */
   readonly sizeBytes: number
   readonly indexBytes: number
-  /** If no record has a timestamp, the time of the last append. */
+  /** The largest record timestamp or, if no record has one, the time of the last append. */
   readonly maxTimestampMs: number
   readonly lastEpoch: number
   /** Where the object is until a restored cluster has copied it to its own prefix; see `urlsOf`. */
@@ -21,7 +21,7 @@ export interface RemoteSegment {
 export interface RemoteBounds {
   /** The first offset that clients may read. It can lie inside the first segment. */
   readonly startOffset: number
-  /** Equals `startOffset` if there are no segments. */
+  /** The offset after the last segment. Equals `startOffset` if there are no segments. */
   readonly endOffset: number
   /** Increases whenever `endOffset` changes, which invalidates every upload that began earlier. */
   readonly sequence: number
@@ -29,7 +29,7 @@ export interface RemoteBounds {
   readonly leaderEpoch: number
 }
 
-/** Immutable. The segments are ascending and contiguous. */
+/** A partition's remote segments, which are ascending and contiguous. Immutable. */
 export interface RemoteLog extends RemoteBounds {
   readonly segments: readonly RemoteSegment[]
   readonly sizeBytes: number
@@ -47,11 +47,11 @@ export interface RemoteLogRecord extends RemoteBounds {
 
 export interface RemoteStoreRecord {
   readonly type: 'remote-store'
-  /** Random, and also in the store's owner file. Each broker compares the two before it uses its store. */
+  /** A random id that is also in the store's owner file. Each broker compares the two before it uses its store. */
   readonly storeId: string
-  /** The time of the latest complete cut in this store. */
+  /** The time of the latest complete backup (cut) in this store. */
   readonly lastCutMs?: number
-  /** That cut has expired while the backup was off. Its time stays, for `tiered/stale-copy.ts`. */
+  /** The latest backup has expired while backups were disabled. Its time stays, for `tiered/stale-copy.ts`. */
   readonly isCutExpired?: boolean
 }
 
@@ -60,16 +60,16 @@ const SEGMENTS_PER_RECORD = 200
 const NO_LOGS: ReadonlyMap<number, RemoteLog> = new Map()
 
 export class RemoteTable {
-  /** Null: no store was ever claimed. */
+  /** The cluster's object store, or null if it never had one. */
   store: Omit<RemoteStoreRecord, 'type'> | null = null
   readonly #logs = new Map<string, Map<number, RemoteLog>>()
 
-  /** Undefined: the partition was never tiered. */
+  /** A partition's remote log; undefined if the partition was never tiered. */
   logOf(topicId: string, index: number): RemoteLog | undefined {
     return this.#logs.get(topicId)?.get(index)
   }
 
-  /** By partition index. */
+  /** A topic's remote logs, by partition index. */
   logsOf(topicId: string): ReadonlyMap<number, RemoteLog> {
     return this.#logs.get(topicId) ?? NO_LOGS
   }

@@ -1,9 +1,9 @@
 // Checks whether a topic name is valid and whether it collides with another.
 const NAME = /^[a-zA-Z0-9._-]+$/
 const NAME_LENGTH_MAX = 249
-/** Its directory would be that of the metadata log. */
+/** A topic with this name would share the directory of the metadata log. */
 const METADATA_TOPIC = '__cluster_metadata'
-/** Its directories would have the names of the journal files. */
+/** The directories of a topic with this name would collide with the journal files. */
 const JOURNAL_TOPIC = '.journal'
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
@@ -32,7 +32,7 @@ const RESERVED = [...INTERNAL_TOPICS]
 
 /** Finds collisions of new topic names with reserved ones, and on a case-insensitive file system with all others. */
 export class NameCollisions {
-  /** By name in lower case; null where case matters. */
+  /** Topic names by their lower-case form; null on a case-sensitive file system. */
   readonly #byFolded: Map<string, string> | null
 
   /** `topics` is read only if `ignoresCase`. */

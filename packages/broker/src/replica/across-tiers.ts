@@ -4,7 +4,7 @@ import type { EpochEnd, TimestampOffset } from '@streambus/storage-log'
 import { type RemoteBatches, RemoteMiss, type RemoteRange, type RemoteRead } from './remote-tier.ts'
 import type { Replica } from './replica.ts'
 
-/** The part from `fromOffset` on that is below the local log. Null: there is none. */
+/** The offsets from `fromOffset` on that only the remote segments have, or null if there are none. */
 export function remoteRange(replica: Replica, fromOffset = 0): RemoteRange | null {
   const { remote } = replica
   if (remote === null) return null
@@ -16,7 +16,10 @@ export function remoteRange(replica: Replica, fromOffset = 0): RemoteRange | nul
   return { topic, topicId, index, segments: remote.segments, startOffset, endOffset }
 }
 
-/** Null: the next batch is in the local log, at or after `localOffset(replica, fromOffset)`. */
+/**
+ * Reads from the remote segments. Returns null if the next batch is in the local log, at or after `localOffset(replica,
+ * fromOffset)`.
+ */
 export function readRemote(replica: Replica, fromOffset: number, limits: RemoteRead): RemoteBatches | null {
   const range = remoteRange(replica, fromOffset)
   if (range === null) return null
@@ -50,12 +53,15 @@ export function epochAt(replica: Replica, offset: number): number {
   return range === null ? log.epochOf(Math.max(offset, log.logStartOffset)) : replica.tier.epochAt(range)
 }
 
-/** Where `epoch` ends, for consumers. */
+/** The end offset of leader epoch `epoch`, as OffsetForLeaderEpoch reports it to consumers. */
 export function epochEnd(replica: Replica, epoch: number): EpochEnd {
   return remoteEpochEnd(replica, epoch) ?? replica.epochEndForConsumers(epoch)
 }
 
-/** Null: the epoch does not end below both `belowOffset` and the local log, whose epoch cache forgets what is older. */
+/**
+ * The end of `epoch` in the remote segments, which the local leader epoch cache no longer covers. Null unless the epoch
+ * ends below both `belowOffset` and the local log start.
+ */
 export function remoteEpochEnd(
   replica: Replica,
   epoch: number,
@@ -67,12 +73,12 @@ export function remoteEpochEnd(
   return replica.tier.epochEnd({ ...range, endOffset: Math.min(range.endOffset, belowOffset) }, epoch)
 }
 
-/** A download is under way, and has not failed repeatedly. */
+/** Whether `error` only means that a download is in flight and has not failed repeatedly. */
 export function isLoading(error: unknown): error is RemoteMiss & { readonly failure: null } {
   return error instanceof RemoteMiss && error.failure === null
 }
 
-/** Repeats `attempt` as the data that it misses arrives. Rejects with its RemoteMiss after a failure or `waitMs`. */
+/** Retries `attempt` after each download that it needs. Rejects with its RemoteMiss after a failure or `waitMs`. */
 export async function whenLoaded<T>(clock: Clock, waitMs: number, attempt: () => T): Promise<T> {
   const untilMs = clock.monotonicMs() + waitMs
   for (;;) {

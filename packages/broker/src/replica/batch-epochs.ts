@@ -5,7 +5,7 @@ import type { Replica } from './replica.ts'
 
 /**
  * Compares each batch with the log's leader epoch cache, whose file has a checksum. A sole replica cannot be repaired,
- * so it corrects the epoch in `batches`. Any other starts its repair and throws LogCorrupt.
+ * so it corrects the epoch in `batches`. Any other replica starts its repair and throws LogCorrupt.
  */
 export function reconcileEpochs(replica: Replica, batches: Buffer, leaderEpoch: number): void {
   const { log } = replica

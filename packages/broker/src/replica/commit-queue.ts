@@ -18,7 +18,7 @@ export interface CommitWaiter {
 
 interface Entry {
   readonly lastOffset: number
-  /** −1: the entry has no batch, and only waits for the earlier ones to be committed. */
+  /** The monotonic time of the append. −1: the entry has no batch, and only waits for the earlier ones. */
   readonly appendedMs: number
   readonly deadlineMs: number
   waiter: CommitWaiter | null
@@ -30,7 +30,7 @@ export class CommitQueue {
   #head = 0
   #waiters = 0
 
-  /** Counts only waiters with a batch of their own. */
+  /** The number of waiting produce batches. Waiters without a batch do not count. */
   get waiterCount(): number {
     return this.#waiters
   }
@@ -45,7 +45,7 @@ export class CommitQueue {
     this.#entries.push({ lastOffset, appendedMs, deadlineMs, waiter })
   }
 
-  /** For a caller without a batch, which waits until `lastOffset` is committed. */
+  /** Adds a waiter that has appended no batch, and waits until `lastOffset` is committed. */
   pushReader(lastOffset: number, deadlineMs: number, waiter: CommitWaiter): void {
     this.#entries.push({ lastOffset, appendedMs: -1, deadlineMs, waiter })
   }

@@ -15,9 +15,9 @@ export type DamageStep = 'keep' | 'withdraw' | 'resign' | 'yield' | 'replace'
 export interface DamagedReplica {
   readonly nodeId: number
   readonly standing: Standing
-  /** Its log is missing or cannot be opened. Default: it is open. */
+  /** The replica's log is missing or cannot be opened. Default: it is open. */
   readonly isUnreadable?: boolean
-  /** The leader epoch in which it was found unreadable. Default: the current one. */
+  /** The leader epoch in which the log was found unreadable. Default: the current one. */
   readonly unreadableEpoch?: number | undefined
   /** `min.insync.replicas` of the topic. */
   readonly minInSync: MinInSyncSetting
@@ -29,7 +29,7 @@ export function damageStep(partition: PartitionImage, replica: DamagedReplica): 
   const { nodeId, standing, minInSync, isUnreadable = false, unreadableEpoch = leaderEpoch } = replica
   const others = isr.filter(id => id !== nodeId)
   if (leader === nodeId && others.length === 0 && isUnreadable) {
-    // The election has given up its records, and no available replica has any.
+    // An unclean election has accepted the loss of this replica's records, and no available replica has any.
     if (uncleanEpoch === leaderEpoch || uncleanEpoch > unreadableEpoch) return 'replace'
     // Without a leader, the partition can have another election, also an unclean one.
     return eligible.length > 0 ? 'resign' : 'yield'

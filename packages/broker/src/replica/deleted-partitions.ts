@@ -39,7 +39,7 @@ export class DeletedPartitions {
     return this.#left
   }
 
-  /** `directory` must no longer be in use. */
+  /** Starts deleting `directory`, which must no longer be in use. */
   add(directory: string, topicId: string): void {
     this.#left.set(directory, topicId)
     const work = this.#remove(directory)
@@ -65,7 +65,7 @@ export class DeletedPartitions {
     else this.#retryLater()
   }
 
-  /** Null: a disk error. */
+  /** Runs `step`, and returns null if it fails with a DiskError. */
   #attempt<T>(step: () => T): T | null {
     try {
       return step()

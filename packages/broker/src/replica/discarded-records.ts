@@ -4,13 +4,13 @@ import { readBaseOffset } from '@streambus/protocol/records'
 import { findLastBatch, type Log } from '@streambus/storage-log'
 import { discardedPath } from './partition-files.ts'
 
-/** What one step reads, writes and fsyncs on the event loop. */
+/** The bytes that one step reads, writes and fsyncs on the event loop. */
 const STEP_BYTES = 4 * 1024 * 1024
 
 /** The copy leaves this share of the disk free, because the directory's other partitions need it. */
 const FREE_SHARE_MIN = 0.05
 
-/** Its log is replaced when it moves to another log directory. */
+/** The fields of a Replica that the copy reads. `log` changes when the replica moves to another log directory. */
 interface Replica {
   readonly topicId: string
   readonly uncleanEpoch: number

@@ -21,7 +21,7 @@ export interface Held {
   readonly replica: Replica
   /** Null: this broker is not the leader. */
   leadership: Leadership | null
-  /** The epoch of the leader that it follows; −1: none. */
+  /** The epoch of the leader that the replica follows; −1: none. */
   followedEpoch: number
   /** Serves consumers that fetch from a follower; null until one does. */
   copy: FollowerReader | null
@@ -33,7 +33,7 @@ export interface RoleHost {
   readonly replication?: ReplicationHost
   /** A new leader has discarded its log, which ended at `logEndOffset`, and continues at the remote end. */
   readonly onRemoteRestart?: (replica: Replica, logEndOffset: number) => void
-  /** Such a leader has first saved its records from `fromOffset` on in `directory`. */
+  /** Called before `onRemoteRestart` if the leader has saved its records from `fromOffset` on in `directory`. */
   readonly onDivergedSaved?: (replica: Replica, fromOffset: number, directory: string) => void
 }
 
@@ -99,7 +99,7 @@ function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   host.onRemoteRestart?.(replica, logEndOffset)
 }
 
-/** Saves the records from `offset` on if an unclean election may have given them up. Throws DiskError. */
+/** Saves the records from `offset` on if an unclean election may have discarded them. Throws DiskError. */
 function saveGivenUp(replica: Replica, offset: number, host: RoleHost): void {
   const { log, uncleanEpoch } = replica
   const fromOffset = Math.max(offset, log.logStartOffset)

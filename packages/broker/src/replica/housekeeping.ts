@@ -23,7 +23,7 @@ export interface HousekeepingOptions {
   readonly disk: Disk
   readonly partitions: PartitionSet
   readonly directories: readonly LogDirectory[]
-  /** The clock by which records age. */
+  /** The clock that retention uses to compute the age of records. */
   readonly retentionClock: RetentionClock
   readonly retentionCheckMs: () => number
   readonly checkpointMs: () => number
@@ -31,7 +31,7 @@ export interface HousekeepingOptions {
   readonly isStalled: (directory: LogDirectory) => boolean
   /** Background work failed for lack of disk space, and is retried in the next round. */
   readonly onShortage: (error: DiskError) => void
-  /** Any other disk error. */
+  /** Called for a disk error other than a lack of space or file descriptors. */
   readonly onFatal: (error: DiskError) => void
 }
 
@@ -75,7 +75,7 @@ export class Housekeeping {
     this.#sliced.add('deletable', this.#retainDeletable())
   }
 
-  /** After a time skip: applies retention to every replica now. */
+  /** Applies retention to every replica now. The testkit calls this after it has advanced the clock. */
   async catchUp(): Promise<void> {
     const { clock, directories } = this.#options
     // Retention deletes only fsynced records. The first pass rolls segments, which fsyncs them.
@@ -128,7 +128,7 @@ export class Housekeeping {
     ballast.withRoom(() => soleReplicas.save([...open, ...offline]))
   }
 
-  /** Includes the replicas that are added during the iteration. */
+  /** Applies retention to the replicas in `#deletable`, including those that are added during the iteration. */
   *#retainDeletable(): Generator<void, void> {
     for (const replica of this.#deletable) {
       this.#deletable.delete(replica)

@@ -5,7 +5,7 @@ import type { ReplicationProbe } from './replication-probe.ts'
 
 /** A partition's replica assignment and ISR, from the metadata. */
 export interface ReplicaRoles {
-  /** −1: none. */
+  /** The leader's broker id, or −1 if there is no leader. */
   readonly leader: number
   readonly leaderEpoch: number
   /** Increases with every change of the partition's state. */
@@ -25,7 +25,7 @@ export interface FollowerContact {
   readonly brokerId: number
   /** Distinguishes a restarted broker from its previous process. */
   readonly brokerEpoch: number
-  /** Monotonic time of its last request. */
+  /** The monotonic time of the follower's last request. */
   readonly lastContactMs: number
 }
 
@@ -36,7 +36,7 @@ export interface IsrProposal {
   readonly leaderEpoch: number
   /** The epoch of the state that the proposal is based on. */
   readonly partitionEpoch: number
-  /** `brokerEpoch` −1: the leader does not know it. */
+  /** The proposed ISR. A `brokerEpoch` of −1 means that the leader does not know that broker's epoch. */
   readonly isr: readonly { readonly brokerId: number; readonly brokerEpoch: number }[]
   /** The options below are ignored by controllers of earlier releases. See IsrChangeRequest. */
   readonly isRetry?: boolean
@@ -65,7 +65,7 @@ export interface IsrHost {
   readonly probe: Pick<ReplicationProbe, 'isrShrunk' | 'isrExpanded' | 'isrUpdateFailed'>
   /** A follower that lags for longer is removed from the ISR [replica.lag.time.max.ms]. */
   readonly lagMsMax: (brokerId: number) => number
-  /** So is a follower that has not fetched for this long, even if it is caught up. */
+  /** A follower that has not fetched for this long is removed from the ISR, even if it is caught up. */
   readonly sessionTimeoutMs: () => number
   /** Compaction stops waiting for a follower that has not fetched for this long. Default: it waits forever. */
   readonly purgeWaitMsMax?: () => number
@@ -73,7 +73,7 @@ export interface IsrHost {
   readonly lastPauseEndMs: () => number
   /** Whether the controller would accept the broker into an ISR: registered with this epoch, unfenced, not stopping. */
   readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean
-  /** Rejects if the outcome is unknown. The proposal may have been applied. */
+  /** Sends an AlterPartition request. Rejects if the outcome is unknown: the proposal may have been applied. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
   /** Resolves when this broker has all metadata committed before the call; false: no controller confirms it. */
   readonly isUpToDate: () => Promise<boolean>
@@ -85,13 +85,13 @@ export interface IsrTrackerOptions {
   readonly index: number
   /** The leader's log end offset when it was elected. */
   readonly startOffset: number
-  /** The high watermark may be able to advance. */
+  /** Called when the high watermark may be able to advance. */
   readonly onChange: () => void
 }
 
 /** The leader's offsets. */
 export interface LeaderEnd {
-  /** Default: 0. */
+  /** The leader's log start offset. Default: 0. */
   readonly logStartOffset?: number
   readonly logEndOffset: number
   readonly highWatermark: number
@@ -104,31 +104,34 @@ export const WITHDRAWN_LOG_START = -1
 
 /** The backoff after a failed or rejected proposal. */
 const RETRY_MS = 200
-/** How long the high watermark waits for a follower outside the ISR that is one quick fetch behind. */
+/** How long the high watermark waits for a follower outside the ISR that has almost caught up. */
 const JOIN_WAIT_MS = 1_000
 
 class Follower {
   readonly brokerId: number
-  /** Null: it has not fetched from this leader yet. */
+  /** The follower's fetch session, or null if it has not fetched from this leader yet. */
   contact: FollowerContact | null = null
-  /** Its fsynced log end offset; −1: unknown. */
+  /** The follower's fsynced log end offset; −1: unknown. */
   endOffset = -1
-  /** Its durable log start, as it last reported it. */
+  /** The follower's durable log start, as it last reported it. */
   logStartOffset = 0
-  /** When it was last caught up. */
+  /** The monotonic time at which the follower was last caught up. */
   caughtUpMs: number
   /** The leader's log end at the follower's last fetch, and that time. Reaching it means being caught up as of then. */
   seenEndOffset = Number.POSITIVE_INFINITY
   seenMs = 0
-  /** About to join the ISR. The high watermark already waits for it, or it might never catch up. */
+  /** The follower is about to join the ISR. The high watermark already waits for it, or it might never catch up. */
   isJoining = false
-  /** Since when it has been unable to append, although its broker still fetches. */
+  /** Since when the follower has been unable to append, although its broker still fetches. */
   stuckSinceMs = Number.POSITIVE_INFINITY
-  /** Until when it counts as one quick fetch behind. */
+  /** Until this time the follower counts as almost caught up: one more fetch should reach the log end. */
   closeUntilMs = Number.NEGATIVE_INFINITY
-  /** At its last fetch it may have been below the purged offset, where it cannot notice a further purge. */
+  /**
+   * At its last fetch the follower may have been below the purged offset, where it would not notice that compaction
+   * removes further tombstones.
+   */
   isCopying = false
-  /** It has not fetched for `purgeWaitMsMax`, and resyncs if it returns behind the purged offset. */
+  /** The follower has not fetched for `purgeWaitMsMax`, and resyncs if it returns behind the purged offset. */
   isGivenUp = false
 
   constructor(brokerId: number, nowMs: number) {
@@ -137,7 +140,7 @@ class Follower {
   }
 }
 
-/** Without the leader's log start, it would serve records again that DeleteRecords has deleted. */
+/** A follower also needs the leader's log start, or it would serve records that DeleteRecords has deleted. */
 function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }: LeaderEnd): boolean {
   return follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset
 }
@@ -204,7 +207,7 @@ export class IsrTracker {
     return ackedOffset
   }
 
-  /** Up to where every follower that compaction waits for is known to have the committed records. */
+  /** The offset up to which every follower that compaction waits for is known to have the committed records. */
   replicatedOffset(highWatermark: number): number {
     let offset = highWatermark
     for (const each of this.#followers) if (each.endOffset < offset && this.#holdsPurge(each)) offset = each.endOffset
@@ -299,7 +302,7 @@ export class IsrTracker {
     if (follower !== undefined) follower.stuckSinceMs = Math.min(follower.stuckSinceMs, this.#host.clock.monotonicMs())
   }
 
-  /** Called a few times a second. Removes lagging and silent followers from the ISR. */
+  /** Called a few times a second. Removes followers that lag or have stopped fetching from the ISR. */
   review(leader: LeaderEnd): void {
     const nowMs = this.#host.clock.monotonicMs()
     for (const follower of this.#followers) {
@@ -331,8 +334,9 @@ export class IsrTracker {
   }
 
   /**
-   * Nothing shows that the follower's log is a prefix of the leader's. An accepted fetch counts only until the follower
-   * restarts. Being electable does not count below the high watermark or if unverified: the disk may be rolled back.
+   * True if nothing shows that the follower's log is a prefix of the leader's. An accepted fetch counts only until the
+   * follower restarts. Being electable does not count below the high watermark or if unverified: the disk may be rolled
+   * back.
    */
   isUnconfirmed(brokerId: number, brokerEpoch = -1, isBelowHighWatermark = false): boolean {
     const isElectable = this.#roles.isr.includes(brokerId) || this.#maybeEligible.includes(brokerId)

@@ -31,7 +31,9 @@ const TURN_MS = 5
 /** A batch that is recompressed for `compression.type` must fit in memory. */
 const REBUILT_BYTES_MAX = 64 * 1024 * 1024
 
-/** For a producer that was not verified with its transaction coordinator. No marker has this offset. */
+/**
+ * The transaction verification token of a producer that its coordinator has not verified. No marker has this offset.
+ */
 const NOT_ADMITTED = -2
 
 export interface Appended {
@@ -69,7 +71,7 @@ export class Leadership {
   readonly #startOffset: number
   /** The log end offset when this broker took over. No earlier leader has acknowledged more. */
   #takeoverOffset: number
-  /** Null as long as there is no other replica. */
+  /** The ISR tracker, or null as long as the partition has no other replica. */
   #inSync: IsrTracker | null = null
   #tailWatchers: readonly TailWatcher[] = []
   #endedBy: NotLed | null = null
@@ -124,7 +126,7 @@ export class Leadership {
     return this.#inSync?.minInSync(this.replica.settings.minInsyncReplicas) ?? 1
   }
 
-  /** Null: the partition has no other replica. */
+  /** The ISR tracker, or null if the partition has no other replica. */
   get inSync(): IsrTracker | null {
     return this.#inSync
   }
@@ -228,8 +230,8 @@ export class Leadership {
   }
 
   /**
-   * For a batch that `appendFromClient` rejected with UnpacksTooLarge. Validation is time-sliced, and `batch` must not
-   * change meanwhile. Resolves with an error name if the leadership has ended by then.
+   * Appends a batch that `appendFromClient` rejected with UnpacksTooLarge. Validation is time-sliced, and `batch` must
+   * not change meanwhile. Resolves with an error name if the leadership has ended by then.
    */
   async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_ADMITTED): Promise<Appended | NotLed> {
     const rules = { ...this.#rules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
@@ -320,7 +322,7 @@ export class Leadership {
     log.requestSync()
   }
 
-  /** For a batch without a waiter. It still needs an fsync, because consumers see only durable records. */
+  /** Starts the fsync of a batch that no request waits for, because consumers see only durable records. */
   commitLater(appended: Appended): void {
     const { log, highWatermark, clock } = this.replica
     if (appended.lastOffset < highWatermark || this.#endedBy !== null) return
@@ -330,7 +332,7 @@ export class Leadership {
     log.requestSync()
   }
 
-  /** Everything that is written is committed. */
+  /** Whether the high watermark has reached the log end. */
   get isAllCommitted(): boolean {
     return this.replica.log.logEndOffset <= this.replica.highWatermark
   }
@@ -391,7 +393,7 @@ export class Leadership {
     for (const watcher of this.#tailWatchers) watcher.ended()
   }
 
-  /** The high watermark follows what all in-sync replicas hold. */
+  /** Advances the high watermark to the offset that all in-sync replicas have reached. */
   #acknowledge(): void {
     const { log, settings, watermark, clock } = this.replica
     const ownOffset = settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset

@@ -8,7 +8,7 @@ import { readTopicId, setAside } from './partition-files.ts'
 export interface LeftoverOptions {
   readonly disk: Disk
   readonly nodeId: number
-  /** It may change between steps. */
+  /** The current metadata image, which may change between steps. */
   readonly image: MetadataImage
   /** Whether the partition was opened. If the metadata has dropped it since, applying that change removes it. */
   readonly isHeld: (topic: string, index: number) => boolean
@@ -29,7 +29,7 @@ export function* setAsideLeftovers(home: LogDirectory, options: LeftoverOptions)
     const { replicas, uncleanEpoch } = present?.partitions[partition] ?? {}
     if (replicas?.includes(nodeId) === true || isHeld(topic, partition)) continue
     const id = readTopicId(disk, path)
-    // Not ours: the metadata log of format 1, or a directory that an operator made.
+    // Not a partition: the metadata log of data format 1, or a directory that an operator made.
     if (id === null) continue
     const hasMoved = replicas !== undefined && id === present?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
     if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')

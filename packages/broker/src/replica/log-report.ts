@@ -3,7 +3,7 @@ import type { LastBatch, Log } from '@streambus/storage-log'
 import type { LogCondition, LogReport } from '../rpc/log-report.ts'
 import type { Replica } from './replica.ts'
 
-/** Logs are compared near their ends; further back the high watermark decides. */
+/** The number of leader epochs in a report. Logs are compared near their ends; further back, by high watermark. */
 const EPOCHS_MAX = 8
 
 export const OFFLINE_REPORT: LogReport = { ...reportUnreadable(null), condition: 'offline' }
@@ -17,7 +17,7 @@ export function reportReplica(replica: Replica): LogReport {
   return { condition: conditionOf(replica), lastEpoch, ...deleted, logStartOffset, endOffset, highWatermark, epochs }
 }
 
-/** For a log that is missing or cannot be opened. */
+/** The report for a log that is missing or cannot be opened. */
 export function reportUnreadable(last: LastBatch | null): LogReport {
   const end = { lastEpoch: last?.leaderEpoch ?? -1, endOffset: last?.endOffset ?? 0 }
   return { condition: 'unreadable', ...end, highWatermark: 0, epochs: [] }

@@ -10,7 +10,7 @@ export interface NewPartitionsOptions {
   readonly clock: Clock
   readonly nodeId: number
   readonly directories: readonly LogDirectory[]
-  /** The id in its meta.properties. */
+  /** Returns the `directory.id` in a log directory's meta.properties. */
   readonly idOf: (directory: LogDirectory) => string
 }
 
@@ -33,7 +33,7 @@ export class NewPartitions {
     this.#options = options
   }
 
-  /** `isOpen`: whether this broker has the partition already. Null: there is nothing to create. */
+  /** Creates the missing directories, or returns null if there are none. `isOpen`: this broker has the partition. */
   create(
     image: MetadataImage,
     topics: Iterable<string>,

@@ -14,7 +14,7 @@ export class ParkedFetches {
     this.#finishers.delete(finish)
   }
 
-  /** Responds with the data that is available. */
+  /** Completes every delayed fetch with the data that is available. */
   releaseAll(): void {
     for (const finish of this.#finishers) finish()
   }

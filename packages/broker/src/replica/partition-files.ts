@@ -45,7 +45,7 @@ function withSuffix(directory: string, suffix: string): string {
   return directory.slice(0, topicEnd - excess) + directory.slice(topicEnd) + suffix
 }
 
-/** The quarantine name for the records from `offset` on that the unclean election of `leaderEpoch` has given up. */
+/** The quarantine name for the records from `offset` on that the unclean election of `leaderEpoch` has discarded. */
 export function discardedPath(directory: string, topicId: string, leaderEpoch: number, offset: number): string {
   return withSuffix(directory, `.${topicId}.epoch-${leaderEpoch}.offset-${offset}${STRAY_SUFFIX}`)
 }

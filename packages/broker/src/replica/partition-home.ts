@@ -14,7 +14,7 @@ export class PartitionMissing extends Error {
 export class ReplicaLost extends PartitionMissing {}
 
 /**
- * For a partition directory that does not exist. An empty log is harmless, unless the controller could elect it: a
+ * Called when a partition directory does not exist. An empty log is harmless, unless the controller could elect it: a
  * replica that was in the ISR before a restart is eligible afterwards, never in the ISR. Throws ReplicaLost.
  */
 export function refuseIfLost(path: string, partition: PartitionImage, nodeId: number): void {
@@ -24,7 +24,7 @@ export function refuseIfLost(path: string, partition: PartitionImage, nodeId: nu
   throw new ReplicaLost(`${path} is missing: this replica is resynced once another one is the leader`)
 }
 
-/** For a partition directory that does not exist: the metadata may not have its move yet. Throws PartitionMissing. */
+/** Throws PartitionMissing if the partition was moved to another log directory, which the metadata may not show yet. */
 export function refuseIfMoved(disk: Disk, path: string, topicId: string): void {
   const marker = markerPath(path, topicId, 'moved')
   if (!disk.exists(marker)) return
@@ -50,14 +50,14 @@ export interface PartitionHome {
 export interface PartitionHomesOptions {
   readonly disk: Disk
   readonly directories: readonly LogDirectory[]
-  /** The id in its meta.properties. */
+  /** Returns the `directory.id` in a log directory's meta.properties. */
   readonly idOf: (directory: LogDirectory) => string
   /** Ids of directories whose loss the operator has accepted (`log.dirs.lost`). */
   readonly lostIds: ReadonlySet<string>
   readonly onStray: (directory: string) => void
 }
 
-/** For the directory of an earlier topic with the same name. */
+/** Handles the leftover directory of a deleted topic with the same name. */
 export interface Deletions {
   wasDeleted(topicId: string): boolean
   /** The directory has been renamed to `path`, and is to be removed. */
@@ -97,7 +97,7 @@ export class PartitionHomes {
       const both = `${paths} both contain ${topic.name}-${index}, and the metadata assigns it to neither`
       throw new PartitionMissing(`${both}: move one of them out of log.dirs and restart`)
     }
-    // An operator has moved it while the broker was down.
+    // An operator has moved the partition while the broker was down.
     if (holder !== undefined) return holder
     if (directoryId === undefined) {
       const nowhere = `no log directory holds ${topic.name}-${index}`

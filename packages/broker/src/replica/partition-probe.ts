@@ -13,7 +13,7 @@ export interface TopicProbe {
   rejected(error: string, bytes: number): void
   /** Batches were sent to a consumer. `ageMs`: the age of the first batch's maximum timestamp, or −1 without one. */
   consumed(records: number, bytes: number, ageMs: number): void
-  /** Leader append → high watermark passed the batch. */
+  /** The time from the leader's append until the high watermark passed the batch. */
   committed(latencyMs: number): void
   /** A Produce response includes a partition of this topic; `errorCode` 0 means success. */
   produceResponded(errorCode: number): void

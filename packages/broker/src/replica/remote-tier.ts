@@ -8,7 +8,7 @@ export interface RemoteRange {
   readonly topic: string
   readonly topicId: string
   readonly index: number
-  /** They may extend beyond the range on both sides. */
+  /** The remote segments, which may extend beyond the range on both sides. */
   readonly segments: readonly RemoteSegment[]
   readonly startOffset: number
   readonly endOffset: number
@@ -34,7 +34,7 @@ export interface RemoteBatches {
 
 /** Methods use the cache only. If it lacks something, they start the download and throw RemoteMiss. */
 export interface RemoteTier {
-  /** Throws unless `read` can be served. */
+  /** Throws RemoteMiss unless `read` can be served from the cache. */
   prepare(range: RemoteRange): void
   /** The first batches of the range. */
   read(range: RemoteRange, limits: RemoteRead): RemoteBatches
@@ -44,19 +44,19 @@ export interface RemoteTier {
   findMaxTimestamp(range: RemoteRange, timestampMin: number): TimestampOffset | null
   /** The leader epoch at the start of the range. */
   epochAt(range: RemoteRange): number
-  /** Null: no later epoch begins in the range. */
+  /** The end offset of `epoch`, or null if no later epoch begins in the range. */
   epochEnd(range: RemoteRange, epoch: number): EpochEnd | null
   /** The first record of the range that a consumer would receive. */
   findUnread(range: RemoteRange, withAborted: boolean): TimestampOffset | null
   /** The timestamp of a record at most one chunk before the start of the range. */
   timestampNear(range: RemoteRange): number
-  /** Never throws. Offsets whose indexes are not loaded yet count as records. */
+  /** Counts the records in the range, and never throws. Offsets whose indexes are not loaded yet count as records. */
   countRecords(range: RemoteRange, withAborted: boolean): { readonly records: number; readonly isExact: boolean }
 }
 
 /** Remote data is not in the cache. `isUnreadable` recognizes it. */
 export class RemoteMiss extends SegmentOffline {
-  /** Why downloads keep failing; null: the data is on its way. */
+  /** Why downloads keep failing; null: the download is in flight. */
   readonly failure: Error | null
   readonly #watchers: Set<FetchWatcher> | null
 

@@ -33,7 +33,7 @@ export interface PartitionSetOptions
   /** A topic's effective settings. */
   readonly settingsOf: (topic: TopicImage) => TopicSettings
   readonly onOffline: (topic: string, partition: number, error: Error) => void
-  /** Default: there is no other broker. */
+  /** Undefined if this broker has no inter-broker listener. */
   readonly replication?: ReplicationHost
 }
 
@@ -41,7 +41,7 @@ export interface PartitionSetOptions
 export interface DamagedPartition {
   readonly topicId: string
   readonly image: PartitionImage
-  /** Null: the log cannot be opened. */
+  /** The open replica, or null if its log cannot be opened. */
   readonly replica: Replica | null
   readonly step: DamageStep
 }
@@ -57,7 +57,7 @@ interface Damage {
 export class PartitionSet {
   /** The fsyncs of logs that were recovered after a crash. */
   readonly lateSyncs: LateSyncs
-  /** Partitions may have come online without a metadata change. */
+  /** Called when partitions may have come online without a metadata change. */
   onReopened: (() => void) | null = null
   readonly #options: PartitionSetOptions
   readonly #byName = new Map<string, TopicEntry>()
@@ -173,7 +173,9 @@ export class PartitionSet {
     }
   }
 
-  /** Null unless this broker has the partition and knows it to be leaderless: only then the log does not change. */
+  /**
+   * Reports a log for an election. Null unless the partition is leaderless, because only then the log does not change.
+   */
   describeLog(topicId: string, index: number): LogReport | null {
     const entry = this.#byId.get(topicId)
     const held = entry?.partitions[index]
@@ -201,7 +203,7 @@ export class PartitionSet {
     return this.#opener.in(directory)
   }
 
-  /** Undefined for a closed replica. */
+  /** The log directory that holds `replica`; undefined if the replica is closed. */
   homeOf(replica: Replica): LogDirectory | undefined {
     return this.#opener.homeOf(replica)
   }
@@ -359,8 +361,8 @@ export class PartitionSet {
 
   /**
    * The last complete replica stays offline without its log directory, which may come back. Once another replica leads
-   * and has given it up, it resyncs into a directory that is present. The replicas of an unmounted disk stay offline,
-   * because their copies could fill the other disks.
+   * and this one has left the ISR and the ELR, it resyncs into a directory that is present. The replicas of an
+   * unmounted disk stay offline, because their copies could fill the other disks.
    */
   #reopenElsewhere(entry: TopicEntry, partition: PartitionImage, settings: TopicSettings): Held | null {
     const { leader, replicas, isr, eligible = [] } = partition
@@ -377,7 +379,7 @@ export class PartitionSet {
     return this.#byName.get(topic)?.partitions[index] !== undefined
   }
 
-  /** Null: the replica is offline. */
+  /** Opens a replica and applies its role. Returns null if the replica is offline. */
   #open(entry: TopicEntry, image: PartitionImage, settings: TopicSettings): Held | null {
     const { index } = image
     const markDamaged = (): void => void this.#damaged.set(keyOf(entry, image), { topicId: entry.id, index })
@@ -397,7 +399,7 @@ export class PartitionSet {
     }
   }
 
-  /** Null: the replica is offline. */
+  /** Makes the replica leader or follower. Returns null if that takes it offline. */
   #withRole(entry: TopicEntry, held: Held, image: PartitionImage): Held | null {
     try {
       applyRole(held, image, this.#options, this.#awaited)
@@ -405,7 +407,7 @@ export class PartitionSet {
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
       if (error instanceof LogCorrupt) this.#markUnreadable(entry, image)
-      // A failed truncation may have closed it already.
+      // A failed truncation may have closed the replica already.
       if (!held.replica.isGone) this.#closeForRecovery(entry, held, error)
       return null
     }

@@ -32,7 +32,7 @@ export interface ReplicaMoverOptions {
   readonly bytesPerSecond: () => number
   /** `log.dir.free.refuse.bytes`. */
   readonly refuseBytes: () => number
-  /** `error` null: the replica is in `target` now. */
+  /** Called when a move has ended. If `error` is null, the replica is now in `target`. */
   readonly onEnded: (replica: Replica, target: LogDirectory, error: Error | null) => void
   readonly onFatal: (error: DiskError) => void
 }
@@ -182,7 +182,7 @@ export class ReplicaMover {
     }
   }
 
-  /** What a copy may take before the directory rejects producers. */
+  /** The bytes that a copy may use before the directory rejects producers. */
   #usableBytes({ path }: LogDirectory): number {
     const space = this.#options.disk.space(path)
     return space.availableBytes - refusalLimit(space, this.#options.refuseBytes())
@@ -233,7 +233,7 @@ export class ReplicaMover {
     }
   }
 
-  /** What cannot be renamed now is found again by the next start. */
+  /** Deletes a directory. If it cannot be renamed now, the next start finds it again. */
   #discard(path: string, topicId: string): void {
     const { disk, partitions } = this.#options
     try {
@@ -245,7 +245,9 @@ export class ReplicaMover {
     }
   }
 
-  /** Never resolves after `stop`. At most a second, so that a cancellation or a new rate takes effect soon. */
+  /**
+   * Sleeps for at most a second, so that a cancellation or a new rate takes effect soon. Never resolves after `stop`.
+   */
   #pause(ms: number): Promise<void> {
     return new Promise(resolve => {
       if (!this.#isStopped) this.#timer = this.#options.clock.after(Math.min(ms, RETRY_MS), resolve)

@@ -50,7 +50,7 @@ export interface ReplicaOpenerOptions extends PartitionHomesOptions {
   readonly syncsLater?: boolean
   /** Retention may have new segments to delete. Default: the next retention check finds them. */
   readonly onDeletable?: (replica: Replica) => void
-  /** Undefined: this broker has no object store. */
+  /** Returns the reader for remote segments; undefined if this broker has no object store. */
   readonly remoteTier?: () => RemoteTier | undefined
   /** The result of the startup check of the log in a directory, or null. Rethrows the check's error. */
   readonly checkedLog?: (directory: string) => CheckedLog | null
@@ -130,7 +130,10 @@ export class ReplicaOpener {
     return replica
   }
 
-  /** For an `open` after startup: no caller awaits `lateSyncs`, and a sole replica serves all that it has recovered. */
+  /**
+   * Makes `open` fsync the log synchronously. After startup no caller awaits `lateSyncs`, and a sole replica serves all
+   * that it has recovered.
+   */
   syncingNow<T>(open: () => T): T {
     this.#isSyncingNow = true
     try {
@@ -161,7 +164,7 @@ export class ReplicaOpener {
     replica.continueIn(log, this.#options.stateOf(home))
   }
 
-  /** Undefined for a closed replica. */
+  /** The log directory that holds `replica`; undefined if the replica is closed. */
   homeOf(replica: Replica): LogDirectory | undefined {
     return this.#options.directories.find(directory => this.#byDirectory.get(directory)?.has(replica))
   }

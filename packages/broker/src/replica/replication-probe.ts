@@ -18,7 +18,7 @@ export interface ScrubProbe {
 
 /** Reports the replication of both leaders and followers on this broker. */
 export interface ReplicationProbe {
-  /** Leader append → the fetch position of a replica has passed the batch. */
+  /** The time from the leader's append until a follower's fetch offset passed the batch. */
   replicated(latencyMs: number): void
   isrShrunk(): void
   isrExpanded(): void
@@ -38,7 +38,7 @@ export interface ReplicationProbe {
 /** The replication lag of a follower broker. */
 export interface PeerState {
   readonly peer: number
-  /** The lag of its slowest replica among the partitions that this broker leads. */
+  /** The lag of the follower's slowest replica among the partitions that this broker leads. */
   readonly lagMessages: number
   readonly lagMs: number
 }
@@ -47,7 +47,7 @@ export interface PeerState {
 export interface MemberState {
   readonly peer: number
   readonly lagEntries: number
-  /** Null: no contact since this broker started. */
+  /** The time since the last contact, or null if there was none since this broker started. */
   readonly sinceContactMs: number | null
 }
 

@@ -49,7 +49,7 @@ interface Floor {
  */
 export class RetentionClock {
   readonly #options: RetentionClockOptions
-  /** Sorted by both fields; the first entry is the trusted one. At most PARTS + 2 entries. */
+  /** The minimum clock offsets, sorted by both fields. The first is the trusted one. At most PARTS + 2 entries. */
   readonly #floors: Floor[] = []
   #isAhead = false
   /** The trusted wall − monotonic offset at the last reading; null: none yet. */
@@ -64,7 +64,7 @@ export class RetentionClock {
     const { clock, agreedMs, lastTrustedMs } = options
     // Downtime cannot be distinguished from a jump during it, but can be from a jump in this run.
     const beganMs = lastTrustedMs ?? (agreedMs === undefined ? clock.wallMs() : null)
-    // The cluster's time is not known yet.
+    // `beganMs` is null while the cluster's time is not known.
     if (beganMs !== null) this.#begin(beganMs - clock.monotonicMs())
   }
 

@@ -48,7 +48,10 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
   return null
 }
 
-/** False: the records are durable, but a full disk had no space for the files that speed up the next open. */
+/**
+ * Closes the log. Returns false if the records are durable, but a full disk had no space for the files that speed up
+ * the next open.
+ */
 function closeDurably(log: Log, { ballast }: LogDirectory): boolean {
   try {
     ballast.withRoom(() => log.closeClean())

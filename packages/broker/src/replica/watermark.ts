@@ -53,7 +53,7 @@ export class Watermark {
 
   /**
    * `ackedOffset` is the offset below which every member of the maximal ISR holds the records: durable ones under
-   * the synced policy, written ones under the relaxed one. Returns whether the watermark rose; it never falls.
+   * `flush.policy=synced`, written ones under `os`. Returns whether the watermark rose; it never falls.
    */
   advance(ackedOffset: number, logEndOffset: number): boolean {
     assert(ackedOffset <= logEndOffset, 'nothing is acknowledged beyond the log end')

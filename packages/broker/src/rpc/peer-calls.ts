@@ -33,9 +33,9 @@ export class PeerCallFailed extends Error {
 
 export interface PeerCallsOptions {
   readonly clock: Clock
-  /** Differs in each process, because a response to the previous process may still arrive. */
+  /** The first request id. It differs in each process, because a response to the previous process may still arrive. */
   readonly firstId: number
-  /** False: the message was not sent. */
+  /** Sends a message to a peer. Returns false if it was not sent. */
   tell(to: PeerId, bytes: Uint8Array): boolean
   /** Handles a request. Errors are sent to the caller, except failed assertions and disk errors. */
   answer(name: string, args: readonly unknown[], from: PeerId, peerVersion: number): Promise<unknown>

@@ -12,13 +12,16 @@ export interface ShareProgress {
   readonly startOffset: number
   /** Every record below is finished unless a page lists it. No record from here on has been delivered. */
   readonly nextOffset: number
-  /** The number of jobs in the pages. */
+  /** The number of unfinished records in the pages. */
   readonly unfinishedCount: number
   /** The epoch of the leader that wrote this, by which a later leader detects a truncation. −1: none. */
   readonly leaderEpoch: number
 }
 
-/** Unfinished jobs, in a format that only the leader reads. Slots are reused, which bounds the number of keys. */
+/**
+ * The state of unfinished records, in a format that only the leader reads. Slots are reused, which bounds the number of
+ * keys.
+ */
 export interface SharePage {
   readonly slot: number
   /** Null deletes the page. */
@@ -27,22 +30,22 @@ export interface SharePage {
 
 /** Makes `ownerId` the only writer of the state, and reads it. A repeated request changes nothing. */
 export interface ShareLoad extends SharePartitionId {
-  /** Random, and new for each load. */
+  /** A random id that is new for each load. */
   readonly ownerId: string
   readonly leaderEpoch: number
-  /** Above 0, it continues a load and does not change the owner. */
+  /** The first page slot to read. A value above 0 continues a load and does not change the owner. */
   readonly fromSlot: number
 }
 
 export interface ShareLoaded {
   readonly progress: ShareProgress
-  /** By ascending slot. */
+  /** The pages, by ascending slot. */
   readonly pages: readonly SharePage[]
   /** The `fromSlot` of the next request; null: these are the last pages. */
   readonly nextSlot: number | null
 }
 
-/** Applied atomically. */
+/** An update of a share partition's state, which is applied atomically. */
 export interface ShareWrite extends SharePartitionId {
   readonly ownerId: string
   /** Counts the owner's writes from 1. A repeated write has no effect; a write after a gap is fenced. */

@@ -157,7 +157,7 @@ export interface Rpc<Request extends unknown[] = unknown[], Response = unknown> 
   readonly since: number
   readonly request: Shape<Request>
   readonly response: Shape<Response>
-  /** Executing it twice has the same effect as once, so the caller may retry after a lost response. */
+  /** Executing the RPC twice has the same effect as once, so the caller may retry after a lost response. */
   readonly isIdempotent: boolean
 }
 

@@ -6,7 +6,7 @@ import type { Welcome } from '@streambus/raft/network'
 export const BOOTSTRAP_REQUEST = 'bootstrap'
 /** A handshake has at most 4 KiB. */
 const SEED_BYTES_MAX = 3_000
-/** Quotes, their escapes and a comma. */
+/** The JSON overhead of a seed address: quotes, their escapes and a comma. */
 const BYTES_PER_SEED = 5
 
 export interface Ballot {
@@ -24,7 +24,7 @@ export function encodeBallot({ seeds, vote }: Ballot): string {
   return JSON.stringify({ seeds: fitting, vote })
 }
 
-/** Null: the handshake response is not a ballot. */
+/** Returns null if the handshake response is not a ballot. */
 export function decodeBallot(greeting: string): Ballot | null {
   try {
     const { seeds, vote } = JSON.parse(greeting) as Record<string, unknown>

@@ -23,7 +23,7 @@ export interface CopiedMetadataOptions {
 }
 
 export interface CopiedRemote {
-  /** The original had claimed an object store. */
+  /** The original cluster had an object store. */
   readonly hadStore: boolean
   readonly logs: readonly PartitionRemoteLog[]
 }
@@ -38,7 +38,10 @@ export interface OwnCluster {
   readonly missingId: string
 }
 
-/** Null: the data is from a release without clusters. Throws if the metadata is unreadable. */
+/**
+ * Reads the copy's remote logs. Null: the data is from a release without clusters. Throws if the metadata is
+ * unreadable.
+ */
 export async function remoteOfCopy(options: CopiedMetadataOptions): Promise<CopiedRemote | null> {
   const { home } = findDirectories(options)
   if (home === undefined) return null

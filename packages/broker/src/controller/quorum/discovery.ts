@@ -13,7 +13,7 @@ export interface DiscoveryOptions {
   /** This broker's inter-broker address. */
   readonly listen: string
   readonly waitMs: number
-  /** Null: any. Callers that expect another node id here are ignored. */
+  /** This broker's node id; null matches any. Callers that expect another node id here are ignored. */
   readonly nodeId: number | null
   /** Aborts the wait by throwing. */
   readonly checkCancelled: () => void
@@ -55,7 +55,7 @@ export function expectedNodeId({ to }: Caller): number {
   return Number.parseInt(to, 10)
 }
 
-/** For messages. */
+/** Describes a member that has connected to this broker, for error messages. */
 export function describeCaller(caller: Caller): string {
   return `${caller.address} expects broker ${expectedNodeId(caller)} of cluster ${caller.cluster} at this address`
 }

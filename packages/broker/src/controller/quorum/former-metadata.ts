@@ -26,7 +26,7 @@ export interface FormerMetadataPlace {
 export interface FormerMetadata {
   /** The records of the complete state. */
   readonly records: readonly MetadataRecord[]
-  /** Above every index and term of the old log, so that neither decreases for an observer. */
+  /** `index` and `term` are above every index and term of the old log, so that neither decreases for an observer. */
   readonly index: number
   readonly term: number
 }

@@ -5,7 +5,10 @@ import { storedIdentity } from '@streambus/raft/embedded'
 import { isDiskFull, METADATA_DIRECTORY } from '@streambus/storage-log'
 
 const FILE = 'meta.properties'
-/** Always of version 1. A format that this release must not open has to remove or replace it. */
+/**
+ * The backup copy of meta.properties, which always has version 1. A format that this release must not open has to
+ * remove or replace it.
+ */
 export const META_PROPERTIES_COPY = `${FILE}.copy`
 const VERSION = '1'
 /**
@@ -63,7 +66,7 @@ export function readMetaProperties(disk: Disk, directory: string): MetaPropertie
   throw new Error(`${path} is corrupt or has an unknown version; ${remedy}`)
 }
 
-/** Null for new directories, and for those that startup will reject. */
+/** The first meta.properties in `directories`. Null for new directories, and for those that startup will reject. */
 export function identityIn(disk: Disk, directories: readonly string[]): MetaProperties | null {
   for (const directory of directories) {
     try {
@@ -112,7 +115,7 @@ function identityLines({ clusterId, nodeId, directoryId, joins, formerIds }: Met
   return `${own}${former}${joins === undefined ? '' : `cluster.join=${joins}\n`}`
 }
 
-/** It leaves out the version, which earlier releases change in place. */
+/** The checksum leaves out the version, which earlier releases change in place. */
 function checksumOf(properties: MetaProperties): string {
   return crc32c(Buffer.from(identityLines(properties)))
     .toString(16)
@@ -181,7 +184,7 @@ export function claimDirectories(options: {
   readonly disk: Disk
   readonly directories: readonly string[]
   readonly nodeId: number
-  /** Empty: not configured. */
+  /** The configured cluster id; empty if there is none. */
   readonly clusterId: string
   /** The seed addresses, if this broker is joining a cluster. */
   readonly joins?: string | undefined
@@ -190,7 +193,7 @@ export function claimDirectories(options: {
   readonly clusterId: string
   readonly directoryIds: ReadonlyMap<string, string>
   readonly begun: readonly string[]
-  /** Those whose file was restored. */
+  /** The directories whose meta.properties was restored. */
   readonly restored: readonly string[]
 } {
   const { disk, directories, nodeId, newId } = options
@@ -210,7 +213,7 @@ export function claimDirectories(options: {
     }
   }
   checkTwins(found)
-  // Only after all checks, so that a rejected start claims nothing.
+  // Files are written only after all checks, so that a rejected start claims no directory.
   const joining = options.joins === undefined ? {} : { joins: options.joins }
   const directoryIds = new Map<string, string>()
   const restored: string[] = []

@@ -63,7 +63,7 @@ export interface MetadataQuorumOptions {
   /** Reports corruption that was repaired from a redundant copy. */
   readonly onDamage?: (what: string) => void
   readonly onFatal: (error: DiskError) => void
-  /** Default: the quorum can have no other members. */
+  /** The transport to the other members. Without one, the quorum can have no other members. */
   readonly network?: MemberNetwork | null
   /** A new broker waits to be added to an existing cluster. Default: it creates one. */
   readonly isJoining?: boolean
@@ -77,7 +77,7 @@ export interface MetadataQuorumOptions {
 export interface QuorumProbe extends QuorumWatchProbe {
   /** This broker has become the quorum leader. */
   elected(): void
-  /** `send`: to another member. */
+  /** A snapshot was written, sent to another member, or loaded. */
   snapshot(op: 'write' | 'send' | 'load', durationMs: number, bytes: number): void
   /** The disk had no space for a snapshot. The log grows until it has. */
   snapshotFailed(error: Error): void
@@ -92,7 +92,7 @@ export interface QuorumMember {
 export interface QuorumStatus {
   readonly role: Role
   readonly term: number
-  /** Null: there is none, or this broker does not know it. */
+  /** The quorum leader; null if there is none, or this broker does not know it. */
   readonly leader: QuorumMember | null
   readonly voters: readonly QuorumMember[]
   /** Members that replicate the log but do not vote. */
@@ -348,7 +348,7 @@ export class MetadataQuorum implements MetadataStream {
   #refuseIfLost({ storage, stored, pieces }: OpenedStorage): void {
     const { home, network = null, isJoining = false } = this.#options
     const isRecovering = stored.recoverTo !== null
-    // Its vote shows that it is one of several members, or it would have created a quorum of its own.
+    // The vote file shows that this broker is one of several members, or it would have created a quorum of its own.
     const hasNoQuorum = stored.entries.length === 0 && stored.snapshot.membership.voters.length === 0
     if (network !== null && (isJoining || isRecovering || hasNoQuorum)) return
     try {

@@ -25,7 +25,7 @@ export async function repairLostVote(options: MetadataRepairOptions): Promise<Me
   const status = await voteStatus({ ...options, directory, identity: identityOf(before) })
   if (status === 'kept' || (status === 'empty' && (isNewDirectory || !isJoining))) return before
   const after = { ...before, directoryId: newId(), formerIds: [...(before.formerIds ?? []), before.directoryId] }
-  // In this order, a crash in between finds the vote lost again.
+  // With this order of writes, the start after a crash in between detects the lost vote again.
   writeMetaProperties(disk, logDirectory, after)
   becomeNewMember({ disk, directory, identity: identityOf(after) })
   onDamage(

@@ -26,7 +26,7 @@ export class MetadataStore implements MetadataFollower {
     this.#clock = clock
   }
 
-  /** Always the same object. */
+  /** The metadata image. It is always the same object, which changes in place. */
   get image(): MetadataState {
     return this.#state
   }

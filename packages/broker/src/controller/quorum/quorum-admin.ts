@@ -6,10 +6,10 @@ import type { MetadataQuorum, QuorumMember, QuorumStatus } from './metadata-quor
 
 /** A member's replication progress. Times are wall clock times; −1: unknown. */
 export interface MemberProgress extends QuorumMember {
-  /** The index of its last entry; −1: unknown. */
+  /** The index of the member's last entry; −1: unknown. */
   readonly lastIndex: number
   readonly heardMs: number
-  /** When it was last caught up with the leader. */
+  /** When the member was last caught up with the leader. */
   readonly caughtUpMs: number
 }
 

@@ -46,7 +46,7 @@ export class QuorumLossDetector {
       this.#isLost = false
       return
     }
-    // The failover is not complete before that.
+    // Clients are disconnected only after the other brokers have had time to fail over.
     if (silentMs < this.#nextMs + ELECTED_MS) return
     this.#nextMs = silentMs * 2
     this.#isLost = true

@@ -8,7 +8,7 @@ import { describeCaller, expectedNodeId } from './discovery.ts'
 import { isLost } from './lost-voters.ts'
 import { QuorumTraffic } from './quorum-traffic.ts'
 
-/** Longer than the reconnect backoff. */
+/** How long a peer's rejection of this process as a duplicate stays valid. Longer than the reconnect backoff. */
 const REFUSED_MS = 2_000
 /** A few members suffice as seeds. */
 const CALLERS_MAX = 16

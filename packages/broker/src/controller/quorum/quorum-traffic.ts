@@ -32,7 +32,7 @@ export class QuorumTraffic {
     this.#probe.peerResponded(nodeOf(from), this.#clock.monotonicMs() - sentMs)
   }
 
-  /** What was sent over an earlier connection may be lost. */
+  /** Forgets the pending heartbeat, which may have been lost with the earlier connection. */
   connected(id: PeerId): void {
     this.#pendingSinceMs.delete(id)
   }

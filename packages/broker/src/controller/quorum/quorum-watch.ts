@@ -12,7 +12,7 @@ export interface QuorumWatchProbe {
   leaderChanged(leaderlessMs: number, leader: { readonly nodeId: number; readonly term: number }): void
   /** This broker had a leader, and has known none for QUORUM_LOST_MS. */
   quorumLost(leaderlessMs: number): void
-  /** Follows `quorumLost`. */
+  /** Called after `quorumLost`, when a leader is known again. */
   quorumRestored(leaderlessMs: number): void
 }
 

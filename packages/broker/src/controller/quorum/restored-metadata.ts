@@ -28,10 +28,10 @@ const REPLACED = ['cluster', 'broker', 'broker-state', 'broker-removed', 'produc
 const SKIPPED_PRODUCER_IDS = 2 ** 32
 
 export interface RestoreRequest {
-  /** As ExportMetadata returned them. */
+  /** The encoded metadata records, as ExportMetadata returned them. */
   readonly records: Uint8Array
   readonly brokerIds: readonly number[]
-  /** The ids of the new cluster are derived from it, so that each broker can be restored on its own machine. */
+  /** The ids of the new cluster are derived from this seed, so that each broker can be restored on its own machine. */
   readonly seed: string
   /** The URL of the old cluster's store. Undefined: the backup holds all records, so tiering is disabled. */
   readonly origin?: string | undefined
@@ -41,19 +41,19 @@ export interface RestoreRequest {
 
 export interface RestorePlan {
   readonly clusterId: string
-  /** The only voter at first. The others join it. */
+  /** The initial voter, which the other brokers join. */
   readonly founder: { readonly nodeId: number; readonly directoryId: string }
   /** The id of a broker's first log directory. A broker that starts with another one has lost its replicas. */
   directoryIdOf(nodeId: number): string
   readonly brokerEpoch: number
-  /** For the clean shutdown marker of each restored directory. */
+  /** The value for the clean shutdown marker of each restored directory. */
   readonly cleanMarker: number
   readonly records: readonly MetadataRecord[]
   /** Partitions with fewer replicas than they had. */
   readonly reducedCount: number
   /** Brokers whose own dynamic settings are left out, because the new cluster has none with that id. */
   readonly droppedSettings: readonly string[]
-  /** Every segment has an origin. */
+  /** The remote logs. Each segment's `origin` names the store that holds it. */
   readonly remoteLogs: readonly PartitionRemoteLog[]
   /** Topics that are no longer tiered, because the request has no origin. */
   readonly untieredTopics: readonly string[]
@@ -63,7 +63,10 @@ export interface RestorePlan {
   replicasOf(topicId: string, index: number): readonly number[]
 }
 
-/** Pure. Replicas stay where they were if the broker ids are the same. Throws UnknownMetadataRecord. */
+/**
+ * Plans a restore, without any I/O. Replicas stay where they were if the broker ids are the same. Throws
+ * UnknownMetadataRecord.
+ */
 export function planRestore(request: RestoreRequest): RestorePlan {
   const { brokerIds, seed, origin, droppedUser } = request
   const state = new MetadataState()
@@ -150,7 +153,7 @@ function brokerRecords(
   return of.isAlone ? [broker] : [broker, { type: 'broker-state', nodeId, isFenced: true, isStopping: false }]
 }
 
-/** Never with "-" first, like randomUuid. */
+/** Derives a UUID from `parts`. Like those of randomUuid, it never starts with "-". */
 function uuidOf(parts: readonly unknown[]): string {
   const bytes = createHash('sha256').update(JSON.stringify(parts)).digest().subarray(0, 16)
   bytes[0] = (bytes[0] as number) & 0x7f
@@ -163,11 +166,11 @@ export interface RestoredBroker {
   readonly prng: Prng
   readonly plan: RestorePlan
   readonly nodeId: number
-  /** Its log directories; the first gets the metadata log. */
+  /** The broker's log directories; the first gets the metadata log. */
   readonly directories: readonly string[]
 }
 
-/** Every broker gets the same Raft log, in which the founder is the only member. Durable when it resolves. */
+/** Every broker gets the same Raft log, in which the initial voter is the only member. Durable when it resolves. */
 export async function writeRestoredMetadata(options: RestoredBroker): Promise<void> {
   const { disk, clock, prng, plan, nodeId, directories } = options
   const { clusterId, founder } = plan

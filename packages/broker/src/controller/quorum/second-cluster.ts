@@ -2,7 +2,7 @@
 import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 
-/** It is in the metadata directory, so it goes away with the metadata that it rejects. */
+/** The marker file is in the metadata directory, so it goes away with the metadata that it rejects. */
 const MARKER = `${METADATA_DIRECTORY}/second-cluster`
 /** When this broker created its cluster on an empty disk, in milliseconds since the Unix epoch. */
 const CREATED_FILE = `${METADATA_DIRECTORY}/cluster-created`
@@ -32,7 +32,10 @@ export function recordClusterCreation(disk: Disk, logDirectory: string, nowMs: n
   }
 }
 
-/** Null: the broker joined its cluster or was restored, an earlier release created it, or the file is unreadable. */
+/**
+ * When this broker created its cluster. Null: the broker joined its cluster or was restored, an earlier release created
+ * it, or the file is unreadable.
+ */
 export function clusterCreatedMs(disk: Disk, logDirectory: string): number | null {
   const path = `${logDirectory}/${CREATED_FILE}`
   try {

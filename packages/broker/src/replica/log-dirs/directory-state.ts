@@ -19,7 +19,10 @@ export class DirectoryState {
     this.#ballast = ballast
   }
 
-  /** Releases the ballast, for an operation that frees space or must not fail. False if it is already released. */
+  /**
+   * Releases the ballast (the reserve file), for an operation that frees space or must not fail. False if it is already
+   * released.
+   */
   releaseBallast(): boolean {
     return this.#ballast.give()
   }

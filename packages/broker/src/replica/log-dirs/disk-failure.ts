@@ -9,7 +9,7 @@ export interface DiskFailure {
   readonly message: string
 }
 
-/** Null unless `error` comes from one of `logDirs`. */
+/** Describes a disk error in one of `logDirs`. Returns null for any other error. */
 export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFailure | null {
   if (!(error instanceof DiskError)) return null
   const containing = logDirs

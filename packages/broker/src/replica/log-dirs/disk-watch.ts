@@ -10,7 +10,7 @@ import { type StallProbe, StallWatch } from './stall-watch.ts'
 const PERIOD_MS = 1_000
 /** A small disk can fill within a second, so the check interval shrinks with the free space. */
 const SPACE_MS_MIN = 50
-/** The assumed maximum write rate, from which that interval is computed. */
+/** The assumed maximum write rate, from which the check interval is computed. */
 const BYTES_PER_MS = 100_000
 
 export interface DiskWatchProbe extends StallProbe, SpaceProbe, BallastProbe {}

@@ -1,4 +1,4 @@
-// Tells the empty mount point of an unmounted disk from a new log directory.
+// Distinguishes the empty mount point of an unmounted disk from a new log directory.
 import { dirname, resolve } from 'node:path'
 import { type Disk, DiskError, readWhole, replaceWhole } from '@streambus/base'
 import { isDiskFull } from '@streambus/storage-log'
@@ -6,7 +6,7 @@ import { isDiskFull } from '@streambus/storage-log'
 /** In each log directory of a broker that has several: one line per directory, "id absolutePath". */
 const SIBLINGS_FILE = '.log-dirs'
 const FSTAB = '/etc/fstab'
-/** Their mount points are empty after every boot, or are not mount points at all. */
+/** File system types whose mount points are empty after every boot, or that have no mount point. */
 const VOLATILE_TYPES: ReadonlySet<string> = new Set(['swap', 'tmpfs', 'ramfs'])
 
 export interface MountCheckOptions {
@@ -21,7 +21,7 @@ export interface MountCheckOptions {
 
 export class MountCheck {
   readonly #options: MountCheckOptions
-  /** Of the readable entries of `log.dirs`, by path; null: the directory is empty. */
+  /** The directory ids of the readable entries of `log.dirs`, by path; null: the directory is empty. */
   readonly #ids = new Map<string, string | null>()
   /** The ids that the directories had at the last start, by absolute path. */
   readonly #earlierIds = new Map<string, string>()
@@ -37,7 +37,7 @@ export class MountCheck {
         const lines = readText(options.disk, `${path}/${SIBLINGS_FILE}`).matchAll(/^(\S+) (.+)$/gm)
         for (const [, siblingId = '', sibling = ''] of lines) this.#earlierIds.set(sibling, siblingId)
       } catch (error) {
-        // Opening the directory reports it.
+        // The error is reported when the directory is opened.
         if (!(error instanceof DiskError)) throw error
       }
     }
@@ -83,7 +83,7 @@ export class MountCheck {
     }
   }
 
-  /** Tells each usable directory, given with its id, about the others. Throws DiskError. */
+  /** Writes the ids and paths of all log directories into each usable one. Throws DiskError. */
   record(directoryIds: ReadonlyMap<string, string>): void {
     const { disk, paths } = this.#options
     const lines = paths.flatMap(path => {
@@ -118,7 +118,9 @@ function unmountedAbove(disk: Disk, path: string): string | null {
   }
 }
 
-/** Without the root, and without bind mounts, which may have the device of their parent directory. */
+/**
+ * The mount points in `fstab`, except the root and bind mounts, which may have the device of their parent directory.
+ */
 function mountPointsIn(fstab: string): string[] {
   return fstab.split('\n').flatMap(line => {
     const [source = '', target = '', type = '', options = ''] = line.trim().split(/\s+/)

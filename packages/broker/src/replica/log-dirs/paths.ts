@@ -5,7 +5,7 @@ import { ConfigErrors } from '../../config/errors.ts'
 
 /** A resolved path. */
 export interface Place {
-  /** Absolute, with symbolic links resolved. */
+  /** The absolute path, with symbolic links resolved. */
   readonly path: string
   /** Identifies the directory under any of its names; null: it does not exist. */
   readonly identity: string | null

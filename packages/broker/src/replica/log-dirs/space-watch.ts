@@ -13,7 +13,7 @@ const RECOVERY_FACTOR = 1.1
 const QUIET_MS = 10_000
 const RECOVERED_BYTES_MIN = BALLAST_BYTES
 
-/** Producers are rejected while fewer bytes are free. */
+/** The number of free bytes below which producers are rejected. */
 export function refusalLimit({ totalBytes }: DiskSpace, refuseBytes: number): number {
   return Math.min(refuseBytes, totalBytes * REFUSE_SHARE_MAX)
 }

@@ -16,7 +16,7 @@ export interface StallWatchOptions {
 export interface StallProbe {
   /** Called at every check with the duration of the oldest pending fsync. */
   syncRunning(path: string, runningMs: number): void
-  /** Once per stall, when it passes the first limit. */
+  /** Called once per stall, when it exceeds the first limit. */
   stalled(path: string, runningMs: number): void
   /** Called when producers are rejected, and with null when they are accepted again. */
   stallRefusal(path: string, refusal: string | null): void

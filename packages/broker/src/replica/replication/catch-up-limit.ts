@@ -1,8 +1,10 @@
 // Sizes the fetches of replicas that a reassignment adds by the measured speed of their connection.
 
-/** How long their records may occupy the connection in one response. A write can wait for two responses. */
+/**
+ * How long the records of these replicas may occupy the connection in one response. A write can wait for two responses.
+ */
 const TRANSFER_MS = 100
-/** The limit starts here. The leader sends a larger batch if it is the first of its response. */
+/** The initial and lowest fetch size. The leader sends a larger batch if it is the first of its response. */
 const BYTES_MIN = 16 * 1024
 /** How much of the measured rate is kept after a slower response. */
 const RATE_DECAY = 0.9
@@ -19,7 +21,7 @@ export class CatchUpLimit {
   #laggingBytes = 0
   #largestBytes = 0
 
-  /** The most that one partition should request. */
+  /** The most bytes that the fetcher should request for one partition. */
   get partitionBytes(): number {
     return this.#partitionBytes
   }

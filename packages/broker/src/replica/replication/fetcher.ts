@@ -15,7 +15,7 @@ const IN_FLIGHT_MAX = 2
 const THROTTLE_CHECK_MS = 1_000
 /** A slower fsync must not delay the fetches of other partitions. */
 const SYNC_MS = 5
-/** A leader that is silent for this much longer counts as failed: its machine may be down. */
+/** A leader that has not responded this long after WAIT_MS_MAX counts as failed: its machine may be down. */
 const RESPONSE_TIMEOUT_MS = 1_500
 /** After a process pause, the watchdog fires before pending responses are read, so it checks once more. */
 const RECHECK_MS = 20
@@ -53,7 +53,7 @@ export interface FetcherOptions {
 
 /**
  * Uses an incremental fetch session (KIP-227): a request lists only partitions whose fetch offset has changed, and a
- * response only those with news. So idle partitions cost nothing, and a slow disk delays only its own partitions.
+ * response only those with changes. So idle partitions cost nothing, and a slow disk delays only its own partitions.
  */
 export class Fetcher {
   readonly #options: FetcherOptions
@@ -174,7 +174,7 @@ export class Fetcher {
     this.#receivedBytes = this.#link.receivedBytes
   }
 
-  /** One timer for many requests. */
+  /** Reconnects if the leader has not responded in time. All requests share this one timer. */
   #watch(hasRechecked = false): void {
     this.#watchdog = null
     if (this.#inFlight === 0) return
@@ -197,7 +197,7 @@ export class Fetcher {
     const topics = new Map<string, ReturnType<Following['request']>[]>()
     let catchUpBytes: number | undefined
     for (const following of this.#due) {
-      // Its topic had `flush.policy=os` when it became due.
+      // The topic had `flush.policy=os` when the partition was queued.
       if (!following.isDurable) {
         this.#syncing.add(following)
         following.replica.log.requestSync()
@@ -313,7 +313,7 @@ export class Fetcher {
   }
 }
 
-/** Only such a replica may be slowed down: an ISR member would delay every write. */
+/** Only a replica that a reassignment is adding may be throttled: an ISR member would delay every write. */
 function isBeingAdded({ replica }: Following): boolean {
   return replica.isMoving && !replica.isInIsr
 }

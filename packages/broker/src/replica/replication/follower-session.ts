@@ -12,10 +12,10 @@ import type { ReplicationProbe } from '../replication-probe.ts'
 import type { FollowedPartition } from './following.ts'
 import { PartitionMap } from './partition-map.ts'
 
-/** A new high watermark alone justifies a response, but not one per batch. */
+/** The delay of a response that carries only a new high watermark, so that not every batch causes one. */
 const COMMITTED_MS = 10
 const WAIT_MS_MAX = 30_000
-/** A follower sends no request while a response arrives. Its link is assumed to carry at least this. */
+/** A follower sends no request while a response arrives. Its link is assumed to carry at least this rate. */
 const BYTES_PER_MS_MIN = 16
 const EMPTY = Buffer.alloc(0)
 
@@ -38,7 +38,7 @@ export interface ResponseContext {
   readonly bytesAtOnce: number
   /** `run` is called when the response has been written to the socket. */
   afterWrite(run: () => void): void
-  /** A delayed request resumes. */
+  /** Called when a delayed request resumes. */
   unpark(): void
   /** Closes the connection after the response. */
   endConnection?(detail: string): void
@@ -128,7 +128,7 @@ export class FollowerSession implements FollowerContact {
     })
   }
 
-  /** The monotonic time until which the follower's silence says nothing, because it may still be receiving records. */
+  /** The monotonic time until which the follower may still be receiving records, so that no request is expected. */
   get busyUntilMs(): number {
     let bytes = 0
     for (const partition of this.#partitions.values()) bytes += partition.sentBytes
@@ -139,7 +139,7 @@ export class FollowerSession implements FollowerContact {
     return this.#host.clock.monotonicMs()
   }
 
-  /** The follower has what was appended at `sinceMs`. */
+  /** Reports the replication latency of a batch that was appended at `sinceMs`. */
   replicated(sinceMs: number): void {
     this.#host.probe.replicated(this.nowMs - sinceMs)
   }
@@ -241,7 +241,7 @@ function gapEndBeforeLoss({ log }: Replica, offset: number): number {
   return Math.min(gapEnd(log, offset), Math.max(offset, lost?.fromOffset ?? log.logEndOffset))
 }
 
-/** Null for most partitions, whose responses then carry nothing extra. Throws DiskError. */
+/** The compaction field of a response. Null for partitions that were never compacted. Throws DiskError. */
 function purgeStateOf({
   settings,
   replicatedOffset,
@@ -256,7 +256,7 @@ function purgeStateOf({
 class SentPartition implements TailWatcher {
   readonly topicId: string
   readonly index: number
-  /** Null when `#error` says why. */
+  /** Null if this broker cannot serve the partition; `#error` then has the reason. */
   leadership: Leadership | null = null
   /** The size of the last response, until the follower requests more. */
   sentBytes = 0
@@ -279,13 +279,13 @@ class SentPartition implements TailWatcher {
     this.index = index
   }
 
-  /** True if there is something to send immediately. */
+  /** Handles the follower's request for this partition. Returns true if there is something to send immediately. */
   onRequest(requested: FollowedPartition, leader: Leadership | ErrorName): boolean {
     this.#requested = requested
     this.#isAwaited = true
     if (requested.fetchOffset === this.#sentOffset) {
       mark('a follower does not append what it was sent')
-      // Either its disk fails, or a checksum is wrong.
+      // Either the follower's disk fails, or a checksum is wrong.
       this.leadership?.inSync?.stuck(this.#session.brokerId)
       this.leadership?.replica.log.distrust()
     }
@@ -359,7 +359,7 @@ class SentPartition implements TailWatcher {
     this.leadership = null
   }
 
-  /** Null: there are records, but no space for them in this response. Rethrows read errors. */
+  /** Builds the partition's response. Null: there are records, but no space for them. Rethrows read errors. */
   read(limits: ReadLimits): PartitionResult | null {
     const { leadership } = this
     const requested = this.#requested

@@ -22,9 +22,9 @@ export interface FollowingEvents {
   truncated(replica: Replica, fromOffset: number, toOffset: number): void
   /** The log was dropped and is copied again, because compaction made it impossible to continue. Default: ignored. */
   resynced?(replica: Replica, logEndOffset: number): void
-  /** The records from `fromOffset` on, which an unclean election has given up, were saved in `path`. */
+  /** The records from `fromOffset` on, which an unclean election has discarded, were saved in `path`. */
   saved?(replica: Replica, fromOffset: number, path: string): void
-  /** Such records cannot be saved now, so the follower keeps them and does not catch up. */
+  /** The records that an unclean election has discarded cannot be saved now, so the follower does not truncate them. */
   notSaved?(replica: Replica, error: Error): void
   /** The leader's log contradicts committed records. The follower keeps them and stops fetching. */
   contradicted(replica: Replica, offset: number): void
@@ -54,7 +54,7 @@ export class Following {
   #withdrawnOffset: number | null = null
   /** No leader epoch has shown yet that this log is a prefix of the leader's. An ISR member's committed part is one. */
   #isUnmatched: boolean
-  /** The log end at which a response was last dropped for a gap. */
+  /** The log end offset at which the follower last dropped a response because of an unexplained offset gap. */
   #doubtedOffset = -1
   #discarded: DiscardedRecords | null = null
 
@@ -103,7 +103,7 @@ export class Following {
     this.#doubtedOffset = -1
   }
 
-  /** Nothing may be appended after this. */
+  /** Stops following. No response may be appended after this. */
   end(): void {
     if (this.replica.onDurable === this.#onDurable) this.replica.onDurable = null
   }
@@ -146,7 +146,7 @@ export class Following {
     }
   }
 
-  /** Throws DiskError if the log cannot be truncated. */
+  /** Applies the leader's response, and returns the next step. Throws DiskError if the log cannot be truncated. */
   accept(response: LeaderResponse): FollowStep {
     const { replica } = this
     if (this.isWithdrawn) return this.#withdrawn(response)
@@ -217,14 +217,16 @@ export class Following {
     return 'fetch'
   }
 
-  /** A log with records of the unclean epoch or a later one has already given up what that election lost. */
+  /**
+   * Whether the log ends before the last unclean election. A later log has already truncated what that election lost.
+   */
   get #isGivenUp(): boolean {
     const { log, uncleanEpoch } = this.replica
     return log.epochOf(log.logEndOffset - 1) < uncleanEpoch
   }
 
   /**
-   * Saves the records from `offset` on if an unclean election may have given them up, one part for each response.
+   * Saves the records from `offset` on if an unclean election may have discarded them, one part for each response.
    * Null: they may be discarded now.
    */
   #saveGivenUp(offset: number): FollowStep | null {
@@ -311,7 +313,7 @@ export class Following {
     const isUnknown = target <= response.logStartOffset || (settings.isCompacted && log.epochOf(target - 1) !== epoch)
     const unfinished = this.#saveGivenUp(isUnknown ? log.logStartOffset : target)
     if (unfinished !== null) return unfinished
-    // Records that are given up may have superseded or deleted earlier ones here, which the leader still has.
+    // The discarded records may have superseded or deleted earlier ones here, which the leader still has.
     if (isGivenUp && (settings.isCompacted || agreedOffset < target || target <= response.logStartOffset))
       return this.#resync(response)
     if (!isGivenUp && target < replica.highWatermark) {
@@ -330,9 +332,9 @@ export class Following {
   }
 
   /**
-   * A filler has the epoch of the batch after it, so a replica that copied a compaction gap starts that epoch early.
-   * Truncating to `target` is harmless if each committed record from there on lies in such a gap of the leader: it
-   * was superseded. Null: not known yet.
+   * A filler (an empty batch that spans a compaction gap) has the epoch of the batch after it, so a replica that copied
+   * a compaction gap starts that epoch early. Truncating to `target` is harmless if each committed record from there on
+   * lies in such a gap of the leader: it was superseded. Null: not known yet.
    */
   #isExplainedByGaps(target: number, response: LeaderResponse): boolean | null {
     const { log, highWatermark, settings } = this.replica
@@ -346,7 +348,7 @@ export class Following {
     return response.highWatermark >= highWatermark ? true : null
   }
 
-  /** True when the log start has moved. */
+  /** Adopts the leader's log start offset. Returns true if the local one has moved. */
   #moveLogStart(offset: number): boolean {
     const { log, highWatermark } = this.replica
     if (offset <= log.logStartOffset || offset > highWatermark) return false

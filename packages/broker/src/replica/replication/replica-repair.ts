@@ -4,7 +4,7 @@ import type { IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
 import type { DamagedPartition, PartitionSet } from '../replica-manager.ts'
 
-/** The retry interval of a resignation. */
+/** The retry interval of a corrupt replica's request to leave the ISR. */
 const RETRY_MS = 1_000
 
 export interface ReplicaRepairOptions {
@@ -62,11 +62,11 @@ export class ReplicaRepair {
     this.#retryAtMs.set(key, nowMs + RETRY_MS)
     const isYielding = step === 'yield'
     const members = isr.filter(id => isYielding || id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
-    // A resignation that precedes the withdrawal does not invalidate the leader's proposals between the two.
+    // A request to leave the ISR that was sent before the withdrawal does not fence the leader's proposals in between.
     const wasWithdrawn = replica?.standing === 'withdrawn'
     alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: members, ...(isYielding && { isYielding }) }).then(
       ({ kind }) => {
-        // An older controller accepts a yield without any change.
+        // An older controller accepts a request for another leader without any change.
         if (kind !== 'accepted' || isYielding) return
         mark('a corrupt replica resigns')
         this.#retryAtMs.delete(key)

@@ -32,13 +32,13 @@ export interface ClusterPort {
   link(brokerId: number): LeaderLink
   /** See IsrHost. */
   isEligible(brokerId: number, brokerEpoch: number): boolean
-  /** Registered, not fenced, and not shutting down. Default: unknown, so a leader never yields to another replica. */
+  /** Whether a broker is registered, unfenced and not shutting down. Without this, a leader never steps down. */
   isLive?(brokerId: number): boolean
   alterIsr(proposal: IsrProposal): Promise<IsrResponse>
   isUpToDate(): Promise<boolean>
   /** The cluster's inter-broker protocol version. Default: 0. */
   protocolVersion?(): number
-  /** Default: no disk is ever full. */
+  /** The brokers' disk-full flags. Default: no disk is ever full. */
   readonly room?: ClusterDisks
 }
 
@@ -57,7 +57,7 @@ export interface ReplicationOptions {
   readonly cluster: ClusterPort
   readonly probe: ReplicationProbe
   readonly events: ReplicationEvents
-  /** Must differ after each start. */
+  /** The first fetch session id, which must differ after each start. */
   readonly firstSessionId: number
   readonly limits: () => ReplicationLimits
 }
@@ -87,7 +87,7 @@ export class Replication implements ReplicationHost {
   readonly #options: ReplicationOptions
   readonly #events: ReplicationEvents
   #partitions: PartitionSet | null = null
-  /** By broker. */
+  /** The fetchers, by the broker id of their leader. */
   readonly #fetchers = new Map<number, Fetcher>()
   readonly #followed = new Map<Replica, Following>()
   readonly #throttle: ReassignmentThrottle
@@ -132,7 +132,7 @@ export class Replication implements ReplicationHost {
     this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })
     const room =
       cluster.room === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.room })
-    // Computed once per tick, because it looks at each partition of a silent follower.
+    // Computed once per tick, because it looks at each partition of a follower that has stopped fetching.
     const fetching = new Map<number, boolean>()
     const stuck = new StuckLeaders({
       clock,

@@ -106,7 +106,7 @@ class Pass {
     return this.#steps.next().value ?? null
   }
 
-  /** An estimate, and at least 1. */
+  /** Estimates the number of remaining steps; at least 1. */
   stepsLeft(nowMs: number): number {
     if (nowMs - this.#estimate.atMs >= ESTIMATE_MS) {
       let { stepCount } = this.#current

@@ -8,7 +8,7 @@ const WAIT_MS = { first: 2_000, max: 60_000 }
 
 export interface StuckLeadersOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** Registered, not fenced, and not shutting down. */
+  /** Whether a broker is registered, not fenced, and not shutting down. */
   readonly isLive: (brokerId: number) => boolean
   /** The broker has fetched from this one, for any partition, within the session timeout. */
   readonly isFetching: (brokerId: number) => boolean
@@ -37,7 +37,7 @@ export class StuckLeaders {
     const { highWatermark } = replica
     const isRepeated = last?.highWatermark === highWatermark
     const waitMs = isRepeated ? Math.min(2 * last.waitMs, WAIT_MS.max) : WAIT_MS.first
-    // A disk counts as stalled only after seconds.
+    // A stalled disk needs no further wait, because it counts as stalled only after seconds.
     if (nowMs - sinceMs < waitMs && (isRepeated || !replica.directory.isStalled)) return
     mark('a leader that cannot serve yields')
     this.#yielded.set(replica, { highWatermark, waitMs })

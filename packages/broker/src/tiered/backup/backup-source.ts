@@ -1,4 +1,5 @@
-// Serves the active controller's RPCs for a cut: holds commits, reads and pins the ends of partitions, and packs them.
+// Serves the active controller's RPCs for a cut, which is a consistent point of the continuous backup: pauses
+// transaction commits, reads and pins the end offsets of partitions, and uploads their records in packs (objects).
 import type { Clock } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import { isUnreadable } from '@streambus/storage-log'
@@ -14,7 +15,7 @@ import { Pin } from './pin.ts'
 
 /** The longest delay that a cut causes for a commit, even if the controller dies. */
 export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 500, allowsPendingMarkers: true }
-/** Shorter than the timeout of an RPC. */
+/** The longest wait of `awaitPacking`, which must be shorter than the RPC timeout. */
 const POLL_MS = 3_000
 const SLICE_MS = 5
 
@@ -24,16 +25,16 @@ export interface EndQuery {
   readonly topicId: string
   readonly index: number
   readonly leaderEpoch: number
-  /** The store lacks records from here on. */
+  /** The first offset that the object store lacks. Retention must keep the records from here on. */
   readonly keptOffset: number
-  /** The leader epoch in which the extents in the store last matched the log; −1: there are none. */
+  /** The leader epoch in which the backed-up offset ranges last matched the log; −1: there are none. */
   readonly lastEpoch: number
   /** The producers whose commit markers are not replicated here yet. */
   readonly committingProducerIds: readonly number[]
 }
 
 export interface PartitionEnd {
-  /** Below `startOffset` if clients read remote segments. */
+  /** The log start offset that clients see. It is below `startOffset` if there are remote segments. */
   readonly clientStartOffset: number
   readonly startOffset: number
   /** The high watermark, or the log end if the high watermark may be below an acknowledged record or a commit. */
@@ -59,14 +60,14 @@ export interface BackupSourceOptions {
 
 export class BackupSource implements BackupRpcs {
   readonly #options: BackupSourceOptions
-  /** The latest round. Only one runs at a time, which bounds the memory. */
+  /** The latest upload round. Only one runs at a time, which bounds the memory. */
   #packing: { readonly id: string; readonly result: Promise<readonly PackedRange[]> } | null = null
 
   constructor(options: BackupSourceOptions) {
     this.#options = options
   }
 
-  /** Resolves with the transaction coordinators that the hold covers, and the markers that it did not wait for. */
+  /** Pauses transaction commits. Resolves with the paused coordinators, and the markers that were not waited for. */
   readonly holdForCut: BackupRpcs['holdForCut'] = async attemptId => {
     const transactions = this.#options.transactions()
     const shards = transactions.loadedShards()
@@ -79,14 +80,14 @@ export class BackupSource implements BackupRpcs {
     throw retriable(result === 'busy' ? 'an earlier attempt still holds commits' : '`streambus backup` holds commits')
   }
 
-  /** False: the hold has expired. */
+  /** Resumes transaction commits. Returns false if the pause had already expired. */
   readonly releaseForCut: BackupRpcs['releaseForCut'] = async attemptId =>
     this.#options.transactions().hold.release(attemptId)
 
   readonly pinEnds: BackupRpcs['pinEnds'] = (attemptId, queries) =>
     slicedResult(this.#options.clock, this.#pinAll(attemptId, queries), SLICE_MS)
 
-  /** Starts a round that fills at most the packs `keys`. The first key identifies it. */
+  /** Starts an upload round that writes at most the objects `keys`. The first key identifies the round. */
   readonly startPacking: BackupRpcs['startPacking'] = async ({ attemptId, storeId, keys }, ranges) => {
     const earlier = this.#packing?.result.catch(() => {}) ?? Promise.resolve()
     const result = earlier.then(() => this.#pack({ attemptId, storeId, keys }, ranges))
@@ -96,7 +97,7 @@ export class BackupSource implements BackupRpcs {
     return true
   }
 
-  /** Null: the round is still running. */
+  /** Resolves with the result of an upload round, or with null if the round is still running. */
   readonly awaitPacking: BackupRpcs['awaitPacking'] = async id => {
     if (this.#packing?.id !== id) throw retriable('the upload was interrupted by a restart or another controller')
     return orNullAfter(this.#options.clock, POLL_MS, this.#packing.result)
@@ -124,7 +125,7 @@ export class BackupSource implements BackupRpcs {
     return ends
   }
 
-  /** A string is a problem. */
+  /** Pins one partition and returns its offsets, or an error message. */
   #pin(attemptId: string, query: EndQuery): PartitionEnd | string {
     const { topicId, index, leaderEpoch, keptOffset, lastEpoch, committingProducerIds } = query
     const leadership = this.#options.partitions.leaderById(topicId, index, leaderEpoch)

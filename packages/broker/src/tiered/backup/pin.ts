@@ -1,4 +1,4 @@
-// Keeps compaction and retention from removing what a leader still has to pack for a cut.
+// Keeps compaction and retention from removing records that a leader still has to upload for the continuous backup.
 import type { Replica, ReplicaPin } from '../../replica/replica.ts'
 
 /** A pin expires after this time. Retention is delayed for no longer, however many attempts fail in a row. */
@@ -35,7 +35,7 @@ export class Pin implements ReplicaPin {
     return pin instanceof Pin && pin.#attemptId === attemptId && pin.#isBefore(pin.#untilMs)
   }
 
-  /** DeleteRecords frees disk space at once. */
+  /** The first offset that retention must keep. DeleteRecords overrides it, so that it frees disk space at once. */
   get keptOffset(): number {
     return this.#isBefore(this.#keptUntilMs) ? Math.max(this.#keptOffset, this.#replica.log.logStartOffset) : Infinity
   }

@@ -8,7 +8,7 @@ export interface CleanedPartition {
 }
 
 export interface CleanerProbe {
-  /** A round begins. `ended` always follows. */
+  /** A compaction round begins. A call of `ended` always follows. */
   started(): void
   ended(): void
   compacted(partition: CleanedPartition, stats: CompactionStats, reclaimedBytes: number): void

@@ -76,7 +76,9 @@ export class LogCleaner {
   readonly #uncleanable: UncleanableLogs<CleanableReplica>
   /** A round has run out of disk space, so the next ones keep within `spareBytes`, until one is complete. */
   readonly #shortOfSpace = new WeakSet<CleanableReplica>()
-  /** Their last round failed, or needs a marker that is not durable yet. Skipped until a backoff. */
+  /**
+   * Logs that are skipped until the next backoff: their last round failed, or needs a marker that is not durable yet.
+   */
   readonly #blocked = new Set<CleanableReplica>()
   /** The earliest delete horizon that a partition's last round left; −1: none. */
   readonly #nextHorizons = new WeakMap<CleanableReplica, number>()
@@ -103,7 +105,10 @@ export class LogCleaner {
     })
   }
 
-  /** After a time skip: compacts every log that has a dirty segment or an expired tombstone, at any dirty ratio. */
+  /**
+   * Compacts every log that has a dirty segment or an expired tombstone, at any dirty ratio. The testkit calls this
+   * after it has advanced the clock.
+   */
   catchUp(): Promise<void> {
     this.#running = this.#running.then(async () => {
       for (const home of this.#options.directories) {
@@ -168,7 +173,7 @@ export class LogCleaner {
     return best
   }
 
-  /** Null when there is nothing to do. */
+  /** Plans the partition's next compaction round. Returns null if there is nothing to compact. */
   #roundOf(partition: CleanableReplica, home: LogDirectory, isAllDirty = false): CompactionRound | null {
     const { log } = partition
     if (!partition.settings.isCompacted || log.isFailed || this.#uncleanable.isWaiting(partition)) return null
@@ -182,7 +187,7 @@ export class LogCleaner {
     return this.#whereReadable(partition, () => log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs }))
   }
 
-  /** Planning reads the ages of segments. Null: that has failed, and the log is retried after a backoff. */
+  /** Runs `plan`, which reads segment timestamps. If a read fails, returns null and retries the log after a backoff. */
   #whereReadable<T>(partition: CleanableReplica, plan: () => T): T | null {
     try {
       return plan()
@@ -193,7 +198,7 @@ export class LogCleaner {
     }
   }
 
-  /** False if the cleaner should back off before the next round. */
+  /** Runs one compaction round. Returns false if the cleaner should back off before the next round. */
   async #clean({ partition, home, round }: Candidate): Promise<boolean> {
     const { runner, probe, settings } = this.#options
     const { log } = partition

@@ -3,7 +3,7 @@ import { type Clock, type Disk, DiskError } from '@streambus/base'
 import { compactLog } from '@streambus/storage-log/compaction'
 import { CompactionFailed, type CompactionRunner } from './runner.ts'
 
-/** Ignores the I/O rate limit. */
+/** Creates a runner that compacts on the event loop and ignores the I/O rate limit. */
 export function inlineRunner(disk: Disk, clock: Clock): CompactionRunner {
   return {
     async run({ input, onGroup }) {

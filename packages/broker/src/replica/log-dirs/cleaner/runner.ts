@@ -3,9 +3,9 @@ import type { CleanedGroup, CompactionInput, CompactionResult } from '@streambus
 
 export interface CompactionJob {
   readonly input: CompactionInput
-  /** Reads and writes together; Infinity: no limit. */
+  /** The I/O rate limit for reads and writes together; Infinity: no limit. */
   readonly bytesPerSecond: number
-  /** Called for each group as soon as it is durable, in order, on the event loop. */
+  /** Called for each group of cleaned segments as soon as it is durable, in order, on the event loop. */
   readonly onGroup: (group: CleanedGroup) => void
 }
 
@@ -17,7 +17,7 @@ export interface CompactionRunner {
   stop(): void
 }
 
-/** The round will keep failing until the log changes. */
+/** A compaction round has failed for a reason that persists until the log changes. */
 export class CompactionFailed extends Error {
   override readonly name = 'CompactionFailed'
 }

@@ -2,7 +2,7 @@
 import type { DiskError } from '@streambus/base'
 import type { CleanedGroup, CompactionInput, CompactionResult } from '@streambus/storage-log'
 
-/** One round. The message `null` instead lets the thread exit. */
+/** One compaction round for the worker. The message `null` instead lets the thread exit. */
 export interface WorkerJob {
   readonly input: CompactionInput
   readonly bytesPerSecond: number

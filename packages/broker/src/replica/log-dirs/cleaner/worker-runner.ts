@@ -29,7 +29,7 @@ export class WorkerRunner implements CompactionRunner {
     return this.#round.promise
   }
 
-  /** Also lets the thread exit once the active round has stopped. */
+  /** Cancels the active round, and lets the thread exit once that round has stopped. */
   stop(): void {
     if (this.#round !== null) {
       Atomics.store(this.#round.stop, 0, 1)

@@ -36,7 +36,7 @@ export type CheckOutcome =
     }
   | { readonly kind: 'disk-error'; readonly error: Pick<DiskError, 'code' | 'operation' | 'path' | 'message'> }
 
-/** Null: the error is a bug, which the caller rethrows. */
+/** Converts an error to a message for the main thread. Null: the error is a bug, which the caller rethrows. */
 export function outcomeOfError(error: unknown): CheckOutcome | null {
   if (error instanceof LogCorrupt) {
     const { path, position, reason, quarantined } = error
@@ -47,7 +47,7 @@ export function outcomeOfError(error: unknown): CheckOutcome | null {
   return { kind: 'disk-error', error: { code, operation, path, message } }
 }
 
-/** Rethrows the check's error. */
+/** Returns the result of a log check, or rethrows its error. */
 export function checkedOrThrow(outcome: CheckOutcome): CheckedLog {
   if (outcome.kind === 'corrupt') throw new LogCorrupt(outcome.error)
   if (outcome.kind === 'disk-error') throw new DiskError(outcome.error)

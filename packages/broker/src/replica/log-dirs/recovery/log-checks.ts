@@ -19,7 +19,7 @@ export interface LogChecksOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly directories: readonly LogDirectory[]
-  /** Null: each log is checked when it is opened. */
+  /** Checks logs in worker threads. If null, each log is checked when it is opened. */
   readonly checker: LogChecker | null
   readonly probe: LogProbe
   readonly configOf: (topic: TopicImage) => LogConfig
@@ -55,7 +55,7 @@ export class LogChecks {
     this.#options = options
   }
 
-  /** By log directory; none when nothing had to be checked. */
+  /** The progress in each log directory; empty if nothing had to be checked. */
   progress(): readonly CheckProgress[] {
     return [...this.#progress.values()]
   }

@@ -58,7 +58,7 @@ function outcomeOf(log: LogToCheck): CheckOutcome {
       ...log,
       disk: nodeDisk,
       clock: nodeClock,
-      // The main thread reports this when it opens the log.
+      // The main thread reports `opened` when it opens the log.
       probe: { ...probe, opened() {} },
       cleanStart: false,
       onChecked: progressReporter(),
