@@ -31,7 +31,7 @@ export function alterScramUsers(
         const { user, mechanism } = change
         const key = `${mechanism} ${user}`
         const refusal = seen.has(key)
-          ? refuse('DUPLICATE_RESOURCE', 'A user credential cannot be altered twice in the same request')
+          ? refuse('DUPLICATE_RESOURCE', 'the request has more than one change for this user and mechanism')
           : problemOf(controller, change)
         seen.add(key)
         if (refusal !== null && !results.has(user)) results.set(user, refusal)
@@ -44,14 +44,14 @@ export function alterScramUsers(
 }
 
 function problemOf({ image }: Commands, { user, mechanism, credential }: ScramChange): Refusal | null {
-  if (user === '') return refuse('UNACCEPTABLE_CREDENTIAL', 'Username must not be empty')
-  if (mechanism === null) return refuse('UNSUPPORTED_SASL_MECHANISM', 'Unknown SCRAM mechanism')
+  if (user === '') return refuse('UNACCEPTABLE_CREDENTIAL', 'a SCRAM credential needs a username')
+  if (mechanism === null) return refuse('UNSUPPORTED_SASL_MECHANISM', 'use SCRAM-SHA-256 or SCRAM-SHA-512')
   if (credential === null) {
     const exists = image.scramUsers.find(user, mechanism) !== undefined
-    return exists ? null : refuse('RESOURCE_NOT_FOUND', 'Attempt to delete a user credential that does not exist')
+    return exists ? null : refuse('RESOURCE_NOT_FOUND', `the user has no ${mechanism} credential`)
   }
-  if (credential.iterations < ITERATIONS_MIN) return refuse('UNACCEPTABLE_CREDENTIAL', 'Too few iterations')
-  return credential.iterations > ITERATIONS_MAX ? refuse('UNACCEPTABLE_CREDENTIAL', 'Too many iterations') : null
+  if (credential.iterations >= ITERATIONS_MIN && credential.iterations <= ITERATIONS_MAX) return null
+  return refuse('UNACCEPTABLE_CREDENTIAL', `the iteration count must be from ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`)
 }
 
 function recordOf({ user, mechanism, credential }: ScramChange): MetadataRecord {
