@@ -65,15 +65,13 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   },
   'replica/log-report.ts': {},
   'replica/replica.ts': {
-    reporting: [
-      'findUnread',
-      'hasTransactions',
-      'countRecords',
-      'updateRoles: roles.leader >= 0 && roles.isr.some(id => id !== nodeId)'
-    ],
+    reporting: ['findUnread', 'hasTransactions', 'countRecords'],
     efficiency: ['checkpoint', 'prepareLogStart'],
     tiering: ['clientLogStart', 'remoteGap', 'updateRemote', '#rollIfDue', '#followRemoteStart', '#deletableEnd'],
     unrelated: ['updateSettings', 'keepsLess', 'retain', '#retainStep']
+  },
+  'replica/replica-state.ts': {
+    reporting: ['updateRoles: roles.leader >= 0 && roles.isr.some(id => id !== nodeId)']
   },
   'replica/watermark.ts': {},
   'replica/replication/fetcher.ts': {

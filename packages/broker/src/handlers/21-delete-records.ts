@@ -68,7 +68,7 @@ export function deleteRecordsHandler(
           dependencies.isOnlyCompacted(name)
         )
         if (trim !== undefined && trim.error === undefined)
-          trim.leader.replica.lastDeletion = { startOffset: trim.previousStart, atMs: clock.monotonicMs() }
+          trim.leader.replica.recordDeletion(trim.previousStart, clock.monotonicMs())
         partitions[at] = response
         if (typeof leader === 'string' || leader.inSync === null) return
         if (response.errorCode === Errors.NONE.code) replicating.push(replicated(leader, response, deadlineMs))

@@ -19,7 +19,7 @@ export class FollowerReader implements ReplicaReader {
 
   constructor(replica: Replica) {
     this.replica = replica
-    replica.onCommitted = () => this.#watchers.wakeAll()
+    replica.attachReader(() => this.#watchers.wakeAll())
   }
 
   get endedBy(): NotLed | null {
@@ -40,7 +40,7 @@ export class FollowerReader implements ReplicaReader {
 
   end(error: NotLed): void {
     this.#endedBy = error
-    this.replica.onCommitted = null
+    this.replica.detachReader()
     this.#watchers.wakeAll()
   }
 }

@@ -47,7 +47,7 @@ export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awa
   const { leader, leaderEpoch } = roles
   const isLed = leader === nodeId
   replica.updateRoles(roles, nodeId)
-  if (isLed) replica.standing = 'silent'
+  if (isLed) replica.resetRepairState()
   if (!isLed || held.leadership?.epoch !== leaderEpoch) {
     const previous = held.leadership
     previous?.end('NOT_LEADER_OR_FOLLOWER')

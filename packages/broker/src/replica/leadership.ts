@@ -89,12 +89,12 @@ export class Leadership {
     // No checksum covers a batch's epoch. A corrupt one outlives its deleted records, and would claim the next ones.
     if (replica.log.latestEpoch > epoch) replica.log.retractEpoch()
     replica.log.announceEpoch(epoch)
-    replica.onDurable = () => this.#acknowledge()
-    replica.onLogStart = () => {
+    const onLogStart = (): void => {
       this.#watchers.wakeAll()
       // A follower joins the ISR only once it has reported this log start.
       for (const watcher of this.#tailWatchers) watcher.committed()
     }
+    replica.attachLeader(() => this.#acknowledge(), onLogStart)
   }
 
   /** The error for all further requests; null while this broker leads. */
@@ -258,8 +258,7 @@ export class Leadership {
       this.#notifyFollowers()
       probe.produced(summary.recordCount, batch.length, codec)
       if (bytes !== batch) probe.recompressed()
-      this.replica.lastAppendMs = rules.nowMs
-      this.replica.dataEndOffset = result.lastOffset + 1
+      this.replica.recordProduce(result.lastOffset + 1, rules.nowMs)
     }
     if (flushPolicy === 'os') this.#onWritten(isDuplicate)
     const { baseOffset, lastOffset, logAppendTimeMs } = result
@@ -385,8 +384,7 @@ export class Leadership {
   /** Fails all current and future waiters with `error`. */
   end(error: NotLed): void {
     this.#endedBy = error
-    this.replica.onDurable = null
-    this.replica.onLogStart = null
+    this.replica.detachLeader()
     this.#commits.end(error)
     this.#deletions.end(error)
     this.#watchers.wakeAll()
@@ -409,7 +407,7 @@ export class Leadership {
 
   #followersMoved(inSync: IsrTracker): void {
     const { replica } = this
-    replica.replicatedOffset = inSync.replicatedOffset(replica.highWatermark)
+    replica.recordReplicatedOffset(inSync.replicatedOffset(replica.highWatermark))
     if (!this.#deletions.isEmpty) this.#deletions.advance(inSync.lowWatermark, 0, this.#onLatency)
   }
 

@@ -343,7 +343,7 @@ export class PartitionSet {
         if (isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch)
           this.#opener.reportHome(present.replica)
         present.replica.updateSettings(settings)
-        present.replica.updateRemote(this.#remoteOf(present.replica))
+        present.replica.updateRemote(this.#remoteOf(entry.id, index))
         entry.partitions[index] = this.#withRole(entry, present, partition)
       }
       yield
@@ -371,7 +371,7 @@ export class PartitionSet {
     return this.#open(entry, { ...partition, directories: replicas.map(() => '') }, settings)
   }
 
-  #remoteOf({ topicId, index }: Replica): Replica['remote'] {
+  #remoteOf(topicId: string, index: number): Replica['remote'] {
     return this.#image?.remote.logOf(topicId, index) ?? null
   }
 
@@ -384,9 +384,9 @@ export class PartitionSet {
     const { index } = image
     const markDamaged = (): void => void this.#damaged.set(keyOf(entry, image), { topicId: entry.id, index })
     try {
-      const replica = this.#opener.open(entry, image, settings, markDamaged)
+      const remote = this.#remoteOf(entry.id, index)
+      const replica = this.#opener.open(entry, image, settings, { remote, onDamaged: markDamaged })
       const held: Held = { replica, leadership: null, followedEpoch: -1, copy: null }
-      replica.remote = this.#remoteOf(replica)
       return this.#withRole(entry, held, image)
     } catch (error) {
       // Corruption, a missing disk or a full one takes only this partition offline.
@@ -482,7 +482,7 @@ export class PartitionSet {
     const { replica, leadership } = held
     endCopy(held, error)
     this.#opener.forget(replica)
-    replica.isGone = true
+    replica.markClosed()
     leadership?.end(error)
     this.#options.replication?.unfollow(replica)
     replica.log.closeUnclean()

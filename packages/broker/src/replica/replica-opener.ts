@@ -27,7 +27,7 @@ import {
   refuseIfMoved
 } from './partition-home.ts'
 import type { RemoteTier } from './remote-tier.ts'
-import { Replica } from './replica.ts'
+import { Replica, type ReplicaOptions } from './replica.ts'
 import type { TopicEntry } from './topic-entry.ts'
 
 export interface ReplicaOpenerOptions extends PartitionHomesOptions {
@@ -89,7 +89,7 @@ export class ReplicaOpener {
     { image: topic, probe }: TopicEntry,
     image: PartitionImage,
     settings: TopicSettings,
-    onDamaged: () => void
+    options: Pick<ReplicaOptions, 'remote' | 'onDamaged'>
   ): Replica {
     const { disk, clock } = this.#options
     const { index } = image
@@ -123,7 +123,7 @@ export class ReplicaOpener {
       directory: this.#options.stateOf(home),
       ...(image.replicas.length > 1 && { committedOffset: home.highWatermarkOf(topic.name, index) }),
       onDeletable: () => this.#options.onDeletable?.(replica),
-      onDamaged,
+      ...options,
       tier: this.#options.remoteTier?.()
     })
     this.#byDirectory.get(home)?.add(replica)

@@ -27,13 +27,13 @@ import {
 import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
-import type { Standing } from './corruption.ts'
 import { DiscardedRecords } from './discarded-records.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { gapEnd } from './log-gaps.ts'
 import type { TopicProbe } from './partition-probe.ts'
 import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
-import { Watermark } from './watermark.ts'
+import { ReplicaState } from './replica-state.ts'
+import { initialWatermark, type Watermark } from './watermark.ts'
 
 export interface ReplicaOptions {
   readonly topic: string
@@ -43,7 +43,7 @@ export interface ReplicaOptions {
   readonly settings: TopicSettings
   readonly clock: Clock
   readonly probe: TopicProbe
-  /** The state of its log directory. */
+  /** The state of the replica's log directory. */
   readonly directory: DirectoryState
   /** The initial high watermark. Default: the log end, which is correct for a sole replica. */
   readonly committedOffset?: number
@@ -51,9 +51,11 @@ export interface ReplicaOptions {
   readonly onDeletable?: () => void
   /** Called each time that corruption is found. Default: it is not repaired. */
   readonly onDamaged?: () => void
-  /** Default: reads of remote segments fail. */
+  /** The segments in the object store when the replica is opened. Default: none. */
+  readonly remote?: RemoteLog | null
+  /** Reads remote segments. Default: reads of them fail. */
   readonly tier?: RemoteTier | undefined
-  /** The log's disk. Default: records that an unclean election gives up are not saved. */
+  /** The log's disk. Default: records that an unclean election discards are not saved. */
   readonly disk?: Disk
 }
 
@@ -65,71 +67,27 @@ export function deletionRemedy(offset: number): string {
 /** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
 export type Isolation = 'uncommitted' | 'committed'
 
-/** What a cut of the continuous backup still needs of a leader's log. Each offset becomes Infinity when it expires. */
-export interface ReplicaPin {
-  /** Retention keeps the records from here on. */
-  readonly keptOffset: number
-  /** Compaction keeps the tombstones and markers from here on. */
-  readonly purgeLimit: number
-  /** The values at the time of the cut. Compaction must not replace a record with one that is not in the cut. */
-  readonly highWatermark: number
-  readonly lastStableOffset: number
-}
-
-/** Lives as long as this broker has the partition open. A Leadership on top of it serves the clients. */
-export class Replica {
+/** A replica exists while this broker has the partition open. A Leadership on top of it serves the clients. */
+export class Replica extends ReplicaState {
   readonly topic: string
   readonly topicId: string
   readonly index: number
-  /** Replaced by `continueIn`, like `directory`: do not keep either across turns of the event loop. */
-  log: Log
-  directory: DirectoryState
   readonly clock: Clock
   readonly probe: TopicProbe
   readonly watermark: Watermark
   /** Reads the remote segments; see across-tiers.ts. */
   readonly tier: RemoteTier
-  /** The wall time of the last produced batch since startup; 0: none. */
-  lastAppendMs = 0
-  /** The end of the last produced batch since startup; 0: none. Only markers follow it. */
-  dataEndOffset = 0
-  /** The log start before the latest DeleteRecords, and the monotonic time of that request. */
-  lastDeletion: { readonly startOffset: number; readonly atMs: number } | null = null
-  /** The topic was deleted, or the partition was reassigned to other brokers. */
-  isGone = false
-  /** No other broker has a replica. */
-  isAlone = true
-  isLeader = true
-  isInIsr = true
-  /** In the ELR, and its broker has restarted without proof that its disk is unchanged. */
-  isUnverified = false
-  /** A reassignment is adding this replica. */
-  isMoving = false
-  /** Another replica is in the ISR, so a corrupt log can resync from it. */
-  isBackedUp = false
-  /** This process has had the replica in the ISR, so the log has every record that it has confirmed. */
-  wasInIsr = false
-  /** The last corruption that was found; see `isDamaged`. */
-  damage: Error | null = null
-  standing: Standing = 'silent'
-  /** The epoch of the last unclean election; −1: none. See PartitionImage. */
-  uncleanEpoch = -1
-  /** The committed segments in the object store; null: the partition was never tiered. */
-  remote: RemoteLog | null = null
-  /** Every replica that is not long gone has the committed records below. The leader computes it; 0: not known. */
-  replicatedOffset = 0
-  pin: ReplicaPin | null = null
-  /** Lets a compaction round notice that the log was truncated, reset or moved. */
-  truncationCount = 0
-  /** For the Leadership or Following: the log's durable end has moved. */
-  onDurable: (() => void) | null = null
-  /** For a FollowerReader: the high watermark or the log start has moved. */
-  onCommitted: (() => void) | null = null
-  /** For the Leadership: the log start has moved. */
-  onLogStart: (() => void) | null = null
   readonly #disk: Disk | null
   readonly #onDeletable: () => void
   readonly #onDamaged: () => void
+  #log: Log
+  #directory: DirectoryState
+  #remote: RemoteLog | null
+  #damage: Error | null = null
+  #truncationCount = 0
+  #onDurable: (() => void) | null = null
+  #onLogStart: (() => void) | null = null
+  #onCommitted: (() => void) | null = null
   /** The corruption is gone once the log start reaches this offset. */
   #damagedUntil = -1
   /** The lost ranges that begin here or later are on no other replica either. */
@@ -138,25 +96,51 @@ export class Replica {
   #sawTransactions = false
   /** The next `retain` follows a change of the remote log. If it rolled, each upload would cause another one. */
   #isRollPostponed = false
-  /** Null until the first count. */
+  /** Cached record counts for consumer lag; null until the first count. */
   #counts: RecordCounts | null = null
   #countsWithAborted: RecordCounts | null = null
 
   constructor(options: ReplicaOptions) {
+    super()
     this.topic = options.topic
     this.topicId = options.topicId
     this.index = options.index
-    this.log = options.log
+    this.#log = options.log
     this.clock = options.clock
     this.probe = options.probe
     this.tier = options.tier ?? NO_REMOTE_TIER
-    this.directory = options.directory
+    this.#directory = options.directory
+    this.#remote = options.remote ?? null
     this.#settings = options.settings
     this.#disk = options.disk ?? null
     this.#onDeletable = options.onDeletable ?? (() => {})
     this.#onDamaged = options.onDamaged ?? (() => {})
-    this.watermark = watermarkOf(options)
-    options.log.onDurable(() => this.onDurable?.())
+    this.watermark = initialWatermark(options.log, options.committedOffset)
+    options.log.onDurable(() => this.#onDurable?.())
+  }
+
+  /** `continueIn` replaces the log and `directory`: do not keep either across turns of the event loop. */
+  get log(): Log {
+    return this.#log
+  }
+
+  get directory(): DirectoryState {
+    return this.#directory
+  }
+
+  /** The committed segments in the object store; null: the partition was never tiered. */
+  get remote(): RemoteLog | null {
+    return this.#remote
+  }
+
+  /** The last corruption that was found; see `isDamaged`. */
+  get damage(): Error | null {
+    return this.#damage
+  }
+
+  /** Lets a compaction round notice that the log was truncated, reset or moved. */
+  get truncationCount(): number {
+    return this.#truncationCount
   }
 
   get settings(): TopicSettings {
@@ -170,21 +154,51 @@ export class Replica {
     return { topic, partition, recoveryPoint, logStartOffset, ...(isAlone ? null : { highWatermark }) }
   }
 
+  /** Notifies a Leadership when an fsync completes and when the log start moves. */
+  attachLeader(onDurable: () => void, onLogStart: () => void): void {
+    this.#onDurable = onDurable
+    this.#onLogStart = onLogStart
+  }
+
+  detachLeader(): void {
+    this.#onDurable = null
+    this.#onLogStart = null
+  }
+
+  /** Notifies a Following when an fsync completes. */
+  attachFollower(onDurable: () => void): void {
+    this.#onDurable = onDurable
+  }
+
+  /** Does nothing if a leader or a later follower has been attached since. */
+  detachFollower(onDurable: () => void): void {
+    if (this.#onDurable === onDurable) this.#onDurable = null
+  }
+
+  /** Notifies a FollowerReader when the high watermark or the log start moves. */
+  attachReader(onCommitted: () => void): void {
+    this.#onCommitted = onCommitted
+  }
+
+  detachReader(): void {
+    this.#onCommitted = null
+  }
+
   /** Switches to the reopened log after a move. Roles, the high watermark and waiting requests are not affected. */
   continueIn(log: Log, directory: DirectoryState): void {
     mark('a replica moves to another log directory')
-    const { logStartOffset } = this.log
-    this.log = log
-    this.directory = directory
-    this.truncationCount++
+    const { logStartOffset } = this.#log
+    this.#log = log
+    this.#directory = directory
+    this.#truncationCount++
     this.#counts = null
     this.#countsWithAborted = null
-    log.onDurable(() => this.onDurable?.())
+    log.onDurable(() => this.#onDurable?.())
     if (!this.isAlone) this.watchDamage()
     // A DeleteRecords request had already stored its log start.
     if (log.logStartOffset > logStartOffset) this.#recordsDeleted()
     // Closing the old log has fsynced it.
-    this.onDurable?.()
+    this.#onDurable?.()
   }
 
   get highWatermark(): number {
@@ -192,7 +206,7 @@ export class Replica {
   }
 
   get lastStableOffset(): number {
-    return this.watermark.lastStableOffset(this.log.firstUndecidedOffset)
+    return this.watermark.lastStableOffset(this.#log.firstUndecidedOffset)
   }
 
   /** Compaction keeps the tombstones and transaction markers from here on: another replica may not have them yet. */
@@ -206,12 +220,12 @@ export class Replica {
    * from it. Only committed records are ever purged, which bounds it when its file is corrupt. Throws DiskError.
    */
   get purgedOffset(): number {
-    return this.log.purgedOffset ?? this.highWatermark
+    return this.#log.purgedOffset ?? this.highWatermark
   }
 
   /** The log is an unfinished copy of a compacted one. Also true while the purged offset cannot be read. */
   get isBelowPurgedOffset(): boolean {
-    return whereReadable(() => this.log.logEndOffset < this.purgedOffset) ?? true
+    return whereReadable(() => this.#log.logEndOffset < this.purgedOffset) ?? true
   }
 
   /**
@@ -220,13 +234,13 @@ export class Replica {
    */
   admitPurge(offset: number): boolean {
     if (offset > this.purgeLimit) return false
-    if (offset > 0) this.log.setPurgedOffset(Math.max(offset, this.purgedOffset))
+    if (offset > 0) this.#log.setPurgedOffset(Math.max(offset, this.purgedOffset))
     return true
   }
 
   /** For a new leader: after an unclean election, an unfinished copy may have inherited a higher offset. */
   limitPurgedOffset(offset: number): void {
-    whereReadable(() => this.log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
+    whereReadable(() => this.#log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
   }
 
   /**
@@ -234,42 +248,35 @@ export class Replica {
    * consumer whose position is inside the gap must not take that for a truncation.
    */
   epochEndForConsumers(epoch: number): EpochEnd {
-    const end = this.log.endOffsetForEpoch(epoch)
+    const end = this.#log.endOffsetForEpoch(epoch)
     if (end.endOffset < 0) return end
-    return { epoch: end.epoch, endOffset: whereReadable(() => gapEnd(this.log, end.endOffset)) ?? end.endOffset }
+    return { epoch: end.epoch, endOffset: whereReadable(() => gapEnd(this.#log, end.endOffset)) ?? end.endOffset }
   }
 
-  /** The retained part of the log is corrupt or distrusted. */
+  /** The retained part of the log is corrupt, or must be resynced as if it were. */
   get isDamaged(): boolean {
-    return this.log.logStartOffset < this.#damagedUntil
+    return this.#log.logStartOffset < this.#damagedUntil
   }
 
   get isCorrupt(): boolean {
-    return this.isDamaged && this.damage !== null
+    return this.isDamaged && this.#damage !== null
   }
 
-  /** A withdrawal is final, even if retention deletes the corrupt records afterwards. */
+  /** A withdrawal from the ISR is final, even if retention deletes the corrupt records afterwards. */
   get needsResync(): boolean {
     return this.isDamaged || (this.standing !== 'silent' && this.standing !== 'counted')
   }
 
-  /** Applies the partition's metadata to this replica on broker `nodeId`. */
-  updateRoles(roles: PartitionImage, nodeId: number): void {
-    this.isAlone = roles.replicas.length === 1
-    this.isLeader = roles.leader === nodeId
-    this.isMoving = roles.adding?.includes(nodeId) === true
-    this.isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
-    this.uncleanEpoch = roles.uncleanEpoch ?? -1
-    this.isInIsr = roles.isr.includes(nodeId)
-    this.isUnverified = roles.unverified?.includes(nodeId) === true
-    this.wasInIsr ||= this.isInIsr
+  /** Applies the partition's metadata and, if there are other replicas, starts the repair of lost ranges. */
+  override updateRoles(roles: PartitionImage, nodeId: number): void {
+    super.updateRoles(roles, nodeId)
     if (this.isAlone) return
     this.watchDamage()
-    const lost = this.log.lostRanges.at(-1)
+    const lost = this.#log.lostRanges.at(-1)
     if (lost === undefined || this.isDamaged) return
     const error = new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`)
     // When the first segment is lost, the log start has already passed the range.
-    this.damaged(error, Math.max(lost.untilOffset, this.log.logStartOffset + 1))
+    this.damaged(error, Math.max(lost.untilOffset, this.#log.logStartOffset + 1))
   }
 
   /**
@@ -277,7 +284,7 @@ export class Replica {
    * is withheld while any other replica is assigned: one that is down or outside the ISR may still have it.
    */
   watchDamage(): void {
-    this.log.watchDamage((error, endOffset) => {
+    this.#log.watchDamage((error, endOffset) => {
       this.damaged(error, endOffset)
       return !this.isAlone
     })
@@ -285,11 +292,11 @@ export class Replica {
 
   /** Records corruption below `endOffset`. */
   damaged(error: Error, endOffset: number): void {
-    this.damage = error
+    this.#damage = error
     this.distrust(endOffset)
   }
 
-  /** Has the log resynced like one that is corrupt below `endOffset`, but does not report a fault of the disk. */
+  /** Requests a resync as for corruption below `endOffset`, but does not report a fault of the disk. */
   distrust(endOffset: number): void {
     this.#damagedUntil = Math.max(this.#damagedUntil, endOffset)
     this.#onDamaged()
@@ -305,7 +312,7 @@ export class Replica {
 
   /** The lost ranges that another replica may have. */
   get #repairableRanges(): readonly LostRange[] {
-    const { lostRanges } = this.log
+    const { lostRanges } = this.#log
     if (lostRanges.length === 0) return lostRanges
     return this.isAlone ? [] : lostRanges.filter(({ fromOffset }) => fromOffset < this.#abandonedFrom)
   }
@@ -333,9 +340,12 @@ export class Replica {
     })
   }
 
-  /** The log start that others see. A lost first segment raises the log's own, but other replicas have its records. */
+  /**
+   * The log start that other replicas see. A lost first segment raises the log's own, but other replicas have its
+   * records.
+   */
   get sharedLogStart(): number {
-    const { logStartOffset } = this.log
+    const { logStartOffset } = this.#log
     return Math.min(logStartOffset, this.#repairableRanges[0]?.fromOffset ?? logStartOffset)
   }
 
@@ -364,9 +374,9 @@ export class Replica {
   }
 
   updateRemote(remote: RemoteLog | null): void {
-    if (remote === this.remote) return
+    if (remote === this.#remote) return
     const { clientLogStart } = this
-    this.remote = remote
+    this.#remote = remote
     this.#isRollPostponed = true
     if (this.clientLogStart !== clientLogStart) this.#logStartMoved()
     this.#onDeletable()
@@ -380,7 +390,7 @@ export class Replica {
   updateSettings(settings: TopicSettings): void {
     const isShorter = keepsLess(localRetention(settings), localRetention(this.#settings))
     this.#settings = settings
-    this.log.updateConfig(settings.log)
+    this.#log.updateConfig(settings.log)
     if (!isShorter) return
     this.#isRollPostponed = false
     this.#onDeletable()
@@ -389,7 +399,7 @@ export class Replica {
   /** Appends what the leader of `leaderEpoch` has sent. Throws AppendRefused; see Log. */
   appendFollowed(batches: Buffer, leaderEpoch: number): void {
     this.#beginBelow(batches)
-    this.log.appendFollowed(batches, leaderEpoch, (firstOffset, markerOffset) => {
+    this.#log.appendFollowed(batches, leaderEpoch, (firstOffset, markerOffset) => {
       if (firstOffset >= 0) this.watermark.ending(firstOffset, markerOffset)
     })
   }
@@ -412,7 +422,7 @@ export class Replica {
 
   /** The leader's log may start inside a batch. The whole batch is appended, and the log start is moved afterwards. */
   #beginBelow(batches: Buffer): void {
-    const { sizeBytes, logStartOffset, logEndOffset } = this.log
+    const { sizeBytes, logStartOffset, logEndOffset } = this.#log
     const isNew = sizeBytes === 0 && logStartOffset === logEndOffset
     if (!isNew || batches.length < HEADER_BYTES || readLastOffset(batches, 0) < logEndOffset) return
     const baseOffset = readBaseOffset(batches, 0)
@@ -421,54 +431,54 @@ export class Replica {
 
   /** Adopts the leader's high watermark, up to the local log end. */
   commitFollowed(offset: number): void {
-    const { logEndOffset } = this.log
-    if (this.watermark.advance(Math.min(offset, logEndOffset), logEndOffset)) this.onCommitted?.()
+    const { logEndOffset } = this.#log
+    if (this.watermark.advance(Math.min(offset, logEndOffset), logEndOffset)) this.#onCommitted?.()
   }
 
-  /** A place for a copy of the records from `offset` on; null if this replica has none. */
+  /** Prepares a quarantine copy of the records from `offset` on; null without the `disk` option. */
   discardFrom(offset: number): DiscardedRecords | null {
     return this.#disk === null ? null : new DiscardedRecords(this.#disk, this, offset)
   }
 
   /** Truncates the log. Durable when it returns. Throws DiskError. */
   truncateTo(offset: number): void {
-    this.truncationCount++
-    this.log.truncateTo(offset)
-    this.watermark.truncated(this.log.logEndOffset)
+    this.#truncationCount++
+    this.#log.truncateTo(offset)
+    this.watermark.truncated(this.#log.logEndOffset)
   }
 
   /** Drops all records and continues at `offset`. Durable when it returns. Throws DiskError. */
   restartAt(offset: number): void {
-    this.truncationCount++
-    this.log.restartAt(offset)
+    this.#truncationCount++
+    this.#log.restartAt(offset)
     this.watermark.truncated(offset)
     this.watermark.advance(offset, offset)
     this.#logStartMoved()
   }
 
   #logStartMoved(): void {
-    this.onLogStart?.()
-    this.onCommitted?.()
+    this.#onLogStart?.()
+    this.#onCommitted?.()
   }
 
   /** Does the disk work of `moveLogStart(offset)` in advance, off the event loop. */
   *prepareLogStart(offset: number): DiskWork {
-    if (!this.directory.isStalled) yield* this.log.prepareDeletion(offset)
+    if (!this.#directory.isStalled) yield* this.#log.prepareDeletion(offset)
   }
 
   /** Throws DiskError, also while the disk is stalled, because the new start must be fsynced. */
   moveLogStart(offset: number): void {
-    if (offset <= this.log.logStartOffset) return
-    this.directory.checkSyncs()
-    this.lastDeletion = { startOffset: this.log.logStartOffset, atMs: this.clock.monotonicMs() }
-    this.log.deleteRecordsBefore(offset)
+    if (offset <= this.#log.logStartOffset) return
+    this.#directory.checkSyncs()
+    this.recordDeletion(this.#log.logStartOffset, this.clock.monotonicMs())
+    this.#log.deleteRecordsBefore(offset)
     this.#recordsDeleted()
   }
 
   #recordsDeleted(): void {
     this.#logStartMoved()
     // A replica that forgot the deletion could still be elected, and would serve the records again.
-    if (!this.isAlone) this.log.copyLogStart()
+    if (!this.isAlone) this.#log.copyLogStart()
     this.#onDeletable()
   }
 
@@ -477,25 +487,25 @@ export class Replica {
    * the retention clock's time. Throws DiskError.
    */
   *retain(nowMs: number): Generator<void, void> {
-    if (this.remote !== null) yield* this.#followRemoteStart(this.remote)
-    while (!this.directory.isStalled && this.#retainStep(nowMs)) yield
-    if (this.directory.isStalled) return
+    if (this.#remote !== null) yield* this.#followRemoteStart(this.#remote)
+    while (!this.#directory.isStalled && this.#retainStep(nowMs)) yield
+    if (this.#directory.isStalled) return
     if (!this.#isRollPostponed) this.#rollIfDue(nowMs)
     this.#isRollPostponed = false
-    this.log.expireProducers(nowMs)
+    this.#log.expireProducers(nowMs)
   }
 
   #rollIfDue(nowMs: number): void {
     const { tiering } = this.#settings
-    if (tiering !== null) whereReadable(() => this.log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
-    this.log.maybeRoll(nowMs)
+    if (tiering !== null) whereReadable(() => this.#log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
+    this.#log.maybeRoll(nowMs)
   }
 
   *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {
     const keptOffset = this.pin?.keptOffset ?? Number.POSITIVE_INFINITY
-    const offset = Math.min(startOffset, this.highWatermark, this.log.durableEndOffset, keptOffset)
-    if (this.isGone || this.directory.isStalled || offset <= this.log.logStartOffset) return
-    this.log.deleteRecordsBefore(offset)
+    const offset = Math.min(startOffset, this.highWatermark, this.#log.durableEndOffset, keptOffset)
+    if (this.isGone || this.#directory.isStalled || offset <= this.#log.logStartOffset) return
+    this.#log.deleteRecordsBefore(offset)
     this.#logStartMoved()
     yield
   }
@@ -509,16 +519,16 @@ export class Replica {
 
   /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
   #retainStep(nowMs: number): boolean {
-    const { logStartOffset } = this.log
+    const { logStartOffset } = this.#log
     try {
       const deletableEnd = Math.min(this.#deletableEnd, this.pin?.keptOffset ?? Number.POSITIVE_INFINITY)
-      return this.log.retainStep(nowMs, deletableEnd, localRetention(this.#settings))
+      return this.#log.retainStep(nowMs, deletableEnd, localRetention(this.#settings))
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
-      if (!this.isAlone) this.damaged(error, this.log.logEndOffset)
+      if (!this.isAlone) this.damaged(error, this.#log.logEndOffset)
       return false
     } finally {
-      if (this.log.logStartOffset !== logStartOffset) this.#logStartMoved()
+      if (this.#log.logStartOffset !== logStartOffset) this.#logStartMoved()
     }
   }
 
@@ -528,7 +538,7 @@ export class Replica {
    */
   findUnread(fromOffset: number, earlier: Unread | null, withAborted = false): Unread | null {
     const { highWatermark: untilOffset, lastStableOffset } = this
-    const log = withAborted ? withoutAborts(this.log) : this.log
+    const log = withAborted ? withoutAborts(this.#log) : this.#log
     const found = whereReadable(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
     this.#sawTransactions ||= found?.sawTransactions === true
     return found
@@ -536,7 +546,7 @@ export class Replica {
 
   /** False: as far as is known, every offset is a record, so nothing needs counting. */
   get hasTransactions(): boolean {
-    this.#sawTransactions ||= this.log.hasTransactions
+    this.#sawTransactions ||= this.#log.hasTransactions
     return this.#sawTransactions
   }
 
@@ -549,7 +559,7 @@ export class Replica {
     const counts = withAborted
       ? (this.#countsWithAborted ??= new RecordCounts())
       : (this.#counts ??= new RecordCounts())
-    const log = withAborted ? withoutAborts(this.log) : this.log
+    const log = withAborted ? withoutAborts(this.#log) : this.#log
     return whereReadable(() => counts.count(log, { fromOffset, untilOffset, lastStableOffset }))
   }
 }
@@ -559,35 +569,21 @@ function withoutAborts(log: Log): SearchedLog {
   return { logStartOffset: log.logStartOffset, lookUp: find => log.lookUp(find), abortedTransactions: () => [] }
 }
 
-/** Null: corruption or a disk error. */
-function whereReadable<T>(look: () => T): T | null {
+/** Runs `read`, and returns null if it fails with corruption or a disk error. */
+function whereReadable<T>(read: () => T): T | null {
   try {
-    return look()
+    return read()
   } catch (error) {
     if (isUnreadable(error)) return null
     throw error
   }
 }
 
-/**
- * Recovery has fsynced the log, so all of a sole replica's log is committed. Otherwise, transactions with markers above
- * the high watermark count as open until the recovered log is committed, also those that begin above it.
- */
-function watermarkOf({ log, committedOffset = log.logEndOffset }: ReplicaOptions): Watermark {
-  const { logStartOffset, logEndOffset } = log
-  const highWatermark = Math.min(Math.max(committedOffset, logStartOffset), logEndOffset)
-  const watermark = new Watermark(highWatermark)
-  if (highWatermark === logEndOffset || !log.hasTransactions) return watermark
-  const undecidedOffset = log.undecidedAt(highWatermark)
-  watermark.recovered(undecidedOffset >= 0 ? undecidedOffset : highWatermark, logEndOffset)
-  return watermark
-}
-
 function localRetention({ tiering, log }: TopicSettings): RetentionLimits {
   return tiering?.local ?? log
 }
 
-/** −1 means no limit. */
+/** Whether either retention limit is lower than before. −1 means no limit. */
 function keepsLess(settings: RetentionLimits, than: RetentionLimits): boolean {
   const isLess = (limit: number, before: number): boolean => limit >= 0 && (before < 0 || limit < before)
   return isLess(settings.retentionMs, than.retentionMs) || isLess(settings.retentionBytes, than.retentionBytes)

@@ -1,5 +1,7 @@
 // The high watermark and last stable offset of one partition, and the only code that moves them.
+
 import { assert } from '@streambus/base'
+import type { Log } from '@streambus/storage-log'
 
 export type FlushPolicy = 'synced' | 'os'
 
@@ -62,4 +64,18 @@ export class Watermark {
     if (this.#ending.length > 0) this.#ending = this.#ending.filter(({ markerOffset }) => markerOffset >= ackedOffset)
     return true
   }
+}
+
+/**
+ * Recovery has fsynced the log, so all of a sole replica's log is committed. Otherwise, transactions with markers above
+ * the high watermark count as open until the recovered log is committed, also those that begin above it.
+ */
+export function initialWatermark(log: Log, committedOffset = log.logEndOffset): Watermark {
+  const { logStartOffset, logEndOffset } = log
+  const highWatermark = Math.min(Math.max(committedOffset, logStartOffset), logEndOffset)
+  const watermark = new Watermark(highWatermark)
+  if (highWatermark === logEndOffset || !log.hasTransactions) return watermark
+  const undecidedOffset = log.undecidedAt(highWatermark)
+  watermark.recovered(undecidedOffset >= 0 ? undecidedOffset : highWatermark, logEndOffset)
+  return watermark
 }

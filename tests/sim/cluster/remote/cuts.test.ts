@@ -149,10 +149,15 @@ test('a key stays deleted when its tombstone is purged between two cuts, and the
     await write('kept', 1)
     expect(tableOf((await nextCut(cluster)).read(table).records)).toEqual({ gone: '0', kept: '0' })
     await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
-    // Without the pin, as after its expiry.
+    // The pin is replaced by an expired one.
     await cluster.sleep(1_000)
     const replica = cluster.machine(2).running!.partitions.find('table', 0)!
-    replica.pin = null
+    replica.pinForBackup({
+      keptOffset: Infinity,
+      purgeLimit: Infinity,
+      highWatermark: Infinity,
+      lastStableOffset: Infinity
+    })
     await cluster.produce(table, [{ key: 'gone', value: null }])
     while (replica.purgedOffset === 0) await Promise.all([write('busy', 2), cluster.sleep(500)])
     await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '1000')

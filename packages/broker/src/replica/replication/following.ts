@@ -69,7 +69,7 @@ export class Following {
     }
   ) {
     this.replica = replica
-    if (replica.standing === 'silent') replica.standing = 'counted'
+    replica.startFetching()
     this.isWithdrawn = replica.standing !== 'counted'
     this.leader = options.leader
     this.leaderEpoch = options.leaderEpoch
@@ -80,7 +80,7 @@ export class Following {
     this.#isUnmatched = !replica.isInIsr
     if (this.#hasStaleProducers) replica.restartAt(replica.log.logEndOffset)
     replica.log.retractEpoch()
-    replica.onDurable = this.#onDurable
+    replica.attachFollower(this.#onDurable)
     if (!this.isDurable) replica.log.requestSync()
   }
 
@@ -105,7 +105,7 @@ export class Following {
 
   /** Stops following. No response may be appended after this. */
   end(): void {
-    if (this.replica.onDurable === this.#onDurable) this.replica.onDurable = null
+    this.replica.detachFollower(this.#onDurable)
   }
 
   request(partitionMaxBytes: number): FollowedPartition {
@@ -162,7 +162,7 @@ export class Following {
     if (isFaultAt('a follower cannot apply a response')) return 'later'
     const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
     replica.commitFollowed(response.highWatermark)
-    replica.replicatedOffset = response.compaction.purgeLimit
+    replica.recordReplicatedOffset(response.compaction.purgeLimit)
     // DeleteRecords waits for the next request, which reports the new log start.
     return this.#moveLogStart(response.logStartOffset) && step === 'wait' ? 'fetch' : step
   }
@@ -273,7 +273,7 @@ export class Following {
   /** A response without an error shows that the leader has registered the withdrawal. */
   #withdrawn({ errorCode, logStartOffset }: LeaderResponse): FollowStep {
     const { replica } = this
-    if (errorCode === Errors.NONE.code && replica.standing === 'withdrawing') replica.standing = 'withdrawn'
+    if (errorCode === Errors.NONE.code) replica.confirmWithdrawal()
     if (errorCode === Errors.OFFSET_OUT_OF_RANGE.code && logStartOffset >= 0) {
       mark('a withdrawn follower is out of range')
       this.#withdrawnOffset = logStartOffset

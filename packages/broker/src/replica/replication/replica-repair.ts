@@ -41,7 +41,7 @@ export class ReplicaRepair {
       if (step === 'resign' || (step === 'yield' && comparesLogs?.() !== false)) this.#resign(damaged)
       if (step !== 'withdraw' || replica === null) continue
       mark('a corrupt follower withdraws')
-      replica.standing = 'withdrawing'
+      replica.beginWithdrawal()
       follow(replica, image.leader, image.leaderEpoch)
     }
     partitions.replaceDamaged()
@@ -70,7 +70,7 @@ export class ReplicaRepair {
         if (kind !== 'accepted' || isYielding) return
         mark('a corrupt replica resigns')
         this.#retryAtMs.delete(key)
-        if (wasWithdrawn && replica.standing === 'withdrawn') replica.standing = 'resigned'
+        if (wasWithdrawn) replica.confirmResignation()
       },
       // There is no active controller; the next tick retries.
       () => {}

@@ -137,7 +137,7 @@ export class BackupSource implements BackupRpcs {
       // The hold keeps these producers from opening another transaction, so an open one is the committed one.
       const unmarked = committingProducerIds.filter(producerId => log.transactionOf(producerId).firstOffset >= 0)
       const { purgedOffset } = replica
-      replica.pin = new Pin(attemptId, replica, keptOffset)
+      replica.pinForBackup(new Pin(attemptId, replica, keptOffset))
       return {
         clientStartOffset: replica.clientLogStart,
         startOffset: replica.sharedLogStart,

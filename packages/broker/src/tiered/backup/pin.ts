@@ -1,5 +1,7 @@
 // Keeps compaction and retention from removing records that a leader still has to upload for the continuous backup.
-import type { Replica, ReplicaPin } from '../../replica/replica.ts'
+
+import type { Replica } from '../../replica/replica.ts'
+import type { ReplicaPin } from '../../replica/replica-state.ts'
 
 /** A pin expires after this time. Retention is delayed for no longer, however many attempts fail in a row. */
 export const PIN_MS = 120_000

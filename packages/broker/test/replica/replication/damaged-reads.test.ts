@@ -17,7 +17,8 @@ import {
   reopened,
   rolesOf,
   segmentPath,
-  served
+  served,
+  withRoles
 } from './replicas.ts'
 
 /** Returns the offset at which the read ends. */
@@ -77,7 +78,7 @@ describe('a lost range between two compaction gaps', () => {
 
 test.each([false, true])('a moved log verifies checksums unless it is the only replica (%s)', isAlone => {
   const { disk, replica } = newReplica()
-  replica.isAlone = isAlone
+  withRoles(replica, { isAlone })
   replica.appendFollowed(batchAt(0, 'a'), 1)
   replica.log.closeClean()
   const { log, directory } = reopened(disk, new ManualClock(), 1)

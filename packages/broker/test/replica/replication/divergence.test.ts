@@ -1,4 +1,5 @@
 // A follower outside the ISR whose log has diverged from its leader's: what it saves, and what state it keeps.
+
 import { readWhole } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import { RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
@@ -9,7 +10,7 @@ import type { RepeatedLines } from '../../../src/observability/repeated-lines.ts
 import { replicationLines } from '../../../src/observability/replication-lines.ts'
 import type { Replica } from '../../../src/replica/replica.ts'
 import { Following, type FollowingEvents, type LeaderResponse } from '../../../src/replica/replication/following.ts'
-import { batchOf, NO_EVENTS, NO_NEWS, newReplica, segmentPath } from './replicas.ts'
+import { batchOf, NO_EVENTS, NO_NEWS, newReplica, segmentPath, withRoles } from './replicas.ts'
 
 const LEADER_EPOCH = 2
 
@@ -19,7 +20,7 @@ function at(offset: number, batch: Buffer, epoch = 1): Buffer {
 }
 
 function follow(replica: Replica, election: 'clean' | 'unclean', events: FollowingEvents = NO_EVENTS): Following {
-  Object.assign(replica, { isInIsr: false, uncleanEpoch: election === 'clean' ? -1 : LEADER_EPOCH })
+  withRoles(replica, { isInIsr: false, uncleanEpoch: election === 'clean' ? -1 : LEADER_EPOCH })
   return new Following(replica, { leader: 1, leaderEpoch: LEADER_EPOCH, events, onDurable() {} })
 }
 
@@ -126,7 +127,7 @@ describe('the records that a follower truncates', () => {
   test('may be corrupt if they are uncommitted', () => {
     const { disk, replica, batches } = withBatches(2)
     replica.commitFollowed(1)
-    replica.isAlone = false
+    withRoles(replica, { isAlone: false })
     replica.watchDamage()
     disk.flipBit(segmentPath(0), Buffer.concat(batches).length - 2, 0)
     follow(replica, 'clean').accept(divergingAt(1))

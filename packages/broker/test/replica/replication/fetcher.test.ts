@@ -5,7 +5,17 @@ import { Fetcher, type LeaderLink } from '../../../src/replica/replication/fetch
 import { Following, type LeaderResponse } from '../../../src/replica/replication/following.ts'
 import { ReassignmentThrottle } from '../../../src/replica/replication/reassignment-throttle.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
-import { batchOf, ManualClock, NO_EVENTS, NO_NEWS, newReplica, reopened, settle, TOPIC_ID } from './replicas.ts'
+import {
+  batchOf,
+  ManualClock,
+  NO_EVENTS,
+  NO_NEWS,
+  newReplica,
+  reopened,
+  settle,
+  TOPIC_ID,
+  withRoles
+} from './replicas.ts'
 
 function fetcherOver(
   link: LeaderLink,
@@ -190,7 +200,7 @@ test.each([
   const { link, offsets, respond } = manualLink()
   const fetcher = fetcherOver(link, clock, undefined, 1)
   const { replica } = newReplica(clock, { flushPolicy: 'os' })
-  fetcher.add(new Following(Object.assign(replica, { isMoving: true, isInIsr }), LEADER))
+  fetcher.add(new Following(withRoles(replica, { isMoving: true, isInIsr }), LEADER))
   await respond({ ...NO_NEWS, records: batchOf('a') })
   expect(offsets.flat()).toEqual(fetched)
   fetcher.close()
@@ -235,13 +245,9 @@ test('after a disconnect, the next session begins only when a partition has fini
   fetcher.close()
 })
 
-function followingOf(
-  clock: ManualClock,
-  index: number,
-  roles: { isInIsr?: boolean; isMoving?: boolean } = {}
-): Following {
+function followingOf(clock: ManualClock, index: number, roles: Parameters<typeof withRoles>[1] = {}): Following {
   const replica = reopened(new MemoryDisk(), clock, 0, { index, settings: { flushPolicy: 'os' } })
-  return new Following(Object.assign(replica, roles), LEADER)
+  return new Following(withRoles(replica, roles), LEADER)
 }
 
 test('the reassignment throttle does not delay other replicas that catch up', async () => {

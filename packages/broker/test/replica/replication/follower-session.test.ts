@@ -18,7 +18,8 @@ import {
   reopened,
   rolesOf,
   served,
-  settle
+  settle,
+  withRoles
 } from './replicas.ts'
 
 /** Broker 1 leads in epoch 1, and 2 has an empty replica. */
@@ -173,7 +174,7 @@ test('a cut below what is committed does not happen, unless compaction or an unc
     [false, 2]
   ] as const) {
     const { replica } = newReplica(new ManualClock(), { isCompacted })
-    replica.uncleanEpoch = uncleanEpoch
+    withRoles(replica, { uncleanEpoch })
     const before = new Leadership(replica, 1)
     for (const value of ['a', 'b']) before.appendOwn(batchOf(value))
     before.end('NOT_LEADER_OR_FOLLOWER')
@@ -246,7 +247,7 @@ test('who comes when a leadership is over hears it at once, and nothing of it wa
 test('the leader verifies a batch that it has just written as soon as a follower rejects it', async () => {
   const clock = new ManualClock()
   const { disk, replica } = newReplica(clock)
-  replica.isAlone = false
+  withRoles(replica, { isAlone: false })
   replica.watchDamage()
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
@@ -316,7 +317,7 @@ test.each([
 ])('a flipped bit in the base offset of the $batch batch of a response is not taken for a gap', async each => {
   const clock = new ManualClock()
   const { disk, replica } = newReplica(clock)
-  replica.isAlone = false
+  withRoles(replica, { isAlone: false })
   replica.watchDamage()
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))

@@ -54,6 +54,19 @@ export function reopened(
   })
 }
 
+/** Applies metadata that changes the given properties of `replica`, as the leader on broker 1. */
+export function withRoles(
+  replica: Replica,
+  roles: Partial<Pick<Replica, 'isAlone' | 'isInIsr' | 'isMoving' | 'uncleanEpoch'>>
+): Replica {
+  const replicas = (roles.isAlone ?? replica.isAlone) ? [1] : [1, 2]
+  const isr = (roles.isInIsr ?? replica.isInIsr) ? [1] : []
+  const adding = (roles.isMoving ?? replica.isMoving) ? [1] : []
+  const { uncleanEpoch = replica.uncleanEpoch } = roles
+  replica.updateRoles({ ...rolesOf(isr), index: replica.index, replicas, adding, uncleanEpoch }, 1)
+  return replica
+}
+
 export function hostOf(clock: ManualClock, overrides: Partial<IsrHost> = {}): IsrHost {
   return {
     nodeId: 1,

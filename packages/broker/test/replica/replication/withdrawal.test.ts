@@ -1,4 +1,5 @@
 // The fetches and the resignation of a corrupt follower, and of an empty one after an unclean election.
+
 import { Errors } from '@streambus/protocol'
 import { stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
@@ -18,7 +19,8 @@ import {
   newReplica,
   rolesOf,
   served,
-  settle
+  settle,
+  withRoles
 } from './replicas.ts'
 
 /** The records from `startOffset` to `endOffset`, of which those below `highWatermark` are committed. */
@@ -60,7 +62,7 @@ async function follow(leader: Replica, follower: Replica, roles?: ReplicaRoles) 
 
 function withdraw(replica: Replica): Replica {
   replica.damaged(new Error('CRC mismatch'), replica.log.logEndOffset)
-  replica.standing = 'withdrawing'
+  replica.beginWithdrawal()
   return replica
 }
 
@@ -138,9 +140,13 @@ test.each([
     replaceDamaged() {}
   }
   const options = { clock: new ManualClock(), nodeId: 2, partitions, alterIsr: () => promise }
-  replica.standing = standing
+  const completeWithdrawal = () => {
+    replica.beginWithdrawal()
+    replica.confirmWithdrawal()
+  }
+  if (standing === 'withdrawn') completeWithdrawal()
   new ReplicaRepair({ ...options, follow() {}, onFound() {} }).review()
-  replica.standing = 'withdrawn'
+  completeWithdrawal()
   resolve({ kind: 'accepted', partitionEpoch: 2, isr: [1] })
   await settle()
   expect(replica.standing).toBe(expected)
@@ -154,7 +160,7 @@ test.each([
   ['keeps its log start in the ELR, where it can be elected', 1, { ...rolesOf([1]), eligible: [2] }, 2]
 ])('an empty follower %s', async (_, uncleanEpoch, roles, logStartOffset) => {
   const [leader, follower] = [replicaWith(0, 2, 3), replicaWith(2, 2, 2)]
-  leader.uncleanEpoch = uncleanEpoch
+  withRoles(leader, { uncleanEpoch })
   await follow(leader, follower, roles)
   expect([follower.log.logStartOffset, follower.log.logEndOffset]).toEqual([logStartOffset, 3])
 })

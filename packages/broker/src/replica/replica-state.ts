@@ -1,0 +1,173 @@
+// The in-memory state of a replica and its transitions. Replica adds the operations on the log.
+import type { PartitionImage } from '../metadata/image.ts'
+import type { Standing } from './corruption.ts'
+
+/** The part of a leader's log that the continuous backup has yet to upload. Expired offsets become Infinity. */
+export interface ReplicaPin {
+  /** Retention keeps the records from here on. */
+  readonly keptOffset: number
+  /** Compaction keeps the tombstones and markers from here on. */
+  readonly purgeLimit: number
+  /** The offsets when the backup began. Compaction must not replace a record with one that the backup lacks. */
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+}
+
+interface RecordDeletion {
+  /** The log start offset before the deletion. */
+  readonly startOffset: number
+  /** The monotonic time of the deletion. */
+  readonly atMs: number
+}
+
+export abstract class ReplicaState {
+  #isAlone = true
+  #isLeader = true
+  #isInIsr = true
+  #wasInIsr = false
+  #isUnverified = false
+  #isMoving = false
+  #isBackedUp = false
+  #uncleanEpoch = -1
+  #isGone = false
+  #standing: Standing = 'silent'
+  #lastAppendMs = 0
+  #dataEndOffset = 0
+  #lastDeletion: RecordDeletion | null = null
+  #replicatedOffset = 0
+  #pin: ReplicaPin | null = null
+
+  /** No other broker has a replica of this partition. */
+  get isAlone(): boolean {
+    return this.#isAlone
+  }
+
+  get isLeader(): boolean {
+    return this.#isLeader
+  }
+
+  get isInIsr(): boolean {
+    return this.#isInIsr
+  }
+
+  /** This process has had the replica in the ISR, so the log has every record that it has confirmed. */
+  get wasInIsr(): boolean {
+    return this.#wasInIsr
+  }
+
+  /** The replica is in the ELR, and its broker has restarted without proof that its disk is unchanged. */
+  get isUnverified(): boolean {
+    return this.#isUnverified
+  }
+
+  /** A reassignment is adding this replica. */
+  get isMoving(): boolean {
+    return this.#isMoving
+  }
+
+  /** Another replica is in the ISR, so a corrupt log can resync from it. */
+  get isBackedUp(): boolean {
+    return this.#isBackedUp
+  }
+
+  /** The leader epoch of the last unclean election; −1: none. See PartitionImage. */
+  get uncleanEpoch(): number {
+    return this.#uncleanEpoch
+  }
+
+  /** The log is closed: the topic was deleted, or the replica was reassigned, reset or taken offline. */
+  get isGone(): boolean {
+    return this.#isGone
+  }
+
+  get standing(): Standing {
+    return this.#standing
+  }
+
+  /** The wall time of the last produced batch since startup; 0: none. */
+  get lastAppendMs(): number {
+    return this.#lastAppendMs
+  }
+
+  /** The end offset of the last produced batch since startup; 0: none. Only transaction markers follow it. */
+  get dataEndOffset(): number {
+    return this.#dataEndOffset
+  }
+
+  /** The latest DeleteRecords request since startup, or null. */
+  get lastDeletion(): RecordDeletion | null {
+    return this.#lastDeletion
+  }
+
+  /** Every replica that compaction waits for has the committed records below this offset; 0: not known. */
+  get replicatedOffset(): number {
+    return this.#replicatedOffset
+  }
+
+  get pin(): ReplicaPin | null {
+    return this.#pin
+  }
+
+  /** Applies the partition's metadata to this replica on broker `nodeId`. */
+  updateRoles(roles: PartitionImage, nodeId: number): void {
+    this.#isAlone = roles.replicas.length === 1
+    this.#isLeader = roles.leader === nodeId
+    this.#isMoving = roles.adding?.includes(nodeId) === true
+    this.#isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
+    this.#uncleanEpoch = roles.uncleanEpoch ?? -1
+    this.#isInIsr = roles.isr.includes(nodeId)
+    this.#isUnverified = roles.unverified?.includes(nodeId) === true
+    this.#wasInIsr ||= this.#isInIsr
+  }
+
+  /** Called before the log is closed. A replica that is opened again is a new object. */
+  markClosed(): void {
+    this.#isGone = true
+  }
+
+  /** The replica is the leader, so no other broker relies on its earlier fetches. */
+  resetRepairState(): void {
+    this.#standing = 'silent'
+  }
+
+  /** The replica begins to follow a leader. A withdrawal stays in effect. */
+  startFetching(): void {
+    if (this.#standing === 'silent') this.#standing = 'counted'
+  }
+
+  /** From now on the corrupt follower reports an empty log, so that its leader keeps it out of the ISR. */
+  beginWithdrawal(): void {
+    this.#standing = 'withdrawing'
+  }
+
+  /** The leader has accepted a fetch that reported the empty log. */
+  confirmWithdrawal(): void {
+    if (this.#standing === 'withdrawing') this.#standing = 'withdrawn'
+  }
+
+  /** The controller has removed the withdrawn replica from the ISR and the ELR, and fenced earlier ISR proposals. */
+  confirmResignation(): void {
+    if (this.#standing === 'withdrawn') this.#standing = 'resigned'
+  }
+
+  /** The leader has appended a producer's batch that ends at `endOffset`. */
+  recordProduce(endOffset: number, wallMs: number): void {
+    this.#lastAppendMs = wallMs
+    this.#dataEndOffset = endOffset
+  }
+
+  /** DeleteRecords moves the local or remote log start up from `previousStartOffset`. */
+  recordDeletion(previousStartOffset: number, monotonicMs: number): void {
+    this.#lastDeletion = { startOffset: previousStartOffset, atMs: monotonicMs }
+  }
+
+  /** The leader computes this offset and sends it to its followers. It decreases when a replica is added. */
+  recordReplicatedOffset(offset: number): void {
+    this.#replicatedOffset = offset
+  }
+
+  /** Holds back retention and compaction for a backup attempt, in place of the previous attempt's pin. */
+  pinForBackup(pin: ReplicaPin): void {
+    this.#pin = pin
+  }
+}
