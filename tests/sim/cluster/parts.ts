@@ -6,8 +6,8 @@ import '@streambus/schema-registry'
 
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers.ts'
-export type { LocalMetadata } from '../../../packages/broker/src/cluster/peers.ts'
 export { remoteViewOf } from '../../../packages/broker/src/cluster-view/remote-view.ts'
+export type { LocalMetadata } from '../../../packages/broker/src/controller/broker-liveness.ts'
 export type {
   IsrChange,
   PartitionName,

@@ -3,7 +3,7 @@
 import type { BufferPool, Clock, Prng, ReadInto } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import type { Socket, Sockets } from '@streambus/raft/network'
-import { BrokerLiveness } from '../controller/broker-liveness.ts'
+import { BrokerLiveness, type LocalMetadata } from '../controller/broker-liveness.ts'
 import { isAvailable, type LogReports, type PartitionName, type ReplicaSurvey } from '../controller/cluster-commands.ts'
 import type { ReconcileRules } from '../controller/cluster-reconciler.ts'
 import { ControllerApis } from '../controller/controller-apis.ts'
@@ -31,7 +31,7 @@ import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import { ControllerClient, onRejected } from './controller-client.ts'
 import { fenceProposals } from './fence-proposals.ts'
-import type { Connections, LocalMetadata, Peers, RoutedCluster, RoutedCommands } from './peers.ts'
+import type { Connections, Peers, RoutedCluster, RoutedCommands } from './peers.ts'
 import { StartupWaits } from './startup-waits.ts'
 
 export interface NetworkPeersOptions {

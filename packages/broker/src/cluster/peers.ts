@@ -1,26 +1,14 @@
 // The interface between a broker and its cluster. A single broker is a cluster of one and implements it too.
+
 import type { Clock } from '@streambus/base'
 import type { Socket } from '@streambus/raft/network'
+import type { LocalMetadata } from '../controller/broker-liveness.ts'
 import type { ClusterCommands, ReplicaSurvey } from '../controller/cluster-commands.ts'
-import type { ReconcileRules } from '../controller/cluster-reconciler.ts'
-import type { CommandQueue } from '../controller/command-queue.ts'
-import type { Commands, Controller } from '../controller/controller.ts'
-import type { MetadataQuorum } from '../controller/quorum/metadata-quorum.ts'
-import type { MetadataStore } from '../controller/quorum/metadata-store.ts'
+import type { Commands } from '../controller/controller.ts'
 import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import type { QuorumNetwork } from '../controller/quorum/quorum-network.ts'
 import type { Replication } from '../replica/replication/replication.ts'
 import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
-
-/** This broker's copy of the metadata, and its controller, which is active only while it leads the quorum. */
-export interface LocalMetadata {
-  readonly quorum: MetadataQuorum
-  readonly queue: CommandQueue
-  readonly store: MetadataStore
-  readonly controller: Controller
-  readonly cluster: ClusterCommands
-  readonly rules: Omit<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
-}
 
 export type RoutedCluster = Pick<
   ClusterCommands,

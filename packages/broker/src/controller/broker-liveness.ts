@@ -2,15 +2,29 @@
 
 import { type Clock, mark } from '@streambus/base'
 import { PauseDetector } from '@streambus/base/scheduling'
-import type { LocalMetadata } from '../cluster/peers.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { sendRpc } from '../rpc/rpc.ts'
-import type { QuorumMember } from './quorum/metadata-quorum.ts'
+import type { ClusterCommands } from './cluster-commands.ts'
+import type { ReconcileRules } from './cluster-reconciler.ts'
+import type { CommandQueue } from './command-queue.ts'
+import type { Controller } from './controller.ts'
+import type { MetadataQuorum, QuorumMember } from './quorum/metadata-quorum.ts'
+import type { MetadataStore } from './quorum/metadata-store.ts'
 import { peerIdOf } from './quorum/peer-id.ts'
 import type { QuorumNetwork } from './quorum/quorum-network.ts'
 
 /** An election takes less than this, and a connection may close while both brokers are alive. */
 const FAILOVER_WAIT_MS = 500
+
+/** This broker's copy of the metadata, and its controller, which is active only while it leads the quorum. */
+export interface LocalMetadata {
+  readonly quorum: MetadataQuorum
+  readonly queue: CommandQueue
+  readonly store: MetadataStore
+  readonly controller: Controller
+  readonly cluster: ClusterCommands
+  readonly rules: Omit<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
+}
 
 /** What the membership components of one broker share. */
 export interface MemberContext extends LocalMetadata {
