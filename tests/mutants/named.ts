@@ -249,7 +249,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f14',
     name: 'a removed replica is deleted with records that an unclean election has lost',
-    file: 'replica/leftover-directories.ts',
+    file: 'replica/replica-remover.ts',
     within: 'setAsideLeftovers',
     text: '!predatesUncleanElection(disk, path, uncleanEpoch)',
     replacement: 'true'

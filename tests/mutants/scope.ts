@@ -60,6 +60,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     tiering: ['deleteRecordsBefore: this.replica.remote === null'],
     unrelated: [
       "#appendAs: compressionType !== 'producer' && compressionType !== codec",
+      'untilAllCommitted',
       'appendOwn: admission !== undefined'
     ]
   },

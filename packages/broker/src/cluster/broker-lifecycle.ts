@@ -2,7 +2,7 @@
 
 import { Sleeper, sleep } from '@streambus/base/scheduling'
 import type { MemberContext } from '../controller/broker-liveness.ts'
-import { peerIdOf } from '../controller/quorum/peer-id.ts'
+import { peerIdOf } from '../controller/quorum/metadata-quorum.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { sendRpc } from '../rpc/rpc.ts'
 import type { RoutedCluster } from './peers.ts'

@@ -3,6 +3,7 @@
 import { Sleeper, sleep } from '@streambus/base/scheduling'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 import type { BrokerLiveness, MemberContext } from '../controller/broker-liveness.ts'
+import type { IsrChange } from '../controller/cluster-commands.ts'
 import { type Decide, type Refusal, refuse } from '../controller/command-queue.ts'
 import type { Commands } from '../controller/controller.ts'
 import {
@@ -14,6 +15,7 @@ import {
 import type { ControllerEvent } from '../controller/controller-probe.ts'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
 import { sendRpc } from '../rpc/rpc.ts'
 import { CommandRoute } from './command-route.ts'
 import type { RoutedCluster, RoutedCommands } from './peers.ts'
@@ -189,4 +191,26 @@ export function onRejected<T>(result: (refusal: Refusal) => T): (error: unknown)
     if (!(error instanceof ProposalRefused)) throw error
     return result(refuse(error.errorName, error.message))
   }
+}
+
+/**
+ * Invalidates ISR proposals that may still reach the controller. Bumps the partition epoch that each proposal is based
+ * on, unless it has changed already. This broker builds the records itself, so controllers of earlier releases commit
+ * them too.
+ */
+export function fenceProposals(controller: Commands, proposals: readonly IsrChange[]): Promise<readonly ErrorName[]> {
+  return controller.execute<readonly ErrorName[]>(
+    'alter_in_sync',
+    () => {
+      const records = new Map<string, MetadataRecord>()
+      for (const { topicId, index, partitionEpoch } of proposals) {
+        const partition = controller.image.topicById(topicId)?.partitions[index]
+        if (partition?.partitionEpoch !== partitionEpoch) continue
+        const bumped = { ...partition, partitionEpoch: partitionEpoch + 1 }
+        records.set(`${topicId}/${index}`, { type: 'partition', topicId, ...bumped })
+      }
+      return { records: [...records.values()], respond: () => proposals.map(() => 'NONE') }
+    },
+    ({ errorCode }) => proposals.map(() => errorByCode(errorCode).name)
+  )
 }

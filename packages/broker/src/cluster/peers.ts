@@ -5,10 +5,10 @@ import type { Socket } from '@streambus/raft/network'
 import type { LocalMetadata } from '../controller/broker-liveness.ts'
 import type { ClusterCommands, ReplicaSurvey } from '../controller/cluster-commands.ts'
 import type { Commands } from '../controller/controller.ts'
-import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
+import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import type { QuorumNetwork } from '../controller/quorum/quorum-network.ts'
 import type { Replication } from '../replica/replication/replication.ts'
-import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
+import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../rpc/other-brokers.ts'
 
 export type RoutedCluster = Pick<
   ClusterCommands,
@@ -74,4 +74,35 @@ export interface Peers extends OtherBrokers {
   isInContact(brokerId: number): boolean
   /** This broker has lost the controller, and a majority of voters may have moved its leaderships to other brokers. */
   mayBeFenced(): boolean
+}
+
+/** A cluster of one broker without an inter-broker listener. Imports none of the network code. */
+export function singleBroker(clock: Clock): Peers {
+  return {
+    ...NO_OTHER_BROKERS,
+    address: '',
+    isJoining: false,
+    clock,
+    logClock: clock,
+    agedMs: undefined,
+    replication: null,
+    network: null,
+    survey: null,
+    connect: ({ quorum, controller, cluster }) => ({
+      controller,
+      cluster,
+      quorumAdmin: new QuorumAdmin({ quorum, clock, heardMs: () => null })
+    }),
+    serve() {},
+    start: startLog => startLog(),
+    async ready() {},
+    async controlledShutdown() {},
+    stop() {},
+    onControllerActive() {},
+    isUpToDate: async () => true,
+    leadersSettled: () => null,
+    lastContactMs: () => null,
+    isInContact: () => false,
+    mayBeFenced: () => false
+  }
 }

@@ -8,9 +8,8 @@ import type { ClusterCommands } from './cluster-commands.ts'
 import type { ReconcileRules } from './cluster-reconciler.ts'
 import type { CommandQueue } from './command-queue.ts'
 import type { Controller } from './controller.ts'
-import type { MetadataQuorum, QuorumMember } from './quorum/metadata-quorum.ts'
+import { type MetadataQuorum, peerIdOf, type QuorumMember } from './quorum/metadata-quorum.ts'
 import type { MetadataStore } from './quorum/metadata-store.ts'
-import { peerIdOf } from './quorum/peer-id.ts'
 import type { QuorumNetwork } from './quorum/quorum-network.ts'
 
 /** An election takes less than this, and a connection may close while both brokers are alive. */

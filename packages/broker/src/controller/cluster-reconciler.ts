@@ -2,11 +2,9 @@
 
 import type { Clock } from '@streambus/base'
 import type { MetadataImage } from '../metadata/image.ts'
-import type { ClusterCommands } from './cluster-commands.ts'
+import type { ClusterCommands, PartitionName } from './cluster-commands.ts'
 import type { Controller } from './controller.ts'
-import { LeaderBalance } from './leader-balance.ts'
-import type { MetadataQuorum, QuorumMember } from './quorum/metadata-quorum.ts'
-import { peerIdOf } from './quorum/peer-id.ts'
+import { type MetadataQuorum, peerIdOf, type QuorumMember } from './quorum/metadata-quorum.ts'
 import type { QuorumAdmin } from './quorum/quorum-admin.ts'
 import { spareVoter } from './quorum/quorum-size.ts'
 import { ReplicaGrowth } from './replica-growth.ts'
@@ -97,5 +95,55 @@ export class ClusterReconciler {
     if (spare !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(spare) })
     const hasLeft = leader !== null && !isRegistered(leader)
     if (hasLeft && voters.some(member => isRegistered(member) && isAlive(member))) await quorum.handOver()
+  }
+}
+
+interface LeaderBalanceOptions {
+  readonly image: MetadataImage
+  readonly cluster: Pick<ClusterCommands, 'electLeaders'>
+  readonly isEnabled: () => boolean
+  readonly intervalMs: () => number
+  /** See Electorate. */
+  readonly clientBackoffMs: (nodeId: number) => number
+}
+
+/**
+ * Runs periodic preferred leader elections (auto.leader.rebalance.enable). A preferred replica is elected after it was
+ * in the ISR at two consecutive checks and clients' reconnect backoff has passed, so that a flapping broker does not
+ * take leadership each time.
+ */
+export class LeaderBalance {
+  readonly #options: LeaderBalanceOptions
+  #able: ReadonlySet<string> = new Set()
+  #checkedMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: LeaderBalanceOptions) {
+    this.#options = options
+  }
+
+  async tick(nowMs: number): Promise<void> {
+    const { cluster, isEnabled, intervalMs } = this.#options
+    if (nowMs - this.#checkedMs < intervalMs()) return
+    this.#checkedMs = nowMs
+    const able = isEnabled() ? this.#find() : new Map<string, PartitionName>()
+    const due = [...able].filter(([key]) => this.#able.has(key)).map(([, partition]) => partition)
+    this.#able = new Set(able.keys())
+    if (due.length > 0) await cluster.electLeaders(due, false)
+  }
+
+  /** Partitions whose preferred replica could lead but does not. */
+  #find(): ReadonlyMap<string, PartitionName> {
+    const { image, clientBackoffMs } = this.#options
+    const found = new Map<string, PartitionName>()
+    for (const { id: topicId, partitions } of image.topics()) {
+      for (const { index, leader, replicas, isr } of partitions) {
+        const [first = -1] = replicas
+        if (leader === first || leader === -1 || !isr.includes(first)) continue
+        const { isFenced = true, isStopping = true, isFull = false } = image.brokers.get(first) ?? {}
+        if (!isFenced && !isStopping && !isFull && clientBackoffMs(first) === 0)
+          found.set(`${topicId}/${index}/${first}`, { topicId, index })
+      }
+    }
+    return found
   }
 }

@@ -7,8 +7,8 @@ import { metadataLevelOf } from '../rpc/table.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
 import type { ControllerEvent } from './controller-probe.ts'
 import { type AbsentMember, type Admission, NodeIds, parseNodeIdRequest } from './node-ids.ts'
+import { peerIdOf } from './quorum/metadata-quorum.ts'
 import { ProposalRefused } from './quorum/metadata-stream.ts'
-import { peerIdOf } from './quorum/peer-id.ts'
 import type { QuorumAdmin } from './quorum/quorum-admin.ts'
 
 /** RPC names, by the class that handles them. */

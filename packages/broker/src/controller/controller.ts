@@ -1,8 +1,14 @@
 // The controller's commands for topics, settings and producer ids.
 import type { Clock, Prng } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
-import type { DirectoryAssignment, Placement } from '../metadata/directory-assignment.ts'
-import { type MetadataImage, MetadataState, type PartitionImage, type TopicImage } from '../metadata/image.ts'
+import {
+  type DirectoryAssignment,
+  type MetadataImage,
+  MetadataState,
+  type PartitionImage,
+  type Placement,
+  type TopicImage
+} from '../metadata/image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
 import type { ConfigResource, MetadataRecord } from '../metadata/records.ts'
 import { collisionKey, NameCollisions, nameProblem } from '../metadata/topic-names.ts'

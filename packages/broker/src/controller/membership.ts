@@ -1,13 +1,12 @@
 // The periodic membership check. The active controller fences failed brokers and maintains the quorum's members.
 
-import type { Timer } from '@streambus/base'
+import type { Clock, Timer } from '@streambus/base'
 import { sendRpc } from '../rpc/rpc.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
+import type { ClusterCommands } from './cluster-commands.ts'
 import { ClusterReconciler, type ReconcileRules } from './cluster-reconciler.ts'
-import { LeaderRecovery } from './leader-recovery.ts'
-import type { QuorumMember } from './quorum/metadata-quorum.ts'
+import { peerIdOf, type QuorumMember } from './quorum/metadata-quorum.ts'
 import { ProposalRefused } from './quorum/metadata-stream.ts'
-import { peerIdOf } from './quorum/peer-id.ts'
 import type { QuorumAdmin } from './quorum/quorum-admin.ts'
 import { QuorumLossDetector } from './quorum/quorum-loss-detector.ts'
 import { nextVoter } from './quorum/quorum-size.ts'
@@ -237,4 +236,39 @@ export class Membership {
 /** The next tick or the next controller continues the work. */
 function ignoreRefusal(error: unknown): void {
   if (!(error instanceof ProposalRefused)) throw error
+}
+
+/** A replica may not have responded, or its log directory may be usable again; neither changes the metadata. */
+const ELECTION_RETRY_MS = 1_000
+
+interface LeaderRecoveryOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly store: { readonly knownIndex: number }
+  readonly cluster: Pick<ClusterCommands, 'recoverLeaders'>
+}
+
+/** Schedules the active controller's elections for partitions without a leader. */
+class LeaderRecovery {
+  readonly #options: LeaderRecoveryOptions
+  #index = -1
+  #retryMs = Number.POSITIVE_INFINITY
+  #isRunning = false
+
+  constructor(options: LeaderRecoveryOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Called often on the active controller. It does not await the elections: a slow replica must not delay a failover.
+   */
+  tick(): void {
+    const { clock, store, cluster } = this.#options
+    if (this.#isRunning || (store.knownIndex === this.#index && clock.monotonicMs() < this.#retryMs)) return
+    this.#index = store.knownIndex
+    this.#isRunning = true
+    void cluster.recoverLeaders().then(hadLeaderless => {
+      this.#isRunning = false
+      this.#retryMs = hadLeaderless ? clock.monotonicMs() + ELECTION_RETRY_MS : Number.POSITIVE_INFINITY
+    })
+  }
 }

@@ -11,8 +11,7 @@ import {
   type Input
 } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
-import { untilAllCommitted } from '../replica/all-committed.ts'
-import type { Leadership } from '../replica/leadership.ts'
+import { type Leadership, untilAllCommitted } from '../replica/leadership.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
 import type { Handler } from './handler.ts'

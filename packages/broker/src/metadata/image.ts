@@ -3,7 +3,6 @@ import { assert, unreachable } from '@streambus/base'
 import { RuleSet } from '../security/acl/rule-set.ts'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
-import { DeletedTopics } from './deleted-topics.ts'
 import type { ConfigResource, MetadataRecord, PartitionImage } from './records.ts'
 import { RemoteTable } from './remote-table.ts'
 import { collisionKey } from './topic-names.ts'
@@ -435,4 +434,41 @@ function isInheritable(record: MetadataRecord): boolean {
 function setOrDelete(configs: Map<string, string>, key: string, value: string | null): void {
   if (value === null) configs.delete(key)
   else configs.set(key, value)
+}
+
+/** Bounds what a snapshot carries to 230 kB. Directories of topics deleted earlier are quarantined instead. */
+export const DELETED_TOPICS_MAX = 10_000
+
+/** Remembers the ids of deleted topics, as evidence for a broker that was down during the deletion. */
+class DeletedTopics {
+  /** The ids of deleted topics, oldest first. */
+  readonly #ids = new Set<string>()
+
+  get ids(): readonly string[] {
+    return [...this.#ids]
+  }
+
+  has(topicId: string): boolean {
+    return this.#ids.has(topicId)
+  }
+
+  add(topicId: string): void {
+    this.#ids.add(topicId)
+    const [oldest] = this.#ids
+    if (this.#ids.size > DELETED_TOPICS_MAX && oldest !== undefined) this.#ids.delete(oldest)
+  }
+
+  clear(): void {
+    this.#ids.clear()
+  }
+}
+
+/** Returns the directory id for a broker's next new replica; '' leaves the choice to that broker. */
+export type Placement = (nodeId: number) => string
+
+/** The directory in which a broker has found or created a replica. */
+export interface DirectoryAssignment {
+  readonly topicId: string
+  readonly index: number
+  readonly directoryId: string
 }

@@ -1,4 +1,4 @@
-// The consumer fetches that wait for one partition.
+// The delayed consumer fetches that wait for records: those of one partition, and those of the whole broker.
 
 /** Notified when the high watermark or the log start has moved, or when the leadership has ended. */
 export interface FetchWatcher {
@@ -31,5 +31,27 @@ export class FetchWatchers {
   wakeAll(): void {
     this.#first?.wake()
     if (this.#others !== null) for (const watcher of this.#others) watcher.wake()
+  }
+}
+
+/** Fetch requests that wait for data, so that a broker can respond to them immediately at shutdown. */
+export class ParkedFetches {
+  readonly #finishers = new Set<() => void>()
+
+  get count(): number {
+    return this.#finishers.size
+  }
+
+  add(finish: () => void): void {
+    this.#finishers.add(finish)
+  }
+
+  delete(finish: () => void): void {
+    this.#finishers.delete(finish)
+  }
+
+  /** Completes every delayed fetch with the data that is available. */
+  releaseAll(): void {
+    for (const finish of this.#finishers) finish()
   }
 }

@@ -1,4 +1,5 @@
-// Serves consumers that fetch from a follower (KIP-392), and debugging tools.
+// Fetching from followers (KIP-392): selects the replica nearest to a consumer, and serves reads on a follower.
+
 import type { ReadOptions, ReadResult } from '@streambus/storage-log'
 import type { NotLed } from './commit-queue.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
@@ -42,5 +43,34 @@ export class FollowerReader implements ReplicaReader {
     this.#endedBy = error
     this.replica.detachReader()
     this.#watchers.wakeAll()
+  }
+}
+
+interface BrokerPlace {
+  readonly rack: string | null
+  readonly isFenced: boolean
+}
+
+/**
+ * Selects the in-sync follower in `rack` with the highest log end, if it has `fetchOffset`; −1: use the leader.
+ * `brokers` is read on each call and may change.
+ */
+export function nearestReplica(
+  brokers: ReadonlyMap<number, BrokerPlace>,
+  nodeId: number
+): (leadership: Leadership, rack: string, fetchOffset: number) => number {
+  return ({ inSync }, rack, fetchOffset) => {
+    if (inSync === null || brokers.get(nodeId)?.rack === rack) return -1
+    let nearest = -1
+    let endOffset = fetchOffset - 1
+    for (const brokerId of inSync.members) {
+      const place = brokers.get(brokerId)
+      if (place === undefined || place.isFenced || place.rack !== rack) continue
+      const end = inSync.endOf(brokerId)
+      if (end <= endOffset) continue
+      nearest = brokerId
+      endOffset = end
+    }
+    return nearest
   }
 }

@@ -1,12 +1,14 @@
 // An open replica with its current role on this broker: leader, follower or neither.
+
 import { assert, DiskError, mark } from '@streambus/base'
 import { isUnreadable } from '@streambus/storage-log'
-import type { PartitionImage } from '../metadata/image.ts'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import type { NotLed } from './commit-queue.ts'
 import type { FollowerReader } from './follower-reader.ts'
 import type { IsrHost } from './isr-tracker.ts'
 import { Leadership } from './leadership.ts'
+import type { TopicProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
 
 /** The replication interface that partitions use. */
@@ -149,4 +151,17 @@ function hasDiverged({ log, uncleanEpoch }: Replica, remote: RemoteLog): boolean
 export function endCopy(held: Held, error: NotLed): void {
   held.copy?.end(error)
   held.copy = null
+}
+
+/** This broker's replicas of one topic. */
+export interface TopicEntry {
+  readonly id: string
+  readonly name: string
+  /** The image that was applied last. */
+  image: TopicImage
+  readonly probe: TopicProbe
+  /** By partition index. Null: offline, because the log is corrupt or missing. Undefined: no replica on this broker. */
+  readonly partitions: (Held | null | undefined)[]
+  /** All partitions of the topic, on any broker. */
+  partitionCount: number
 }

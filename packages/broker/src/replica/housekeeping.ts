@@ -4,8 +4,7 @@ import { runSliced, SlicedWork } from '@streambus/base/scheduling'
 import { isShortage, type LogDirectory } from '@streambus/storage-log'
 import type { Replica } from './replica.ts'
 import type { PartitionSet } from './replica-manager.ts'
-import type { RetentionClock } from './retention-clock.ts'
-import { writeTrustedTime } from './trusted-time-file.ts'
+import { type RetentionClock, writeTrustedTime } from './retention-clock.ts'
 
 /** The resolution of acks=all timeouts. */
 const WAITS_MS = 250

@@ -1,6 +1,5 @@
-// Names the directories of deleted, unknown and moving partitions.
-import { type Disk, mayBeInUse } from '@streambus/base'
-import { type AsideReason, moveOpenDirectory } from './move-open-directory.ts'
+// Names and renames the directories of deleted, stray and moving partitions.
+import { type Disk, mayBeInUse, parentOf } from '@streambus/base'
 
 export { readTopicId, topicIdFile, writeTopicId } from '@streambus/storage-log'
 
@@ -84,4 +83,43 @@ export function findDeleted(disk: Disk, logDirectory: string): { readonly path: 
     path: `${logDirectory}/${name}`,
     topicId: name.slice(name.lastIndexOf('.') + 1, -DELETED_SUFFIX.length)
   }))
+}
+
+type AsideReason = 'deleted' | 'stray'
+
+interface DirectoryMove {
+  readonly from: string
+  readonly to: string
+  /** An unused name that the next start deletes. */
+  readonly trash: string
+  readonly why: AsideReason
+}
+
+const REASONS: readonly AsideReason[] = ['deleted', 'stray']
+const markerOf = (why: AsideReason): string => `.set-aside-${why}`
+
+/**
+ * Moves a partition directory file by file, because Windows cannot rename a directory that contains an open file. A
+ * durable marker in `from` is the commit point, so a crash never leaves a partial log that passes for a complete one.
+ * The marker and the name `from` disappear in one rename. Throws DiskError.
+ */
+function moveOpenDirectory(disk: Disk, { from, to, trash, why }: DirectoryMove): void {
+  const parent = parentOf(from)
+  const marker = markerOf(why)
+  disk.open(`${from}/${marker}`, { create: true }).close()
+  disk.syncDirectory(from)
+  disk.makeDirectory(to)
+  disk.syncDirectory(parent)
+  // In name order the topic id follows the segments, so the next start can still identify the directory.
+  for (const { name } of disk.list(from)) if (name !== marker) disk.rename(`${from}/${name}`, `${to}/${name}`)
+  disk.syncDirectory(to)
+  disk.removeDirectory(trash)
+  disk.rename(from, trash)
+  disk.syncDirectory(parent)
+  disk.removeDirectory(trash)
+}
+
+/** Why a directory was being moved when the broker crashed; null for any other directory. */
+export function interruptedMove(disk: Disk, directory: string): AsideReason | null {
+  return REASONS.find(why => disk.exists(`${directory}/${markerOf(why)}`)) ?? null
 }

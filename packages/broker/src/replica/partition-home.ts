@@ -2,8 +2,7 @@
 import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
-import { interruptedMove } from './move-open-directory.ts'
-import { markerPath, readTopicId, setAside } from './partition-files.ts'
+import { interruptedMove, markerPath, readTopicId, setAside } from './partition-files.ts'
 
 /** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
 export class PartitionMissing extends Error {

@@ -1,28 +1,32 @@
 // All replicas on this broker: looks them up, and opens, reconfigures and closes them as the metadata changes.
+
 import { DiskError, mark } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
-import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
+import { findLastBatch, LOG_CONFIG_DEFAULTS, type Log, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
-import type { DirectoryAssignment, Placement } from '../metadata/directory-assignment.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
+import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
-import { closeLogs } from './close-logs.ts'
 import type { NotLed } from './commit-queue.ts'
 import { type DamageStep, damageStep } from './corruption.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import { FollowerReader } from './follower-reader.ts'
-import { applyRole, endCopy, type Held, type ReplicationHost, type RoleHost } from './held-partition.ts'
-import type { LateSyncs } from './late-syncs.ts'
+import {
+  applyRole,
+  endCopy,
+  type Held,
+  type ReplicationHost,
+  type RoleHost,
+  type TopicEntry
+} from './held-partition.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { NewPartitions } from './new-partitions.ts'
 import { type Deletions, PartitionMissing, ReplicaLost } from './partition-home.ts'
 import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
-import { ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
+import { type LateSyncs, ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
 import { ReplicaRemover } from './replica-remover.ts'
 import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
-import { leaderIn, type TopicEntry } from './topic-entry.ts'
 
 export type { ReplicationHost }
 
@@ -489,6 +493,35 @@ export class PartitionSet {
   }
 }
 
+/** `epoch`: the leader epoch that the client knows (KIP-320); −1 skips the check. */
+function leaderIn({ partitions, partitionCount }: TopicEntry, index: number, epoch: number): Leadership | NotLed {
+  const held = partitions[index]
+  if (held === undefined)
+    return index >= 0 && index < partitionCount ? 'NOT_LEADER_OR_FOLLOWER' : 'UNKNOWN_TOPIC_OR_PARTITION'
+  if (held === null) return 'KAFKA_STORAGE_ERROR'
+  const { leadership } = held
+  if (leadership === null) return 'NOT_LEADER_OR_FOLLOWER'
+  if (epoch < 0 || epoch === leadership.epoch) return leadership
+  return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
+}
+
 function keyOf({ id }: { readonly id: string }, { index }: { readonly index: number }): string {
   return `${id}/${index}`
+}
+
+/**
+ * A `clean` close fsyncs each log and saves its state for a fast restart. Closes all logs and returns the first error.
+ */
+function closeLogs(logs: Iterable<Log>, clean: boolean): unknown {
+  let failure: unknown = null
+  for (const log of logs) {
+    try {
+      if (clean) log.closeClean()
+      else log.closeUnclean()
+    } catch (error) {
+      failure ??= error
+      log.closeUnclean()
+    }
+  }
+  return failure
 }

@@ -1,8 +1,7 @@
 // Moves replicas between this broker's log directories while they serve clients (AlterReplicaLogDirs).
 import { type Clock, type Disk, DiskError, parentOf, syncedDirectory, type Timer } from '@streambus/base'
 import { isUnreadable, LogCopy, type LogDirectory } from '@streambus/storage-log'
-import type { DirectoryAssignment } from '../metadata/directory-assignment.ts'
-import type { MetadataImage } from '../metadata/image.ts'
+import type { DirectoryAssignment, MetadataImage } from '../metadata/image.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { refusalLimit } from './log-dirs/space-watch.ts'
 import { findMarkers, markerPath, setAside } from './partition-files.ts'

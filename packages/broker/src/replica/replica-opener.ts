@@ -12,9 +12,8 @@ import {
   type ReadBufferPool
 } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
-import type { DirectoryAssignment, Placement } from '../metadata/directory-assignment.ts'
-import type { PartitionImage, TopicImage } from '../metadata/image.ts'
-import { LateSyncs } from './late-syncs.ts'
+import type { DirectoryAssignment, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
+import type { TopicEntry } from './held-partition.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { writeTopicId } from './partition-files.ts'
 import {
@@ -28,7 +27,6 @@ import {
 } from './partition-home.ts'
 import type { RemoteTier } from './remote-tier.ts'
 import { Replica, type ReplicaOptions } from './replica.ts'
-import type { TopicEntry } from './topic-entry.ts'
 
 export interface ReplicaOpenerOptions extends PartitionHomesOptions {
   readonly clock: Clock
@@ -278,4 +276,34 @@ function dropStaleCleanerCheckpoint(home: LogDirectory, topic: string, index: nu
   const compactedOffsetMax = log.mayHaveRestoredSegments ? 0 : log.activeSegment.baseOffset
   if (home.firstDirtyOffsetOf(topic, index) <= compactedOffsetMax) return
   home.saveFirstDirtyOffset(topic, index, null)
+}
+
+const POLL_MS = 2
+
+type SyncedLog = Pick<Log, 'durableEndOffset' | 'logEndOffset' | 'requestSync'>
+
+/** Runs the fsyncs of crash recovery concurrently instead of one log at a time. */
+export class LateSyncs {
+  readonly #clock: Pick<Clock, 'after'>
+  readonly #logs = new Set<SyncedLog>()
+
+  constructor(clock: Pick<Clock, 'after'>) {
+    this.#clock = clock
+  }
+
+  /** Starts the log's fsync, if it needs one. */
+  add(log: SyncedLog): void {
+    if (log.durableEndOffset >= log.logEndOffset) return
+    log.requestSync()
+    this.#logs.add(log)
+  }
+
+  /** Resolves when all logs are durable. A failed fsync is fatal. */
+  async over(): Promise<void> {
+    for (;;) {
+      for (const log of this.#logs) if (log.durableEndOffset >= log.logEndOffset) this.#logs.delete(log)
+      if (this.#logs.size === 0) return
+      await new Promise<void>(resolve => this.#clock.after(POLL_MS, resolve))
+    }
+  }
 }

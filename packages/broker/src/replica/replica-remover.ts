@@ -1,12 +1,14 @@
 // Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
-import { DiskError, parentOf } from '@streambus/base'
+
+import { type Clock, type Disk, DiskError, parentOf, type Timer } from '@streambus/base'
+import { SlicedWork } from '@streambus/base/scheduling'
+import type { LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
-import { DeletedPartitions } from './deleted-partitions.ts'
-import { setAsideLeftovers } from './leftover-directories.ts'
+import { predatesUncleanElection } from './discarded-records.ts'
+import type { TopicEntry } from './held-partition.ts'
 import { findDeleted, readTopicId, setAside } from './partition-files.ts'
 import { isSameTopic } from './partition-home.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
-import type { TopicEntry } from './topic-entry.ts'
 
 export class ReplicaRemover {
   readonly #options: ReplicaOpenerOptions
@@ -119,5 +121,124 @@ export class ReplicaRemover {
     const renamed = setAside(disk, path, topicId, kind)
     disk.syncDirectory(parentOf(path))
     return renamed
+  }
+}
+
+interface LeftoverOptions {
+  readonly disk: Disk
+  readonly nodeId: number
+  /** The current metadata image, which may change between steps. */
+  readonly image: MetadataImage
+  /** Whether the partition was opened. If the metadata has dropped it since, applying that change removes it. */
+  readonly isHeld: (topic: string, index: number) => boolean
+  readonly onStray: (directory: string) => void
+}
+
+/**
+ * At startup, deletes or quarantines the partition directories that the metadata does not assign to this broker. One
+ * directory per step. Deletion needs evidence: the metadata says that this topic id was deleted, or that the partition
+ * has moved to other brokers with all its records. Anything else is quarantined. Throws DiskError.
+ */
+export function* setAsideLeftovers(home: LogDirectory, options: LeftoverOptions): Generator<void, void> {
+  const { disk, nodeId, image, isHeld, onStray } = options
+  const strays: string[] = []
+  let isChanged = false
+  for (const { topic, partition, path } of home.partitions()) {
+    yield
+    const present = image.topicByName(topic)
+    const { replicas, uncleanEpoch } = present?.partitions[partition] ?? {}
+    if (replicas?.includes(nodeId) === true || isHeld(topic, partition)) continue
+    const id = readTopicId(disk, path)
+    // Not a partition: the metadata log of data format 1, or a directory that an operator made.
+    if (id === null) continue
+    const hasMoved = replicas !== undefined && id === present?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
+    if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
+    else strays.push(setAside(disk, path, id, 'stray'))
+    isChanged = true
+  }
+  // Before any file is deleted: a power loss must not leave half a log under its old name.
+  if (isChanged) disk.syncDirectory(home.path)
+  for (const stray of strays) onStray(stray)
+}
+
+/** The retry interval for a directory that could not be removed. */
+const RETRY_MS = 10_000
+/** Files deleted synchronously, so that a small topic is gone when the DeleteTopics response is sent. */
+const AT_ONCE_FILES = 32
+
+interface DeletedPartitionsOptions {
+  readonly clock: Clock
+  readonly disk: Disk
+  /** I/O on a stalled disk would block the event loop. */
+  readonly isStalled: (directory: string) => boolean
+}
+
+/**
+ * Deletes the files of deleted partitions in the background, a few at a time. Network and FUSE file systems keep a
+ * deleted file under a hidden name while it is open, and with it its directory. So a failed removal is retried, also by
+ * the next start.
+ */
+class DeletedPartitions {
+  readonly #options: DeletedPartitionsOptions
+  readonly #sliced: SlicedWork
+  readonly #left = new Map<string, string>()
+  #timer: Timer | null = null
+
+  constructor(options: DeletedPartitionsOptions) {
+    this.#options = options
+    this.#sliced = new SlicedWork({
+      clock: options.clock,
+      onError(error) {
+        throw error
+      }
+    })
+  }
+
+  /** The directories that still exist, with their topic ids. */
+  get left(): ReadonlyMap<string, string> {
+    return this.#left
+  }
+
+  /** Starts deleting `directory`, which must no longer be in use. */
+  add(directory: string, topicId: string): void {
+    this.#left.set(directory, topicId)
+    const work = this.#remove(directory)
+    for (let step = 0; step < AT_ONCE_FILES; step++) if (work.next().done === true) return
+    this.#sliced.add(directory, work)
+  }
+
+  /** The next start finds the remaining directories. */
+  stop(): void {
+    this.#timer?.cancel()
+    this.#sliced.stop()
+  }
+
+  *#remove(directory: string): Generator<void, void> {
+    const { disk, isStalled } = this.#options
+    let isWhole = true
+    for (const { name, isDirectory } of this.#attempt(() => disk.list(directory)) ?? []) {
+      if (isStalled(directory)) return this.#retryLater()
+      if (!isDirectory) isWhole = this.#attempt(() => disk.unlink(`${directory}/${name}`)) !== null && isWhole
+      yield
+    }
+    if (isWhole && this.#attempt(() => disk.removeDirectory(directory)) !== null) this.#left.delete(directory)
+    else this.#retryLater()
+  }
+
+  /** Runs `step`, and returns null if it fails with a DiskError. */
+  #attempt<T>(step: () => T): T | null {
+    try {
+      return step()
+    } catch (error) {
+      if (error instanceof DiskError) return null
+      throw error
+    }
+  }
+
+  #retryLater(): void {
+    this.#timer ??= this.#options.clock.after(RETRY_MS, () => {
+      this.#timer = null
+      for (const directory of this.#left.keys()) this.#sliced.add(directory, this.#remove(directory))
+    })
   }
 }

@@ -1,5 +1,5 @@
 // The clock that retention uses: it ignores forward jumps of the wall clock until they have lasted.
-import type { Clock } from '@streambus/base'
+import { type Clock, type Disk, readWhole, replaceWhole } from '@streambus/base'
 
 /** A jump is accepted at most `patienceMs / PARTS` late. */
 const PARTS = 64
@@ -122,4 +122,28 @@ export class RetentionClock {
     }
     for (let next = floors[1]; next !== undefined && next.sinceMs <= atMs - patienceMs; next = floors[1]) floors.shift()
   }
+}
+
+const FILE = 'retention-clock-checkpoint'
+const VERSION = '0'
+
+/** The latest trusted time in any log directory; null if none has one. */
+export function readTrustedTime(disk: Disk, logDirectories: readonly string[]): number | null {
+  let latestMs: number | null = null
+  for (const directory of logDirectories) {
+    const path = `${directory}/${FILE}`
+    if (!disk.exists(path)) continue
+    // A corrupt file is ignored: it only guards against a clock that is wrong at startup.
+    const text = /^0\n(\d{1,15})\n$/.exec(readWhole(disk, path).toString('utf8'))?.[1]
+    if (text !== undefined) latestMs = Math.max(latestMs ?? 0, Number(text))
+  }
+  return latestMs
+}
+
+/**
+ * Saves the last time that the retention clock trusted, so that it survives a restart. The file is durable on return.
+ * Throws DiskError.
+ */
+export function writeTrustedTime(disk: Disk, logDirectory: string, trustedMs: number): void {
+  replaceWhole(disk, `${logDirectory}/${FILE}`, Buffer.from(`${VERSION}\n${trustedMs}\n`))
 }

@@ -455,3 +455,8 @@ interface Served<Name extends RpcName> {
 
 /** The compiler checks each handler against the table through this type. */
 export type RpcHandlers<Names extends RpcName = RpcName> = { readonly [Name in Names]: Served<Name>['handle'] }
+
+/** The handshake request for another broker on this machine to release its unused inter-broker port. */
+export const PORT_WANTED = 'port'
+/** The response of a broker that has no peers and was not explicitly configured with that port. */
+export const PORT_GIVEN = 'it is free'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { LeaderBalance } from '../../src/controller/leader-balance.ts'
+import { LeaderBalance } from '../../src/controller/cluster-reconciler.ts'
 import { ReplicaGrowth } from '../../src/controller/replica-growth.ts'
 import { openController, wish } from './harness.ts'
 

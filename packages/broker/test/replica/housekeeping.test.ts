@@ -4,8 +4,7 @@ import { LOG_CONFIG_DEFAULTS, Log, withChecksumLine } from '@streambus/storage-l
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Housekeeping } from '../../src/replica/housekeeping.ts'
 import { Leadership } from '../../src/replica/leadership.ts'
-import { RetentionClock } from '../../src/replica/retention-clock.ts'
-import { readTrustedTime } from '../../src/replica/trusted-time-file.ts'
+import { RetentionClock, readTrustedTime } from '../../src/replica/retention-clock.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
 
 const MINUTE_MS = 60_000

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { LateSyncs } from '../../src/replica/late-syncs.ts'
+import { LateSyncs } from '../../src/replica/replica-opener.ts'
 import { letRun } from '../completed.ts'
 
 test('the syncs of all logs begin at once, and are over when the last one is', async () => {

@@ -1,7 +1,6 @@
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { DELETED_TOPICS_MAX } from '../../src/metadata/deleted-topics.ts'
-import { MetadataState } from '../../src/metadata/image.ts'
+import { DELETED_TOPICS_MAX, MetadataState } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { openDataPlane } from '../data-plane.ts'
 

@@ -1,8 +1,7 @@
 import { makeDurableDirectory, replaceWhole } from '@streambus/base'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
-import { interruptedMove } from '../../src/replica/move-open-directory.ts'
-import { setAside } from '../../src/replica/partition-files.ts'
+import { interruptedMove, setAside } from '../../src/replica/partition-files.ts'
 
 const FILES = ['0.log', '5.log', 'partition.metadata']
 const [FROM, TO] = ['/data/t-0', '/data/t-0.id-stray']

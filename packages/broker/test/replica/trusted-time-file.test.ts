@@ -1,6 +1,6 @@
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { readTrustedTime, writeTrustedTime } from '../../src/replica/trusted-time-file.ts'
+import { readTrustedTime, writeTrustedTime } from '../../src/replica/retention-clock.ts'
 
 function newDisk(): MemoryDisk {
   const disk = new MemoryDisk()

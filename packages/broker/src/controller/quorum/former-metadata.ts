@@ -1,9 +1,18 @@
 // Reads the metadata of data format 1, a plain log without snapshots, in order to migrate it.
+
 import type { Clock, Disk, DiskError } from '@streambus/base'
-import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, type LogProbe } from '@streambus/storage-log'
+import {
+  computeCrc,
+  forEachRecord,
+  readBaseOffset,
+  readCrc,
+  readLastOffset,
+  readLeaderEpoch,
+  walkBatches
+} from '@streambus/protocol/records'
+import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, LogCorrupt, type LogProbe } from '@streambus/storage-log'
 import { MetadataState } from '../../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
-import { replayMetadata, withRemedy } from './metadata-replay.ts'
 
 const CONFIG: LogConfig = {
   ...LOG_CONFIG_DEFAULTS,
@@ -54,4 +63,89 @@ export function readFormerMetadata(
   } finally {
     log?.closeUnclean()
   }
+}
+
+const READ_BYTES = 1024 * 1024
+
+/**
+ * Visits each record's value in order. Every batch's offset and CRC are verified, even after a clean shutdown, because
+ * a lost topic record would lose its partitions. Throws LogCorrupt with file and position, or DiskError.
+ */
+function replayMetadata(log: Log, visit: (value: Buffer) => void): void {
+  const untilOffset = log.logEndOffset
+  const expected = { offset: log.logStartOffset, leaderEpoch: -1 }
+  while (expected.offset < untilOffset) {
+    const fromOffset = expected.offset
+    const at = placeOf(log, fromOffset)
+    const read = log.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    try {
+      replayBatches(read.buffer ?? Buffer.alloc(0), { at, expected, visit })
+    } finally {
+      read.release()
+    }
+  }
+}
+
+/** Adds the remedy for corruption in `directory`. Unlike with other logs, the broker cannot start without this one. */
+export function withRemedy(directory: string, error: unknown): unknown {
+  if (!(error instanceof LogCorrupt) || !error.path.startsWith(`${directory}/`)) return error
+  const { path, position, reason, quarantined } = error
+  const kept = quarantined === null ? '' : `, without the file ${quarantined}`
+  const way =
+    'The broker does not start without knowing all of its topics, and nothing was deleted. ' +
+    `Restore ${directory} from a copy of this log directory${kept}. If there is none, start on an empty log ` +
+    'directory: the records of the partitions stay here, and `streambus dump-log` reads them. If other brokers have ' +
+    'the metadata, name them in cluster.join instead'
+  return new LogCorrupt({ path, position, reason, quarantined, way })
+}
+
+interface Place {
+  readonly path: string
+  readonly position: number
+}
+
+interface Replay {
+  /** The position of the first batch. */
+  readonly at: Place
+  readonly expected: { offset: number; leaderEpoch: number }
+  readonly visit: (value: Buffer) => void
+}
+
+function placeOf(log: Log, offset: number): Place {
+  return log.lookUp(segments => {
+    const segment = segments.use(segments.floorIndex(offset))
+    return { path: segment.path, position: Math.max(0, segment.positionOf(offset)) }
+  })
+}
+
+function replayBatches(buffer: Buffer, { at: { path, position }, expected, visit }: Replay): void {
+  const fail = (at: number, reason: string): never => {
+    throw new LogCorrupt({ path, position: position + at, reason, quarantined: null })
+  }
+  const end = walkBatches(buffer, (at, sizeBytes) => {
+    const batch = buffer.subarray(at, at + sizeBytes)
+    const problem = batchProblem(batch, expected)
+    if (problem !== null) fail(at, problem)
+    forEachRecord(batch, {}, ({ value, offset }) => {
+      try {
+        if (value !== null) visit(value)
+      } catch (error) {
+        fail(at, `the metadata record at offset ${offset} cannot be decoded: ${(error as Error).message}`)
+      }
+    })
+    expected.offset = readLastOffset(batch, 0) + 1
+    expected.leaderEpoch = readLeaderEpoch(batch, 0)
+  })
+  if (end === 0 || end < buffer.length) fail(end, 'the bytes are not a whole record batch')
+}
+
+function batchProblem(batch: Buffer, expected: { offset: number; leaderEpoch: number }): string | null {
+  const baseOffset = readBaseOffset(batch, 0)
+  if (baseOffset !== expected.offset) return `base offset ${baseOffset}, expected ${expected.offset}`
+  const crc = computeCrc(batch, 0, batch.length)
+  if (crc !== readCrc(batch, 0)) {
+    return `the CRC of the batch at offset ${baseOffset} is ${readCrc(batch, 0)}, but the computed CRC is ${crc}`
+  }
+  const leaderEpoch = readLeaderEpoch(batch, 0)
+  return leaderEpoch < expected.leaderEpoch ? `leader epoch ${leaderEpoch} after ${expected.leaderEpoch}` : null
 }

@@ -1,9 +1,17 @@
-// Finds the log directory that holds the metadata log, or chooses one for a new broker.
+// Finds or chooses the log directory that holds the metadata log, and repairs a lost Raft vote in it.
+
 import type { Disk } from '@streambus/base'
-import { hasVote } from '@streambus/raft/embedded'
+import { becomeNewMember, hasVote, type LostVoteOptions, voteStatus } from '@streambus/raft/embedded'
 import { type LogDirectory, METADATA_DIRECTORY } from '@streambus/storage-log'
 import type { FormerMetadataPlace } from './former-metadata.ts'
-import { hasChecksum, hasMetaProperties, META_PROPERTIES_COPY, readMetaProperties } from './meta-properties.ts'
+import {
+  hasChecksum,
+  hasMetaProperties,
+  META_PROPERTIES_COPY,
+  type MetaProperties,
+  readMetaProperties,
+  writeMetaProperties
+} from './meta-properties.ts'
 
 /** The metadata directory of data format 1, named like a partition. An older release does not start without it. */
 const FORMER_DIRECTORY = `${METADATA_DIRECTORY}-0`
@@ -120,4 +128,41 @@ function homeIn(disk: Disk, directory: LogDirectory, all: readonly LogDirectory[
       throw new Error(`${awaited}: start it again with cluster.join=${joins}, or on an empty log.dirs`)
     }
   }
+}
+
+interface MetadataRepairOptions extends Pick<LostVoteOptions, 'disk' | 'clock' | 'onFatal'> {
+  readonly home: MetadataHome
+  /** The broker has seed addresses and is not the one that creates the cluster. */
+  readonly isJoining: boolean
+  /** The log directory that holds the metadata had no identity before this start. */
+  readonly isNewDirectory: boolean
+  readonly newId: () => string
+  readonly onDamage: (what: string) => void
+}
+
+/**
+ * Lets a broker that has lost its Raft vote rejoin the metadata quorum as a new member, with all of its partitions. A
+ * member of the quorum is identified by its directory id (KIP-853), so the directory gets a new one. The former id is
+ * kept, because the metadata still assigns partitions to it. Returns the directory's properties. Throws DiskError.
+ */
+export async function repairLostVote(options: MetadataRepairOptions): Promise<MetaProperties> {
+  const { disk, home, isJoining, isNewDirectory, newId, onDamage } = options
+  const { directory, logDirectory } = home
+  const before = readMetaProperties(disk, logDirectory) as MetaProperties
+  if (home.former !== null) return before
+  const status = await voteStatus({ ...options, directory, identity: identityOf(before) })
+  if (status === 'kept' || (status === 'empty' && (isNewDirectory || !isJoining))) return before
+  const after = { ...before, directoryId: newId(), formerIds: [...(before.formerIds ?? []), before.directoryId] }
+  // With this order of writes, the start after a crash in between detects the lost vote again.
+  writeMetaProperties(disk, logDirectory, after)
+  becomeNewMember({ disk, directory, identity: identityOf(after) })
+  onDamage(
+    `${directory} has lost its vote or its log. This broker keeps its partitions and rejoins the metadata quorum as a ` +
+      `new member: the directory.id of ${logDirectory} changes from ${before.directoryId} to ${after.directoryId}`
+  )
+  return after
+}
+
+function identityOf({ clusterId, nodeId, directoryId }: MetaProperties): LostVoteOptions['identity'] {
+  return { cluster: clusterId, id: `${nodeId}-${directoryId}` }
 }

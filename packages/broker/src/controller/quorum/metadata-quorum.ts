@@ -1,4 +1,5 @@
 // This broker's member of the metadata quorum: its Raft log, vote and snapshots.
+
 import { type Clock, type Disk, DiskError, microtask, type Prng, type Timer } from '@streambus/base'
 import {
   changeMembers,
@@ -17,15 +18,13 @@ import {
   type StateMachine
 } from '@streambus/raft/embedded'
 import { LogCorrupt, type LogProbe } from '@streambus/storage-log'
-import { piecesOf } from '../../metadata/record-pieces.ts'
-import { type MetadataRecord, NewerMetadata, RecordCodec } from '../../metadata/records.ts'
-import { readFormerMetadata } from './former-metadata.ts'
+import { type MetadataRecord, NewerMetadata, piecesOf, RecordCodec } from '../../metadata/records.ts'
+import type { PeerId } from '../../rpc/peer-calls.ts'
+import { readFormerMetadata, withRemedy } from './former-metadata.ts'
 import { withoutLostVoters } from './lost-voters.ts'
 import type { MetadataHome } from './metadata-home.ts'
-import { withRemedy } from './metadata-replay.ts'
 import { type MetadataDecider, type MetadataFollower, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
-import { QuorumWatch, type QuorumWatchProbe } from './quorum-watch.ts'
-import { SentSnapshots } from './sent-snapshots.ts'
+import { QuorumWatch, type QuorumWatchProbe, SentSnapshots } from './quorum-watch.ts'
 
 /** The log after the last snapshot is read at each start and kept in memory. */
 const SNAPSHOT_AFTER_BYTES = 1024 * 1024
@@ -429,4 +428,9 @@ function refusalFor(why: (Outcome<void> & { isDone: false })['why']): ProposalRe
     return new ProposalRefused('KAFKA_STORAGE_ERROR', `the metadata log cannot accept this proposal (${why})`)
   }
   return new ProposalRefused('NOT_CONTROLLER', `this broker is not the active controller (${why})`)
+}
+
+/** Builds the id under which a broker takes part in the metadata quorum. */
+export function peerIdOf({ nodeId, directoryId }: QuorumMember): PeerId {
+  return `${nodeId}-${directoryId}`
 }

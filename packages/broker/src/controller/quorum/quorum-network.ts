@@ -1,4 +1,5 @@
 // The connections to the other members of the metadata quorum, for Raft messages and RPCs.
+
 import type { Clock, Prng } from '@streambus/base'
 import type { Member, NodeMessage } from '@streambus/raft/embedded'
 import { type Caller, type Socket, type Sockets, TcpTransport, type Welcome } from '@streambus/raft/network'
@@ -6,7 +7,6 @@ import type { QuorumTrafficProbe } from '../../replica/replication-probe.ts'
 import { PeerCalls, type PeerCallsOptions, type PeerId } from '../../rpc/peer-calls.ts'
 import { describeCaller, expectedNodeId } from './discovery.ts'
 import { isLost } from './lost-voters.ts'
-import { QuorumTraffic } from './quorum-traffic.ts'
 
 /** How long a peer's rejection of this process as a duplicate stays valid. Longer than the reconnect backoff. */
 const REFUSED_MS = 2_000
@@ -230,4 +230,43 @@ export class QuorumNetwork {
     this.calls.close()
     this.#transport.close()
   }
+}
+
+/** Counts Raft messages and measures the round-trip time of the leader's heartbeats. */
+export class QuorumTraffic {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #probe: QuorumTrafficProbe
+  /** When the oldest heartbeat without a response was sent. */
+  readonly #pendingSinceMs = new Map<PeerId, number>()
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumTrafficProbe) {
+    this.#clock = clock
+    this.#probe = probe
+  }
+
+  sent({ to, body: { kind } }: NodeMessage): void {
+    this.#probe.message(kind, 'out')
+    if (kind !== 'heartbeat') return
+    if (this.#pendingSinceMs.has(to)) this.#probe.peerSilent(nodeOf(to))
+    else this.#pendingSinceMs.set(to, this.#clock.monotonicMs())
+  }
+
+  received({ from, body: { kind } }: NodeMessage): void {
+    this.#probe.message(kind, 'in')
+    // Another member is the leader, so this broker's heartbeats get no more responses.
+    if (kind === 'heartbeat') this.#pendingSinceMs.clear()
+    const sentMs = this.#pendingSinceMs.get(from)
+    if (kind !== 'heartbeat-result' || sentMs === undefined) return
+    this.#pendingSinceMs.delete(from)
+    this.#probe.peerResponded(nodeOf(from), this.#clock.monotonicMs() - sentMs)
+  }
+
+  /** Forgets the pending heartbeat, which may have been lost with the earlier connection. */
+  connected(id: PeerId): void {
+    this.#pendingSinceMs.delete(id)
+  }
+}
+
+function nodeOf(id: PeerId): number {
+  return Number.parseInt(id, 10)
 }

@@ -1,6 +1,7 @@
-// Derives election results, controller changes and the loss of the quorum from the state changes of a Raft member.
+// Derives metrics from a Raft member's events: elections, controller changes, quorum loss and snapshot transfers.
+
 import type { Clock } from '@streambus/base'
-import type { Standing } from '@streambus/raft/embedded'
+import type { NodeId, SnapshotPiece, Standing } from '@streambus/raft/embedded'
 
 /** Several election timeouts: an ordinary controller failover takes less. */
 const QUORUM_LOST_MS = 3_000
@@ -54,5 +55,40 @@ export class QuorumWatch {
     if (leaderlessMs < QUORUM_LOST_MS) return
     this.#isLost = true
     this.#probe.quorumLost(leaderlessMs)
+  }
+}
+
+interface Sending {
+  readonly snapshot: string
+  readonly sinceMs: number
+  bytes: number
+  /** The next new chunk. A retransmitted chunk counts once. */
+  next: number
+}
+
+/** Derives the size and duration of snapshot transfers from the chunks sent to each member. */
+export class SentSnapshots {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #onSent: (durationMs: number, bytes: number) => void
+  readonly #sendings = new Map<NodeId, Sending>()
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, onSent: (durationMs: number, bytes: number) => void) {
+    this.#clock = clock
+    this.#onSent = onSent
+  }
+
+  noticed(to: NodeId, { snapshot: { index, term }, piece, pieceCount, bytes }: SnapshotPiece): void {
+    const snapshot = `${index}/${term}`
+    const nowMs = this.#clock.monotonicMs()
+    let sending = this.#sendings.get(to)
+    if (sending?.snapshot !== snapshot) {
+      // The member may have received the first chunks from another leader.
+      sending = { snapshot, sinceMs: nowMs, bytes: 0, next: piece }
+      this.#sendings.set(to, sending)
+    }
+    if (piece < sending.next) return
+    sending.next = piece + 1
+    sending.bytes += bytes.length
+    if (sending.next >= pieceCount) this.#onSent(nowMs - sending.sinceMs, sending.bytes)
   }
 }

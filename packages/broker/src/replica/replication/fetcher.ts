@@ -2,10 +2,9 @@
 import { type Clock, mark, microtask, type Timer } from '@streambus/base'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
-import { CatchUpLimit } from './catch-up-limit.ts'
 import type { Following, FollowStep, LeaderResponse } from './following.ts'
 import { PartitionMap } from './partition-map.ts'
-import type { ReassignmentThrottle } from './reassignment-throttle.ts'
+import { CatchUpLimit, type ReassignmentThrottle } from './reassignment-throttle.ts'
 
 /** How long the leader may delay a response when it has no new records. */
 const WAIT_MS_MAX = 500

@@ -35,3 +35,60 @@ export class ReassignmentThrottle {
     this.#rate = this.#bytesPerSecond()
   }
 }
+
+/**
+ * How long the records of these replicas may occupy the connection in one response. A write can wait for two responses.
+ */
+const TRANSFER_MS = 100
+/** The initial and lowest fetch size. The leader sends a larger batch if it is the first of its response. */
+const BYTES_MIN = 16 * 1024
+/** How much of the measured rate is kept after a slower response. */
+const RATE_DECAY = 0.9
+
+/**
+ * Sizes the fetches of replicas that a reassignment adds by the measured speed of their connection. Responses arrive in
+ * order, so a large one delays the writes of every ISR member on the same connection.
+ */
+export class CatchUpLimit {
+  #partitionBytes = BYTES_MIN
+  /** The shortest response time so far. Smaller responses would not save it. */
+  #roundTripMs = Number.POSITIVE_INFINITY
+  #bytesPerMs = 0
+  #lastResponseMs = Number.NEGATIVE_INFINITY
+  /** The record bytes in the current response: all, those of lagging replicas, and the most for one such replica. */
+  #totalBytes = 0
+  #laggingBytes = 0
+  #largestBytes = 0
+
+  /** The most bytes that the fetcher should request for one partition. */
+  get partitionBytes(): number {
+    return this.#partitionBytes
+  }
+
+  /**
+   * Counts one partition of a response. `isLagging`: it is being added and still behind, so the leader has not
+   * waited for new records before it responded.
+   */
+  count(bytes: number, isLagging: boolean): void {
+    this.#totalBytes += bytes
+    if (!isLagging) return
+    this.#laggingBytes += bytes
+    this.#largestBytes = Math.max(this.#largestBytes, bytes)
+  }
+
+  /** Adjusts the limit after all partitions of a response are counted. It at most doubles. */
+  adjust(sentMs: number, receivedMs: number): void {
+    this.#roundTripMs = Math.min(this.#roundTripMs, receivedMs - sentMs)
+    if (this.#laggingBytes > 0) {
+      const transferMs = receivedMs - Math.max(sentMs + this.#roundTripMs, this.#lastResponseMs)
+      // Latency only ever makes a connection look slower than it is, so the best recent rate counts.
+      this.#bytesPerMs = Math.max(this.#totalBytes / Math.max(1, transferMs), RATE_DECAY * this.#bytesPerMs)
+      const fittingBytes = Math.floor((this.#bytesPerMs * TRANSFER_MS * this.#largestBytes) / this.#laggingBytes)
+      this.#partitionBytes = Math.max(BYTES_MIN, Math.min(fittingBytes, 2 * this.#partitionBytes))
+    }
+    this.#lastResponseMs = receivedMs
+    this.#totalBytes = 0
+    this.#laggingBytes = 0
+    this.#largestBytes = 0
+  }
+}

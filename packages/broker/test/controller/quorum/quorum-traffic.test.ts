@@ -1,7 +1,7 @@
 import type { NodeMessage } from '@streambus/raft/embedded'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { QuorumTraffic } from '../../../src/controller/quorum/quorum-traffic.ts'
+import { QuorumTraffic } from '../../../src/controller/quorum/quorum-network.ts'
 
 test('each heartbeat is answered after a time, or not before the next one', () => {
   const clock = new ManualClock()

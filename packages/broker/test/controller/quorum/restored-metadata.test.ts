@@ -2,8 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { planRestore, type RestorePlan } from '../../../src/controller/quorum/restored-metadata.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
-import { piecesOf } from '../../../src/metadata/record-pieces.ts'
-import { type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
+import { type MetadataRecord, piecesOf, RecordCodec } from '../../../src/metadata/records.ts'
 import { mayHaveDiverged, type RemoteLog } from '../../../src/metadata/remote-table.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]

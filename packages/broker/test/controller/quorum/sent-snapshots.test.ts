@@ -3,7 +3,7 @@ import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { MemberNetwork } from '../../../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
-import { SentSnapshots } from '../../../src/controller/quorum/sent-snapshots.ts'
+import { SentSnapshots } from '../../../src/controller/quorum/quorum-watch.ts'
 import { letRun } from '../../completed.ts'
 import { openQuorum } from '../harness.ts'
 

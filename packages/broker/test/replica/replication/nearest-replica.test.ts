@@ -2,10 +2,9 @@ import { Errors, type FetchRequest, type FetchResponse, type Input } from '@stre
 import { countRecords } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { type FetchDependencies, fetchHandler } from '../../../src/handlers/01-fetch.ts'
-import { FollowerReader } from '../../../src/replica/follower-reader.ts'
-import { ParkedFetches } from '../../../src/replica/parked-fetches.ts'
+import { ParkedFetches } from '../../../src/replica/fetch-watchers.ts'
+import { FollowerReader, nearestReplica } from '../../../src/replica/follower-reader.ts'
 import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
-import { nearestReplica } from '../../../src/replica/replication/nearest-replica.ts'
 import { batchOf, hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
 
 const BROKERS = new Map([

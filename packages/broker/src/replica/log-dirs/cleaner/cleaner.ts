@@ -4,15 +4,14 @@ import {
   type CleanedGroup,
   type CompactionInput,
   type CompactionRound,
+  type CompactionStats,
   hasHorizonPassed,
   isShortage,
   isUnreadable,
   type Log,
   type LogDirectory
 } from '@streambus/storage-log'
-import type { CleanedPartition, CleanerProbe } from './cleaner-probe.ts'
 import { CompactionFailed, type CompactionRunner } from './runner.ts'
-import { UncleanableLogs } from './uncleanable-logs.ts'
 
 /** The minimum size of a record without its batch header. Bounds the number of keys in the dirty section. */
 const RECORD_BYTES_MIN = 9
@@ -294,4 +293,66 @@ function noSpaceError({ path }: LogDirectory, spareBytes: number): Error {
 /** Whether the error can result from truncation or retention of the segments that the round reads. */
 function isMissingInput(error: unknown): boolean {
   return !(error instanceof DiskError) || error.code === 'ENOENT'
+}
+
+/** Identifies a partition in log lines. */
+interface CleanedPartition {
+  readonly topic: string
+  readonly index: number
+}
+
+/** Interface through which the log cleaner reports its compaction rounds. */
+export interface CleanerProbe {
+  /** A compaction round begins. A call of `ended` always follows. */
+  started(): void
+  ended(): void
+  compacted(partition: CleanedPartition, stats: CompactionStats, reclaimedBytes: number): void
+  /** The round failed and the log is unchanged. It is retried after `retryMs`. */
+  failed(partition: CleanedPartition, error: Error, retryMs: number): void
+  /** The number of partitions whose compaction keeps failing. */
+  uncleanable(count: number): void
+  /** Between rounds: the highest dirty ratio of all compacted logs, 0 … 1; the dirty bytes of those that are due. */
+  looked(at: { readonly maxDirtyRatio: number; readonly backlogBytes: number }): void
+}
+
+/** The wait doubles with each failure, because a round may read the whole log before it fails again. */
+const RETRY_MS_MIN = 60_000
+const RETRY_MS_MAX = 3_600_000
+
+/** Tracks the logs whose compaction keeps failing, and when each is retried. */
+class UncleanableLogs<Replica extends { readonly isGone: boolean }> {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #onCount: (count: number) => void
+  readonly #retries = new Map<Replica, { readonly waitMs: number; readonly atMs: number }>()
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, onCount: (count: number) => void) {
+    this.#clock = clock
+    this.#onCount = onCount
+  }
+
+  get size(): number {
+    return this.#retries.size
+  }
+
+  /** Records a failure, and returns the wait until the retry. `isUrgent`: the wait does not grow. */
+  add(replica: Replica, isUrgent: boolean): number {
+    const previousMs = isUrgent ? 0 : (this.#retries.get(replica)?.waitMs ?? 0)
+    const waitMs = Math.min(Math.max(2 * previousMs, RETRY_MS_MIN), RETRY_MS_MAX)
+    this.#retries.set(replica, { waitMs, atMs: this.#clock.monotonicMs() + waitMs })
+    this.#onCount(this.size)
+    return waitMs
+  }
+
+  isWaiting(replica: Replica): boolean {
+    const retry = this.#retries.get(replica)
+    return retry !== undefined && this.#clock.monotonicMs() < retry.atMs
+  }
+
+  delete(replica: Replica): void {
+    if (this.#retries.delete(replica)) this.#onCount(this.size)
+  }
+
+  forgetGone(): void {
+    for (const replica of this.#retries.keys()) if (replica.isGone) this.delete(replica)
+  }
 }

@@ -1,4 +1,5 @@
-// Interface for running a compaction round, whether in a worker thread or on the event loop.
+// What the compaction runners share: their interface, the worker thread's messages and the I/O throttle.
+import type { Clock, DiskError } from '@streambus/base'
 import type { CleanedGroup, CompactionInput, CompactionResult } from '@streambus/storage-log'
 
 export interface CompactionJob {
@@ -20,4 +21,42 @@ export interface CompactionRunner {
 /** A compaction round has failed for a reason that persists until the log changes. */
 export class CompactionFailed extends Error {
   override readonly name = 'CompactionFailed'
+}
+
+/** One compaction round for the worker. The message `null` instead lets the thread exit. */
+export interface WorkerJob {
+  readonly input: CompactionInput
+  readonly bytesPerSecond: number
+  /** One int32. The main thread stores 1 to cancel the round; the worker also waits on it when it is throttled. */
+  readonly stop: SharedArrayBuffer
+}
+
+export type WorkerMessage =
+  | { readonly kind: 'group'; readonly group: CleanedGroup }
+  | { readonly kind: 'result'; readonly result: CompactionResult }
+  | { readonly kind: 'disk-error'; readonly error: Pick<DiskError, 'code' | 'operation' | 'path' | 'message'> }
+  | { readonly kind: 'failed'; readonly message: string }
+
+/** Shorter sleeps are accumulated, because the operating system cannot time them precisely. */
+const SLEEP_MIN_MS = 5
+
+/** Enforces a rate by sleeping after I/O. Idle time does not accumulate into a burst. */
+export class Throttle {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #bytesPerMs: number
+  readonly #sleep: (delayMs: number) => void
+  #freeAtMs = 0
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, bytesPerSecond: number, sleep: (delayMs: number) => void) {
+    this.#clock = clock
+    this.#bytesPerMs = bytesPerSecond / 1000
+    this.#sleep = sleep
+  }
+
+  spend(bytes: number): void {
+    const nowMs = this.#clock.monotonicMs()
+    this.#freeAtMs = Math.max(this.#freeAtMs, nowMs) + bytes / this.#bytesPerMs
+    const delayMs = this.#freeAtMs - nowMs
+    if (delayMs >= SLEEP_MIN_MS) this.#sleep(delayMs)
+  }
 }

@@ -3,8 +3,7 @@ import { parentPort } from 'node:worker_threads'
 import { assert, DiskError } from '@streambus/base'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { compactLog } from '@streambus/storage-log/compaction'
-import { Throttle } from './throttle.ts'
-import type { WorkerJob, WorkerMessage } from './worker-protocol.ts'
+import { Throttle, type WorkerJob, type WorkerMessage } from './runner.ts'
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort

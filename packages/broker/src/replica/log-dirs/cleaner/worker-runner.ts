@@ -2,8 +2,13 @@
 import { Worker } from 'node:worker_threads'
 import { assert, DiskError } from '@streambus/base'
 import type { CompactionResult } from '@streambus/storage-log'
-import { CompactionFailed, type CompactionJob, type CompactionRunner } from './runner.ts'
-import type { WorkerJob, WorkerMessage } from './worker-protocol.ts'
+import {
+  CompactionFailed,
+  type CompactionJob,
+  type CompactionRunner,
+  type WorkerJob,
+  type WorkerMessage
+} from './runner.ts'
 
 interface ActiveRound extends PromiseWithResolvers<CompactionResult> {
   readonly onGroup: CompactionJob['onGroup']

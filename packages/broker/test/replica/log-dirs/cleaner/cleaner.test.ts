@@ -4,12 +4,15 @@ import { RecordBatchBuilder, readRecords, walkBatches } from '@streambus/protoco
 import { BALLAST_BYTES, LOG_CONFIG_DEFAULTS, type Log } from '@streambus/storage-log'
 import { MemoryDisk, SeededPrng, tempDir } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { LogCleaner, type LogCleanerOptions } from '../../../../src/replica/log-dirs/cleaner/cleaner.ts'
-import type { CleanerProbe } from '../../../../src/replica/log-dirs/cleaner/cleaner-probe.ts'
+import {
+  type CleanerProbe,
+  LogCleaner,
+  type LogCleanerOptions
+} from '../../../../src/replica/log-dirs/cleaner/cleaner.ts'
 import { inlineRunner } from '../../../../src/replica/log-dirs/cleaner/inline-runner.ts'
 import { CompactionFailed, type CompactionRunner } from '../../../../src/replica/log-dirs/cleaner/runner.ts'
 import { WorkerRunner } from '../../../../src/replica/log-dirs/cleaner/worker-runner.ts'
-import { spareBytesIn } from '../../../../src/replica/log-dirs/free-space.ts'
+import { spareBytesIn } from '../../../../src/replica/log-dirs/space-watch.ts'
 import { TOPIC_DEFAULTS } from '../../../bare-broker.ts'
 import { type DataPlane, openDataPlane } from '../../../data-plane.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Throttle } from '../../../../src/replica/log-dirs/cleaner/throttle.ts'
+import { Throttle } from '../../../../src/replica/log-dirs/cleaner/runner.ts'
 
 test('sleeps as long as the rate asks, and does not save up idle time for a burst', () => {
   let nowMs = 0
