@@ -250,7 +250,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'f14',
     name: 'a removed replica is deleted with records that an unclean election has lost',
     file: 'replica/replica-remover.ts',
-    within: 'setAsideLeftovers',
+    within: '#setAsideLeftovers',
     text: '!predatesUncleanElection(disk, path, uncleanEpoch)',
     replacement: 'true'
   },

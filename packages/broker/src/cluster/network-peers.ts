@@ -1,8 +1,8 @@
 // Connects a broker to its peers over the inter-broker listener: quorum traffic, RPCs, membership and replication.
 
-import type { BufferPool, Clock, Prng, ReadInto } from '@streambus/base'
+import type { BufferPool, Clock, ReadInto } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
-import type { Socket, Sockets } from '@streambus/raft/network'
+import type { Socket } from '@streambus/raft/network'
 import { BrokerLiveness, type LocalMetadata } from '../controller/broker-liveness.ts'
 import { isAvailable, type LogReports, type PartitionName, type ReplicaSurvey } from '../controller/cluster-commands.ts'
 import type { ReconcileRules } from '../controller/cluster-reconciler.ts'
@@ -12,7 +12,7 @@ import { Membership } from '../controller/membership.ts'
 import { peerIdOf, type QuorumMember } from '../controller/quorum/metadata-quorum.ts'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
-import { QuorumNetwork } from '../controller/quorum/quorum-network.ts'
+import { QuorumNetwork, type QuorumNetworkOptions } from '../controller/quorum/quorum-network.ts'
 import { isMoving } from '../controller/reassignment.ts'
 import type { RegisteredBroker } from '../metadata/image.ts'
 import type { IsrProposal, IsrResponse } from '../replica/isr-tracker.ts'
@@ -31,34 +31,23 @@ import { ControllerClient, fenceProposals, onRejected } from './controller-clien
 import type { Connections, Peers, RoutedCluster, RoutedCommands } from './peers.ts'
 import { StartupWaits } from './startup-waits.ts'
 
-export interface NetworkPeersOptions {
-  readonly clock: Clock
-  readonly prng: Prng
+export interface NetworkPeersOptions
+  extends Omit<QuorumNetworkOptions, 'id' | 'answer' | 'greeting' | 'visited' | 'gone'> {
   readonly pool: BufferPool
   readonly nodeId: number
-  readonly clusterId: string
   readonly directoryId: string
-  /** The `host:port` of the inter-broker listener. */
-  readonly listen: string
-  /** The port is a default. If it is in use, a single broker runs without it. */
+  /** The port in `listen` is a default. If it is in use, a single broker runs without it. */
   readonly isPreset: boolean
   readonly onPortTaken: (error: Error | null, isNeeded: boolean) => void
   /** Startup is waiting for a controller, which needs some of the voters in `others`. */
   readonly onWaiting: (others: readonly QuorumMember[]) => void
   /** Another step of the startup is waiting for the cluster. */
   readonly onSlowStep: (what: string) => void
-  /** The address that other brokers connect to, if it differs from `listen`. */
-  readonly advertised?: string | undefined
   /** Inter-broker addresses of cluster members. */
   readonly seeds: readonly string[]
   readonly isJoining: boolean
-  /** See QuorumNetworkOptions. */
-  readonly lostVoters: ReadonlySet<string>
   /** Called at most once. A running broker must stop; a starting one fails by itself. */
   readonly onSecondCluster: (problem: string) => void
-  /** See QuorumNetworkOptions. */
-  readonly clusterCreatedMs?: number | null
-  readonly onForeignCaller?: (problem: string) => void
   readonly sessionTimeoutMs: () => number
   readonly limits: () => ReplicationLimits
   readonly probe: ReplicationProbe
@@ -72,7 +61,6 @@ export interface NetworkPeersOptions {
   readonly onMetadataStalled: () => void
   /** See ClusterClockOptions. */
   readonly onClockSkew: (aheadMs: number) => void
-  readonly sockets: Sockets
   /** Makes a connected socket read into the caller's buffers. */
   readonly readInto: (socket: Socket, into: ReadInto) => Socket
 }

@@ -5,15 +5,13 @@ import type { Socket } from '@streambus/raft/network'
 import type { LocalMetadata } from '../controller/broker-liveness.ts'
 import type { ClusterCommands, ReplicaSurvey } from '../controller/cluster-commands.ts'
 import type { Commands } from '../controller/controller.ts'
+import type { CLUSTER_COMMANDS } from '../controller/controller-apis.ts'
 import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import type { QuorumNetwork } from '../controller/quorum/quorum-network.ts'
 import type { Replication } from '../replica/replication/replication.ts'
 import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../rpc/other-brokers.ts'
 
-export type RoutedCluster = Pick<
-  ClusterCommands,
-  'register' | 'unregister' | 'changeBroker' | 'noteRoom' | 'alterInSync' | 'electLeaders' | 'reassign' | 'raiseVersion'
->
+export type RoutedCluster = Pick<ClusterCommands, (typeof CLUSTER_COMMANDS)[number]>
 
 /** Commands that run on the active controller, whichever broker that is. */
 export interface RoutedCommands {
@@ -76,7 +74,7 @@ export interface Peers extends OtherBrokers {
   mayBeFenced(): boolean
 }
 
-/** A cluster of one broker without an inter-broker listener. Imports none of the network code. */
+/** A cluster of one broker without an inter-broker listener. It must import none of the network code. */
 export function singleBroker(clock: Clock): Peers {
   return {
     ...NO_OTHER_BROKERS,

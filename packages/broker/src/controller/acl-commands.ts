@@ -1,13 +1,12 @@
 // Creates and deletes ACLs, with one controller command per request.
-import { Errors } from '@streambus/protocol'
+
 import { type AclRule, ruleKey, ruleProblem } from '../security/acl/rule.ts'
+import { NO_ERROR, refuse } from './command-queue.ts'
 import type { Commands, Refusal } from './controller.ts'
 
 export interface DeletedRules extends Refusal {
   readonly rules: readonly AclRule[]
 }
-
-const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
 
 /** One result per ACL, in order. An existing ACL counts as created. */
 export function createAcls(controller: Commands, rules: readonly (AclRule | Refusal)[]): Promise<Refusal[]> {
@@ -19,9 +18,9 @@ export function createAcls(controller: Commands, rules: readonly (AclRule | Refu
       const results = rules.map((rule): Refusal => {
         if ('errorCode' in rule) return rule
         const problem = ruleProblem(rule)
-        if (problem !== null) return { errorCode: Errors.INVALID_REQUEST.code, errorMessage: problem }
+        if (problem !== null) return refuse('INVALID_REQUEST', problem)
         if (!acls.has(rule)) added.set(ruleKey(rule), rule)
-        return DONE
+        return NO_ERROR
       })
       return { records: Array.from(added.values(), rule => ({ type: 'acl', rule })), respond: () => results }
     },
@@ -39,7 +38,7 @@ export function deleteAcls(
     () => {
       const all = [...controller.image.acls.all()]
       const results = filters.map((filter): DeletedRules => {
-        return typeof filter === 'function' ? { ...DONE, rules: all.filter(filter) } : { ...filter, rules: [] }
+        return typeof filter === 'function' ? { ...NO_ERROR, rules: all.filter(filter) } : { ...filter, rules: [] }
       })
       const removed = new Set(results.flatMap(({ rules }) => rules))
       return { records: Array.from(removed, rule => ({ type: 'acl-removed', rule })), respond: () => results }

@@ -1,4 +1,5 @@
 // The controller's commands for brokers, leaders and replicas.
+
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
 import { raiseProblem } from '../metadata/protocol-version.ts'
@@ -15,7 +16,7 @@ import {
   type Registration,
   registerBroker
 } from './broker-changes.ts'
-import { type CommandQueue, type Decide, type Refusal, refuse } from './command-queue.ts'
+import { type CommandQueue, type Decide, NO_ERROR, type Refusal, refuse } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
 import { type Electorate, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
@@ -106,7 +107,7 @@ export class ClusterCommands {
         const problem = raiseProblem(image, version)
         if (problem !== null) return { records: [], respond: () => refuse('INVALID_UPDATE_VERSION', problem) }
         const isChanged = !validateOnly && version > image.protocolVersion
-        return { records: isChanged ? [{ type: 'protocol-version', version }] : [], respond: () => refuse('NONE', '') }
+        return { records: isChanged ? [{ type: 'protocol-version', version }] : [], respond: () => NO_ERROR }
       },
       refusal => refusal
     )
@@ -165,7 +166,7 @@ export class ClusterCommands {
         }
         const fenced = isFenced ? [] : changeBroker(image, { nodeId, isFenced: true, isStopping: false }, rules)
         const removed: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
-        return { records: [...fenced, removed], respond: () => ({ errorCode: Errors.NONE.code, errorMessage: '' }) }
+        return { records: [...fenced, removed], respond: () => NO_ERROR }
       },
       refusal => refusal
     )

@@ -10,7 +10,7 @@ import { findViolation, type Violation } from './partition-invariants.ts'
 import type { MetadataStore } from './quorum/metadata-store.ts'
 import { type MetadataDecider, type MetadataStream, ProposalRefused } from './quorum/metadata-stream.ts'
 
-/** A rejected command: Kafka's error code and a message. */
+/** A command's result: Kafka's error code, which is NONE for success, and a message. */
 export interface Refusal {
   readonly errorCode: number
   readonly errorMessage: string
@@ -19,6 +19,8 @@ export interface Refusal {
 export function refuse(error: ErrorName, errorMessage: string): Refusal {
   return { errorCode: Errors[error].code, errorMessage }
 }
+
+export const NO_ERROR = refuse('NONE', '')
 
 /** Computes, from the committed image only, a command's records and its response once they are committed. */
 export type Decide<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }

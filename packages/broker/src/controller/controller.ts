@@ -1,4 +1,5 @@
 // The controller's commands for topics, settings and producer ids.
+
 import type { Clock, Prng } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import {
@@ -14,7 +15,8 @@ import type { ConfigResource, MetadataRecord } from '../metadata/records.ts'
 import { collisionKey, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { AutoCreation } from './auto-creation.ts'
-import { type CommandQueue, type Decide, type Refusal, refuse } from './command-queue.ts'
+import { isAvailable } from './cluster-commands.ts'
+import { type CommandQueue, type Decide, NO_ERROR, type Refusal, refuse } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
@@ -77,8 +79,6 @@ export interface ConfigAlteration {
 
 /** The values to set or, if null, to delete; or the reason for rejecting the change. */
 export type ConfigChanges = ReadonlyMap<string, string | null> | Refusal
-
-const ALTERED: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
 
 export interface ControllerOptions {
   readonly queue: CommandQueue
@@ -238,7 +238,7 @@ export class Controller {
       () => {
         const plan = this.#planPartitions(request)
         const isRefused = 'errorCode' in plan
-        const result = isRefused ? plan : { errorCode: Errors.NONE.code, errorMessage: '' }
+        const result = isRefused ? plan : NO_ERROR
         return { records: isRefused || request.validateOnly ? [] : plan.records, respond: () => result }
       },
       refusal => refusal
@@ -258,7 +258,7 @@ export class Controller {
         const plans = alterations.map(alteration => this.#planConfigs(alteration))
         const configs = plans.flatMap(plan => ('records' in plan ? plan.records : []))
         const records = [...configs, ...this.#options.minInSync.effectsOf(configs)]
-        return { records, respond: () => plans.map(plan => ('records' in plan ? ALTERED : plan)) }
+        return { records, respond: () => plans.map(plan => ('records' in plan ? NO_ERROR : plan)) }
       },
       refusal => alterations.map(() => refusal)
     )
@@ -376,11 +376,9 @@ export class Controller {
     return this.#placed({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }
 
-  #planPartitions(request: {
-    readonly name: string
-    readonly partitionCount: number
-    readonly assignments: readonly (readonly number[])[] | null
-  }): Refusal | { readonly records: MetadataRecord[] } {
+  #planPartitions(
+    request: Parameters<Controller['createPartitions']>[0]
+  ): Refusal | { readonly records: MetadataRecord[] } {
     const { name, partitionCount, assignments } = request
     const topic = this.#state.topicByName(name)
     if (topic === undefined) return refuse('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
@@ -421,7 +419,7 @@ export class Controller {
   #placed(wanted: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
     const { replicationFactor } = wanted
     const all = [...this.#state.brokers.values()]
-    const brokers = all.filter(({ nodeId }) => this.#isAlive(nodeId))
+    const brokers = all.filter(({ nodeId }) => isAvailable(this.#state, nodeId))
     if (replicationFactor < 1 || replicationFactor > all.length) {
       const range = `replication factor ${replicationFactor} is outside 1…${all.length}, the number of brokers`
       return refuse('INVALID_REPLICATION_FACTOR', range)
@@ -439,7 +437,7 @@ export class Controller {
     plan: { readonly index: number; readonly nodes: readonly number[]; readonly place: Placement }
   ): MetadataRecord {
     const { index, nodes, place } = plan
-    const isr = nodes.filter(id => this.#isAlive(id))
+    const isr = nodes.filter(id => isAvailable(this.#state, id))
     const leader = isr.find(id => this.#state.brokers.get(id)?.isFull !== true) ?? isr[0] ?? -1
     const epochs = { leader, leaderEpoch: 0, partitionEpoch: 0 }
     return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(place) }
@@ -453,11 +451,6 @@ export class Controller {
     return refuse('INVALID_PARTITIONS', `${present} + ${count} partitions are more than ${PARTITIONS_MAX}`)
   }
 
-  #isAlive(nodeId: number): boolean {
-    const { isFenced = true, isStopping = true } = this.#state.brokers.get(nodeId) ?? {}
-    return !isFenced && !isStopping
-  }
-
   #checkedAssignments(
     assignments: readonly (readonly number[])[],
     count: number
@@ -469,7 +462,7 @@ export class Controller {
       const isGood =
         nodes.length > 0 && new Set(nodes).size === nodes.length && nodes.every(id => this.#state.brokers.has(id))
       const problem = isGood ? 'are all down; a leader needs a live broker' : 'are not distinct brokers of the cluster'
-      if (!isGood || !nodes.some(id => this.#isAlive(id)))
+      if (!isGood || !nodes.some(id => isAvailable(this.#state, id)))
         return refuse('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
     }
     return assignments

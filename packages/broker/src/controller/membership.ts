@@ -1,9 +1,8 @@
 // The periodic membership check. The active controller fences failed brokers and maintains the quorum's members.
 
-import type { Clock, Timer } from '@streambus/base'
+import type { Timer } from '@streambus/base'
 import { sendRpc } from '../rpc/rpc.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
-import type { ClusterCommands } from './cluster-commands.ts'
 import { ClusterReconciler, type ReconcileRules } from './cluster-reconciler.ts'
 import { peerIdOf, type QuorumMember } from './quorum/metadata-quorum.ts'
 import { ProposalRefused } from './quorum/metadata-stream.ts'
@@ -241,20 +240,14 @@ function ignoreRefusal(error: unknown): void {
 /** A replica may not have responded, or its log directory may be usable again; neither changes the metadata. */
 const ELECTION_RETRY_MS = 1_000
 
-interface LeaderRecoveryOptions {
-  readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly store: { readonly knownIndex: number }
-  readonly cluster: Pick<ClusterCommands, 'recoverLeaders'>
-}
-
 /** Schedules the active controller's elections for partitions without a leader. */
 class LeaderRecovery {
-  readonly #options: LeaderRecoveryOptions
+  readonly #options: MemberContext
   #index = -1
   #retryMs = Number.POSITIVE_INFINITY
   #isRunning = false
 
-  constructor(options: LeaderRecoveryOptions) {
+  constructor(options: MemberContext) {
     this.#options = options
   }
 

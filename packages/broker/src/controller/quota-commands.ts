@@ -1,7 +1,8 @@
 // Sets and removes quotas, with one controller command per request.
-import { Errors } from '@streambus/protocol'
+
 import type { MetadataRecord } from '../metadata/records.ts'
 import { QUOTA_KEYS, type QuotaEntity, type QuotaKey } from '../security/quota/quota-table.ts'
+import { NO_ERROR, refuse } from './command-queue.ts'
 import type { Commands, Refusal } from './controller.ts'
 
 /** One component of a quota entity. A null name is the default entity. */
@@ -15,8 +16,6 @@ export interface QuotaAlteration {
   readonly ops: readonly { readonly key: string; readonly value: number; readonly remove: boolean }[]
 }
 
-const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
-
 /** One result per alteration, in order. Each entity's changes are atomic. */
 export function alterQuotas(
   controller: Commands,
@@ -29,13 +28,13 @@ export function alterQuotas(
       const records: MetadataRecord[] = []
       const results = alterations.map((alteration): Refusal => {
         const entity = entityOf(alteration.entity)
-        if (typeof entity === 'string') return invalid(entity)
+        if (typeof entity === 'string') return refuse('INVALID_REQUEST', entity)
         const problem = alteration.ops.map(problemOf).find(each => each !== null)
-        if (problem !== undefined) return invalid(problem)
+        if (problem !== undefined) return refuse('INVALID_REQUEST', problem)
         for (const { key, value, remove } of alteration.ops) {
           records.push({ type: 'quota', entity, key: key as QuotaKey, limit: remove ? null : value })
         }
-        return DONE
+        return NO_ERROR
       })
       return { records: validateOnly ? [] : records, respond: () => results }
     },
@@ -61,8 +60,4 @@ function problemOf({ key, value, remove }: QuotaAlteration['ops'][number]): stri
     return `there is no quota "${key}"; the quotas are ${QUOTA_KEYS.join(', ')}`
   if (remove || (Number.isFinite(value) && value > 0)) return null
   return `quota ${key} must be greater than 0`
-}
-
-function invalid(errorMessage: string): Refusal {
-  return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }

@@ -1,5 +1,5 @@
 // Sets and deletes SCRAM credentials, with one controller command per request.
-import { Errors } from '@streambus/protocol'
+
 import type { MetadataRecord } from '../metadata/records.ts'
 import {
   ITERATIONS_MAX,
@@ -7,6 +7,7 @@ import {
   type ScramCredential,
   type ScramMechanism
 } from '../security/sasl/scram-credential.ts'
+import { refuse } from './command-queue.ts'
 import type { Commands, Refusal } from './controller.ts'
 
 export interface ScramChange {
@@ -56,8 +57,4 @@ function problemOf({ image }: Commands, { user, mechanism, credential }: ScramCh
 
 function recordOf({ user, mechanism, credential }: ScramChange): MetadataRecord {
   return { type: 'scram-user', user, mechanism: mechanism as ScramMechanism, credential }
-}
-
-function refuse(error: keyof typeof Errors, errorMessage: string): Refusal {
-  return { errorCode: Errors[error].code, errorMessage }
 }

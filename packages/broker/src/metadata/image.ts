@@ -84,6 +84,8 @@ export interface MetadataImage {
   records(): MetadataRecord[]
 }
 
+/** Bounds what a snapshot carries to 230 kB. Directories of topics deleted earlier are quarantined instead. */
+export const DELETED_TOPICS_MAX = 10_000
 const NO_BROKER = -1
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map()
 
@@ -113,7 +115,8 @@ export class MetadataState implements MetadataImage {
   readonly remote = new RemoteTable()
   readonly #byName = new Map<string, TopicImage>()
   readonly #nameById = new Map<string, string>()
-  readonly #deleted = new DeletedTopics()
+  /** The ids of deleted topics, oldest first, as evidence for a broker that was down during the deletion. */
+  readonly #deleted = new Set<string>()
   readonly #nameByKey = new Map<string, string>()
   readonly #brokerConfigs = new Map<string, Map<string, string>>()
   readonly #groupConfigs = new Map<string, Map<string, string>>()
@@ -179,7 +182,7 @@ export class MetadataState implements MetadataImage {
    */
   records(): MetadataRecord[] {
     const records: MetadataRecord[] = []
-    const { ids: deletedTopicIds } = this.#deleted
+    const deletedTopicIds = [...this.#deleted]
     const deleted = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
     if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deleted })
     if (this.protocolVersion > 0) records.push({ type: 'protocol-version', version: this.protocolVersion })
@@ -244,7 +247,7 @@ export class MetadataState implements MetadataImage {
     switch (record.type) {
       case 'cluster':
         this.clusterId = record.clusterId
-        for (const id of record.deletedTopicIds ?? []) this.#deleted.add(id)
+        for (const id of record.deletedTopicIds ?? []) this.#rememberDeleted(id)
         return null
       case 'protocol-version':
         this.protocolVersion = record.version
@@ -383,11 +386,17 @@ export class MetadataState implements MetadataImage {
     this.#byName.delete(topic.name)
     this.#drafts.delete(topic.name)
     this.#nameById.delete(topicId)
-    this.#deleted.add(topicId)
+    this.#rememberDeleted(topicId)
     this.remote.removeTopic(topicId)
     this.#nameByKey.delete(collisionKey(topic.name))
     this.topicsVersion++
     return topic.name
+  }
+
+  #rememberDeleted(topicId: string): void {
+    this.#deleted.add(topicId)
+    const [oldest] = this.#deleted
+    if (this.#deleted.size > DELETED_TOPICS_MAX && oldest !== undefined) this.#deleted.delete(oldest)
   }
 
   #setConfig(record: Extract<MetadataRecord, { type: 'config' }>): string | null {
@@ -434,33 +443,6 @@ function isInheritable(record: MetadataRecord): boolean {
 function setOrDelete(configs: Map<string, string>, key: string, value: string | null): void {
   if (value === null) configs.delete(key)
   else configs.set(key, value)
-}
-
-/** Bounds what a snapshot carries to 230 kB. Directories of topics deleted earlier are quarantined instead. */
-export const DELETED_TOPICS_MAX = 10_000
-
-/** Remembers the ids of deleted topics, as evidence for a broker that was down during the deletion. */
-class DeletedTopics {
-  /** The ids of deleted topics, oldest first. */
-  readonly #ids = new Set<string>()
-
-  get ids(): readonly string[] {
-    return [...this.#ids]
-  }
-
-  has(topicId: string): boolean {
-    return this.#ids.has(topicId)
-  }
-
-  add(topicId: string): void {
-    this.#ids.add(topicId)
-    const [oldest] = this.#ids
-    if (this.#ids.size > DELETED_TOPICS_MAX && oldest !== undefined) this.#ids.delete(oldest)
-  }
-
-  clear(): void {
-    this.#ids.clear()
-  }
 }
 
 /** Returns the directory id for a broker's next new replica; '' leaves the choice to that broker. */

@@ -21,6 +21,7 @@ export interface PartitionImage {
   /** The leader's broker id, or −1 if there is no leader. */
   readonly leader: number
   readonly leaderEpoch: number
+  /** Increases with every change of the partition's state. */
   readonly partitionEpoch: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]

@@ -1,7 +1,9 @@
 // Saves the records that a replica must truncate after an unclean election. They may have been acknowledged.
+
 import { type Disk, DiskError, makeDurableDirectory, replaceWhole } from '@streambus/base'
 import { readBaseOffset } from '@streambus/protocol/records'
 import { findLastBatch, type Log } from '@streambus/storage-log'
+import { tryDisk } from './log-dirs/disk-failure.ts'
 import { discardedPath } from './partition-files.ts'
 
 /** The bytes that one step reads, writes and fsyncs on the event loop. */
@@ -25,12 +27,7 @@ export function predatesUncleanElection(disk: Disk, log: Log | string, uncleanEp
   if (uncleanEpoch < 0) return false
   if (typeof log !== 'string')
     return log.logStartOffset < log.logEndOffset && log.epochOf(log.logEndOffset - 1) < uncleanEpoch
-  try {
-    return (findLastBatch(disk, log)?.leaderEpoch ?? uncleanEpoch) < uncleanEpoch
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error
-    return true
-  }
+  return tryDisk(() => (findLastBatch(disk, log)?.leaderEpoch ?? uncleanEpoch) < uncleanEpoch) ?? true
 }
 
 /** A quarantine directory beside the partition's own, with one segment file for each step. */

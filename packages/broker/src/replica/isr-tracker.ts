@@ -1,24 +1,12 @@
 // Tracks a partition's ISR on its leader, and the offset up to which all its members have fsynced.
+
 import { assert, type Clock, mark } from '@streambus/base'
+import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import type { ReplicationProbe } from './replication-probe.ts'
 
-/** A partition's replica assignment and ISR, from the metadata. */
-export interface ReplicaRoles {
-  /** The leader's broker id, or −1 if there is no leader. */
-  readonly leader: number
-  readonly leaderEpoch: number
-  /** Increases with every change of the partition's state. */
-  readonly partitionEpoch: number
-  readonly replicas: readonly number[]
-  readonly isr: readonly number[]
-  /** Eligible leader replicas (KIP-966): nothing is committed until the controller has released them. */
-  readonly eligible?: readonly number[]
-  /** The eligible replicas whose brokers have restarted without proof that their disks are unchanged. */
-  readonly unverified?: readonly number[]
-  /** The replicas that a reassignment is adding. */
-  readonly adding?: readonly number[]
-}
+/** A partition's replica assignment and ISR. Nothing is committed until the controller has cleared `eligible`. */
+export type ReplicaRoles = Omit<PartitionImage, 'index'>
 
 /** A follower broker as the leader sees it. All partitions that it follows share one object. */
 export interface FollowerContact {

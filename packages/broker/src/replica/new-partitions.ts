@@ -1,18 +1,12 @@
 // Creates the directories of new partitions, many at a time, before the partitions are opened.
-import { type Clock, type Disk, DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
+
+import { DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
 import { inStep } from '@streambus/base/scheduling'
 import { beginLog, type LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
+import { tryDisk } from './log-dirs/disk-failure.ts'
 import { hiddenPath, topicIdFile } from './partition-files.ts'
-
-export interface NewPartitionsOptions {
-  readonly disk: Disk
-  readonly clock: Clock
-  readonly nodeId: number
-  readonly directories: readonly LogDirectory[]
-  /** Returns the `directory.id` in a log directory's meta.properties. */
-  readonly idOf: (directory: LogDirectory) => string
-}
+import type { ReplicaOpenerOptions } from './replica-opener.ts'
 
 interface NewPartition {
   readonly home: LogDirectory
@@ -27,9 +21,9 @@ interface NewPartition {
  * partition creates it.
  */
 export class NewPartitions {
-  readonly #options: NewPartitionsOptions
+  readonly #options: ReplicaOpenerOptions
 
-  constructor(options: NewPartitionsOptions) {
+  constructor(options: ReplicaOpenerOptions) {
     this.#options = options
   }
 
@@ -61,7 +55,7 @@ export class NewPartitions {
         await this.#createIn(here, created)
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
-        for (const path of created) this.#drop(path)
+        for (const path of created) tryDisk(() => this.#options.disk.removeDirectory(path))
       }
     }
   }
@@ -89,15 +83,7 @@ export class NewPartitions {
       created.push(path)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#drop(hidden)
-    }
-  }
-
-  #drop(path: string): void {
-    try {
-      this.#options.disk.removeDirectory(path)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
+      tryDisk(() => disk.removeDirectory(hidden))
     }
   }
 }

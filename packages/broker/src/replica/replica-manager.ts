@@ -2,7 +2,7 @@
 
 import { DiskError, mark } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
-import { findLastBatch, LOG_CONFIG_DEFAULTS, type Log, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
+import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
@@ -294,26 +294,27 @@ export class PartitionSet {
 
   /**
    * Deletes or quarantines directories that belong to no topic, and resumes interrupted deletions. Called once at
-   * startup, after `apply`.
+   * startup, after `apply`. Each step handles one partition.
    */
-  setAsideStrays(image: MetadataImage): void {
-    const steps = this.straySteps(image)
-    while (steps.next().done !== true);
-  }
-
-  /** `setAsideStrays`, one partition per step. */
   straySteps(image: MetadataImage): Generator<void, void> {
     return this.#remover.straySteps(image, (topic, index) => this.#isAssigned(topic, index))
   }
 
-  /** Closes every log; see `closeLogs`. Returns the first error. */
+  /** Closes all logs and returns the first error. A `clean` close fsyncs each log and saves its state for a restart. */
   close(clean: boolean): unknown {
     this.#isClosed = true
     this.#remover.stop()
-    return closeLogs(
-      Array.from(this.all(), ({ log }) => log),
-      clean
-    )
+    let failure: unknown = null
+    for (const { log } of Array.from(this.all())) {
+      try {
+        if (clean) log.closeClean()
+        else log.closeUnclean()
+      } catch (error) {
+        failure ??= error
+        log.closeUnclean()
+      }
+    }
+    return failure
   }
 
   *#update(topic: TopicImage): Generator<void, void> {
@@ -507,21 +508,4 @@ function leaderIn({ partitions, partitionCount }: TopicEntry, index: number, epo
 
 function keyOf({ id }: { readonly id: string }, { index }: { readonly index: number }): string {
   return `${id}/${index}`
-}
-
-/**
- * A `clean` close fsyncs each log and saves its state for a fast restart. Closes all logs and returns the first error.
- */
-function closeLogs(logs: Iterable<Log>, clean: boolean): unknown {
-  let failure: unknown = null
-  for (const log of logs) {
-    try {
-      if (clean) log.closeClean()
-      else log.closeUnclean()
-    } catch (error) {
-      failure ??= error
-      log.closeUnclean()
-    }
-  }
-  return failure
 }

@@ -1,7 +1,7 @@
 // Opens replicas in their log directories, and chooses the directory for new ones.
 
 import type { Clock, DiskError } from '@streambus/base'
-import { afterTurn } from '@streambus/base/scheduling'
+import { afterTurn, sleep } from '@streambus/base/scheduling'
 import {
   type CheckedLog,
   Log,
@@ -303,7 +303,7 @@ export class LateSyncs {
     for (;;) {
       for (const log of this.#logs) if (log.durableEndOffset >= log.logEndOffset) this.#logs.delete(log)
       if (this.#logs.size === 0) return
-      await new Promise<void>(resolve => this.#clock.after(POLL_MS, resolve))
+      await sleep(this.#clock, POLL_MS)
     }
   }
 }

@@ -1,14 +1,18 @@
 // Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
 
-import { type Clock, type Disk, DiskError, parentOf, type Timer } from '@streambus/base'
+import { parentOf, type Timer } from '@streambus/base'
 import { SlicedWork } from '@streambus/base/scheduling'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import type { TopicEntry } from './held-partition.ts'
+import { tryDisk } from './log-dirs/disk-failure.ts'
 import { findDeleted, readTopicId, setAside } from './partition-files.ts'
 import { isSameTopic } from './partition-home.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
+
+/** Whether a partition was opened. If the metadata has dropped it since, applying that change removes it. */
+type IsHeld = (topic: string, index: number) => boolean
 
 export class ReplicaRemover {
   readonly #options: ReplicaOpenerOptions
@@ -19,11 +23,7 @@ export class ReplicaRemover {
 
   constructor(options: ReplicaOpenerOptions) {
     this.#options = options
-    const isStalled = (path: string): boolean => {
-      const home = options.directories.find(directory => path.startsWith(`${directory.path}/`))
-      return home !== undefined && options.stateOf(home).isStalled
-    }
-    this.#deleted = new DeletedPartitions({ ...options, isStalled })
+    this.#deleted = new DeletedPartitions(options)
   }
 
   /** Deleted topics and replicas that still have files on this broker. */
@@ -46,12 +46,7 @@ export class ReplicaRemover {
 
   /** `pathsOf` for a removal. A directory whose topic id cannot be read now is left to the next start. */
   removablePathsOf(entry: TopicEntry, index: number): string[] {
-    try {
-      return this.pathsOf(entry, index)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      return []
-    }
+    return tryDisk(() => this.pathsOf(entry, index)) ?? []
   }
 
   /** Deletes an already renamed directory in the background. */
@@ -98,13 +93,42 @@ export class ReplicaRemover {
     for (const path of paths) this.#options.onStray(this.#rename(path, entry.id, 'stray'))
   }
 
-  /** See PartitionSet.setAsideStrays. */
-  *straySteps(image: MetadataImage, isHeld: (topic: string, index: number) => boolean): Generator<void, void> {
+  /** See PartitionSet.straySteps. */
+  *straySteps(image: MetadataImage, isHeld: IsHeld): Generator<void, void> {
     const { disk, directories } = this.#options
     for (const directory of directories) {
-      yield* setAsideLeftovers(directory, { ...this.#options, image, isHeld })
+      yield* this.#setAsideLeftovers(directory, image, isHeld)
       for (const { path, topicId } of findDeleted(disk, directory.path)) this.#deleted.add(path, topicId)
     }
+  }
+
+  /**
+   * At startup, deletes or quarantines the partition directories that the metadata does not assign to this broker. One
+   * directory per step. Deletion needs evidence: the metadata says that this topic id was deleted, or that the
+   * partition has moved to other brokers with all its records. Anything else is quarantined. `image` may change between
+   * steps. Throws DiskError.
+   */
+  *#setAsideLeftovers(home: LogDirectory, image: MetadataImage, isHeld: IsHeld): Generator<void, void> {
+    const { disk, nodeId, onStray } = this.#options
+    const strays: string[] = []
+    let isChanged = false
+    for (const { topic, partition, path } of home.partitions()) {
+      yield
+      const present = image.topicByName(topic)
+      const { replicas, uncleanEpoch } = present?.partitions[partition] ?? {}
+      if (replicas?.includes(nodeId) === true || isHeld(topic, partition)) continue
+      const id = readTopicId(disk, path)
+      // Not a partition: the metadata log of data format 1, or a directory that an operator made.
+      if (id === null) continue
+      const hasMoved =
+        replicas !== undefined && id === present?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
+      if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
+      else strays.push(setAside(disk, path, id, 'stray'))
+      isChanged = true
+    }
+    // Before any file is deleted: a power loss must not leave half a log under its old name.
+    if (isChanged) disk.syncDirectory(home.path)
+    for (const stray of strays) onStray(stray)
   }
 
   stop(): void {
@@ -124,54 +148,10 @@ export class ReplicaRemover {
   }
 }
 
-interface LeftoverOptions {
-  readonly disk: Disk
-  readonly nodeId: number
-  /** The current metadata image, which may change between steps. */
-  readonly image: MetadataImage
-  /** Whether the partition was opened. If the metadata has dropped it since, applying that change removes it. */
-  readonly isHeld: (topic: string, index: number) => boolean
-  readonly onStray: (directory: string) => void
-}
-
-/**
- * At startup, deletes or quarantines the partition directories that the metadata does not assign to this broker. One
- * directory per step. Deletion needs evidence: the metadata says that this topic id was deleted, or that the partition
- * has moved to other brokers with all its records. Anything else is quarantined. Throws DiskError.
- */
-export function* setAsideLeftovers(home: LogDirectory, options: LeftoverOptions): Generator<void, void> {
-  const { disk, nodeId, image, isHeld, onStray } = options
-  const strays: string[] = []
-  let isChanged = false
-  for (const { topic, partition, path } of home.partitions()) {
-    yield
-    const present = image.topicByName(topic)
-    const { replicas, uncleanEpoch } = present?.partitions[partition] ?? {}
-    if (replicas?.includes(nodeId) === true || isHeld(topic, partition)) continue
-    const id = readTopicId(disk, path)
-    // Not a partition: the metadata log of data format 1, or a directory that an operator made.
-    if (id === null) continue
-    const hasMoved = replicas !== undefined && id === present?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
-    if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
-    else strays.push(setAside(disk, path, id, 'stray'))
-    isChanged = true
-  }
-  // Before any file is deleted: a power loss must not leave half a log under its old name.
-  if (isChanged) disk.syncDirectory(home.path)
-  for (const stray of strays) onStray(stray)
-}
-
 /** The retry interval for a directory that could not be removed. */
 const RETRY_MS = 10_000
 /** Files deleted synchronously, so that a small topic is gone when the DeleteTopics response is sent. */
 const AT_ONCE_FILES = 32
-
-interface DeletedPartitionsOptions {
-  readonly clock: Clock
-  readonly disk: Disk
-  /** I/O on a stalled disk would block the event loop. */
-  readonly isStalled: (directory: string) => boolean
-}
 
 /**
  * Deletes the files of deleted partitions in the background, a few at a time. Network and FUSE file systems keep a
@@ -179,12 +159,12 @@ interface DeletedPartitionsOptions {
  * the next start.
  */
 class DeletedPartitions {
-  readonly #options: DeletedPartitionsOptions
+  readonly #options: ReplicaOpenerOptions
   readonly #sliced: SlicedWork
   readonly #left = new Map<string, string>()
   #timer: Timer | null = null
 
-  constructor(options: DeletedPartitionsOptions) {
+  constructor(options: ReplicaOpenerOptions) {
     this.#options = options
     this.#sliced = new SlicedWork({
       clock: options.clock,
@@ -214,25 +194,17 @@ class DeletedPartitions {
   }
 
   *#remove(directory: string): Generator<void, void> {
-    const { disk, isStalled } = this.#options
+    const { disk, directories, stateOf } = this.#options
+    const home = directories.find(({ path }) => directory.startsWith(`${path}/`))
     let isWhole = true
-    for (const { name, isDirectory } of this.#attempt(() => disk.list(directory)) ?? []) {
-      if (isStalled(directory)) return this.#retryLater()
-      if (!isDirectory) isWhole = this.#attempt(() => disk.unlink(`${directory}/${name}`)) !== null && isWhole
+    for (const { name, isDirectory } of tryDisk(() => disk.list(directory)) ?? []) {
+      // I/O on a stalled disk would block the event loop.
+      if (home !== undefined && stateOf(home).isStalled) return this.#retryLater()
+      if (!isDirectory) isWhole = tryDisk(() => disk.unlink(`${directory}/${name}`)) !== null && isWhole
       yield
     }
-    if (isWhole && this.#attempt(() => disk.removeDirectory(directory)) !== null) this.#left.delete(directory)
+    if (isWhole && tryDisk(() => disk.removeDirectory(directory)) !== null) this.#left.delete(directory)
     else this.#retryLater()
-  }
-
-  /** Runs `step`, and returns null if it fails with a DiskError. */
-  #attempt<T>(step: () => T): T | null {
-    try {
-      return step()
-    } catch (error) {
-      if (error instanceof DiskError) return null
-      throw error
-    }
   }
 
   #retryLater(): void {

@@ -51,6 +51,6 @@ test('a start goes on with a deletion that was cut short', async () => {
   partitions.close(false)
   disk.kill()
   const again = await openDataPlane({ disk })
-  again.partitions.setAsideStrays(again.controller.image)
+  Array.from(again.partitions.straySteps(again.controller.image))
   expect(disk.list('/data').filter(({ name }) => name.startsWith('t-0'))).toEqual([])
 })

@@ -1,6 +1,7 @@
 // This broker's member of the metadata quorum: its Raft log, vote and snapshots.
 
 import { type Clock, type Disk, DiskError, microtask, type Prng, type Timer } from '@streambus/base'
+import { sleep } from '@streambus/base/scheduling'
 import {
   changeMembers,
   DiskStorage,
@@ -36,11 +37,14 @@ const TICK_MS = 50
 const TRANSFER_TIMEOUT_MS = 1_000
 const TRANSFER_POLL_MS = 5
 
+/** Receives the peers' messages and connection events. */
+export type QuorumListener = Pick<Driver<void>, 'receive' | 'peerConnected' | 'peerGone'>
+
 /** The transport to the other members. */
 export interface MemberNetwork {
   /** This broker's advertised address. */
   readonly address: string
-  attach(listener: Pick<Driver<void>, 'receive' | 'peerConnected' | 'peerGone'>): void
+  attach(listener: QuorumListener): void
   send(message: NodeMessage): void
   /** Called when the membership changes. */
   follow(members: readonly Member[]): void
@@ -222,7 +226,7 @@ export class MetadataQuorum implements MetadataStream {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
     while (driver.raft.role === 'leader' && clock.monotonicMs() < untilMs) {
-      await new Promise<void>(resolve => void clock.after(TRANSFER_POLL_MS, resolve))
+      await sleep(clock, TRANSFER_POLL_MS)
     }
   }
 

@@ -1,5 +1,7 @@
 // Holds this broker's metadata image and notifies the listeners when it changes.
+
 import { type Clock, delayMsAt } from '@streambus/base'
+import { sleep } from '@streambus/base/scheduling'
 import { type MetadataImage, MetadataState, type TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MetadataBatch, MetadataFollower } from './metadata-stream.ts'
@@ -108,7 +110,7 @@ export class MetadataStore implements MetadataFollower {
     try {
       while (this.#appliedIndex < this.#knownIndex || this.#changed.size > 0) {
         const delayMs = delayMsAt('a broker applies metadata late')
-        if (delayMs > 0) await new Promise<void>(resolve => this.#clock.after(delayMs, resolve))
+        if (delayMs > 0) await sleep(this.#clock, delayMs)
         const index = this.#knownIndex
         const changed = this.#changed
         this.#changed = new Set()

@@ -1,8 +1,8 @@
 // Implements DescribeQuorum, AddRaftVoter and RemoveRaftVoter.
+
 import type { Clock } from '@streambus/base'
-import { Errors } from '@streambus/protocol'
-import { type Refusal, refuse } from '../command-queue.ts'
-import type { MetadataQuorum, QuorumMember, QuorumStatus } from './metadata-quorum.ts'
+import { NO_ERROR, type Refusal, refuse } from '../command-queue.ts'
+import { type MetadataQuorum, peerIdOf, type QuorumMember, type QuorumStatus } from './metadata-quorum.ts'
 
 /** A member's replication progress. Times are wall clock times; −1: unknown. */
 export interface MemberProgress extends QuorumMember {
@@ -48,7 +48,7 @@ export class QuorumAdmin {
     const { voters, learners, lastIndex } = quorum.status
     const atMs = clock.wallMs()
     for (const member of [...voters, ...learners]) {
-      const key = keyOf(member)
+      const key = peerIdOf(member)
       const before = this.#seen.get(key) ?? { heardMs: -1, caughtUpMs: -1 }
       const has = quorum.lastIndexOf(member)
       const caughtUpMs = has >= lastIndex ? atMs : has >= this.#last.index ? this.#last.atMs : before.caughtUpMs
@@ -64,10 +64,10 @@ export class QuorumAdmin {
     const { term, leader, commitIndex, voters, learners, lastIndex } = quorum.status
     const nowMs = clock.wallMs()
     const progress = (member: QuorumMember): MemberProgress => {
-      const isLeader = leader !== null && keyOf(member) === keyOf(leader)
+      const isLeader = leader !== null && peerIdOf(member) === peerIdOf(leader)
       // Like Kafka, report the current time for the leader.
       if (isLeader) return { ...member, lastIndex, heardMs: nowMs, caughtUpMs: nowMs }
-      const seen = this.#seen.get(keyOf(member)) ?? { heardMs: -1, caughtUpMs: -1 }
+      const seen = this.#seen.get(peerIdOf(member)) ?? { heardMs: -1, caughtUpMs: -1 }
       return { ...member, ...seen, lastIndex: quorum.lastIndexOf(member) }
     }
     return Promise.resolve({
@@ -86,7 +86,8 @@ export class QuorumAdmin {
   async changeVoter({ kind, ...member }: VoterChange): Promise<Refusal> {
     const { quorum } = this.#options
     const { voters, learners, leader } = quorum.status
-    const isIn = (members: readonly QuorumMember[]): boolean => members.some(each => keyOf(each) === keyOf(member))
+    const isIn = (members: readonly QuorumMember[]): boolean =>
+      members.some(each => peerIdOf(each) === peerIdOf(member))
     const who = `broker ${member.nodeId} (directory ${member.directoryId})`
     if (kind === 'add') {
       if (isIn(voters)) return refuse('DUPLICATE_VOTER', `${who} is already a voter`)
@@ -94,26 +95,22 @@ export class QuorumAdmin {
       return refuse('INVALID_REQUEST', `voters are added automatically; ${who}: ${remedy}`)
     }
     if (!isIn(voters)) return refuse('VOTER_NOT_FOUND', `${who} is not a voter`)
-    const id = keyOf(member)
+    const id = peerIdOf(member)
     if (!this.#isAlive(member)) await quorum.changeMembers({ kind: 'remove', id })
-    else if (learners.some(each => this.#isAlive(each)) && leader !== null && id !== keyOf(leader)) {
+    else if (learners.some(each => this.#isAlive(each)) && leader !== null && id !== peerIdOf(leader)) {
       await quorum.changeMembers({ kind: 'demote', id })
     } else {
       const remedy = `\`streambus cluster leave ${member.nodeId}\` decommissions it`
       return refuse('INVALID_REQUEST', `${who} is live, and no learner can replace it as a voter; ${remedy}`)
     }
-    return { errorCode: Errors.NONE.code, errorMessage: '' }
+    return NO_ERROR
   }
 
   #isAlive(member: QuorumMember): boolean {
     const { quorum, clock, heardMs } = this.#options
     const { leader } = quorum.status
-    if (leader !== null && keyOf(leader) === keyOf(member)) return true
+    if (leader !== null && peerIdOf(leader) === peerIdOf(member)) return true
     const heard = heardMs(member)
     return heard !== null && clock.monotonicMs() - heard < MEMBER_TIMEOUT_MS
   }
-}
-
-function keyOf({ nodeId, directoryId }: QuorumMember): string {
-  return `${nodeId}-${directoryId}`
 }

@@ -7,6 +7,7 @@ import type { QuorumTrafficProbe } from '../../replica/replication-probe.ts'
 import { PeerCalls, type PeerCallsOptions, type PeerId } from '../../rpc/peer-calls.ts'
 import { describeCaller, expectedNodeId } from './discovery.ts'
 import { isLost } from './lost-voters.ts'
+import type { QuorumListener } from './metadata-quorum.ts'
 
 /** How long a peer's rejection of this process as a duplicate stays valid. Longer than the reconnect backoff. */
 const REFUSED_MS = 2_000
@@ -39,13 +40,6 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly visited: (brokerId: number, socket: Socket) => void
   /** The peer's process has exited. */
   readonly gone: (id: PeerId) => void
-}
-
-/** Receives the peers' messages and connection events. The Raft driver implements it. */
-export interface QuorumListener {
-  receive(message: NodeMessage): void
-  peerConnected(id: PeerId): void
-  peerGone(id: PeerId): void
 }
 
 export class QuorumNetwork {

@@ -1,8 +1,10 @@
 // Rejects producers while the reserve file of a full disk (the ballast) is released, and restores it when space is
 // free.
-import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
+
+import type { Clock, Disk, DiskSpace } from '@streambus/base'
 import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
 import type { DirectoryState } from './directory-state.ts'
+import { tryDisk } from './disk-failure.ts'
 
 /** This multiple of the ballast's size must be free to restore it, which leaves as much again for producers. */
 const RECOVERY_FACTOR = 2
@@ -69,12 +71,8 @@ export class BallastWatch {
   }
 
   #takeOn(place: Place): void {
-    try {
-      if (place.directory.ballast.takeOn()) return
-    } catch (error) {
-      // The directory's logs report a failing disk.
-      if (!(error instanceof DiskError)) throw error
-    }
+    // The directory's logs report a failing disk.
+    if (tryDisk(() => place.directory.ballast.takeOn()) === true) return
     place.retryMs = this.#options.clock.monotonicMs() + RETRY_MS
   }
 
@@ -92,12 +90,7 @@ export class BallastWatch {
   }
 
   #space({ path }: LogDirectory): DiskSpace | null {
-    try {
-      return this.#options.disk.space(path)
-    } catch (error) {
-      if (error instanceof DiskError) return null
-      throw error
-    }
+    return tryDisk(() => this.#options.disk.space(path))
   }
 }
 

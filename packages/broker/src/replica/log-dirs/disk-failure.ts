@@ -1,4 +1,4 @@
-// Explains to the operator why a disk error exits the broker, and what to do about it.
+// Disk errors in log directories: tolerates those of optional work, and explains fatal ones to the operator.
 import { resolve, sep } from 'node:path'
 import { DiskError } from '@streambus/base'
 import { isShortage } from '@streambus/storage-log'
@@ -25,4 +25,14 @@ export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFai
     '. Unless it has the metadata, the restarted broker serves the other log directories; if it exits again, ' +
     'remove this one from log.dirs'
   return { logDir, message: `${exiting}: check its disk (dmesg) and restart${logDirs.length > 1 ? others : ''}` }
+}
+
+/** Returns the result of `work`, or null if it throws DiskError. */
+export function tryDisk<T>(work: () => T): T | null {
+  try {
+    return work()
+  } catch (error) {
+    if (error instanceof DiskError) return null
+    throw error
+  }
 }

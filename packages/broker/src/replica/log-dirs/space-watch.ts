@@ -4,6 +4,7 @@ import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/bas
 import { BALLAST_BYTES, type LogDirectory } from '@streambus/storage-log'
 import type { DiskLimits } from '../../config/disk-limits.ts'
 import type { DirectoryState } from './directory-state.ts'
+import { tryDisk } from './disk-failure.ts'
 
 /** On small disks, these fractions cap the configured byte limits. */
 const WARN_SHARE_MAX = 0.15
@@ -58,7 +59,7 @@ export class SpaceWatch {
    */
   check(): number {
     const { state, probe, limits } = this.#options
-    const space = this.#space()
+    const space = tryDisk(() => this.#options.disk.space(state.path))
     this.#checkWrites(space)
     if (space === null) return Number.POSITIVE_INFINITY
     const { warnBytes, refuseBytes } = limits()
@@ -93,15 +94,6 @@ export class SpaceWatch {
     const advice = 'writes fail for lack of disk space; free space or shorten retention'
     state.setFailing(this.#isFailing ? `${state.path}: ${advice}` : null)
     probe.writesFailing(state.path, state.failing)
-  }
-
-  #space(): DiskSpace | null {
-    try {
-      return this.#options.disk.space(this.#options.state.path)
-    } catch (error) {
-      if (error instanceof DiskError) return null
-      throw error
-    }
   }
 }
 

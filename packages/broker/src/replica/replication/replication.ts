@@ -1,10 +1,11 @@
 // Runs replication on one broker: its followers' fetchers, its leaders' fetch sessions, and replica repair.
+
 import type { Clock, Timer } from '@streambus/base'
 import { PauseDetector } from '@streambus/base/scheduling'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { LogReport } from '../../rpc/log-report.ts'
 import { LOG_COMPARISON_VERSION, PURGED_OFFSET_VERSION } from '../../rpc/table.ts'
-import type { IsrProposal, IsrResponse } from '../isr-tracker.ts'
+import type { IsrHost, IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
 import type { PartitionSet, ReplicationHost } from '../replica-manager.ts'
 import type { PeerState, ReplicationProbe } from '../replication-probe.ts'
@@ -25,17 +26,13 @@ const TICK_MS = 250
 const FULL_LAG_MS_MAX = 500
 
 /** What replication needs of the cluster. */
-export interface ClusterPort {
+export interface ClusterPort extends Pick<IsrHost, 'isEligible' | 'alterIsr' | 'isUpToDate'> {
   /** This broker's epoch; −1 before it has registered. */
   brokerEpoch(): number
   /** A connection for fetching from broker `brokerId`. It connects on the first fetch. */
   link(brokerId: number): LeaderLink
-  /** See IsrHost. */
-  isEligible(brokerId: number, brokerEpoch: number): boolean
   /** Whether a broker is registered, unfenced and not shutting down. Without this, a leader never steps down. */
   isLive?(brokerId: number): boolean
-  alterIsr(proposal: IsrProposal): Promise<IsrResponse>
-  isUpToDate(): Promise<boolean>
   /** The cluster's inter-broker protocol version. Default: 0. */
   protocolVersion?(): number
   /** The brokers' disk-full flags. Default: no disk is ever full. */

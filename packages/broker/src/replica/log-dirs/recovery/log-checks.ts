@@ -1,5 +1,6 @@
 // Decides which logs are checked before they are opened after an unclean shutdown, and tracks the progress.
-import { type Clock, type Disk, DiskError } from '@streambus/base'
+
+import type { Clock, Disk } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import {
   bytesToRecover,
@@ -9,6 +10,7 @@ import {
   type LogProbe
 } from '@streambus/storage-log'
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
+import { tryDisk } from '../disk-failure.ts'
 import { type CheckOutcome, checkedOrThrow, type LogToCheck } from './check-protocol.ts'
 import type { LogChecker } from './worker-threads.ts'
 
@@ -130,7 +132,7 @@ export class LogChecks {
     for (const log of planned) {
       yield
       const { recoveryPoint = 0 } = log.home.checkpointOf(log.topic.name, log.index)
-      const bytes = this.#orNone(() => bytesToRecover(this.#options.disk, log.directory, recoveryPoint))
+      const bytes = tryDisk(() => bytesToRecover(this.#options.disk, log.directory, recoveryPoint)) ?? 0
       if (bytes > 0) left.push({ ...log, bytes })
     }
     return left
@@ -138,20 +140,12 @@ export class LogChecks {
 
   #activeBytes(directory: string): number {
     const { disk } = this.#options
-    return this.#orNone(() => {
+    const bytes = tryDisk(() => {
       const last = disk.list(directory).findLast(({ name }) => name.endsWith('.log'))
       return last === undefined ? 0 : (disk.sizeOf(`${directory}/${last.name}`) ?? 0)
     })
-  }
-
-  #orNone(count: () => number): number {
-    try {
-      return count()
-    } catch (error) {
-      // Opening the log hits the same error and reports it.
-      if (error instanceof DiskError) return 0
-      throw error
-    }
+    // After a disk error, opening the log hits the same error and reports it.
+    return bytes ?? 0
   }
 
   #expect({ home: { path }, bytes }: Planned): void {
