@@ -17,8 +17,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',
-    file: 'replica/replication/following.ts',
-    within: '#nothing',
+    file: 'replica/replication/follower-fetch-state.ts',
+    within: '#withdrawalRequest',
     text: 'WITHDRAWN_LOG_START',
     replacement: 'log.logStartOffset'
   },
@@ -51,7 +51,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'a fetch on an abandoned connection is accepted',
     file: 'replica/replication/follower-sessions.ts',
     within: 'fetch',
-    text: 'connectionId < present.connectionId',
+    text: 'connectionId < existing.connectionId',
     replacement: 'false'
   },
   {
@@ -90,7 +90,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'm5',
     name: 'the proposed ISR does not count',
     file: 'replica/isr-tracker.ts',
-    within: '#counts',
+    within: '#isInMaximalIsr',
     text: 'this.#proposed?.isr.some(member => member.brokerId === brokerId) ?? false',
     replacement: 'false'
   },
@@ -98,7 +98,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'm6',
     name: 'a follower joins the ISR below the start of the leader epoch',
     file: 'replica/isr-tracker.ts',
-    within: '#evaluate',
+    within: '#updateJoining',
     text: 'follower.endOffset >= this.#options.startOffset',
     replacement: 'true'
   },
@@ -106,7 +106,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'm7',
     name: 'AlterPartition ignores the broker epoch',
     file: 'controller/cluster-commands.ts',
-    within: 'alterInSync',
+    within: 'alterPartition',
     text: 'epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch',
     replacement: 'true'
   },
@@ -114,7 +114,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'm8',
     name: 'AlterPartition ignores a stale partition epoch',
     file: 'controller/alter-partition.ts',
-    within: 'alterInSync',
+    within: 'alterPartition',
     text: 'partitionEpoch < partition.partitionEpoch',
     replacement: 'false'
   },
@@ -122,7 +122,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'm9',
     name: 'a corrupt replica is reset while it is electable',
     file: 'replica/corruption.ts',
-    within: 'damageStep',
+    within: 'nextRepairStep',
     text: 'isr.includes(nodeId) || eligible.includes(nodeId)',
     replacement: 'false'
   },
@@ -137,9 +137,9 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'm11',
     name: 'a follower truncates below its high watermark',
-    file: 'replica/replication/following.ts',
-    within: '#converge',
-    text: '!isGivenUp && target < replica.highWatermark',
+    file: 'replica/replication/follower-fetch-state.ts',
+    within: '#truncateDiverged',
+    text: '!predatesUncleanElection && target < replica.highWatermark',
     replacement: 'false'
   },
   {
@@ -169,7 +169,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f4',
     name: "a follower that ends at the leader's log start keeps its producer state",
-    file: 'replica/replication/following.ts',
+    file: 'replica/replication/follower-fetch-state.ts',
     within: 'accept',
     text: 'this.#isUnmatched && this.#endsAtLeaderStart(response)',
     replacement: 'false'
@@ -178,15 +178,15 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'f5',
     name: 'the high watermark waits for a follower that is far behind',
     file: 'replica/isr-tracker.ts',
-    within: '#evaluate',
-    text: 'nowMs < follower.closeUntilMs',
+    within: '#updateJoining',
+    text: 'nowMs < follower.almostCaughtUpUntilMs',
     replacement: 'true'
   },
   {
     id: 'f6',
     name: 'a response that is still arriving is abandoned',
     file: 'replica/replication/fetcher.ts',
-    within: '#watch',
+    within: '#checkTimeout',
     text: 'this.#link.receivedBytes !== this.#receivedBytes',
     replacement: 'false'
   },
@@ -209,16 +209,16 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f9',
     name: 'records that an unclean election gives up are not saved',
-    file: 'replica/replication/following.ts',
-    within: '#saveGivenUp',
-    text: '!this.#isGivenUp',
+    file: 'replica/replication/follower-fetch-state.ts',
+    within: '#saveDiscarded',
+    text: '!this.#predatesUncleanElection',
     replacement: 'true'
   },
   {
     id: 'f10',
     name: 'a follower that cannot append stays in the ISR',
     file: 'replica/isr-tracker.ts',
-    within: 'stuck',
+    within: 'markStuck',
     text: 'follower !== undefined',
     replacement: 'false'
   },
@@ -234,7 +234,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'f12',
     name: 'a follower whose fsync hangs stays in the ISR',
     file: 'replica/replication/follower-session.ts',
-    within: '#reviewUnconfirmed',
+    within: '#checkUnconfirmed',
     text: 'ahead.length + 1 >= minInSync',
     replacement: 'false'
   },
@@ -265,7 +265,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f16',
     name: 'an empty follower keeps the producer state of lost records',
-    file: 'replica/replication/following.ts',
+    file: 'replica/replication/follower-fetch-state.ts',
     within: 'constructor',
     text: 'this.#hasStaleProducers',
     replacement: 'false'

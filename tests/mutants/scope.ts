@@ -26,21 +26,21 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     unrelated: ['register', 'raiseVersion']
   },
   'controller/election.ts': {
-    balancing: ['firstReachable: clientBackoffMs(nodeId) < clientBackoffMs(best)']
+    balancing: ['chooseLeader: clientBackoffMs(nodeId) < clientBackoffMs(best)']
   },
   'controller/log-election.ts': {},
   'controller/reassignment.ts': {},
   'replica/corruption.ts': {},
-  'replica/held-partition.ts': {
+  'replica/hosted-partition.ts': {
     narrowing: ['applyRole: replication === undefined'],
     tiering: [
       'catchUpRemoteEnd',
-      'saveGivenUp',
-      'agreedOffset',
+      'saveDiscarded',
+      'commonEndOffset',
       'dropUploadedLoss',
       'hasDiverged',
-      'applyRole: if (isLed) catchUpRemoteEnd(replica, host)',
-      'applyRole: if (isLed) dropUploadedLoss(replica)'
+      'applyRole: if (isLeader) catchUpRemoteEnd(replica, host)',
+      'applyRole: if (isLeader) dropUploadedLoss(replica)'
     ]
   },
   'replica/isr-tracker.ts': {
@@ -48,18 +48,18 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
       'lags',
       'purgeHolds',
       'isAdding',
-      '#adopt: wasInSync && !isInSync',
-      '#adopt: isInSync && !wasInSync',
-      '#adopt: this.#roles.isr.includes(follower.brokerId)',
+      '#applyRoles: wasInSync && !isInSync',
+      '#applyRoles: isInSync && !wasInSync',
+      '#applyRoles: this.#roles.isr.includes(follower.brokerId)',
       "#onResponse: response.kind !== 'accepted'"
     ]
   },
   'replica/leadership.ts': {
-    reporting: ['#onWritten', '#appendAs: bytes !== batch'],
-    efficiency: ['expireWaits', '#followersMoved'],
+    reporting: ['#onWritten', '#validateAndAppend: bytes !== batch'],
+    efficiency: ['expireWaits', '#onFollowerProgress'],
     tiering: ['deleteRecordsBefore: this.replica.remote === null'],
     unrelated: [
-      "#appendAs: compressionType !== 'producer' && compressionType !== codec",
+      "#validateAndAppend: compressionType !== 'producer' && compressionType !== codec",
       'untilAllCommitted',
       'appendOwn: admission !== undefined'
     ]
@@ -69,7 +69,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     reporting: ['findUnread', 'hasTransactions', 'countRecords'],
     efficiency: ['checkpoint', 'prepareLogStart'],
     tiering: ['clientLogStart', 'remoteGap', 'updateRemote', '#rollIfDue', '#followRemoteStart', '#deletableEnd'],
-    unrelated: ['updateSettings', 'keepsLess', 'retain', '#retainStep']
+    unrelated: ['updateSettings', 'isRetentionShorter', 'retain', '#retainStep']
   },
   'replica/replica-state.ts': {
     reporting: ['updateRoles: roles.leader >= 0 && roles.isr.some(id => id !== nodeId)']
@@ -77,32 +77,32 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   'replica/watermark.ts': {},
   'replica/replication/fetcher.ts': {
     reporting: ['#onResponse: byteCount > 0'],
-    efficiency: ['durable: this.#isPumpScheduled', '#pump: this.#inFlight < IN_FLIGHT_MAX']
+    efficiency: ['durable: this.#isSendScheduled', '#maybeSend: this.#inFlight < IN_FLIGHT_MAX']
   },
   'replica/replication/follower-session.ts': {
     reporting: [
-      'grown: this.#grownMs < 0',
-      '#evaluate: this.#grownMs >= 0 && fetchOffset >= this.#grownOffset',
+      'appended: this.#appendedMs < 0',
+      '#evaluate: this.#appendedMs >= 0 && fetchOffset >= this.#appendedOffset',
       '#respond: partition.leadership?.inSync?.isAdding(this.brokerId) === true'
     ],
     efficiency: [
       'ready: this.#isResponding',
-      'committed: this.#isAwaited',
+      'committed: this.#isRequested',
       '#respond: reads.length > 0 && leftBytes <= 0'
     ],
     narrowing: [
-      '#reviewLogStart: this.#requested === null',
+      '#checkLogStart: this.#requested === null',
       'read: requested === null',
       '#hasRecords: this.#requested !== null',
       '#divergence: requested === null'
     ]
   },
   'replica/replication/follower-sessions.ts': {},
-  'replica/replication/following.ts': {
+  'replica/replication/follower-fetch-state.ts': {
     reporting: ["#append: error.errorName === 'CORRUPT_MESSAGE'", '#restart: logStartOffset < logEndOffset']
   },
   'replica/replication/replica-repair.ts': {
-    reporting: ['#report', 'review: replica !== null']
+    reporting: ['#report', 'tick: replica !== null']
   },
   'replica/replication/stuck-leaders.ts': {}
 }

@@ -38,7 +38,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'if (leaving.length === 0) return'
   ]),
   bug('c7', 'any replica that is there may lead', 'broker/src/controller/election.ts', [
-    'leader : firstReachable(replicas, able, electorate)',
+    'leader : chooseLeader(replicas, candidates, context)',
     'leader : replicas.find(isAvailable)'
   ]),
   bug(
@@ -54,10 +54,15 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'if (duplicate >= 0) return entry.lastOffsetOf(duplicate)',
     ''
   ]),
-  bug('c10', 'records count before a follower has synced them', 'broker/src/replica/replication/following.ts', [
-    "settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset",
-    "settings.flushPolicy !== 'os' || log.durableEndOffset >= log.logEndOffset"
-  ]),
+  bug(
+    'c10',
+    'records count before a follower has synced them',
+    'broker/src/replica/replication/follower-fetch-state.ts',
+    [
+      "settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset",
+      "settings.flushPolicy !== 'os' || log.durableEndOffset >= log.logEndOffset"
+    ]
+  ),
   bug('c11', 'records are committed that one disk has', 'broker/src/replica/isr-tracker.ts', [
     'if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1',
     ''
@@ -70,12 +75,14 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'return epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset ? { epoch, endOffset } : null',
     'return endOffset < 0 ? { epoch, endOffset } : null'
   ]),
-  bug('c14', 'a follower begins where it knows that all is committed', 'broker/src/replica/replication/following.ts', [
-    'replica.log.retractEpoch()',
-    'replica.log.retractEpoch()\n    replica.truncateTo(replica.highWatermark)'
-  ]),
+  bug(
+    'c14',
+    'a follower begins where it knows that all is committed',
+    'broker/src/replica/replication/follower-fetch-state.ts',
+    ['replica.log.retractEpoch()', 'replica.log.retractEpoch()\n    replica.truncateTo(replica.highWatermark)']
+  ),
   bug('c15', 'a leader counts on followers that have less', 'broker/src/replica/isr-tracker.ts', [
-    'if (follower.endOffset < ackedOffset && this.#counts(follower)) ackedOffset = follower.endOffset',
+    'if (follower.endOffset < ackedOffset && this.#isInMaximalIsr(follower)) ackedOffset = follower.endOffset',
     ''
   ]),
   bug('c16', 'an answer does not wait until its records are committed', 'broker/src/replica/leadership.ts', [
@@ -83,7 +90,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'if (appended.lastOffset >= 0) return waiter.committed()'
   ]),
   bug('c17', 'new brokers never get a vote', 'broker/src/controller/membership.ts', [
-    'return nextVoter({ voters, learners, isRegistered, isAlive: isAble, rackOf })',
+    'return nextVoter({ voters, learners, isRegistered, isAlive: isPromotable, rackOf })',
     'return null'
   ]),
   bug('c18', 'whoever asked hears the answer before he has what it rests on', 'broker/src/cluster/command-route.ts', [

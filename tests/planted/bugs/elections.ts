@@ -40,7 +40,7 @@ export const ELECTION_BUGS: readonly Bug[] = [
   {
     id: 'e5',
     name: 'a corrupt follower joins the ISR while its log is reset',
-    file: 'packages/broker/src/replica/replication/following.ts',
+    file: 'packages/broker/src/replica/replication/follower-fetch-state.ts',
     test: 'packages/broker/test/replica/replication/withdrawal.test.ts',
     edits: [['logStartOffset: WITHDRAWN_LOG_START', 'logStartOffset: log.logStartOffset']]
   },

@@ -40,7 +40,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     CONVERGENCE,
     'p11',
     'a former leader keeps an epoch in which it wrote nothing',
-    'replica/replication/following.ts',
+    'replica/replication/follower-fetch-state.ts',
     ['replica.log.retractEpoch()', '']
   ),
   rareBug(
@@ -49,7 +49,7 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     'a change of the in-sync set without an answer counts as refused',
     'replica/isr-tracker.ts',
     [
-      'if (this.#proposed === proposal) this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS',
+      'if (this.#proposed === proposal) this.#nextProposalMs = this.#host.clock.monotonicMs() + RETRY_MS',
       'if (this.#proposed === proposal) this.#proposed = null'
     ]
   ),
@@ -65,6 +65,6 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     'p14',
     'what a broker had before its restart counts for it afterwards',
     'replica/replication/follower-sessions.ts',
-    ["if (present !== undefined && brokerEpoch < present.brokerEpoch) return refused('STALE_BROKER_EPOCH')", '']
+    ["if (existing !== undefined && brokerEpoch < existing.brokerEpoch) return errorResponse('STALE_BROKER_EPOCH')", '']
   )
 ]

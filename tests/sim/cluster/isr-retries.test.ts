@@ -19,7 +19,7 @@ test.each(['INELIGIBLE_REPLICA', 'KAFKA_STORAGE_ERROR'] as const)(
       const spy = vi.spyOn(ControllerApis.prototype, 'handle')
       onTestFinished(() => spy.mockRestore())
       spy.mockImplementation(async function (this: ControllerApis, call, ...rest) {
-        if (call.name !== 'alterInSync') return handle.call(this, call, ...rest)
+        if (call.name !== 'alterPartition') return handle.call(this, call, ...rest)
         const changes = call.args[0] as IsrChange[]
         attempts.push(...changes.filter(({ topicId }) => topicId === orders.topic.id))
         return { answer: changes.map(({ isRetry }) => (isRetry ? error : 'NOT_CONTROLLER')), index: -1 }
@@ -31,6 +31,6 @@ test.each(['INELIGIBLE_REPLICA', 'KAFKA_STORAGE_ERROR'] as const)(
       await cluster.produce(orders, ['b'])
       expect(cluster.nowMs - sinceMs).toBeLessThan(5_000)
       const commands = cluster.machine(controller).running?.cluster
-      expect(await commands?.alterInSync(attempts.slice(0, 1))).toEqual(['INVALID_UPDATE_VERSION'])
+      expect(await commands?.alterPartition(attempts.slice(0, 1))).toEqual(['INVALID_UPDATE_VERSION'])
     })
 )

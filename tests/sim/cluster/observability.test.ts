@@ -87,7 +87,7 @@ test('a controlled shutdown with replicated topics logs no warning', () =>
 test('an election leaves no metadata lag', () =>
   withSimCluster({ brokers: 3, ...OPTIONS }, async cluster => {
     const [term = 0] = await scrape(cluster, 'raft_term')
-    await cluster.machine(controllerOf(cluster)).running?.quorum.handOver()
+    await cluster.machine(controllerOf(cluster)).running?.quorum.transferLeadership()
     await cluster.sleep(2_000)
     expect(Math.min(...(await scrape(cluster, 'raft_term')))).toBeGreaterThan(term)
     expect(await scrape(cluster, 'metadata_lag_records')).toEqual([0, 0, 0])

@@ -30,7 +30,7 @@ export type {
   FollowedPartition,
   FollowStep,
   LeaderResponse
-} from '../../../packages/broker/src/replica/replication/following.ts'
+} from '../../../packages/broker/src/replica/replication/follower-fetch-state.ts'
 export { TcpLeaderLink } from '../../../packages/broker/src/replica/replication/leader-links.ts'
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
 export { LATEST_VERSION, metadataLevelOf } from '../../../packages/broker/src/rpc/table.ts'

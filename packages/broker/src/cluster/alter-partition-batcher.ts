@@ -8,7 +8,7 @@ const RESPONSE_TIMEOUT_MS = 500
 
 type Send = (requested: readonly IsrChange[]) => Promise<readonly ErrorName[]>
 
-interface Waiting {
+interface PendingChange {
   readonly change: IsrChange
   resolve(response: ErrorName): void
   reject(error: unknown): void
@@ -21,7 +21,7 @@ interface Waiting {
 export class AlterPartitionBatcher {
   readonly #clock: Pick<Clock, 'after'>
   readonly #request: Send
-  #waiting: Waiting[] = []
+  #waiting: PendingChange[] = []
   /** Set until the last request has a response or has timed out. */
   #timeout: Timer | null = null
 
@@ -31,7 +31,7 @@ export class AlterPartitionBatcher {
   }
 
   /** Adds an ISR change to the next request. Rejects if that request fails. */
-  ask(change: IsrChange): Promise<ErrorName> {
+  submit(change: IsrChange): Promise<ErrorName> {
     return new Promise((resolve, reject) => {
       const enqueue = (): void => {
         this.#waiting.push({ change, resolve, reject })
@@ -50,11 +50,11 @@ export class AlterPartitionBatcher {
     this.#timeout = null
     if (batch.length === 0) return
     this.#waiting = []
-    const late = this.#clock.after(RESPONSE_TIMEOUT_MS, () => this.#send())
-    this.#timeout = late
+    const timeout = this.#clock.after(RESPONSE_TIMEOUT_MS, () => this.#send())
+    this.#timeout = timeout
     const sendNext = (): void => {
-      if (this.#timeout !== late) return
-      late.cancel()
+      if (this.#timeout !== timeout) return
+      timeout.cancel()
       this.#send()
     }
     this.#request(batch.map(({ change }) => change)).then(

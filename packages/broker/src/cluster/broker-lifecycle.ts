@@ -20,7 +20,7 @@ const DECOMMISSION_POLL_MS = 100
 const LEADERLESS_MS_MAX = 30_000
 
 export interface BrokerLifecycleOptions extends MemberContext {
-  readonly routed: Pick<RoutedCluster, 'changeBroker'>
+  readonly routed: Pick<RoutedCluster, 'changeBrokerState'>
   /** This broker was decommissioned, and the quorum no longer needs its vote. */
   readonly onLeft: () => void
 }
@@ -54,10 +54,10 @@ export class BrokerLifecycle {
         continue
       }
       try {
-        const { id, isNew } = await network.meet(seed)
+        const { id, isNew } = await network.handshake(seed)
         if (!isNew && !this.#sleeper.isStopped) {
           network.follow([{ id, address: seed }])
-          await (at === 0 ? this.#untilLinked(id) : this.#sleeper.sleep(RETRY_BACKOFF_MS))
+          await (at === 0 ? this.#untilConnected(id) : this.#sleeper.sleep(RETRY_BACKOFF_MS))
           await this.#sendJoin(id, JOIN_TIMEOUT_MS)
           this.#seed = id
           return
@@ -83,8 +83,8 @@ export class BrokerLifecycle {
       if (this.#sleeper.isStopped || this.#hasLeft) return
       if (quorum.status.leader !== null) continue
       for (const address of new Set([...seeds, ...network.callers])) {
-        network.meet(address).then(
-          ({ id }) => id !== memberId && network.found({ id, address }),
+        network.handshake(address).then(
+          ({ id }) => id !== memberId && network.updateAddress({ id, address }),
           () => {}
         )
       }
@@ -118,8 +118,8 @@ export class BrokerLifecycle {
   async controlledShutdown(): Promise<void> {
     const { nodeId, store, quorum, routed } = this.#options
     const { isFenced = true, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
-    await routed.changeBroker({ nodeId, isFenced, isStopping: true, brokerEpoch })
-    await quorum.handOver()
+    await routed.changeBrokerState({ nodeId, isFenced, isStopping: true, brokerEpoch })
+    await quorum.transferLeadership()
   }
 
   /**
@@ -132,7 +132,7 @@ export class BrokerLifecycle {
     // A starting broker may not know the registration of its previous process, which its connections keep alive.
     const registration = this.#isRegistered && { brokerEpoch }
     // Without a controller, there are no elections either.
-    routed.changeBroker({ nodeId, isFenced: true, isStopping, ...registration }).catch(() => {})
+    routed.changeBrokerState({ nodeId, isFenced: true, isStopping, ...registration }).catch(() => {})
   }
 
   stop(): void {
@@ -140,7 +140,7 @@ export class BrokerLifecycle {
   }
 
   /** A request and its response use different connections, so both must be open. Waits for one backoff at most. */
-  async #untilLinked(id: PeerId): Promise<void> {
+  async #untilConnected(id: PeerId): Promise<void> {
     const { clock, network } = this.#options
     const untilMs = clock.monotonicMs() + RETRY_BACKOFF_MS
     const isLinked = (): boolean => typeof network.lastContactOf(id) === 'number' && network.addressOf(id) !== null
@@ -158,7 +158,7 @@ export class BrokerLifecycle {
     while (!this.#sleeper.isStopped && store.image.brokers.get(nodeId)?.isFenced === true) {
       const brokerEpoch = store.image.brokers.get(nodeId)?.epoch ?? -1
       const state = { nodeId, isFenced: false, isStopping: false, brokerEpoch }
-      await routed.changeBroker(state).catch(() => this.#sleeper.sleep(RETRY_BACKOFF_MS))
+      await routed.changeBrokerState(state).catch(() => this.#sleeper.sleep(RETRY_BACKOFF_MS))
     }
   }
 

@@ -34,19 +34,19 @@ export interface ClusterBootstrapOptions {
   readonly checkCancelled: () => void
 }
 
-export interface Belonging {
+export interface ClusterIdentity {
   /** The id of the cluster to join, or null if this broker creates the cluster. */
   readonly clusterId: string | null
   readonly nodeId: number | null
 }
 
 /** An error that fails the startup if it persists. */
-interface Problem {
+interface JoinError {
   readonly problem: string
 }
 
 /** A reason to keep waiting. */
-interface Obstacle {
+interface WaitReason {
   readonly obstacle: string
 }
 
@@ -56,7 +56,7 @@ interface Member {
 }
 
 /** Rejects with a message for the operator if this broker cannot join with its configuration. */
-export async function findCluster(options: ClusterBootstrapOptions): Promise<Belonging> {
+export async function findCluster(options: ClusterBootstrapOptions): Promise<ClusterIdentity> {
   const { clock, prng, sockets, listen } = options
   const id = Buffer.from(prng.bytes(8)).toString('hex')
   const bootstrap = new ClusterBootstrap(options, id)
@@ -68,7 +68,7 @@ export async function findCluster(options: ClusterBootstrapOptions): Promise<Bel
     clock,
     sockets,
     isNew: () => true,
-    greeting: question => (question === BOOTSTRAP_REQUEST ? bootstrap.ballot : ''),
+    greeting: request => (request === BOOTSTRAP_REQUEST ? bootstrap.ballot : ''),
     receive() {},
     connected() {},
     gone() {}
@@ -87,7 +87,7 @@ class ClusterBootstrap {
   readonly #id: string
   readonly #beganMs: number
   /** Since when the cluster has rejected this broker. */
-  #refusedSinceMs: number | null = null
+  #rejectedSinceMs: number | null = null
   /** The last reason for waiting that was logged. */
   #logged: string | null = null
   #vote: string | null = null
@@ -102,22 +102,22 @@ class ClusterBootstrap {
     return encodeBallot({ seeds: this.#options.seeds, vote: this.#vote })
   }
 
-  async find(): Promise<Belonging> {
+  async find(): Promise<ClusterIdentity> {
     const { clock, checkCancelled } = this.#options
     for (let attempt = 0; ; attempt++) {
       checkCancelled()
       const next = await this.#attempt()
       if ('clusterId' in next) return next
-      if ('problem' in next) this.#refuseLater(next.problem)
+      if ('problem' in next) this.#throwIfPersistent(next.problem)
       else {
-        this.#refusedSinceMs = null
+        this.#rejectedSinceMs = null
         this.#wait(next.obstacle)
       }
       await sleep(clock, backoffMs(attempt, RETRY_MS_MAX))
     }
   }
 
-  async #attempt(): Promise<Belonging | Problem | Obstacle> {
+  async #attempt(): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { seeds, seedSetting = 'cluster.join', nodeId } = this.#options
     const unmapped = await this.#mappingProblem()
     if (unmapped !== null) return unmapped
@@ -130,7 +130,7 @@ class ClusterBootstrap {
       throw new Error(`${seedSetting} names brokers of two clusters: ${which}; name those of one`)
     }
     const responses = [...direct.values()]
-    if (responses.every(isStranger)) {
+    if (responses.every(isOtherProtocol)) {
       const port = 'use the inter-broker port (cluster.listener, 9093 by default), not the client port'
       return { problem: `no broker responds to the inter-broker handshake at ${responses[0]?.message}: ${port}` }
     }
@@ -167,7 +167,7 @@ class ClusterBootstrap {
   }
 
   /** The other brokers could never reach this one if its own entry leads elsewhere. */
-  async #mappingProblem(): Promise<Problem | null> {
+  async #mappingProblem(): Promise<JoinError | null> {
     const { mappedAddress, seedSetting, listen } = this.#options
     if (mappedAddress === undefined) return null
     const response = await this.#request(mappedAddress).catch(() => null)
@@ -178,22 +178,22 @@ class ClusterBootstrap {
   }
 
   /** Requests a node id from the active controller. Any other member redirects the request. */
-  async #admission({ address, cluster: clusterId }: Member): Promise<Belonging | Problem | Obstacle> {
+  async #admission({ address, cluster: clusterId }: Member): Promise<ClusterIdentity | JoinError | WaitReason> {
     const { sockets, nodeId } = this.#options
-    const ask = async (at: string): Promise<Admission> => {
+    const requestNodeId = async (at: string): Promise<Admission> => {
       const response = await whoIsAt(at, sockets, nodeIdRequest(nodeId)).catch(() => null)
       return (response?.cluster === clusterId ? readAdmission(response.greeting) : null) ?? { leader: null }
     }
-    const first = await ask(address)
-    const admission = 'leader' in first && first.leader !== null ? await ask(first.leader) : first
+    const first = await requestNodeId(address)
+    const admission = 'leader' in first && first.leader !== null ? await requestNodeId(first.leader) : first
     if ('leader' in admission) return { obstacle: 'the cluster has no active controller' }
     if ('problem' in admission) return admission
-    await this.#refuseIfAmong(admission.absent ?? [])
+    await this.#throwIfFormerMember(admission.absent ?? [])
     return { clusterId, nodeId: admission.nodeId }
   }
 
   /** Under a new id, a broker that has lost its disk would leave its former replicas and its vote offline. */
-  async #refuseIfAmong(absent: readonly AbsentMember[]): Promise<void> {
+  async #throwIfFormerMember(absent: readonly AbsentMember[]): Promise<void> {
     if (absent.length === 0) return
     const checks = absent.map(async ({ nodeId, address }) => {
       const response = await this.#request(address).catch(() => null)
@@ -204,10 +204,10 @@ class ClusterBootstrap {
     await Promise.race([Promise.all(checks), sleep(this.#options.clock, OTHER_SEEDS_MS)])
   }
 
-  #refuseLater(problem: string): void {
+  #throwIfPersistent(problem: string): void {
     const nowMs = this.#options.clock.monotonicMs()
-    this.#refusedSinceMs ??= nowMs
-    if (nowMs - this.#refusedSinceMs > REJECTION_RETRY_MS) throw new Error(problem)
+    this.#rejectedSinceMs ??= nowMs
+    if (nowMs - this.#rejectedSinceMs > REJECTION_RETRY_MS) throw new Error(problem)
   }
 
   #wait(what: string): void {
@@ -229,7 +229,7 @@ function membersIn(survey: Survey): readonly Member[] {
 }
 
 /** Whether the address belongs to a program that does not speak the inter-broker protocol. */
-function isStranger(response: Welcome | Error): response is Error {
+function isOtherProtocol(response: Welcome | Error): response is Error {
   if (!(response instanceof Error)) return false
   const { code, message } = (response.cause ?? response) as NodeJS.ErrnoException
   return code === 'ECONNRESET' || (code === undefined && message !== 'no response')

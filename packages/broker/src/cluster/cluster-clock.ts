@@ -6,7 +6,7 @@ import { afterTurn } from '@streambus/base/scheduling'
 const SKEW_MS_MAX = 60_000
 const POLL_MS = 10_000
 /** The polling interval while a broker has not reported its time yet. */
-const MISSING_MS = 1_000
+const RETRY_POLL_MS = 1_000
 /** A response that takes longer gives too imprecise a time, and is ignored. */
 const RESPONSE_TIMEOUT_MS = 5_000
 /** How long startup waits for a peer's time. A live broker responds immediately. */
@@ -18,7 +18,7 @@ export interface ClusterClockOptions {
   /** All other registered brokers, live or not. */
   readonly others: () => readonly number[]
   /** Fetches a broker's wall clock time. Null: it does not respond, or its release lacks the RPC. */
-  readonly ask: (brokerId: number) => Promise<number | null>
+  readonly fetchWallClock: (brokerId: number) => Promise<number | null>
   /** Called when skew begins, with how far the local clock is ahead of the cluster's, and with 0 when it ends. */
   readonly onClockSkew: (aheadMs: number) => void
 }
@@ -34,7 +34,7 @@ export class ClusterClock implements Clock {
    * The clock for logs: corrected if it is behind, but not if it is ahead, which only keeps records longer. If most
    * brokers were wrong, a clock that was set back would reject correct client timestamps as being in the future.
    */
-  readonly ofLogs: Clock
+  readonly logClock: Clock
   readonly skips: TimeSkips
   readonly #options: ClusterClockOptions
   readonly #offsets = new Map<number, number>()
@@ -42,7 +42,7 @@ export class ClusterClock implements Clock {
   #earliest = Number.NEGATIVE_INFINITY
   #latest = Number.POSITIVE_INFINITY
   /** The offset that a majority has reached. While too few peers are known, the lowest known offset. */
-  #aged = Number.POSITIVE_INFINITY
+  #retentionOffsetMs = Number.POSITIVE_INFINITY
   #hasSkew = false
   #timer: Timer | null = null
   #isStopped = false
@@ -51,7 +51,7 @@ export class ClusterClock implements Clock {
     this.#options = options
     const { clock } = options
     this.skips = clock.skips
-    this.ofLogs = {
+    this.logClock = {
       skips: clock.skips,
       monotonicMs: () => clock.monotonicMs(),
       after: (delayMs, run) => clock.after(delayMs, run),
@@ -65,9 +65,9 @@ export class ClusterClock implements Clock {
 
   /** Resolves when a peer has reported its time, or when none responds. */
   async start(): Promise<void> {
-    const late = Promise.withResolvers<void>()
-    const timer = this.#options.clock.after(START_MS_MAX, late.resolve)
-    await Promise.race([this.#poll(), late.promise])
+    const timeout = Promise.withResolvers<void>()
+    const timer = this.#options.clock.after(START_MS_MAX, timeout.resolve)
+    await Promise.race([this.#poll(), timeout.promise])
     timer.cancel()
   }
 
@@ -94,9 +94,9 @@ export class ClusterClock implements Clock {
   }
 
   /** The time by which records age, given the local `wallMs`. If two brokers disagree, the earlier time counts. */
-  agedMs(wallMs: number): number {
+  retentionTimeMs(wallMs: number): number {
     const ms = this.#agreedMs(wallMs)
-    const limitMs = this.#aged + this.monotonicMs()
+    const limitMs = this.#retentionOffsetMs + this.monotonicMs()
     return ms > limitMs + SKEW_MS_MAX ? Math.floor(limitMs) : ms
   }
 
@@ -114,12 +114,12 @@ export class ClusterClock implements Clock {
     for (const id of this.#offsets.keys()) if (!others.includes(id)) this.#offsets.delete(id)
     this.#computeBounds(others)
     const isComplete = others.every(id => this.#offsets.has(id))
-    this.#timer = this.#options.clock.after(isComplete ? POLL_MS : MISSING_MS, () => void this.#poll())
-    await Promise.any(others.map(id => this.#ask(id))).catch(() => {})
+    this.#timer = this.#options.clock.after(isComplete ? POLL_MS : RETRY_POLL_MS, () => void this.#poll())
+    await Promise.any(others.map(id => this.#pollPeer(id))).catch(() => {})
   }
 
-  async #ask(id: number): Promise<void> {
-    const { ask, others } = this.#options
+  async #pollPeer(id: number): Promise<void> {
+    const { fetchWallClock: ask, others } = this.#options
     const sentMs = this.monotonicMs()
     const wallMs = await ask(id)
     const tookMs = this.monotonicMs() - sentMs
@@ -135,9 +135,9 @@ export class ClusterClock implements Clock {
     const half = Math.floor((others.length + 1) / 2)
     this.#earliest = known[half] ?? Number.NEGATIVE_INFINITY
     this.#latest = known.at(-1 - half) ?? Number.POSITIVE_INFINITY
-    this.#aged = known[Math.min(half, known.length) - 1] ?? Number.POSITIVE_INFINITY
+    this.#retentionOffsetMs = known[Math.min(half, known.length) - 1] ?? Number.POSITIVE_INFINITY
     const wallMs = this.#options.clock.wallMs()
-    const aheadMs = wallMs - this.agedMs(wallMs)
+    const aheadMs = wallMs - this.retentionTimeMs(wallMs)
     const hasSkew = aheadMs !== 0
     if (hasSkew !== this.#hasSkew) this.#options.onClockSkew(aheadMs)
     this.#hasSkew = hasSkew

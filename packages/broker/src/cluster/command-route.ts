@@ -16,7 +16,7 @@ const FAILOVER_POLL_MS = 250
 export interface CommandRouteOptions {
   readonly clock: Clock
   /** This broker is the active controller. */
-  readonly isHere: () => boolean
+  readonly isLocalController: () => boolean
   /** The remote controller; null: none is known. */
   readonly leader: () => PeerId | null
   readonly call: (to: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number) => Promise<RpcResponse>
@@ -42,7 +42,7 @@ export class CommandRoute {
   }
 
   /** Wraps the named commands of `target`. They run locally on the active controller, and are RPCs on other brokers. */
-  through<Name extends RpcName, T extends RpcHandlers<Name>>(target: T, names: readonly Name[]): Pick<T, Name> {
+  wrap<Name extends RpcName, T extends RpcHandlers<Name>>(target: T, names: readonly Name[]): Pick<T, Name> {
     const routed = names.map(name => {
       const command: Command = target[name]
       const run = (...args: never[]): Promise<unknown> => this.#execute(name, args, () => command.apply(target, args))
@@ -55,12 +55,12 @@ export class CommandRoute {
    * Rejects with ProposalRefused if no controller responds in time. A command whose response was lost may have been
    * executed, so only idempotent commands are retried.
    */
-  async #execute(name: RpcName, args: readonly unknown[], here: () => Promise<unknown>): Promise<unknown> {
-    const { clock, isHere, leader, reached, timeoutMs } = this.#options
+  async #execute(name: RpcName, args: readonly unknown[], runLocally: () => Promise<unknown>): Promise<unknown> {
+    const { clock, isLocalController, leader, reached, timeoutMs } = this.#options
     const untilMs = clock.monotonicMs() + timeoutMs()
     let attemptMs = RPCS[name].isIdempotent ? FIRST_ATTEMPT_MS : Number.POSITIVE_INFINITY
     for (let attempt = 0; ; attempt++) {
-      if (isHere()) return here()
+      if (isLocalController()) return runLocally()
       const to = leader()
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0) throw new ProposalRefused('NOT_CONTROLLER', 'there is no active controller')
@@ -76,8 +76,8 @@ export class CommandRoute {
           if (!(error instanceof PeerCallFailed)) throw error
           const { reason, message } = error
           if (reason === 'unknown' && leader() === to) attemptMs *= 2
-          const isOver = !RPCS[name].isIdempotent || clock.monotonicMs() >= untilMs
-          if (reason === 'unknown' && isOver) throw new ProposalRefused('NOT_CONTROLLER', message)
+          const isFinal = !RPCS[name].isIdempotent || clock.monotonicMs() >= untilMs
+          if (reason === 'unknown' && isFinal) throw new ProposalRefused('NOT_CONTROLLER', message)
           if (reason === 'KAFKA_STORAGE_ERROR' || reason === 'UNSUPPORTED_VERSION')
             throw new ProposalRefused(reason, message)
           if (!['unknown', 'unreachable', 'NOT_CONTROLLER'].includes(reason)) throw error
@@ -90,10 +90,10 @@ export class CommandRoute {
 
   /** Fails as soon as another broker is the controller: one that hangs would keep the command until its timeout. */
   async #call(to: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number): Promise<RpcResponse> {
-    const { clock, isHere, leader, call } = this.#options
+    const { clock, isLocalController, leader, call } = this.#options
     const deposed = Promise.withResolvers<never>()
     const check = (): void => {
-      if (!isHere() && (leader() ?? to) === to) return void (timer = clock.after(FAILOVER_POLL_MS, check))
+      if (!isLocalController() && (leader() ?? to) === to) return void (timer = clock.after(FAILOVER_POLL_MS, check))
       mark('a command outlives its controller')
       deposed.reject(new PeerCallFailed('unknown', `broker ${to} is no longer the active controller`))
     }

@@ -52,7 +52,7 @@ export class ControllerClient {
     const routeFor = (timeoutMs: number): CommandRoute =>
       new CommandRoute({
         clock,
-        isHere: () => queue.isActive,
+        isLocalController: () => queue.isActive,
         leader: () => liveness.remoteLeader(),
         call: (to, name, args, leftMs) => sendRpc(network.calls, to, { name, args }, leftMs),
         reached: index => store.reached(index),
@@ -63,14 +63,14 @@ export class ControllerClient {
     const proposals = routeFor(ALTER_PARTITION_TIMEOUT_MS)
     this.#routes = [commands, reads, proposals]
     this.#sleeper = new Sleeper(clock)
-    this.#reads = reads.through(apis, ['catchUp'])
+    this.#reads = reads.wrap(apis, ['catchUp'])
     this.cluster = {
-      ...commands.through(options.cluster, CLUSTER_COMMANDS),
-      ...proposals.through(options.cluster, ['alterInSync'])
+      ...commands.wrap(options.cluster, CLUSTER_COMMANDS),
+      ...proposals.wrap(options.cluster, ['alterPartition'])
     }
-    this.member = commands.through(apis, MEMBER_COMMANDS)
-    const { describeQuorum } = reads.through(quorumAdmin, ['describeQuorum'])
-    const { changeVoter } = commands.through(quorumAdmin, ['changeVoter'])
+    this.member = commands.wrap(apis, MEMBER_COMMANDS)
+    const { describeQuorum } = reads.wrap(quorumAdmin, ['describeQuorum'])
+    const { changeVoter } = commands.wrap(quorumAdmin, ['changeVoter'])
     this.routed = {
       controller: this.#controllerCommands(commands),
       cluster: {
@@ -121,7 +121,7 @@ export class ControllerClient {
 
   #controllerCommands(route: CommandRoute): Commands {
     const { controller } = this.#options
-    const remote = route.through(controller, CONTROLLER_COMMANDS)
+    const remote = route.wrap(controller, CONTROLLER_COMMANDS)
     const commands: Commands = {
       ...remote,
       // Never rejects: assignments that are not reported before shutdown are reported after the next start.

@@ -32,7 +32,7 @@ import type { Connections, Peers, RoutedCluster, RoutedCommands } from './peers.
 import { StartupWaits } from './startup-waits.ts'
 
 export interface NetworkPeersOptions
-  extends Omit<QuorumNetworkOptions, 'id' | 'answer' | 'greeting' | 'visited' | 'gone'> {
+  extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onKafkaConnection' | 'onPeerExited'> {
   readonly pool: BufferPool
   readonly nodeId: number
   readonly directoryId: string
@@ -91,13 +91,13 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   readonly replication: Replication
   readonly survey: ReplicaSurvey = this
   readonly clock: ClusterClock
-  readonly agedMs = (wallMs: number): number => this.clock.agedMs(wallMs)
+  readonly agedMs = (wallMs: number): number => this.clock.retentionTimeMs(wallMs)
   readonly #options: NetworkPeersOptions
   readonly #memberId: PeerId
-  readonly #inSync: AlterPartitionBatcher
+  readonly #isrChanges: AlterPartitionBatcher
   readonly #proposalFences: AlterPartitionBatcher
   /** This field and the next are null until `connect`. */
-  #parts: LocalMetadata | null = null
+  #local: LocalMetadata | null = null
   #components: Components | null = null
   #services: Services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
     ['wallClock', async () => this.#options.clock.wallMs()],
@@ -116,26 +116,28 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
     const { clock, prng, nodeId, directoryId } = options
     this.#options = options
     this.#memberId = peerIdOf({ nodeId, directoryId })
-    this.#inSync = new AlterPartitionBatcher(clock, changes => this.#connected.client.cluster.alterInSync(changes))
+    this.#isrChanges = new AlterPartitionBatcher(clock, changes =>
+      this.#connected.client.cluster.alterPartition(changes)
+    )
     this.#proposalFences = new AlterPartitionBatcher(clock, changes =>
       fenceProposals(this.#connected.client.routed.controller, changes)
     )
     this.network = new QuorumNetwork({
       ...options,
       id: this.#memberId,
-      greeting: question =>
-        question === PORT_WANTED ? this.#releasePort() : (this.#components?.apis.handshake(question) ?? ''),
-      answer: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
-      visited: (brokerId, socket) => this.#connections.take(socket, brokerId),
-      gone: () => void this.#components?.membership.reconcile(),
+      onHandshake: request =>
+        request === PORT_WANTED ? this.#releasePort() : (this.#components?.apis.handshake(request) ?? ''),
+      handle: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
+      onKafkaConnection: (brokerId, socket) => this.#connections.take(socket, brokerId),
+      onPeerExited: () => void this.#components?.membership.reconcile(),
       onSecondCluster: problem => this.#onSecondCluster(problem)
     })
     this.clock = new ClusterClock({
       ...options,
-      others: () => [...(this.#parts?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
-      ask: id => this.#fetchWallClock(id)
+      others: () => [...(this.#local?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
+      fetchWallClock: id => this.#fetchWallClock(id)
     })
-    const broker = (brokerId: number) => this.#parts?.store.image.brokers.get(brokerId)
+    const broker = (brokerId: number) => this.#local?.store.image.brokers.get(brokerId)
     this.replication = new Replication({
       ...options,
       firstSessionId: (prng.u32() >>> 1) + 1,
@@ -146,13 +148,13 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
           const { epoch, isFenced = true, isStopping = true } = broker(brokerId) ?? {}
           return epoch === brokerEpoch && !isFenced && !isStopping
         },
-        isLive: brokerId => this.#parts !== null && isAvailable(this.#parts.store.image, brokerId),
+        isLive: brokerId => this.#local !== null && isAvailable(this.#local.store.image, brokerId),
         alterIsr: proposal => this.#alterIsr(proposal),
         isUpToDate: async () => (await this.#components?.client.isUpToDate()) ?? false,
-        protocolVersion: () => this.#parts?.store.image.protocolVersion ?? 0,
-        room: {
+        protocolVersion: () => this.#local?.store.image.protocolVersion ?? 0,
+        disks: {
           isFull: brokerId => broker(brokerId)?.isFull === true,
-          tell: isFull => this.#reportDiskFull(isFull)
+          report: isFull => this.#reportDiskFull(isFull)
         }
       }
     })
@@ -167,7 +169,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   get logClock(): Clock {
-    return this.clock.ofLogs
+    return this.clock.logClock
   }
 
   get #connected(): Components {
@@ -175,7 +177,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   connect(local: LocalMetadata): RoutedCommands {
-    this.#parts = local
+    this.#local = local
     const context = { ...this.#options, ...local, memberId: this.#memberId, network: this.network }
     const liveness = new BrokerLiveness(context)
     const quorumAdmin = new QuorumAdmin({ ...context, heardMs: member => liveness.lastContactMs(member) })
@@ -209,17 +211,17 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   async start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void> {
-    const { quorum } = this.#parts as LocalMetadata
+    const { quorum } = this.#local as LocalMetadata
     const { isPreset, onPortTaken, onWaiting, seeds } = this.#options
     const { membership, lifecycle, client } = this.#connected
-    const taken = await this.network.listen().catch((error: Error) => error)
-    if (taken instanceof Error && !isPreset) throw taken
+    const listenResult = await this.network.listen().catch((error: Error) => error)
+    if (listenResult instanceof Error && !isPreset) throw listenResult
     await startLog()
-    if (taken instanceof Error) {
+    if (listenResult instanceof Error) {
       // Other members learn the new port when this broker connects to them.
       const isNeeded = quorum.members.length !== 1
       if (isNeeded) await this.network.listen(true)
-      onPortTaken(taken, isNeeded)
+      onPortTaken(listenResult, isNeeded)
     }
     membership.start()
     this.#watchStartup(checkCancelled)
@@ -278,16 +280,16 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   /** Registering briefly removes this broker from each ISR, which would leave only lost brokers there. */
   async #fenceOthers(): Promise<void> {
-    const { store, cluster } = this.#parts as LocalMetadata
+    const { store, cluster } = this.#local as LocalMetadata
     for (const { nodeId, isFenced } of store.image.brokers.values()) {
       if (nodeId === this.#options.nodeId || isFenced) continue
-      await cluster.changeBroker({ nodeId, isFenced: true, isStopping: false })
+      await cluster.changeBrokerState({ nodeId, isFenced: true, isStopping: false })
     }
   }
 
   /** Releases an unused default port, which another broker on this machine needs for clients. */
   #releasePort(): string {
-    if (!this.#options.isPreset || this.#parts?.quorum.members.length !== 1) return ''
+    if (!this.#options.isPreset || this.#local?.quorum.members.length !== 1) return ''
     this.network.stopListening()
     this.#options.onPortTaken(null, false)
     return PORT_GIVEN
@@ -300,7 +302,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   /** A client that has just lost its connection requests metadata before the election, and would then back off. */
   async leadersSettled(): Promise<void> {
-    if ((this.#parts?.store.image.brokers.size ?? 0) < 2) return
+    if ((this.#local?.store.image.brokers.size ?? 0) < 2) return
     // Wait at least once: this broker may detect the closed connection later than the client did.
     do await sleep(this.#options.clock, FAILOVER_POLL_MS)
     while (this.#connected.liveness.isFailoverPending)
@@ -310,14 +312,14 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   replicationState(): ReplicationState {
     const { nodeId } = this.#options
     let reassigning = 0
-    for (const { partitions } of this.#parts?.store.image.topics() ?? [])
+    for (const { partitions } of this.#local?.store.image.topics() ?? [])
       reassigning += partitions.filter(each => each.leader === nodeId && isMoving(each)).length
     return { peers: this.replication.lags(), members: this.#memberStates(), reassigning }
   }
 
   #memberStates(): MemberState[] {
     const { clock, nodeId } = this.#options
-    const { quorum } = this.#parts ?? {}
+    const { quorum } = this.#local ?? {}
     if (quorum?.status.role !== 'leader') return []
     const { voters, learners, lastIndex } = quorum.status
     const others = [...voters, ...learners].filter(member => member.nodeId !== nodeId)
@@ -334,14 +336,14 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
 
   lastContactMs(brokerId: number): number | null {
     const id = this.#memberOf(brokerId)
-    const heard = this.network.lastContactOf(id)
-    return heard === 'gone' ? this.network.lostSinceMs(id) : heard
+    const contact = this.network.lastContactOf(id)
+    return contact === 'gone' ? this.network.lostSinceMs(id) : contact
   }
 
   isInContact(brokerId: number): boolean {
-    const heard = this.network.lastContactOf(this.#memberOf(brokerId))
+    const contact = this.network.lastContactOf(this.#memberOf(brokerId))
     const { clock, sessionTimeoutMs } = this.#options
-    return typeof heard === 'number' && clock.monotonicMs() - heard <= sessionTimeoutMs()
+    return typeof contact === 'number' && clock.monotonicMs() - contact <= sessionTimeoutMs()
   }
 
   mayBeFenced(): boolean {
@@ -398,7 +400,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   leaderOf(topic: string, index: number): number | null {
-    const { leader = -1 } = this.#parts?.store.image.topicByName(topic)?.partitions[index] ?? {}
+    const { leader = -1 } = this.#local?.store.image.topicByName(topic)?.partitions[index] ?? {}
     return leader < 0 || leader === this.#options.nodeId ? null : leader
   }
 
@@ -417,7 +419,7 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   surveyLogs(partitions: readonly PartitionName[]): Promise<LogReports> {
-    const { store } = this.#parts as LocalMetadata
+    const { store } = this.#local as LocalMetadata
     return surveyLogs(store.image, partitions, async (nodeId, own) => {
       if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, own)
       try {
@@ -430,14 +432,14 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   isRemoved(nodeId: number): boolean {
-    const broker = this.#parts?.store.image.brokers.get(nodeId)
+    const broker = this.#local?.store.image.brokers.get(nodeId)
     // A restored broker has no address, and is not a quorum member, until its first start.
     return broker === undefined || (this.#components?.liveness.memberOf(nodeId) === null && broker.host !== '')
   }
 
   /** `metadataIndex`: an index at which the partitions were leaderless. */
   async #describeLogs(metadataIndex: number, partitions: readonly PartitionName[]): Promise<DescribedLogs> {
-    const { store } = this.#parts as LocalMetadata
+    const { store } = this.#local as LocalMetadata
     await store.reached(metadataIndex)
     return {
       brokerEpoch: store.image.brokers.get(this.#options.nodeId)?.epoch ?? -1,
@@ -455,15 +457,15 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   async controlledShutdown(): Promise<void> {
-    const brokers = this.#parts?.store.image.brokers.values() ?? []
+    const brokers = this.#local?.store.image.brokers.values() ?? []
     const isSuccessor = ({ nodeId, isFenced, isStopping }: RegisteredBroker): boolean =>
       nodeId !== this.#options.nodeId && !isFenced && !isStopping
     // The last live broker has no successor to wait for.
     if (![...brokers].some(isSuccessor)) return
     const transferred = this.#connected.lifecycle.controlledShutdown().catch(onRejected(() => {}))
-    const late = Promise.withResolvers<void>()
-    const timer = this.#options.clock.after(CONTROLLED_SHUTDOWN_TIMEOUT_MS, late.resolve)
-    await Promise.race([transferred, late.promise])
+    const timeout = Promise.withResolvers<void>()
+    const timer = this.#options.clock.after(CONTROLLED_SHUTDOWN_TIMEOUT_MS, timeout.resolve)
+    await Promise.race([transferred, timeout.promise])
     timer.cancel()
   }
 
@@ -479,27 +481,29 @@ export class NetworkPeers implements Peers, ReplicaSurvey {
   }
 
   async #connectToLeader(brokerId: number, into: ReadInto): Promise<Socket> {
-    return this.#options.readInto(await this.network.visit(this.#memberOf(brokerId)), into)
+    return this.#options.readInto(await this.network.connect(this.#memberOf(brokerId)), into)
   }
 
   /** A single broker does not report a full disk, because no other broker could take over. */
   async #reportDiskFull(isFull: boolean): Promise<void> {
-    if ((this.#parts?.store.image.brokers.size ?? 0) < 2) return
-    await this.#connected.client.cluster.noteRoom({ nodeId: this.#options.nodeId, isFull }).catch(onRejected(() => {}))
+    if ((this.#local?.store.image.brokers.size ?? 0) < 2) return
+    await this.#connected.client.cluster
+      .reportDiskFull({ nodeId: this.#options.nodeId, isFull })
+      .catch(onRejected(() => {}))
   }
 
   async #alterIsr(proposal: IsrProposal): Promise<IsrResponse> {
     const { nodeId } = this.#options
-    const error = await this.#inSync.ask({ ...proposal, nodeId })
+    const error = await this.#isrChanges.submit({ ...proposal, nodeId })
     if (error === 'NOT_CONTROLLER') throw new Error('there is no active controller')
     if (RETRIABLE_ISR_ERRORS.has(error)) {
       if (proposal.isRetry !== true) return { kind: 'refused' }
       // The leader counts both ISRs until it sees a new partition epoch. If the bump fails, its next retry repeats it.
-      this.#proposalFences.ask({ ...proposal, nodeId }).catch(() => {})
+      this.#proposalFences.submit({ ...proposal, nodeId }).catch(() => {})
       throw new Error(`the retry failed with ${error}, but an earlier attempt may still be applied`)
     }
     // The response arrives only after this broker has applied the change.
-    const partition = this.#parts?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
+    const partition = this.#local?.store.image.topicById(proposal.topicId)?.partitions[proposal.index]
     if (error !== 'NONE' || partition?.leaderEpoch !== proposal.leaderEpoch) return { kind: 'superseded' }
     return {
       kind: 'accepted',

@@ -4,7 +4,7 @@ import { type AclRule, ruleKey, ruleProblem } from '../security/acl/rule.ts'
 import { NO_ERROR, refuse } from './command-queue.ts'
 import type { Commands, Refusal } from './controller.ts'
 
-export interface DeletedRules extends Refusal {
+export interface DeletedAcls extends Refusal {
   readonly rules: readonly AclRule[]
 }
 
@@ -32,12 +32,12 @@ export function createAcls(controller: Commands, rules: readonly (AclRule | Refu
 export function deleteAcls(
   controller: Commands,
   filters: readonly (((rule: AclRule) => boolean) | Refusal)[]
-): Promise<DeletedRules[]> {
+): Promise<DeletedAcls[]> {
   return controller.execute(
     'alter_acls',
     () => {
       const all = [...controller.image.acls.all()]
-      const results = filters.map((filter): DeletedRules => {
+      const results = filters.map((filter): DeletedAcls => {
         return typeof filter === 'function' ? { ...NO_ERROR, rules: all.filter(filter) } : { ...filter, rules: [] }
       })
       const removed = new Set(results.flatMap(({ rules }) => rules))

@@ -2,7 +2,14 @@
 import { mark } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { PartitionImage } from '../metadata/image.ts'
-import { changed, type Electorate, elect, eligibleAfter, firstReachable, relieve } from './election.ts'
+import {
+  chooseLeader,
+  type ElectionContext,
+  elect,
+  eligibleAfter,
+  moveLeaderOffFullDisk,
+  withChange
+} from './election.ts'
 import { finishReassignment } from './reassignment.ts'
 
 export interface IsrChangeRequest {
@@ -21,36 +28,36 @@ export interface IsrChangeRequest {
 }
 
 /** The partition with the new ISR, or the error that rejects the proposal. */
-export function alterInSync(
+export function alterPartition(
   partition: PartitionImage,
   proposal: IsrChangeRequest,
-  electorate: Electorate
+  context: ElectionContext
 ): PartitionImage | ErrorName {
   const { nodeId, leaderEpoch, partitionEpoch, isr } = proposal
   const isAhead = leaderEpoch > partition.leaderEpoch || partitionEpoch > partition.partitionEpoch
   // A broker with newer epochs than this controller's has contacted a deposed controller.
   if (isAhead) return 'NOT_CONTROLLER'
   if (leaderEpoch < partition.leaderEpoch) return 'FENCED_LEADER_EPOCH'
-  if (!isr.includes(nodeId)) return resign(partition, proposal, electorate)
+  if (!isr.includes(nodeId)) return resign(partition, proposal, context)
   if (nodeId !== partition.leader) return 'INVALID_REQUEST'
   if (partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION'
   if (!isr.every(id => partition.replicas.includes(id))) return 'INVALID_REQUEST'
-  if (proposal.isYielding === true) return withoutLeader(partition, electorate)
-  if (!isr.every(id => electorate.isAvailable(id))) {
+  if (proposal.isYielding === true) return withoutLeader(partition, context)
+  if (!isr.every(id => context.isAvailable(id))) {
     if (proposal.isRetry !== true) return 'INELIGIBLE_REPLICA'
     // The leader stops counting the proposed members, so the earlier attempt must never be applied.
     mark('a rejected retry fences its earlier attempt')
     return { ...partition, partitionEpoch: partition.partitionEpoch + 1 }
   }
   const left = partition.isr.filter(id => !isr.includes(id))
-  const eligible = eligibleAfter(partition, { isr, left, minInSync: proposal.minInSync ?? electorate.minInSync })
-  return finishReassignment(relieve(changed(partition, { isr, eligible }), electorate), electorate)
+  const eligible = eligibleAfter(partition, { isr, left, minInSync: proposal.minInSync ?? context.minInSync })
+  return finishReassignment(moveLeaderOffFullDisk(withChange(partition, { isr, eligible }), context), context)
 }
 
 /** Elects another leader, as if the current leader's broker had failed. */
-function withoutLeader(partition: PartitionImage, electorate: Electorate): PartitionImage {
-  const isAvailable = (id: number): boolean => id !== partition.leader && electorate.isAvailable(id)
-  return elect(partition, { ...electorate, isAvailable, isUncleanAllowed: false })
+function withoutLeader(partition: PartitionImage, context: ElectionContext): PartitionImage {
+  const isAvailable = (id: number): boolean => id !== partition.leader && context.isAvailable(id)
+  return elect(partition, { ...context, isAvailable, isUncleanAllowed: false })
 }
 
 /**
@@ -60,34 +67,34 @@ function withoutLeader(partition: PartitionImage, electorate: Electorate): Parti
 function resign(
   partition: PartitionImage,
   { nodeId, partitionEpoch, isr: wanted }: IsrChangeRequest,
-  electorate: Electorate
+  context: ElectionContext
 ): PartitionImage | ErrorName {
   if (partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION'
   const isr = partition.isr.filter(id => id !== nodeId)
   if (!partition.replicas.includes(nodeId) || String(wanted) !== String(isr)) return 'INVALID_REQUEST'
   const eligible = (partition.eligible ?? []).filter(id => id !== nodeId)
-  const available = isr.filter(id => electorate.isAvailable(id))
+  const available = isr.filter(id => context.isAvailable(id))
   const leader = isr.includes(partition.leader)
     ? partition.leader
-    : firstReachable(partition.replicas, available, electorate)
+    : chooseLeader(partition.replicas, available, context)
   const without =
     leader === undefined
-      ? withEligibleLeader(partition, eligible, electorate)
-      : changed(partition, { leader, isr, eligible })
+      ? withEligibleLeader(partition, eligible, context)
+      : withChange(partition, { leader, isr, eligible })
   if (without === partition && leader === undefined) return 'INELIGIBLE_REPLICA'
-  const next = relieve(without, electorate)
+  const next = moveLeaderOffFullDisk(without, context)
   // Bump the epoch even if the replica was outside the ISR, so that its leader's in-flight proposal cannot add it.
   const { partitionEpoch: lastEpoch } = partition
-  return finishReassignment({ ...next, partitionEpoch: lastEpoch + 1 }, electorate)
+  return finishReassignment({ ...next, partitionEpoch: lastEpoch + 1 }, context)
 }
 
-/** Without log comparison, a damaged replica can become the only ISR member. An eligible one replaces it. */
+/** Without log comparison, a corrupt replica can become the only ISR member. An eligible one replaces it. */
 function withEligibleLeader(
   partition: PartitionImage,
   eligible: readonly number[],
-  electorate: Electorate
+  context: ElectionContext
 ): PartitionImage {
-  const isReplaceable = partition.isr.length === 1 && eligible.some(id => electorate.isAvailable(id))
-  if (electorate.comparesLogs === true || !isReplaceable) return partition
-  return elect({ ...partition, isr: [], eligible }, electorate)
+  const isReplaceable = partition.isr.length === 1 && eligible.some(id => context.isAvailable(id))
+  if (context.comparesLogs === true || !isReplaceable) return partition
+  return elect({ ...partition, isr: [], eligible }, context)
 }

@@ -3,9 +3,9 @@ import { mark } from '@streambus/base'
 import type { BrokerInfo, BrokerState, MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
-import { changed, type Electorate, elect, withMinInSync } from './election.ts'
+import { type ElectionContext, elect, withChange, withMinInSync } from './election.ts'
 
-export interface ElectionRule extends Omit<Electorate, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {
+export interface ElectionRule extends Omit<ElectionContext, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {
   /** `flush.policy=os`: after a power loss, a replica may lack records that it has confirmed. */
   readonly mayForget: boolean
 }
@@ -37,8 +37,8 @@ export function registerBroker(
   const fenced = { nodeId, isFenced: true, isStopping: false }
   // The elections below handle an unclean restart.
   const registered: MetadataRecord = { type: 'broker', ...known, epoch, isClean: true }
-  const change = { ...fenced, hasForgotten: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
-  return [registered, ...changeBroker(image, change, rules)]
+  const change = { ...fenced, isUncleanShutdown: !isClean, ...(directoryIds !== undefined && { directoryIds }) }
+  return [registered, ...applyBrokerRegistrationChange(image, change, rules)]
 }
 
 export interface BrokerChange extends BrokerState {
@@ -46,7 +46,7 @@ export interface BrokerChange extends BrokerState {
   /** All other brokers seem live. If two or more ISR members remain, they commit without waiting for an ELR update. */
   readonly isOnlyFailure?: boolean
   /** The broker had an unclean shutdown. */
-  readonly hasForgotten?: boolean
+  readonly isUncleanShutdown?: boolean
   /** See Registration. */
   readonly directoryIds?: readonly string[]
 }
@@ -55,8 +55,12 @@ export interface BrokerChange extends BrokerState {
  * The broker's new state, and a record for each partition that it affects. They are committed as one batch, so that no
  * broker ever sees a fenced leader.
  */
-export function changeBroker(image: MetadataImage, change: BrokerChange, rules: ElectionRules): MetadataRecord[] {
-  const { nodeId, isFenced, isStopping, hasForgotten = false, directoryIds } = change
+export function applyBrokerRegistrationChange(
+  image: MetadataImage,
+  change: BrokerChange,
+  rules: ElectionRules
+): MetadataRecord[] {
+  const { nodeId, isFenced, isStopping, isUncleanShutdown = false, directoryIds } = change
   const isAvailable = (other: number): boolean => {
     const state = other === nodeId ? change : image.brokers.get(other)
     return state !== undefined && !state.isFenced && !state.isStopping
@@ -77,8 +81,8 @@ export function changeBroker(image: MetadataImage, change: BrokerChange, rules: 
       const held = directoryIds === undefined ? partition : withoutLostDisk(partition, nodeId, directoryIds)
       const elected = elect(held, { ...rule, isAvailable, hasSpace, comparesLogs })
       let next = comparesLogs && isReleased(elected) ? withMinInSync(elected, rule.minInSync) : elected
-      if (hasForgotten && comparesLogs) next = withUnverified(elected, nodeId)
-      else if (hasForgotten && mayForget) next = withoutEligible(elected, nodeId)
+      if (isUncleanShutdown && comparesLogs) next = withUnverified(elected, nodeId)
+      else if (isUncleanShutdown && mayForget) next = withoutEligible(elected, nodeId)
       if (next !== partition) records.push(partitionRecord(topic, next))
     }
   }
@@ -98,20 +102,20 @@ function withoutLostDisk(partition: PartitionImage, nodeId: number, directoryIds
   const eligible = partition.eligible?.filter(other => other !== nodeId) ?? []
   if (isr.length + eligible.length === 0) return partition
   mark('a replica has lost its log directory')
-  const rest = changed(partition, { isr, eligible, leader: leader === nodeId ? -1 : leader })
+  const rest = withChange(partition, { isr, eligible, leader: leader === nodeId ? -1 : leader })
   return { ...rest, directories: replicas.map((_, i) => (i === at ? '' : (directories[i] ?? ''))) }
 }
 
 /** Marks an eligible replica as unverified. The metadata records this, because the broker's own disk is in doubt. */
 function withUnverified(partition: PartitionImage, nodeId: number): PartitionImage {
   const { eligible = [], unverified = [] } = partition
-  return changed(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })
+  return withChange(partition, { unverified: eligible.filter(id => id === nodeId || unverified.includes(id)) })
 }
 
 /** Removes a replica from the ELR, so that it must catch up before it can lead. The last complete replica stays. */
 function withoutEligible(partition: PartitionImage, nodeId: number): PartitionImage {
   const eligible = partition.eligible?.filter(other => other !== nodeId) ?? []
-  return eligible.length + partition.isr.length === 0 ? partition : changed(partition, { eligible })
+  return eligible.length + partition.isr.length === 0 ? partition : withChange(partition, { eligible })
 }
 
 export function partitionRecord({ id: topicId }: TopicImage, partition: PartitionImage): MetadataRecord {

@@ -39,7 +39,7 @@ export interface MemberContext extends LocalMetadata {
 interface Probes {
   nextMs: number
   /** When the first probe since the last response was sent, and how many have failed since; null: none is open. */
-  unanswered: { readonly sinceMs: number; failedCount: number } | null
+  pending: { readonly sinceMs: number; failedCount: number } | null
 }
 
 export class BrokerLiveness {
@@ -68,17 +68,17 @@ export class BrokerLiveness {
     for (const nodeId of this.#probes.keys())
       if (store.image.brokers.get(nodeId)?.isFenced !== false) this.#probes.delete(nodeId)
     for (const { nodeId, isFenced } of store.image.brokers.values()) {
-      const probes = this.#probes.get(nodeId) ?? { nextMs: 0, unanswered: null }
+      const probes = this.#probes.get(nodeId) ?? { nextMs: 0, pending: null }
       if (isFenced || nodeId === ownId || nowMs < probes.nextMs) continue
       this.#probes.set(nodeId, probes)
       probes.nextMs = nowMs + sessionTimeoutMs() / 2
-      const unanswered = (probes.unanswered ??= { sinceMs: nowMs, failedCount: 0 })
+      const pending = (probes.pending ??= { sinceMs: nowMs, failedCount: 0 })
       sendRpc(network.calls, this.memberOf(nodeId) ?? '', { name: 'wallClock', args: [] }, 2 * sessionTimeoutMs()).then(
-        () => (probes.unanswered = null),
+        () => (probes.pending = null),
         (error: unknown) => {
           if (!(error instanceof PeerCallFailed)) throw error
-          if (error.peerVersion === null) unanswered.failedCount++
-          else probes.unanswered = null
+          if (error.peerVersion === null) pending.failedCount++
+          else probes.pending = null
         }
       )
     }
@@ -86,9 +86,9 @@ export class BrokerLiveness {
 
   /** Allows twice the session timeout, because a busy broker's RPC responses take longer than its heartbeats. */
   #isUnreachable(nodeId: number, nowMs: number): boolean {
-    const { sinceMs = nowMs, failedCount = 0 } = this.#probes.get(nodeId)?.unanswered ?? {}
-    const silentMs = nowMs - Math.max(sinceMs, this.pauses.sinceMs)
-    if (failedCount < 2 || silentMs <= 2 * this.#context.sessionTimeoutMs()) return false
+    const { sinceMs = nowMs, failedCount = 0 } = this.#probes.get(nodeId)?.pending ?? {}
+    const unresponsiveMs = nowMs - Math.max(sinceMs, this.pauses.sinceMs)
+    if (failedCount < 2 || unresponsiveMs <= 2 * this.#context.sessionTimeoutMs()) return false
     mark('a broker sends signs of life but no responses')
     return true
   }

@@ -6,10 +6,10 @@ import { raiseProblem } from '../metadata/protocol-version.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import { LOG_COMPARISON_VERSION } from '../rpc/table.ts'
-import { alterInSync, type IsrChangeRequest } from './alter-partition.ts'
+import { alterPartition, type IsrChangeRequest } from './alter-partition.ts'
 import {
+  applyBrokerRegistrationChange,
   type BrokerChange,
-  changeBroker,
   type ElectionRule,
   type ElectionRules,
   partitionRecord,
@@ -18,7 +18,7 @@ import {
 } from './broker-changes.ts'
 import { type CommandQueue, type Decide, NO_ERROR, type Refusal, refuse } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
-import { type Electorate, elect, preferLeader } from './election.ts'
+import { type ElectionContext, elect, preferLeader } from './election.ts'
 import type { ElectionWatch } from './election-watch.ts'
 import { electByLogs } from './log-election.ts'
 import { cancelReassignment, fenceRemovedReplicas, finishReassignment, isMoving, reassign } from './reassignment.ts'
@@ -62,7 +62,7 @@ export interface ClusterCommandsOptions {
 }
 
 /** Returns the partition's new state, or the error that prevents the change. */
-type Change = (partition: PartitionImage, electorate: Electorate & ElectionRule) => PartitionImage | ErrorName
+type Change = (partition: PartitionImage, context: ElectionContext & ElectionRule) => PartitionImage | ErrorName
 
 /** Commands for several partitions return one error name per partition, in order; NONE means success. */
 export class ClusterCommands {
@@ -117,7 +117,7 @@ export class ClusterCommands {
    * Does nothing if the broker is unknown or already in this state. `brokerEpoch`: the registration that the request is
    * for, so that a delayed request of an earlier process is ignored. Default: the current one.
    */
-  changeBroker(
+  changeBrokerState(
     change: BrokerState & Pick<BrokerChange, 'nodeId' | 'isOnlyFailure'> & { readonly brokerEpoch?: number }
   ): Promise<void> {
     const { image, rules } = this.#options
@@ -125,18 +125,22 @@ export class ClusterCommands {
       const broker = image.brokers.get(change.nodeId)
       const isSame = broker?.isFenced === change.isFenced && broker.isStopping === change.isStopping
       const isStale = (change.brokerEpoch ?? broker?.epoch) !== broker?.epoch
-      const records = broker === undefined || isSame || isStale ? [] : changeBroker(image, change, rules)
+      const records =
+        broker === undefined || isSame || isStale ? [] : applyBrokerRegistrationChange(image, change, rules)
       return { records, respond: () => undefined }
     })
   }
 
   /** Records whether a broker's disk is full. Its leaderships then move to other ISR members. */
-  noteRoom({ nodeId, isFull }: { readonly nodeId: number; readonly isFull: boolean }): Promise<void> {
+  reportDiskFull({ nodeId, isFull }: { readonly nodeId: number; readonly isFull: boolean }): Promise<void> {
     const { image, rules } = this.#options
     return this.#run('change_broker', () => {
       const broker = image.brokers.get(nodeId)
       const isSame = broker === undefined || (broker.isFull ?? false) === isFull
-      return { records: isSame ? [] : changeBroker(image, { ...broker, isFull }, rules), respond: () => undefined }
+      return {
+        records: isSame ? [] : applyBrokerRegistrationChange(image, { ...broker, isFull }, rules),
+        respond: () => undefined
+      }
     })
   }
 
@@ -149,22 +153,26 @@ export class ClusterCommands {
     return this.#run(
       'change_broker',
       () => {
-        const refused = (refusal: Refusal) => ({ records: [], respond: () => refusal })
+        const rejected = (refusal: Refusal) => ({ records: [], respond: () => refusal })
         const broker = image.brokers.get(nodeId)
         if (broker === undefined) {
-          return refused(refuse('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
+          return rejected(refuse('BROKER_ID_NOT_REGISTERED', `broker ${nodeId} does not belong to the cluster`))
         }
         const { isFenced } = broker
         const isOther = (other: RegisteredBroker): boolean => other !== broker && !other.isFenced && !other.isStopping
         if (!isFenced && ![...image.brokers.values()].some(isOther)) {
-          return refused(refuse('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
+          return rejected(refuse('INVALID_REQUEST', `no other live broker could take over from broker ${nodeId}`))
         }
         const heldCount = isFenced ? 0 : replicaCount(image, nodeId)
         if (heldCount > 0) {
           const remedy = `\`streambus cluster leave ${nodeId}\` reassigns them first`
-          return refused(refuse('INVALID_REQUEST', `broker ${nodeId} is live and has ${heldCount} replicas: ${remedy}`))
+          return rejected(
+            refuse('INVALID_REQUEST', `broker ${nodeId} is live and has ${heldCount} replicas: ${remedy}`)
+          )
         }
-        const fenced = isFenced ? [] : changeBroker(image, { nodeId, isFenced: true, isStopping: false }, rules)
+        const fenced = isFenced
+          ? []
+          : applyBrokerRegistrationChange(image, { nodeId, isFenced: true, isStopping: false }, rules)
         const removed: MetadataRecord = { type: 'broker-removed', nodeId, epoch: image.lastBrokerEpoch }
         return { records: [...fenced, removed], respond: () => NO_ERROR }
       },
@@ -173,18 +181,18 @@ export class ClusterCommands {
   }
 
   /** AlterPartition: leaders expand or shrink their ISR when a follower has caught up or lags. */
-  alterInSync(proposals: readonly IsrChange[]): Promise<readonly ErrorName[]> {
+  alterPartition(proposals: readonly IsrChange[]): Promise<readonly ErrorName[]> {
     const { image } = this.#options
-    return this.#change('alter_in_sync', proposals, (partition, electorate, { isr, ...proposal }) => {
+    return this.#change('alter_in_sync', proposals, (partition, context, { isr, ...proposal }) => {
       const epochs = new Map(isr.map(({ brokerId, brokerEpoch }) => [brokerId, brokerEpoch]))
       const isCurrent = (nodeId: number): boolean => {
         const epoch = epochs.get(nodeId) ?? -1
-        return electorate.isAvailable(nodeId) && (epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch)
+        return context.isAvailable(nodeId) && (epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch)
       }
-      const next = alterInSync(
+      const next = alterPartition(
         partition,
         { ...proposal, isr: [...epochs.keys()] },
-        { ...electorate, isAvailable: isCurrent }
+        { ...context, isAvailable: isCurrent }
       )
       if (typeof next !== 'string' && next.leader === -1) this.#yielded.set(keyOf(proposal), proposal.nodeId)
       return next
@@ -194,10 +202,10 @@ export class ClusterCommands {
   /** `isUnclean`: a leaderless partition gets an available replica, complete or not. Otherwise the preferred one. */
   electLeaders(partitions: readonly PartitionName[], isUnclean: boolean): Promise<readonly ErrorName[]> {
     if (isUnclean) return this.#electLeaderless(partitions, true)
-    return this.#change('elect_leaders', partitions, (partition, electorate) => {
+    return this.#change('elect_leaders', partitions, (partition, context) => {
       if (partition.leader === partition.replicas[0]) return 'ELECTION_NOT_NEEDED'
-      const next = preferLeader(partition, electorate)
-      return next === partition ? 'PREFERRED_LEADER_NOT_AVAILABLE' : finishReassignment(next, electorate)
+      const next = preferLeader(partition, context)
+      return next === partition ? 'PREFERRED_LEADER_NOT_AVAILABLE' : finishReassignment(next, context)
     })
   }
 
@@ -217,11 +225,11 @@ export class ClusterCommands {
 
   reassign(requested: readonly Reassignment[]): Promise<readonly ErrorName[]> {
     const { image } = this.#options
-    return this.#change('reassign', requested, (partition, electorate, { replicas }) => {
-      if (replicas === null) return cancelReassignment(partition, electorate)
+    return this.#change('reassign', requested, (partition, context, { replicas }) => {
+      if (replicas === null) return cancelReassignment(partition, context)
       const isPossible = replicas.length > 0 && new Set(replicas).size === replicas.length
       if (!isPossible || !replicas.every(id => image.brokers.has(id))) return 'INVALID_REPLICA_ASSIGNMENT'
-      return reassign(partition, replicas, electorate)
+      return reassign(partition, replicas, context)
     })
   }
 
@@ -230,7 +238,7 @@ export class ClusterCommands {
     const ready: PartitionName[] = []
     for (const topic of this.#options.image.topics()) {
       for (const partition of topic.partitions.filter(isMoving)) {
-        const isReady = finishReassignment(partition, this.#electorateOf(topic)) !== partition
+        const isReady = finishReassignment(partition, this.#electionContextOf(topic)) !== partition
         if (isReady) ready.push({ topicId: topic.id, index: partition.index })
       }
     }
@@ -246,9 +254,9 @@ export class ClusterCommands {
     return this.#change(
       isForced && !comparesLogs ? 'elect_leaders' : 'recover_leaders',
       partitions,
-      (partition, electorate, { topicId }) => {
+      (partition, context, { topicId }) => {
         if (partition.leader !== -1) return 'ELECTION_NOT_NEEDED'
-        const rule = { ...electorate, isUncleanAllowed: isForced || electorate.isUncleanAllowed === true }
+        const rule = { ...context, isUncleanAllowed: isForced || context.isUncleanAllowed === true }
         const key = keyOf({ topicId, index: partition.index })
         const avoided = this.#yielded.get(key)
         const next =
@@ -257,7 +265,7 @@ export class ClusterCommands {
             : electByLogs(partition, { ...rule, isRemoved, avoided, reports: reportsOf(topicId, partition) })
         if (next !== partition) this.#yielded.delete(key)
         // A replica that a reassignment has added may be all that is left.
-        return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, electorate)
+        return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, context)
       }
     )
   }
@@ -282,7 +290,7 @@ export class ClusterCommands {
   #change<T extends PartitionName>(
     event: ControllerEvent,
     items: readonly T[],
-    decide: (partition: PartitionImage, electorate: Electorate & ElectionRule, item: T) => PartitionImage | ErrorName
+    decide: (partition: PartitionImage, context: ElectionContext & ElectionRule, item: T) => PartitionImage | ErrorName
   ): Promise<readonly ErrorName[]> {
     return this.#run(
       event,
@@ -291,7 +299,7 @@ export class ClusterCommands {
         const results = items.map((item): ErrorName => {
           const key = keyOf(item)
           if (records.has(key)) return 'INVALID_REQUEST'
-          const next = this.#next(item, (partition, electorate) => decide(partition, electorate, item))
+          const next = this.#next(item, (partition, context) => decide(partition, context, item))
           if (typeof next === 'string') return next
           if (next !== null) records.set(key, next)
           return 'NONE'
@@ -313,12 +321,12 @@ export class ClusterCommands {
     const partition = topic?.partitions[index]
     if (topic === undefined) return 'UNKNOWN_TOPIC_ID'
     if (partition === undefined) return 'UNKNOWN_TOPIC_OR_PARTITION'
-    const next = change(partition, this.#electorateOf(topic))
+    const next = change(partition, this.#electionContextOf(topic))
     if (typeof next === 'string') return next
     return next === partition ? null : partitionRecord(topic, fenceRemovedReplicas(partition, next))
   }
 
-  #electorateOf(topic: TopicImage): Electorate & ElectionRule {
+  #electionContextOf(topic: TopicImage): ElectionContext & ElectionRule {
     const { image, rules } = this.#options
     const hasSpace = (nodeId: number): boolean => image.brokers.get(nodeId)?.isFull !== true
     return {

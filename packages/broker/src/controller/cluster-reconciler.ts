@@ -6,13 +6,13 @@ import type { ClusterCommands, PartitionName } from './cluster-commands.ts'
 import type { Controller } from './controller.ts'
 import { type MetadataQuorum, peerIdOf, type QuorumMember } from './quorum/metadata-quorum.ts'
 import type { QuorumAdmin } from './quorum/quorum-admin.ts'
-import { spareVoter } from './quorum/quorum-size.ts'
+import { voterToDemote } from './quorum/quorum-size.ts'
 import { ReplicaGrowth } from './replica-growth.ts'
 
 export interface ReconcileRules {
   /** The internal topics, with the replication factor that each would get if it were created now. */
   readonly internalTopics: () => ReadonlyMap<string, number>
-  /** See Electorate. */
+  /** See ElectionContext. */
   readonly clientBackoffMs: (nodeId: number) => number
   /** [auto.leader.rebalance.enable], and the interval of preferred leader elections. */
   readonly isRebalanceEnabled: () => boolean
@@ -24,7 +24,7 @@ export interface ClusterReconcilerOptions extends ReconcileRules {
   readonly image: MetadataImage
   /** The last known index of the metadata log. It changes whenever the image may have. */
   readonly knownIndex: () => number
-  readonly quorum: Pick<MetadataQuorum, 'status' | 'changeMembers' | 'handOver'>
+  readonly quorum: Pick<MetadataQuorum, 'status' | 'changeMembers' | 'transferLeadership'>
   readonly quorumAdmin: Pick<QuorumAdmin, 'tick'>
   readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'reassign' | 'finishReassignments'>
   readonly controller: Pick<Controller, 'alignMinInSync'>
@@ -81,20 +81,20 @@ export class ClusterReconciler {
     // The join requests of two processes of one broker can both succeed, if each has taken a new directory id.
     const isReplaced = ({ nodeId }: QuorumMember): boolean =>
       members.some(each => each.nodeId === nodeId && isAlive(each))
-    const away = members
+    const down = members
       .filter(member => member.nodeId !== leader?.nodeId && !isAlive(member))
       .filter(member => !image.brokers.has(member.nodeId) || isReplaced(member))
       .map(member => [peerIdOf(member), this.#downSinceMs.get(peerIdOf(member)) ?? nowMs] as const)
-    this.#downSinceMs = new Map(away)
-    const [out] = away.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []
+    this.#downSinceMs = new Map(down)
+    const [out] = down.find(([, sinceMs]) => nowMs - sinceMs > DOWN_MS_MAX) ?? []
     if (out !== undefined) return quorum.changeMembers({ kind: 'remove', id: out })
     const isRegistered = ({ nodeId }: QuorumMember): boolean => image.brokers.has(nodeId)
     const isLeader = (member: QuorumMember): boolean => leader !== null && peerIdOf(member) === peerIdOf(leader)
     const rackOf = ({ nodeId }: QuorumMember): string | null => image.brokers.get(nodeId)?.rack ?? null
-    const spare = spareVoter({ voters, learners, isRegistered, isAlive, rackOf }, isLeader)
+    const spare = voterToDemote({ voters, learners, isRegistered, isAlive, rackOf }, isLeader)
     if (spare !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(spare) })
     const hasLeft = leader !== null && !isRegistered(leader)
-    if (hasLeft && voters.some(member => isRegistered(member) && isAlive(member))) await quorum.handOver()
+    if (hasLeft && voters.some(member => isRegistered(member) && isAlive(member))) await quorum.transferLeadership()
   }
 }
 
@@ -103,7 +103,7 @@ interface LeaderBalanceOptions {
   readonly cluster: Pick<ClusterCommands, 'electLeaders'>
   readonly isEnabled: () => boolean
   readonly intervalMs: () => number
-  /** See Electorate. */
+  /** See ElectionContext. */
   readonly clientBackoffMs: (nodeId: number) => number
 }
 
@@ -114,7 +114,7 @@ interface LeaderBalanceOptions {
  */
 export class LeaderBalance {
   readonly #options: LeaderBalanceOptions
-  #able: ReadonlySet<string> = new Set()
+  #candidates: ReadonlySet<string> = new Set()
   #checkedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: LeaderBalanceOptions) {
@@ -125,9 +125,9 @@ export class LeaderBalance {
     const { cluster, isEnabled, intervalMs } = this.#options
     if (nowMs - this.#checkedMs < intervalMs()) return
     this.#checkedMs = nowMs
-    const able = isEnabled() ? this.#find() : new Map<string, PartitionName>()
-    const due = [...able].filter(([key]) => this.#able.has(key)).map(([, partition]) => partition)
-    this.#able = new Set(able.keys())
+    const candidates = isEnabled() ? this.#find() : new Map<string, PartitionName>()
+    const due = [...candidates].filter(([key]) => this.#candidates.has(key)).map(([, partition]) => partition)
+    this.#candidates = new Set(candidates.keys())
     if (due.length > 0) await cluster.electLeaders(due, false)
   }
 

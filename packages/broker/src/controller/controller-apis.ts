@@ -24,9 +24,9 @@ export const CONTROLLER_COMMANDS = [
 export const CLUSTER_COMMANDS = [
   'register',
   'unregister',
-  'changeBroker',
-  'noteRoom',
-  'alterInSync',
+  'changeBrokerState',
+  'reportDiskFull',
+  'alterPartition',
   'electLeaders',
   'reassign',
   'raiseVersion'
@@ -95,7 +95,7 @@ export class ControllerApis {
     const members = [...quorum.status.voters, ...quorum.status.learners]
     if (members.some(member => peerIdOf(member) === id)) {
       // A member that has lost its log connects only to its seed, and its recorded address may be missing or stale.
-      if (network.addressOf(id) === null) network.found({ id, address })
+      if (network.addressOf(id) === null) network.updateAddress({ id, address })
       return
     }
     for (const member of members) {

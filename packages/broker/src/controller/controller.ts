@@ -31,7 +31,7 @@ const ASSIGNMENTS_PER_BATCH = 1_000
 export const PARTITIONS_PER_REQUEST_MAX = 10_000
 export const PARTITIONS_MAX = 100_000
 /** The highest default replication factor: one broker may be down for a rolling upgrade while another one fails. */
-const REPLICAS_ENOUGH = 3
+const DEFAULT_REPLICATION_FACTOR_MAX = 3
 
 export interface NewTopic {
   readonly name: string
@@ -50,7 +50,7 @@ export interface PlannedBefore {
 }
 
 /** The names and partitions of the topics planned so far, in this command and the request's earlier ones. */
-interface Taken {
+interface PlannedTotals {
   /** The collision keys of the topic names. */
   readonly keys: Set<string>
   partitions: number
@@ -172,7 +172,7 @@ export class Controller {
       const batch = assignments.slice(at, at + ASSIGNMENTS_PER_BATCH)
       const isRecorded = await this.#queue.run(
         'assign_directories',
-        () => ({ records: batch.flatMap(each => this.#assigned(nodeId, each)), respond: () => true }),
+        () => ({ records: batch.flatMap(each => this.#directoryRecords(nodeId, each)), respond: () => true }),
         ({ errorCode }) => errorCode !== Errors.NOT_CONTROLLER.code
       )
       if (!isRecorded) return false
@@ -192,7 +192,7 @@ export class Controller {
       'create_topics',
       () => {
         const partitions = before?.partitions ?? 0
-        const taken: Taken = {
+        const planned: PlannedTotals = {
           keys: new Set(validateOnly ? before?.names.map(collisionKey) : []),
           partitions,
           createdPartitions: validateOnly ? 0 : partitions,
@@ -200,7 +200,7 @@ export class Controller {
         }
         const collisions = new NameCollisions(this.#state.topics(), this.#options.ignoresCase === true)
         for (const name of validateOnly ? (before?.names ?? []) : []) collisions.add(name)
-        const plans = topics.map(topic => this.#planTopic(topic, taken, collisions))
+        const plans = topics.map(topic => this.#planTopic(topic, planned, collisions))
         const records = validateOnly ? [] : plans.flatMap(plan => ('records' in plan ? plan.records : []))
         return { records, respond: () => plans.map(plan => ('records' in plan ? created(plan.records) : plan)) }
       },
@@ -237,9 +237,9 @@ export class Controller {
       'create_partitions',
       () => {
         const plan = this.#planPartitions(request)
-        const isRefused = 'errorCode' in plan
-        const result = isRefused ? plan : NO_ERROR
-        return { records: isRefused || request.validateOnly ? [] : plan.records, respond: () => result }
+        const isRejected = 'errorCode' in plan
+        const result = isRejected ? plan : NO_ERROR
+        return { records: isRejected || request.validateOnly ? [] : plan.records, respond: () => result }
       },
       refusal => refusal
     )
@@ -288,7 +288,8 @@ export class Controller {
   /** The replication factor of a topic created now with this requested one; −1 requests the default. */
   replicasFor(requested: number): number {
     const { replicationFactor } = this.#options.defaults()
-    const preset = replicationFactor === -1 ? Math.min(this.#state.brokers.size, REPLICAS_ENOUGH) : replicationFactor
+    const preset =
+      replicationFactor === -1 ? Math.min(this.#state.brokers.size, DEFAULT_REPLICATION_FACTOR_MAX) : replicationFactor
     return requested === -1 ? preset : requested
   }
 
@@ -313,30 +314,30 @@ export class Controller {
 
   #planTopic(
     topic: NewTopic,
-    taken: Taken,
+    planned: PlannedTotals,
     collisions: NameCollisions
   ): Refusal | { readonly records: MetadataRecord[] } {
-    const invalid = this.#nameRefusal(topic.name)
+    const invalid = this.#nameError(topic.name)
     if (invalid !== null) return invalid
     const collision = collisions.problemOf(topic.name)
     if (collision !== null) return refuse('INVALID_TOPIC_EXCEPTION', collision)
     const full = this.#options.spaceProblem()
     if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
     const key = collisionKey(topic.name)
-    if (taken.keys.has(key))
+    if (planned.keys.has(key))
       return refuse('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
     const problem = this.#options.configProblem(topic.configs, topic.name)
     if (problem !== null) return refuse('INVALID_CONFIG', problem)
-    const replicas = this.#replicasOf(topic, taken)
+    const replicas = this.#replicasOf(topic, planned)
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
-    taken.keys.add(key)
+    planned.keys.add(key)
     collisions.add(topic.name)
-    taken.partitions += replicas.length
+    planned.partitions += replicas.length
     return {
       records: [
         { type: 'topic', name: topic.name, id },
-        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, place: taken.place })),
+        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, place: planned.place })),
         ...this.#newConfigs(topic, replicas)
       ]
     }
@@ -350,7 +351,7 @@ export class Controller {
     return value === null ? explicit : [{ ...common, key: MIN_IN_SYNC, value, isAutomatic: true }, ...explicit]
   }
 
-  #nameRefusal(name: string): Refusal | null {
+  #nameError(name: string): Refusal | null {
     const problem = nameProblem(name)
     if (problem !== null) return refuse('INVALID_TOPIC_EXCEPTION', problem)
     if (this.#state.topicByName(name) !== undefined) return refuse('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
@@ -362,18 +363,21 @@ export class Controller {
     )
   }
 
-  #replicasOf(topic: NewTopic, taken: Taken): readonly (readonly number[])[] | Refusal {
+  #replicasOf(topic: NewTopic, planned: PlannedTotals): readonly (readonly number[])[] | Refusal {
     const { assignments } = topic
     if (assignments !== null) {
-      return this.#countRefusal(assignments.length, taken) ?? this.#checkedAssignments(assignments, assignments.length)
+      return (
+        this.#partitionCountError(assignments.length, planned) ??
+        this.#checkedAssignments(assignments, assignments.length)
+      )
     }
     const defaults = this.#options.defaults()
     const count = topic.partitionCount === -1 ? defaults.partitionCount : topic.partitionCount
-    const tooMany = this.#countRefusal(count, taken)
+    const tooMany = this.#partitionCountError(count, planned)
     if (tooMany !== null) return tooMany
     // The offset spreads single-partition topics over the brokers too.
-    const start = this.#state.partitionCount + taken.partitions - taken.createdPartitions
-    return this.#placed({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
+    const start = this.#state.partitionCount + planned.partitions - planned.createdPartitions
+    return this.#assignReplicas({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }
 
   #planPartitions(
@@ -390,7 +394,7 @@ export class Controller {
         `topic ${name} already has ${firstIndex} partitions, so it cannot have ${partitionCount}`
       )
     }
-    const tooMany = this.#countRefusal(count)
+    const tooMany = this.#partitionCountError(count)
     if (tooMany !== null) return tooMany
     const full = this.#options.spaceProblem()
     if (full !== null) return refuse('KAFKA_STORAGE_ERROR', full)
@@ -399,7 +403,7 @@ export class Controller {
     const replicationFactor = present.length - removing.length
     const replicas =
       assignments === null
-        ? this.#placed({ start: firstIndex, count, replicationFactor })
+        ? this.#assignReplicas({ start: firstIndex, count, replicationFactor })
         : this.#checkedAssignments(assignments, count)
     if ('errorCode' in replicas) return replicas
     const place = this.#options.placement()
@@ -408,7 +412,7 @@ export class Controller {
     }
   }
 
-  #assigned(nodeId: number, { topicId, index, directoryId }: DirectoryAssignment): readonly MetadataRecord[] {
+  #directoryRecords(nodeId: number, { topicId, index, directoryId }: DirectoryAssignment): readonly MetadataRecord[] {
     const partition = this.#state.topicById(topicId)?.partitions[index]
     if (partition === undefined) return []
     const { replicas, directories } = partition
@@ -416,7 +420,7 @@ export class Controller {
     return [{ type: 'partition', topicId, ...partition, directories: changed }]
   }
 
-  #placed(wanted: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
+  #assignReplicas(wanted: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
     const { replicationFactor } = wanted
     const all = [...this.#state.brokers.values()]
     const brokers = all.filter(({ nodeId }) => isAvailable(this.#state, nodeId))
@@ -443,10 +447,13 @@ export class Controller {
     return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(place) }
   }
 
-  #countRefusal(count: number, taken: Pick<Taken, 'partitions' | 'createdPartitions'> = NOTHING): Refusal | null {
-    const most = PARTITIONS_PER_REQUEST_MAX - taken.partitions
+  #partitionCountError(
+    count: number,
+    planned: Pick<PlannedTotals, 'partitions' | 'createdPartitions'> = NO_PARTITIONS
+  ): Refusal | null {
+    const most = PARTITIONS_PER_REQUEST_MAX - planned.partitions
     if (count < 1 || count > most) return refuse('INVALID_PARTITIONS', `${count} partitions are outside 1…${most}`)
-    const present = this.#state.partitionCount + taken.partitions - taken.createdPartitions
+    const present = this.#state.partitionCount + planned.partitions - planned.createdPartitions
     if (present + count <= PARTITIONS_MAX) return null
     return refuse('INVALID_PARTITIONS', `${present} + ${count} partitions are more than ${PARTITIONS_MAX}`)
   }
@@ -469,7 +476,7 @@ export class Controller {
   }
 }
 
-const NOTHING = { partitions: 0, createdPartitions: 0 }
+const NO_PARTITIONS = { partitions: 0, createdPartitions: 0 }
 
 /** The topic that the records of one plan create. */
 function created(records: readonly MetadataRecord[]): CreatedTopic {

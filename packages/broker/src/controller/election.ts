@@ -4,7 +4,7 @@ import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 
 /** The inputs of an election besides the partition itself. */
-export interface Electorate {
+export interface ElectionContext {
   /** Whether a broker is registered, not fenced, and not in controlled shutdown. */
   isAvailable(nodeId: number): boolean
   /** False: the broker's disk is full, so it leads only if no other ISR member can. Default: true. */
@@ -26,34 +26,34 @@ export interface Electorate {
  * has all committed records. With `comparesLogs`, a fenced replica stays eligible until the leader releases it: after a
  * crash of all brokers, the controller may not know yet that the leader is dead, too.
  */
-export function elect(partition: PartitionImage, electorate: Electorate): PartitionImage {
+export function elect(partition: PartitionImage, context: ElectionContext): PartitionImage {
   const { replicas, leader } = partition
-  const isAvailable = (nodeId: number): boolean => electorate.isAvailable(nodeId)
+  const isAvailable = (nodeId: number): boolean => context.isAvailable(nodeId)
   const isr = partition.isr.filter(isAvailable)
   const left = partition.isr.filter(nodeId => !isAvailable(nodeId))
-  const { minInSync, comparesLogs = false } = electorate
+  const { minInSync, comparesLogs = false } = context
   const eligible = comparesLogs ? outsideIsr(partition, isr, left) : eligibleAfter(partition, { isr, left, minInSync })
-  const able = withSpace(isr, electorate)
-  const inSync = able.includes(leader) ? leader : firstReachable(replicas, able, electorate)
-  if (inSync !== undefined) return changed(partition, { leader: inSync, isr, eligible })
-  if (comparesLogs && replicas.length > 1) return changed(partition, { leader: -1, isr, eligible })
+  const candidates = withSpace(isr, context)
+  const inSync = candidates.includes(leader) ? leader : chooseLeader(replicas, candidates, context)
+  if (inSync !== undefined) return withChange(partition, { leader: inSync, isr, eligible })
+  if (comparesLogs && replicas.length > 1) return withChange(partition, { leader: -1, isr, eligible })
   const successor = replicas.find(nodeId => eligible.includes(nodeId) && isAvailable(nodeId))
   if (successor !== undefined) {
     const rest = eligibleAfter({ ...partition, eligible }, { isr: [successor], left: [], minInSync })
-    return changed(partition, { leader: successor, isr: [successor], eligible: rest })
+    return withChange(partition, { leader: successor, isr: [successor], eligible: rest })
   }
-  const anyone = electorate.isUncleanAllowed === true ? replicas.find(isAvailable) : undefined
-  if (anyone === undefined) return changed(partition, { leader: -1, isr, eligible })
+  const uncleanLeader = context.isUncleanAllowed === true ? replicas.find(isAvailable) : undefined
+  if (uncleanLeader === undefined) return withChange(partition, { leader: -1, isr, eligible })
   mark('an unclean election without a comparison of logs')
-  const unclean = changed(partition, { leader: anyone, isr: [anyone], eligible: [] })
+  const unclean = withChange(partition, { leader: uncleanLeader, isr: [uncleanLeader], eligible: [] })
   return { ...unclean, uncleanEpoch: unclean.leaderEpoch }
 }
 
 /** The first in-sync replica with the shortest remaining client reconnect backoff. */
-export function firstReachable(
+export function chooseLeader(
   replicas: readonly number[],
   inSync: readonly number[],
-  { clientBackoffMs = () => 0 }: Pick<Electorate, 'clientBackoffMs'>
+  { clientBackoffMs = () => 0 }: Pick<ElectionContext, 'clientBackoffMs'>
 ): number | undefined {
   let best: number | undefined
   for (const nodeId of replicas) {
@@ -63,26 +63,25 @@ export function firstReachable(
   return best
 }
 
-function withSpace(inSync: readonly number[], { hasSpace }: Electorate): readonly number[] {
-  const able = inSync.filter(nodeId => hasSpace?.(nodeId) !== false)
-  return able.length > 0 ? able : inSync
+function withSpace(inSync: readonly number[], { hasSpace }: ElectionContext): readonly number[] {
+  const candidates = inSync.filter(nodeId => hasSpace?.(nodeId) !== false)
+  return candidates.length > 0 ? candidates : inSync
 }
 
 /** Moves leadership from a broker with a full disk to another ISR member, if there is one. */
-export function relieve(partition: PartitionImage, electorate: Electorate): PartitionImage {
+export function moveLeaderOffFullDisk(partition: PartitionImage, context: ElectionContext): PartitionImage {
   const { leader, replicas, isr } = partition
-  const able = withSpace(isr, electorate)
-  return able.includes(leader)
+  const candidates = withSpace(isr, context)
+  return candidates.includes(leader)
     ? partition
-    : changed(partition, { leader: firstReachable(replicas, able, electorate) ?? leader })
+    : withChange(partition, { leader: chooseLeader(replicas, candidates, context) ?? leader })
 }
 
 /** Preferred leader election: the first replica leads if it is in the ISR, which restores the planned balance. */
-export function preferLeader(partition: PartitionImage, electorate: Electorate): PartitionImage {
+export function preferLeader(partition: PartitionImage, context: ElectionContext): PartitionImage {
   const [first = -1] = partition.replicas
-  const mayLead =
-    partition.isr.includes(first) && electorate.isAvailable(first) && electorate.hasSpace?.(first) !== false
-  return mayLead ? changed(partition, { leader: first }) : partition
+  const mayLead = partition.isr.includes(first) && context.isAvailable(first) && context.hasSpace?.(first) !== false
+  return mayLead ? withChange(partition, { leader: first }) : partition
 }
 
 /** The replicas that have all committed records. A leaderless partition has only `eligible` ones. */
@@ -109,7 +108,7 @@ function outsideIsr(
 
 /** Applies a changed `min.insync.replicas`: the ELR is cleared if the ISR can now commit records by itself. */
 export function withMinInSync(partition: PartitionImage, minInSync: MinInSyncSetting): PartitionImage {
-  return changed(partition, { eligible: eligibleAfter(partition, { isr: partition.isr, left: [], minInSync }) })
+  return withChange(partition, { eligible: eligibleAfter(partition, { isr: partition.isr, left: [], minInSync }) })
 }
 
 type Change = Partial<
@@ -117,14 +116,14 @@ type Change = Partial<
 >
 
 /** Applies `change` and bumps the partition epoch, and the leader epoch if the leader changes. */
-export function changed(partition: PartitionImage, change: Change): PartitionImage {
+export function withChange(partition: PartitionImage, change: Change): PartitionImage {
   const keys = Object.keys(change) as (keyof Change)[]
   if (keys.every(key => isSame(partition[key] ?? [], change[key] ?? []))) return partition
   const { leader = partition.leader, replicas = partition.replicas } = change
   const leaderEpoch = partition.leaderEpoch + (leader === partition.leader ? 0 : 1)
   const directories = replicas.map(nodeId => partition.directories?.[partition.replicas.indexOf(nodeId)] ?? '')
-  const { unverified: doubtful = [], ...next } = { ...partition, ...change }
-  const unverified = doubtful.filter(nodeId => next.eligible?.includes(nodeId))
+  const { unverified: wasUnverified = [], ...next } = { ...partition, ...change }
+  const unverified = wasUnverified.filter(nodeId => next.eligible?.includes(nodeId))
   const epochs = { leaderEpoch, partitionEpoch: partition.partitionEpoch + 1 }
   return { ...next, ...(unverified.length > 0 && { unverified }), directories, ...epochs }
 }

@@ -3,7 +3,7 @@
 import { mark } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
-import { changed } from './election.ts'
+import { withChange } from './election.ts'
 
 export interface LogElection {
   /** The log reports of the available replicas that have responded, by broker id. */
@@ -33,8 +33,8 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   if (winner === undefined) return partition
   const isKept = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
   const others = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && isKept(nodeId))
-  const next = changed(partition, { leader: winner.nodeId, isr: [winner.nodeId], eligible: complete ? others : [] })
-  // An unclean epoch lets followers discard their logs, and they may have what a damaged leader lacks.
+  const next = withChange(partition, { leader: winner.nodeId, isr: [winner.nodeId], eligible: complete ? others : [] })
+  // An unclean epoch lets followers discard their logs, and they may have what a corrupt leader lacks.
   const isClean = complete !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
   if (!isClean) return withUncleanElection(next, winner)
   // A winner from outside the ISR may have missed an acknowledged DeleteRecords. So may an eligible one that crashed
@@ -132,8 +132,8 @@ function findComplete(
 }
 
 /**
- * Every eligible replica is damaged. Once all replicas have reported, the log that reaches furthest loses nothing that
- * still exists. If that log is damaged but readable, the others copy its tail and then repair it.
+ * Every eligible replica is corrupt. Once all replicas have reported, the log that reaches furthest loses nothing that
+ * still exists. If that log is corrupt but readable, the others copy its tail and then repair it.
  */
 function findSurvivor(
   partition: PartitionImage,

@@ -80,7 +80,7 @@ export class Membership {
   start(): void {
     // A new cluster tolerates no failure until its learners are voters, so their promotion does not wait for a tick.
     this.#options.store.onImage(() => {
-      if (this.#options.queue.isActive && !this.#isStopped) this.#promote().catch(ignoreRefusal)
+      if (this.#options.queue.isActive && !this.#isStopped) this.#promote().catch(ignoreProposalError)
       return null
     })
     this.#scheduleTick()
@@ -102,7 +102,8 @@ export class Membership {
       const syncChecks = this.#blocksCommit() ? (appliedIndex === lastAppliedIndex ? lastSyncChecks : 0) + 1 : 0
       this.#watchStall(appliedIndex, checks, syncChecks)
       const blockedChecks = isStalled ? checks : syncChecks
-      if (role === 'leader' && blockedChecks > 0 && blockedChecks % STALL.transferChecks === 0) void quorum.handOver()
+      if (role === 'leader' && blockedChecks > 0 && blockedChecks % STALL.transferChecks === 0)
+        void quorum.transferLeadership()
       if (checks === STALL.refuseChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
       else if (!isStalled && stalledChecks >= STALL.refuseChecks) onMetadataStalled(false)
     })
@@ -182,7 +183,7 @@ export class Membership {
       for (const broker of store.image.brokers.values()) {
         if (broker.nodeId === nodeId || broker.isFenced || !liveness.isSessionExpired(broker.nodeId, nowMs)) continue
         const state = { nodeId: broker.nodeId, isFenced: true, isStopping: broker.isStopping }
-        await cluster.changeBroker({ ...state, isOnlyFailure: liveness.isOnlyFailure(broker.nodeId, nowMs) })
+        await cluster.changeBrokerState({ ...state, isOnlyFailure: liveness.isOnlyFailure(broker.nodeId, nowMs) })
       }
       this.#recovery.tick()
       await this.#recordAddresses()
@@ -190,7 +191,7 @@ export class Membership {
       // Promotion comes last, because it is rejected until the learner has caught up.
       await this.#promote()
     } catch (error) {
-      ignoreRefusal(error)
+      ignoreProposalError(error)
     }
   }
 
@@ -226,14 +227,14 @@ export class Membership {
     const isRegistered = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
     const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
     // A fenced learner has not completed its startup. If that fails, it must not cost the quorum its majority.
-    const isAble = (member: QuorumMember): boolean =>
+    const isPromotable = (member: QuorumMember): boolean =>
       isAlive(member) && (voters.includes(member) || store.image.brokers.get(member.nodeId)?.isFenced === false)
-    return nextVoter({ voters, learners, isRegistered, isAlive: isAble, rackOf })
+    return nextVoter({ voters, learners, isRegistered, isAlive: isPromotable, rackOf })
   }
 }
 
 /** The next tick or the next controller continues the work. */
-function ignoreRefusal(error: unknown): void {
+function ignoreProposalError(error: unknown): void {
   if (!(error instanceof ProposalRefused)) throw error
 }
 

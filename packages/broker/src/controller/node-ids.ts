@@ -20,8 +20,8 @@ export function nodeIdRequest(nodeId: number | null): string {
 }
 
 /** Returns null if the handshake request is not a request for a node id. */
-export function parseNodeIdRequest(question: string): { readonly nodeId: number | null } | null {
-  const [isOne, nodeId = ''] = /^node\.id=(\d*)$/.exec(question) ?? []
+export function parseNodeIdRequest(request: string): { readonly nodeId: number | null } | null {
+  const [isOne, nodeId = ''] = /^node\.id=(\d*)$/.exec(request) ?? []
   return isOne === undefined ? null : { nodeId: nodeId === '' ? null : Number(nodeId) }
 }
 

@@ -65,8 +65,8 @@ export function changeViolation(
 function structureViolation(partition: PartitionImage): string | null {
   const { replicas, isr, leader, adding = [], removing = [] } = partition
   if (replicas.length === 0 || new Set(replicas).size < replicas.length) return 'its replicas are empty or not distinct'
-  const stranger = [...completeReplicas(partition), ...adding, ...removing].find(id => !replicas.includes(id))
-  if (stranger !== undefined) return `broker ${stranger} is not one of its replicas`
+  const nonReplica = [...completeReplicas(partition), ...adding, ...removing].find(id => !replicas.includes(id))
+  if (nonReplica !== undefined) return `broker ${nonReplica} is not one of its replicas`
   if (new Set(isr).size < isr.length) return 'its ISR has a broker twice'
   return leader === -1 || isr.includes(leader) ? null : `leader ${leader} is not in the ISR`
 }

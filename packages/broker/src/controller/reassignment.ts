@@ -3,29 +3,33 @@ import { mark } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync } from '../metadata/min-in-sync.ts'
-import { changed, completeReplicas, type Electorate, elect, eligibleAfter } from './election.ts'
+import { completeReplicas, type ElectionContext, elect, eligibleAfter, withChange } from './election.ts'
 
 /**
  * Starts a reassignment, or gives a running one another target. A replica that the earlier target added and that has
  * all committed records may be the only one that does. It stays until the end, in both `adding` and `removing`.
  */
-export function reassign(partition: PartitionImage, target: readonly number[], electorate: Electorate): PartitionImage {
+export function reassign(
+  partition: PartitionImage,
+  target: readonly number[],
+  context: ElectionContext
+): PartitionImage {
   const original = originalReplicas(partition)
   const abandoned = completeReplicas(partition).filter(id => !original.includes(id) && !target.includes(id))
   const adding = [...target.filter(nodeId => !original.includes(nodeId)), ...abandoned]
   const removing = [...original.filter(nodeId => !target.includes(nodeId)), ...abandoned]
-  const moved = withReplicas(partition, { replicas: [...target, ...removing], adding, removing }, electorate)
-  return finishReassignment(moved, electorate)
+  const moved = withReplicas(partition, { replicas: [...target, ...removing], adding, removing }, context)
+  return finishReassignment(moved, context)
 }
 
 /** Reverts to the original replicas. Rejected if that drops a complete replica and leaves too small an ISR. */
-export function cancelReassignment(partition: PartitionImage, electorate: Electorate): PartitionImage | ErrorName {
+export function cancelReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage | ErrorName {
   if (!isMoving(partition)) return 'NO_REASSIGNMENT_IN_PROGRESS'
   const replicas = originalReplicas(partition)
   const removesComplete = completeReplicas(partition).some(nodeId => !replicas.includes(nodeId))
-  const isTooFew = inSyncAmong(replicas, partition, electorate) < effectiveMinInSync(electorate.minInSync, { replicas })
+  const isTooFew = inSyncAmong(replicas, partition, context) < effectiveMinInSync(context.minInSync, { replicas })
   if (removesComplete && isTooFew) return 'INVALID_REPLICA_ASSIGNMENT'
-  return withReplicas(partition, { replicas, adding: [], removing: [] }, electorate)
+  return withReplicas(partition, { replicas, adding: [], removing: [] }, context)
 }
 
 /**
@@ -33,17 +37,17 @@ export function cancelReassignment(partition: PartitionImage, electorate: Electo
  * target is in sync, it also needs as many in-sync replicas as the original replicas have now: a healthy replica is
  * never traded for one that is down.
  */
-export function finishReassignment(partition: PartitionImage, electorate: Electorate): PartitionImage {
+export function finishReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage {
   if (!isMoving(partition)) return partition
   const { replicas, isr, adding = [], removing = [] } = partition
   const target = replicas.filter(nodeId => !removing.includes(nodeId))
   if (adding.some(nodeId => target.includes(nodeId) && !isr.includes(nodeId))) return partition
   const needed = Math.max(
-    effectiveMinInSync(electorate.minInSync, { replicas: target }),
-    Math.min(target.length, inSyncAmong(originalReplicas(partition), partition, electorate))
+    effectiveMinInSync(context.minInSync, { replicas: target }),
+    Math.min(target.length, inSyncAmong(originalReplicas(partition), partition, context))
   )
-  if (inSyncAmong(target, partition, electorate) < needed) return partition
-  return withReplicas(partition, { replicas: target, adding: [], removing: [] }, electorate)
+  if (inSyncAmong(target, partition, context) < needed) return partition
+  return withReplicas(partition, { replicas: target, adding: [], removing: [] }, context)
 }
 
 /**
@@ -69,17 +73,17 @@ export function originalReplicas({ replicas, adding = [] }: PartitionImage): rea
   return replicas.filter(nodeId => !adding.includes(nodeId))
 }
 
-function inSyncAmong(replicas: readonly number[], { isr }: PartitionImage, electorate: Electorate): number {
-  return replicas.filter(nodeId => isr.includes(nodeId) && electorate.isAvailable(nodeId)).length
+function inSyncAmong(replicas: readonly number[], { isr }: PartitionImage, context: ElectionContext): number {
+  return replicas.filter(nodeId => isr.includes(nodeId) && context.isAvailable(nodeId)).length
 }
 
 type Replicas = Required<Pick<PartitionImage, 'replicas' | 'adding' | 'removing'>>
 
 /** A removed replica also leaves the ISR and `eligible`, and gives up leadership. For the others, see `elect`. */
-function withReplicas(partition: PartitionImage, next: Replicas, electorate: Electorate): PartitionImage {
+function withReplicas(partition: PartitionImage, next: Replicas, context: ElectionContext): PartitionImage {
   const isr = partition.isr.filter(nodeId => next.replicas.includes(nodeId))
-  const eligible = electorate.comparesLogs
+  const eligible = context.comparesLogs
     ? next.replicas.filter(nodeId => partition.eligible?.includes(nodeId))
-    : eligibleAfter({ ...partition, ...next }, { isr, left: [], minInSync: electorate.minInSync })
-  return elect(changed(partition, { ...next, isr, eligible }), electorate)
+    : eligibleAfter({ ...partition, ...next }, { isr, left: [], minInSync: context.minInSync })
+  return elect(withChange(partition, { ...next, isr, eligible }), context)
 }

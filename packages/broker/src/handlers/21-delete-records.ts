@@ -18,10 +18,10 @@ import type { Handler } from './handler.ts'
 import { needsTrim, type TrimController, trimRemoteLogs } from './trim-remote-logs.ts'
 
 const NO_WATERMARK = -1
-const NOBODY: ReadonlySet<Leadership> = new Set()
+const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 
 type PartitionRequest = DeleteRecordsRequest['topics'][number]['partitions'][number]
-type PartitionAnswer = Input<DeleteRecordsResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = Input<DeleteRecordsResponse>['topics'][number]['partitions'][number]
 
 export interface DeleteRecordsDependencies {
   readonly clock: Clock
@@ -49,10 +49,10 @@ export function deleteRecordsHandler(
       const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
       const allowed = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
       const wait = untilAllCommitted(notYetCommitted(dependencies, allowed), Math.max(0, request.timeoutMs))
-      const late = (await wait) ?? NOBODY
-      const trims = trimsOf(dependencies, allowed, late)
+      const uncommitted = (await wait) ?? NO_PARTITIONS
+      const trims = trimsOf(dependencies, allowed, uncommitted)
       if (trims.size > 0) await commitTrims(dependencies.controller, [...trims.values()])
-      const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionAnswer[] }))
+      const topics = request.topics.map(({ name }) => ({ name, partitions: [] as PartitionResponse[] }))
       const replicating: Promise<void>[] = []
       const unconfirmed: Unconfirmed[] = []
       function* deletion(topic: number, at: number, part: PartitionRequest): DiskWork {
@@ -60,10 +60,10 @@ export function deleteRecordsHandler(
         const leader = dependencies.partitions.leader(name, part.partitionIndex)
         const trim = trims.get(part)
         const offset = trim?.offset ?? part.offset
-        const response = yield* answer(
+        const response = yield* deleteFromPartition(
           trim?.error ?? leader,
           { ...part, offset },
-          late,
+          uncommitted,
           dependencies.isOnlyCompacted(name)
         )
         if (trim !== undefined && trim.error === undefined)
@@ -73,9 +73,9 @@ export function deleteRecordsHandler(
         if (response.errorCode === Errors.NONE.code) replicating.push(replicated(leader, response, deadlineMs))
         if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) unconfirmed.push({ leader, response })
       }
-      const deletions = request.topics.flatMap((asked, topic) => {
-        if (allowed.has(asked)) return asked.partitions.map((part, at) => deletion(topic, at, part))
-        topics[topic]?.partitions.push(...asked.partitions.map(notAllowed))
+      const deletions = request.topics.flatMap((requested, topic) => {
+        if (allowed.has(requested)) return requested.partitions.map((part, at) => deletion(topic, at, part))
+        topics[topic]?.partitions.push(...requested.partitions.map(unauthorized))
         return []
       })
       await inStep(clock, deletions)
@@ -102,13 +102,13 @@ function notYetCommitted(
 function trimsOf(
   { partitions, isOnlyCompacted }: DeleteRecordsDependencies,
   topics: ReadonlySet<DeleteRecordsRequest['topics'][number]>,
-  late: ReadonlySet<Leadership>
+  uncommitted: ReadonlySet<Leadership>
 ): ReadonlyMap<PartitionRequest, Trim> {
   const trims = new Map<PartitionRequest, Trim>()
   for (const { name, partitions: parts } of topics) {
     for (const part of parts) {
       const leader = partitions.leader(name, part.partitionIndex)
-      if (typeof leader === 'string' || late.has(leader) || isOnlyCompacted(name)) continue
+      if (typeof leader === 'string' || uncommitted.has(leader) || isOnlyCompacted(name)) continue
       const { replica } = leader
       const offset = part.offset === -1 ? replica.highWatermark : part.offset
       if (needsTrim(replica, offset)) trims.set(part, { leader, offset, previousStart: replica.clientLogStart })
@@ -125,7 +125,7 @@ async function commitTrims(controller: TrimController, trims: readonly Trim[]): 
 }
 
 /** Turns `response` into an error unless the followers have its low watermark in time. */
-function replicated(leader: Leadership, response: PartitionAnswer, deadlineMs: number): Promise<void> {
+function replicated(leader: Leadership, response: PartitionResponse, deadlineMs: number): Promise<void> {
   return new Promise(resolve => {
     leader.whenLogStartReplicated(deadlineMs, {
       committed: resolve,
@@ -137,30 +137,34 @@ function replicated(leader: Leadership, response: PartitionAnswer, deadlineMs: n
   })
 }
 
-function notAllowed({ partitionIndex }: PartitionRequest): PartitionAnswer {
+function unauthorized({ partitionIndex }: PartitionRequest): PartitionResponse {
   return { partitionIndex, lowWatermark: NO_WATERMARK, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
 }
 
-function* answer(
+function* deleteFromPartition(
   leader: Leadership | ErrorName,
   { partitionIndex, offset }: PartitionRequest,
-  late: ReadonlySet<Leadership>,
+  uncommitted: ReadonlySet<Leadership>,
   isOnlyCompacted: boolean
-): Generator<() => Promise<void>, PartitionAnswer, void> {
-  const refused = (errorCode: number): PartitionAnswer => ({ partitionIndex, lowWatermark: NO_WATERMARK, errorCode })
-  if (typeof leader === 'string') return refused(Errors[leader].code)
-  if (late.has(leader)) return refused(Errors.REQUEST_TIMED_OUT.code)
-  if (isOnlyCompacted) return refused(Errors.POLICY_VIOLATION.code)
+): Generator<() => Promise<void>, PartitionResponse, void> {
+  const errorResponse = (errorCode: number): PartitionResponse => ({
+    partitionIndex,
+    lowWatermark: NO_WATERMARK,
+    errorCode
+  })
+  if (typeof leader === 'string') return errorResponse(Errors[leader].code)
+  if (uncommitted.has(leader)) return errorResponse(Errors.REQUEST_TIMED_OUT.code)
+  if (isOnlyCompacted) return errorResponse(Errors.POLICY_VIOLATION.code)
   const { replica } = leader
   // Records that are appended during the deletion are kept.
   const target = offset === -1 ? replica.highWatermark : offset
   if (target <= replica.highWatermark) yield* replica.prepareLogStart(target)
-  if (leader.endedBy !== null) return refused(Errors[leader.endedBy].code)
+  if (leader.endedBy !== null) return errorResponse(Errors[leader.endedBy].code)
   try {
     return { partitionIndex, lowWatermark: leader.deleteRecordsBefore(target), errorCode: Errors.NONE.code }
   } catch (error) {
-    if (error instanceof OffsetOutOfRange) return refused(Errors.OFFSET_OUT_OF_RANGE.code)
-    if (error instanceof DiskError) return refused(Errors.KAFKA_STORAGE_ERROR.code)
+    if (error instanceof OffsetOutOfRange) return errorResponse(Errors.OFFSET_OUT_OF_RANGE.code)
+    if (error instanceof DiskError) return errorResponse(Errors.KAFKA_STORAGE_ERROR.code)
     throw error
   }
 }

@@ -3,7 +3,7 @@ import type { PartitionImage, TopicImage } from './image.ts'
 
 export const MIN_IN_SYNC = 'min.insync.replicas'
 /** From this replication factor on the default is 2: one disk may be lost, and one broker may be down. */
-const REPLICAS_FOR_TWO = 3
+const REPLICAS_FOR_MIN_ISR_2 = 3
 
 /** The configured min.insync.replicas; null: it is not set anywhere, so the replication factor decides. */
 export type MinInSyncSetting = number | null
@@ -16,7 +16,7 @@ export function replicationFactorOf({ replicas, adding }: Assignment): number {
 }
 
 export function defaultMinInSync(replicationFactor: number): number {
-  return replicationFactor < REPLICAS_FOR_TWO ? 1 : 2
+  return replicationFactor < REPLICAS_FOR_MIN_ISR_2 ? 1 : 2
 }
 
 /** The smallest ISR with which the partition commits records. As in Kafka 4, it is capped at the replication factor. */

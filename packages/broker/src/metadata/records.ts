@@ -208,15 +208,15 @@ export function versionNeededBy(record: MetadataRecord): number {
 }
 
 /** A remote segment counts as a record, since it is about as large. */
-const RECORDS_PER_PIECE = 1_000
+const RECORDS_PER_CHUNK = 1_000
 
 /** Splits the records of a whole image into Raft entries or snapshot chunks of bounded size. */
-export function* piecesOf(records: readonly MetadataRecord[]): Generator<readonly MetadataRecord[]> {
+export function* chunksOf(records: readonly MetadataRecord[]): Generator<readonly MetadataRecord[]> {
   let start = 0
   let count = 0
   for (const [at, record] of records.entries()) {
     count += record.type === 'remote-log' ? 1 + record.added.length : 1
-    if (count < RECORDS_PER_PIECE && at < records.length - 1) continue
+    if (count < RECORDS_PER_CHUNK && at < records.length - 1) continue
     yield records.slice(start, at + 1)
     start = at + 1
     count = 0

@@ -46,7 +46,7 @@ export class CommitQueue {
   }
 
   /** Adds a waiter that has appended no batch, and waits until `lastOffset` is committed. */
-  pushReader(lastOffset: number, deadlineMs: number, waiter: CommitWaiter): void {
+  pushWaiter(lastOffset: number, deadlineMs: number, waiter: CommitWaiter): void {
     this.#entries.push({ lastOffset, appendedMs: -1, deadlineMs, waiter })
   }
 

@@ -3,18 +3,25 @@ import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 
 /**
- * What the leader may believe about this replica. `silent`: nothing, because it has not fetched from this leader.
- * `counted`: it has what it has fetched. `withdrawing`: it is about to report an empty log. `withdrawn`: the leader
- * knows, and proposes no ISR with it. `resigned`: the leader's earlier proposals are invalid too.
+ * What the leader knows about this replica. A corrupt follower goes through these states before its log is reset.
+ *
+ * - `not-fetched`: the replica has not fetched from this leader.
+ * - `fetching`: the leader assumes that the replica has what it has fetched.
+ * - `withdrawing`: the replica is about to report an empty log.
+ * - `withdrawn`: the leader has received that report, and proposes no ISR with the replica.
+ * - `resigned`: the controller has also fenced the leader's earlier proposals.
  */
-export type Standing = 'silent' | 'counted' | 'withdrawing' | 'withdrawn' | 'resigned'
+export type ReplicaRepairState = 'not-fetched' | 'fetching' | 'withdrawing' | 'withdrawn' | 'resigned'
 
-/** `replace`: the replica can no longer be elected, so it may be reset and resynced. `keep`: no action for now. */
-export type DamageStep = 'keep' | 'withdraw' | 'resign' | 'yield' | 'replace'
+/**
+ * `withdraw`: report an empty log to the leader. `resign`: leave the ISR and the ELR. `yield`: request another leader.
+ * `replace`: the replica can no longer be elected, so it may be reset and resynced. `keep`: no action for now.
+ */
+export type RepairStep = 'keep' | 'withdraw' | 'resign' | 'yield' | 'replace'
 
-export interface DamagedReplica {
+export interface CorruptReplica {
   readonly nodeId: number
-  readonly standing: Standing
+  readonly repairState: ReplicaRepairState
   /** The replica's log is missing or cannot be opened. Default: it is open. */
   readonly isUnreadable?: boolean
   /** The leader epoch in which the log was found unreadable. Default: the current one. */
@@ -24,9 +31,9 @@ export interface DamagedReplica {
 }
 
 /** Electing an empty replica would lose acknowledged records, so a replica is reset only once it cannot be elected. */
-export function damageStep(partition: PartitionImage, replica: DamagedReplica): DamageStep {
+export function nextRepairStep(partition: PartitionImage, replica: CorruptReplica): RepairStep {
   const { leader, leaderEpoch, uncleanEpoch = -1, replicas, isr, eligible = [] } = partition
-  const { nodeId, standing, minInSync, isUnreadable = false, unreadableEpoch = leaderEpoch } = replica
+  const { nodeId, repairState, minInSync, isUnreadable = false, unreadableEpoch = leaderEpoch } = replica
   const others = isr.filter(id => id !== nodeId)
   if (leader === nodeId && others.length === 0 && isUnreadable) {
     // An unclean election has accepted the loss of this replica's records, and no available replica has any.
@@ -35,9 +42,9 @@ export function damageStep(partition: PartitionImage, replica: DamagedReplica): 
     return eligible.length > 0 ? 'resign' : 'yield'
   }
   if (leader < 0 || others.length === 0) return 'keep'
-  if (leader === nodeId || standing === 'withdrawn') return 'resign'
-  if (standing === 'withdrawing') return 'keep'
-  if (standing === 'counted') {
+  if (leader === nodeId || repairState === 'withdrawn') return 'resign'
+  if (repairState === 'withdrawing') return 'keep'
+  if (repairState === 'fetching') {
     // Withdrawing would drop the ISR below its minimum, and a replica that is down may return first.
     const isShort = others.length < effectiveMinInSync(minInSync, partition)
     const isNeeded = isr.includes(nodeId) && isShort && isr.length < replicas.length

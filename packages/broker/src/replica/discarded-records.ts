@@ -10,7 +10,7 @@ import { discardedPath } from './partition-files.ts'
 const STEP_BYTES = 4 * 1024 * 1024
 
 /** The copy leaves this share of the disk free, because the directory's other partitions need it. */
-const FREE_SHARE_MIN = 0.05
+const FREE_FRACTION_MIN = 0.05
 
 /** The fields of a Replica that the copy reads. `log` changes when the replica moves to another log directory. */
 interface Replica {
@@ -68,8 +68,8 @@ export class DiscardedRecords {
 
   #checkSpace(directory: string, bytes: number): void {
     const { availableBytes, totalBytes } = this.#disk.space(directory)
-    if (availableBytes - bytes >= FREE_SHARE_MIN * totalBytes) return
-    const message = `less than ${100 * FREE_SHARE_MIN} % of the disk would be free`
+    if (availableBytes - bytes >= FREE_FRACTION_MIN * totalBytes) return
+    const message = `less than ${100 * FREE_FRACTION_MIN} % of the disk would be free`
     throw new DiskError({ code: 'ENOSPC', operation: 'write', path: this.path, message })
   }
 }

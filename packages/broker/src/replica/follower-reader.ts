@@ -46,7 +46,7 @@ export class FollowerReader implements ReplicaReader {
   }
 }
 
-interface BrokerPlace {
+interface BrokerLocation {
   readonly rack: string | null
   readonly isFenced: boolean
 }
@@ -56,7 +56,7 @@ interface BrokerPlace {
  * `brokers` is read on each call and may change.
  */
 export function nearestReplica(
-  brokers: ReadonlyMap<number, BrokerPlace>,
+  brokers: ReadonlyMap<number, BrokerLocation>,
   nodeId: number
 ): (leadership: Leadership, rack: string, fetchOffset: number) => number {
   return ({ inSync }, rack, fetchOffset) => {
@@ -66,7 +66,7 @@ export function nearestReplica(
     for (const brokerId of inSync.members) {
       const place = brokers.get(brokerId)
       if (place === undefined || place.isFenced || place.rack !== rack) continue
-      const end = inSync.endOf(brokerId)
+      const end = inSync.followerEndOffset(brokerId)
       if (end <= endOffset) continue
       nearest = brokerId
       endOffset = end

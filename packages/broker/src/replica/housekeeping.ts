@@ -53,9 +53,11 @@ export class Housekeeping {
     this.#every(FLUSH_MS, 'flush', () => partitions.flushIfDue())
     this.#every(CLOCK_MS, 'clock', () => void retentionClock.nowMs())
     this.#every(RETRY_MS, 'offline', () => partitions.retryOffline())
-    this.#inSlices(retentionCheckMs, 'retention', directory => this.#retain(directory))
-    this.#inSlices(SNAPSHOT_MS, 'snapshot', directory => this.#each(directory, ({ log }) => log.snapshotProducers()))
-    this.#inSlices(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
+    this.#scheduleSliced(retentionCheckMs, 'retention', directory => this.#retain(directory))
+    this.#scheduleSliced(SNAPSHOT_MS, 'snapshot', directory =>
+      this.#forEachReplica(directory, ({ log }) => log.snapshotProducers())
+    )
+    this.#scheduleSliced(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
   }
 
   /** Checkpoints what crash recovery has checked and fsynced, so that the next start need not check it again. */
@@ -97,12 +99,12 @@ export class Housekeeping {
   }
 
   #retain(directory: LogDirectory): Generator<void, void> {
-    return this.#each(directory, replica => replica.retain(this.#options.retentionClock.nowMs()))
+    return this.#forEachReplica(directory, replica => replica.retain(this.#options.retentionClock.nowMs()))
   }
 
   *#checkpoint(directory: LogDirectory): Generator<void, void> {
     if (!this.#options.isStalled(directory)) directory.journal.turn()
-    yield* this.#each(directory, ({ log }) => log.saveCaches())
+    yield* this.#forEachReplica(directory, ({ log }) => log.saveCaches())
     if (!this.#options.isStalled(directory)) this.#writeCheckpoints(directory)
   }
 
@@ -136,7 +138,10 @@ export class Housekeeping {
   }
 
   /** Iterates over a directory's current replicas, and stops if its disk stalls. */
-  *#each(directory: LogDirectory, work: (replica: Replica) => Generator<void, void> | void): Generator<void, void> {
+  *#forEachReplica(
+    directory: LogDirectory,
+    work: (replica: Replica) => Generator<void, void> | void
+  ): Generator<void, void> {
     const { partitions, isStalled } = this.#options
     for (const replica of partitions.in(directory)) {
       if (isStalled(directory)) return
@@ -163,7 +168,7 @@ export class Housekeeping {
     else this.#options.onFatal(error)
   }
 
-  #inSlices(
+  #scheduleSliced(
     periodMs: number | (() => number),
     name: string,
     work: (directory: LogDirectory) => Generator<void, void>
@@ -176,7 +181,7 @@ export class Housekeeping {
   }
 
   #every(periodMs: number | (() => number), name: string, run: () => void): void {
-    const plan = (): void => {
+    const schedule = (): void => {
       const delayMs = typeof periodMs === 'number' ? periodMs : periodMs()
       this.#timers.set(
         name,
@@ -186,10 +191,10 @@ export class Housekeeping {
           } catch (error) {
             this.#failed(error)
           }
-          plan()
+          schedule()
         })
       )
     }
-    plan()
+    schedule()
   }
 }

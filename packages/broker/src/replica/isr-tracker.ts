@@ -78,7 +78,7 @@ export interface IsrTrackerOptions {
 }
 
 /** The leader's offsets. */
-export interface LeaderEnd {
+export interface LeaderOffsets {
   /** The leader's log start offset. Default: 0. */
   readonly logStartOffset?: number
   readonly logEndOffset: number
@@ -106,21 +106,21 @@ class Follower {
   /** The monotonic time at which the follower was last caught up. */
   caughtUpMs: number
   /** The leader's log end at the follower's last fetch, and that time. Reaching it means being caught up as of then. */
-  seenEndOffset = Number.POSITIVE_INFINITY
-  seenMs = 0
+  lastFetchLeaderEndOffset = Number.POSITIVE_INFINITY
+  lastFetchMs = 0
   /** The follower is about to join the ISR. The high watermark already waits for it, or it might never catch up. */
   isJoining = false
   /** Since when the follower has been unable to append, although its broker still fetches. */
   stuckSinceMs = Number.POSITIVE_INFINITY
   /** Until this time the follower counts as almost caught up: one more fetch should reach the log end. */
-  closeUntilMs = Number.NEGATIVE_INFINITY
+  almostCaughtUpUntilMs = Number.NEGATIVE_INFINITY
   /**
    * At its last fetch the follower may have been below the purged offset, where it would not notice that compaction
    * removes further tombstones.
    */
   isCopying = false
   /** The follower has not fetched for `purgeWaitMsMax`, and resyncs if it returns behind the purged offset. */
-  isGivenUp = false
+  isPurgeWaitOver = false
 
   constructor(brokerId: number, nowMs: number) {
     this.brokerId = brokerId
@@ -129,7 +129,7 @@ class Follower {
 }
 
 /** A follower also needs the leader's log start, or it would serve records that DeleteRecords has deleted. */
-function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }: LeaderEnd): boolean {
+function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }: LeaderOffsets): boolean {
   return follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset
 }
 
@@ -147,7 +147,7 @@ export class IsrTracker {
   /** The ELR; until the metadata shows the result of an accepted proposal, also the members that it removed. */
   #maybeEligible: readonly number[]
   /** The earliest time to resend a proposal without a response, or to propose again after a rejection. */
-  #nextMs = 0
+  #nextProposalMs = 0
 
   constructor(roles: ReplicaRoles, options: IsrTrackerOptions) {
     this.#options = options
@@ -155,7 +155,7 @@ export class IsrTracker {
     this.#sinceMs = options.host.clock.monotonicMs()
     this.#roles = roles
     this.#maybeEligible = roles.eligible ?? []
-    this.#adopt(roles)
+    this.#applyRoles(roles)
   }
 
   /** The size of the committed ISR. */
@@ -179,7 +179,7 @@ export class IsrTracker {
   update(roles: ReplicaRoles): void {
     if (roles.partitionEpoch >= this.#roles.partitionEpoch) this.#maybeEligible = roles.eligible ?? []
     if (roles.partitionEpoch <= this.#roles.partitionEpoch) return
-    this.#adopt(roles)
+    this.#applyRoles(roles)
   }
 
   /**
@@ -190,7 +190,7 @@ export class IsrTracker {
     if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1
     let ackedOffset = ownOffset
     for (const follower of this.#followers) {
-      if (follower.endOffset < ackedOffset && this.#counts(follower)) ackedOffset = follower.endOffset
+      if (follower.endOffset < ackedOffset && this.#isInMaximalIsr(follower)) ackedOffset = follower.endOffset
     }
     return ackedOffset
   }
@@ -212,11 +212,11 @@ export class IsrTracker {
   }
 
   #holdsPurge(follower: Follower): boolean {
-    return !follower.isGivenUp || this.#isElectable(follower)
+    return !follower.isPurgeWaitOver || this.#isElectable(follower)
   }
 
   #isElectable(follower: Follower): boolean {
-    return this.#counts(follower) || this.#maybeEligible.includes(follower.brokerId)
+    return this.#isInMaximalIsr(follower) || this.#maybeEligible.includes(follower.brokerId)
   }
 
   /** The highest log end of all followers; Infinity while one has not fetched from this leader. */
@@ -236,7 +236,7 @@ export class IsrTracker {
   /** Proposes the current ISR if it has its minimum size: the controller then releases the eligible replicas. */
   releaseEligible(minInsync: MinInSyncSetting): void {
     if (!this.#hasEligible || this.size < this.minInSync(minInsync)) return
-    if (this.#proposed !== null || this.#host.clock.monotonicMs() < this.#nextMs) return
+    if (this.#proposed !== null || this.#host.clock.monotonicMs() < this.#nextProposalMs) return
     this.#proposeIsr(this.#roles.isr, { minInSync: this.minInSync(minInsync) })
   }
 
@@ -261,54 +261,63 @@ export class IsrTracker {
   }
 
   /** Records a fetch from `offset`, which confirms all records below it. False: the broker is not a replica. */
-  heard(contact: FollowerContact, offset: number, leader: LeaderEnd, logStartOffset = 0): boolean {
+  updateFollowerFetchState(
+    contact: FollowerContact,
+    offset: number,
+    leader: LeaderOffsets,
+    logStartOffset = 0
+  ): boolean {
     const follower = this.#followers.find(({ brokerId }) => brokerId === contact.brokerId)
     if (follower === undefined) return false
     // A request from before the follower's restart.
     if (contact.brokerEpoch < (follower.contact?.brokerEpoch ?? -1)) return true
     const nowMs = this.#host.clock.monotonicMs()
-    const isClose = offset >= follower.seenEndOffset && nowMs - follower.seenMs <= JOIN_WAIT_MS
-    follower.closeUntilMs = isClose || offset >= leader.logEndOffset ? nowMs + JOIN_WAIT_MS : Number.NEGATIVE_INFINITY
+    const isAlmostCaughtUp = offset >= follower.lastFetchLeaderEndOffset && nowMs - follower.lastFetchMs <= JOIN_WAIT_MS
+    follower.almostCaughtUpUntilMs =
+      isAlmostCaughtUp || offset >= leader.logEndOffset ? nowMs + JOIN_WAIT_MS : Number.NEGATIVE_INFINITY
     if (offset >= leader.logEndOffset) follower.caughtUpMs = nowMs
-    else if (offset >= follower.seenEndOffset) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.seenMs)
+    else if (offset >= follower.lastFetchLeaderEndOffset)
+      follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.lastFetchMs)
     if (offset !== follower.endOffset || offset >= leader.logEndOffset) follower.stuckSinceMs = Number.POSITIVE_INFINITY
     follower.contact = contact
     follower.endOffset = offset
     follower.logStartOffset = logStartOffset
-    follower.seenEndOffset = leader.logEndOffset
-    follower.seenMs = nowMs
+    follower.lastFetchLeaderEndOffset = leader.logEndOffset
+    follower.lastFetchMs = nowMs
     follower.isCopying = offset < Math.max(leader.highWatermark, this.#options.startOffset)
-    follower.isGivenUp = false
-    this.#evaluate(follower, leader, nowMs)
+    follower.isPurgeWaitOver = false
+    this.#updateJoining(follower, leader, nowMs)
     this.#propose(leader, nowMs)
     return true
   }
 
   /** The follower has not appended the records that it was sent, or has stopped fetching this partition. */
-  stuck(brokerId: number): void {
+  markStuck(brokerId: number): void {
     const follower = this.#followers.find(each => each.brokerId === brokerId)
     if (follower !== undefined) follower.stuckSinceMs = Math.min(follower.stuckSinceMs, this.#host.clock.monotonicMs())
   }
 
   /** Called a few times a second. Removes followers that lag or have stopped fetching from the ISR. */
-  review(leader: LeaderEnd): void {
+  tick(leader: LeaderOffsets): void {
     const nowMs = this.#host.clock.monotonicMs()
     for (const follower of this.#followers) {
       // A caught-up follower does not name the partition in its fetches until there are new records.
       if (follower.contact !== null && follower.endOffset >= leader.logEndOffset) {
         follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.lastContactMs)
       }
-      this.#evaluate(follower, leader, nowMs)
+      this.#updateJoining(follower, leader, nowMs)
       // A corrupt leader may need the follower's log, which a resync would discard.
-      follower.isGivenUp = leader.isDamaged !== true && this.#isLongGone(follower, nowMs)
+      follower.isPurgeWaitOver = leader.isDamaged !== true && this.#hasPurgeWaitExpired(follower, nowMs)
     }
-    if (this.#proposed !== null && nowMs >= this.#nextMs) this.#send(this.#proposed, true)
+    if (this.#proposed !== null && nowMs >= this.#nextProposalMs) this.#send(this.#proposed, true)
     this.#propose(leader, nowMs)
     this.#options.onChange()
   }
 
   /** Each follower's lag, for metrics. */
-  *lags(leader: LeaderEnd): Generator<{ readonly brokerId: number; readonly messages: number; readonly ms: number }> {
+  *lags(
+    leader: LeaderOffsets
+  ): Generator<{ readonly brokerId: number; readonly messages: number; readonly ms: number }> {
     const nowMs = this.#host.clock.monotonicMs()
     for (const { brokerId, endOffset, caughtUpMs } of this.#followers) {
       const messages = leader.logEndOffset - Math.max(0, endOffset)
@@ -339,12 +348,12 @@ export class IsrTracker {
   }
 
   /** The log end offset of an in-sync follower, or −1. Used to select a preferred read replica. */
-  endOf(brokerId: number): number {
+  followerEndOffset(brokerId: number): number {
     if (!this.#roles.isr.includes(brokerId)) return -1
     return this.#followers.find(follower => follower.brokerId === brokerId)?.endOffset ?? -1
   }
 
-  #adopt(roles: ReplicaRoles): void {
+  #applyRoles(roles: ReplicaRoles): void {
     assert(roles.isr.includes(this.#host.nodeId), 'a leader is in its ISR')
     const nowMs = this.#host.clock.monotonicMs()
     const others = roles.replicas.filter(brokerId => brokerId !== this.#host.nodeId)
@@ -360,46 +369,46 @@ export class IsrTracker {
     }
     this.#roles = roles
     this.#proposed = null
-    this.#nextMs = 0
+    this.#nextProposalMs = 0
   }
 
-  #counts(follower: Follower): boolean {
+  #isInMaximalIsr(follower: Follower): boolean {
     const { brokerId, isJoining } = follower
     if (isJoining || this.#roles.isr.includes(brokerId)) return true
     return this.#proposed?.isr.some(member => member.brokerId === brokerId) ?? false
   }
 
-  #evaluate(follower: Follower, leader: LeaderEnd, nowMs: number): void {
+  #updateJoining(follower: Follower, leader: LeaderOffsets, nowMs: number): void {
     const { brokerId, contact } = follower
     follower.isJoining =
       contact !== null &&
       !this.#roles.isr.includes(brokerId) &&
       follower.endOffset >= this.#options.startOffset &&
       follower.logStartOffset !== WITHDRAWN_LOG_START &&
-      (hasCommitted(follower, leader) || nowMs < follower.closeUntilMs) &&
-      !this.#isLost(follower, nowMs) &&
+      (hasCommitted(follower, leader) || nowMs < follower.almostCaughtUpUntilMs) &&
+      !this.#isOutOfSync(follower, nowMs) &&
       this.#host.isEligible(brokerId, contact.brokerEpoch)
   }
 
-  #isLost({ brokerId, contact, caughtUpMs, stuckSinceMs }: Follower, nowMs: number): boolean {
+  #isOutOfSync({ brokerId, contact, caughtUpMs, stuckSinceMs }: Follower, nowMs: number): boolean {
     const activeMs = Math.min(contact?.lastContactMs ?? this.#sinceMs, stuckSinceMs)
     const lastContactMs = Math.max(activeMs, this.#host.lastPauseEndMs())
     return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
   }
 
-  #isLongGone(follower: Follower, nowMs: number): boolean {
+  #hasPurgeWaitExpired(follower: Follower, nowMs: number): boolean {
     if (follower.isCopying || this.#isElectable(follower)) return false
-    const silentMs = nowMs - Math.max(follower.caughtUpMs, follower.seenMs)
-    return silentMs > (this.#host.purgeWaitMsMax?.() ?? Number.POSITIVE_INFINITY)
+    const sinceFetchMs = nowMs - Math.max(follower.caughtUpMs, follower.lastFetchMs)
+    return sinceFetchMs > (this.#host.purgeWaitMsMax?.() ?? Number.POSITIVE_INFINITY)
   }
 
-  #propose(leader: LeaderEnd, nowMs: number): void {
-    if (this.#proposed !== null || nowMs < this.#nextMs) return
+  #propose(leader: LeaderOffsets, nowMs: number): void {
+    if (this.#proposed !== null || nowMs < this.#nextProposalMs) return
     const { highWatermark } = leader
     const { isr } = this.#roles
     // A member below the high watermark has lost committed records and must not be elected.
     const isOut = (follower: Follower): boolean =>
-      this.#isLost(follower, nowMs) || (follower.endOffset >= 0 && follower.endOffset < highWatermark)
+      this.#isOutOfSync(follower, nowMs) || (follower.endOffset >= 0 && follower.endOffset < highWatermark)
     const leaving = this.#followers.filter(follower => isr.includes(follower.brokerId) && isOut(follower))
     const joining = this.#followers.filter(follower => follower.isJoining && hasCommitted(follower, leader))
     if (leaving.length === 0 && joining.length === 0) return
@@ -424,14 +433,14 @@ export class IsrTracker {
   }
 
   #send(proposal: IsrProposal, isRetry: boolean): void {
-    this.#nextMs = Number.POSITIVE_INFINITY
+    this.#nextProposalMs = Number.POSITIVE_INFINITY
     this.#host.alterIsr(isRetry ? { ...proposal, isRetry } : proposal).then(
       response => this.#onResponse(proposal, response),
       () => {
         this.#host.probe.isrUpdateFailed()
         mark('the outcome of an ISR proposal is unknown')
         // The proposal may have been applied, so both ISRs count until the outcome is known.
-        if (this.#proposed === proposal) this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS
+        if (this.#proposed === proposal) this.#nextProposalMs = this.#host.clock.monotonicMs() + RETRY_MS
       }
     )
   }
@@ -444,11 +453,11 @@ export class IsrTracker {
     if (response.kind === 'refused' || response.partitionEpoch === proposal.partitionEpoch) {
       mark('an ISR proposal is rejected')
       this.#proposed = null
-      this.#nextMs = this.#host.clock.monotonicMs() + RETRY_MS
+      this.#nextProposalMs = this.#host.clock.monotonicMs() + RETRY_MS
     } else {
       const { partitionEpoch, isr, eligible = [] } = response
       this.#maybeEligible = [...new Set([...this.#maybeEligible, ...this.#roles.isr])]
-      this.#adopt({ ...this.#roles, partitionEpoch, isr, eligible })
+      this.#applyRoles({ ...this.#roles, partitionEpoch, isr, eligible })
     }
     this.#options.onChange()
   }

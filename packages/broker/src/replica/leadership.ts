@@ -21,20 +21,20 @@ import {
 } from '@streambus/storage-log'
 import { CommitQueue, type CommitWaiter, type NotLed } from './commit-queue.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
-import { type FollowerContact, type IsrHost, IsrTracker, type LeaderEnd, type ReplicaRoles } from './isr-tracker.ts'
+import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
 import type { Isolation, Replica } from './replica.ts'
 
 /** Batches up to this size are validated within one turn of the event loop, in about 10 ms. */
-const AT_ONCE_BYTES_MAX = 4 * 1024 * 1024
+const INLINE_VALIDATION_BYTES_MAX = 4 * 1024 * 1024
 /** The budget per turn for validating larger batches. */
 const TURN_MS = 5
 /** A batch that is recompressed for `compression.type` must fit in memory. */
-const REBUILT_BYTES_MAX = 64 * 1024 * 1024
+const RECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 
 /**
  * The transaction verification token of a producer that its coordinator has not verified. No marker has this offset.
  */
-const NOT_ADMITTED = -2
+const NOT_VERIFIED = -2
 
 export interface Appended {
   readonly isDuplicate: boolean
@@ -45,13 +45,13 @@ export interface Appended {
 }
 
 /** Observes the log end for followers. Consumers see only committed records. */
-export interface TailWatcher {
+export interface LogEndWatcher {
   /** The log has grown. */
-  grown(): void
+  appended(): void
   /** The high watermark or the log start has risen. */
   committed(): void
   /** Called a few times a second. */
-  review(): void
+  tick(): void
   ended(): void
 }
 
@@ -72,15 +72,17 @@ export class Leadership {
   /** The log end offset when this broker took over. No earlier leader has acknowledged more. */
   #takeoverOffset: number
   /** The ISR tracker, or null as long as the partition has no other replica. */
-  #inSync: IsrTracker | null = null
-  #tailWatchers: readonly TailWatcher[] = []
+  #isr: IsrTracker | null = null
+  #logEndWatchers: readonly LogEndWatcher[] = []
   #endedBy: NotLed | null = null
   #isAppendFailing = false
-  readonly #awaited: Set<Leadership>
+  readonly #withWaiters: Set<Leadership>
 
-  /** This leadership adds itself to `awaited` when it has waiters, so that timeouts need not scan all partitions. */
-  constructor(replica: Replica, epoch: number, awaited = new Set<Leadership>()) {
-    this.#awaited = awaited
+  /**
+   * This leadership adds itself to `withWaiters` when it has waiters, so that timeouts need not scan all partitions.
+   */
+  constructor(replica: Replica, epoch: number, withWaiters = new Set<Leadership>()) {
+    this.#withWaiters = withWaiters
     this.replica = replica
     this.epoch = epoch
     this.#startOffset = replica.log.logEndOffset
@@ -92,9 +94,9 @@ export class Leadership {
     const onLogStart = (): void => {
       this.#watchers.wakeAll()
       // A follower joins the ISR only once it has reported this log start.
-      for (const watcher of this.#tailWatchers) watcher.committed()
+      for (const watcher of this.#logEndWatchers) watcher.committed()
     }
-    replica.attachLeader(() => this.#acknowledge(), onLogStart)
+    replica.attachLeader(() => this.#advanceHighWatermark(), onLogStart)
   }
 
   /** The error for all further requests; null while this broker leads. */
@@ -107,7 +109,7 @@ export class Leadership {
    * it. Null: this broker was still the leader at the time of the call.
    */
   async confirmLeadership(): Promise<NotLed | null> {
-    const isKnown = this.#inSync === null || (await this.#inSync.isUpToDate())
+    const isKnown = this.#isr === null || (await this.#isr.isUpToDate())
     return this.#endedBy ?? (isKnown ? null : 'NOT_LEADER_OR_FOLLOWER')
   }
 
@@ -118,17 +120,17 @@ export class Leadership {
 
   /** The ISR size, including the leader. */
   get inSyncCount(): number {
-    return this.#inSync === null ? 1 : this.#inSync.size
+    return this.#isr === null ? 1 : this.#isr.size
   }
 
   /** The effective min.insync.replicas. */
   get minInSync(): number {
-    return this.#inSync?.minInSync(this.replica.settings.minInsyncReplicas) ?? 1
+    return this.#isr?.minInSync(this.replica.settings.minInsyncReplicas) ?? 1
   }
 
   /** The ISR tracker, or null if the partition has no other replica. */
   get inSync(): IsrTracker | null {
-    return this.#inSync
+    return this.#isr
   }
 
   /** The high watermark covers all that an earlier leader acknowledged, so the end offset may be reported (KIP-207). */
@@ -153,50 +155,49 @@ export class Leadership {
 
   /** Called for each change of the partition's metadata, in order. */
   update(roles: ReplicaRoles, host: IsrHost): void {
-    if (this.#inSync !== null) this.#inSync.update(roles)
+    if (this.#isr !== null) this.#isr.update(roles)
     else if (roles.replicas.length > 1) {
       const { topicId, index, log } = this.replica
-      const onChange = (): void => this.#inSyncChanged()
-      this.#inSync = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
+      const onChange = (): void => this.#onIsrChanged()
+      this.#isr = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
       // An earlier leader wrote the tail, so no request would trigger its fsync.
       log.requestSync()
       this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
     } else if (this.isStartCommitted) return
     // A follower that has become the only replica commits the records that it had not seen committed.
     else this.replica.log.requestSync()
-    this.#inSyncChanged()
+    this.#onIsrChanged()
   }
 
   /** Records that the follower has fsynced everything below `offset`, and its log start. False: it is not a replica. */
-  fetched(contact: FollowerContact, offset: number, logStartOffset = 0): boolean {
-    if (this.#inSync?.heard(contact, offset, this.#end, logStartOffset) !== true) return false
-    this.#acknowledge()
+  onFollowerFetch(contact: FollowerContact, offset: number, logStartOffset = 0): boolean {
+    if (this.#isr?.updateFollowerFetchState(contact, offset, this.#offsets, logStartOffset) !== true) return false
+    this.#advanceHighWatermark()
     return true
   }
 
   /** Called a few times a second to detect lagging followers. */
-  reviewFollowers(): void {
-    this.#inSync?.review(this.#end)
-    if (this.replica.isDamaged && this.#inSync?.size === 1)
-      this.replica.abandonLostRanges(this.#inSync.furthestFollowerEnd)
-    for (const watcher of this.#tailWatchers) watcher.review()
+  checkFollowers(): void {
+    this.#isr?.tick(this.#offsets)
+    if (this.replica.isDamaged && this.#isr?.size === 1) this.replica.abandonLostRanges(this.#isr.furthestFollowerEnd)
+    for (const watcher of this.#logEndWatchers) watcher.tick()
   }
 
   /** How far behind each follower is. */
   followerLags(): ReturnType<IsrTracker['lags']> | readonly [] {
-    return this.#inSync?.lags(this.#end) ?? []
+    return this.#isr?.lags(this.#offsets) ?? []
   }
 
-  get #end(): LeaderEnd {
+  get #offsets(): LeaderOffsets {
     const { log, highWatermark, sharedLogStart: logStartOffset, isDamaged } = this.replica
     return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark, isDamaged }
   }
 
   /** Fails waiting producers immediately if the ISR has dropped below its minimum. */
-  #inSyncChanged(): void {
+  #onIsrChanged(): void {
     if (this.#endedBy !== null) return
-    this.#inSync?.releaseEligible(this.replica.settings.minInsyncReplicas)
-    this.#acknowledge()
+    this.#isr?.releaseEligible(this.replica.settings.minInsyncReplicas)
+    this.#advanceHighWatermark()
     if (this.inSyncCount < this.minInSync) this.#commits.failAll('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
   }
 
@@ -216,32 +217,36 @@ export class Leadership {
   whenLogStartReplicated(deadlineMs: number, waiter: CommitWaiter): void {
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
     const { logStartOffset } = this.replica.log
-    if (this.#inSync === null || this.#inSync.lowWatermark >= logStartOffset) return waiter.committed()
-    this.#awaited.add(this)
-    this.#deletions.pushReader(logStartOffset - 1, deadlineMs, waiter)
+    if (this.#isr === null || this.#isr.lowWatermark >= logStartOffset) return waiter.committed()
+    this.#withWaiters.add(this)
+    this.#deletions.pushWaiter(logStartOffset - 1, deadlineMs, waiter)
   }
 
   /**
    * Validates `batch` as exactly one batch from a producer and appends it, stamping its header in place.
    * Throws BatchRefused or AppendRefused; then nothing has changed. `admission`: see Log.transactionOf.
    */
-  appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_ADMITTED): Appended {
-    return this.#appendAs(batch, this.#rules(apiVersion), admission)
+  appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Appended {
+    return this.#validateAndAppend(batch, this.#rules(apiVersion), admission)
   }
 
   /**
    * Appends a batch that `appendFromClient` rejected with UnpacksTooLarge. Validation is time-sliced, and `batch` must
    * not change meanwhile. Resolves with an error name if the leadership has ended by then.
    */
-  async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_ADMITTED): Promise<Appended | NotLed> {
+  async appendLarge(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): Promise<Appended | NotLed> {
     const rules = { ...this.#rules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
     const checkedMaxTimestamp = await checkLargeBatch(batch, rules, turnKeeper(this.replica.clock, TURN_MS))
     if (this.#endedBy !== null) return this.#endedBy
-    const decompressedBytesMax = Math.min(rules.decompressedBytesMax, REBUILT_BYTES_MAX)
-    return this.#appendAs(batch, { ...this.#rules(apiVersion), checkedMaxTimestamp, decompressedBytesMax }, admission)
+    const decompressedBytesMax = Math.min(rules.decompressedBytesMax, RECOMPRESSED_BYTES_MAX)
+    return this.#validateAndAppend(
+      batch,
+      { ...this.#rules(apiVersion), checkedMaxTimestamp, decompressedBytesMax },
+      admission
+    )
   }
 
-  #appendAs(batch: Buffer, rules: BatchRules, admission: number): Appended {
+  #validateAndAppend(batch: Buffer, rules: BatchRules, admission: number): Appended {
     const { settings, probe } = this.replica
     const { flushPolicy, compressionType } = settings
     let bytes = batch
@@ -291,7 +296,7 @@ export class Leadership {
       throw new AppendRefused('INVALID_PRODUCER_EPOCH', `epoch ${producerEpoch} has not ended`)
     }
     const appended = this.appendOwn(buildEndMarker(marker))
-    if (firstOffset >= 0) watermark.ending(firstOffset, appended.lastOffset)
+    if (firstOffset >= 0) watermark.markerAppended(firstOffset, appended.lastOffset)
     return appended
   }
 
@@ -316,7 +321,7 @@ export class Leadership {
     if (appended.lastOffset < highWatermark) return waiter.committed()
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
     const nowMs = clock.monotonicMs()
-    this.#awaited.add(this)
+    this.#withWaiters.add(this)
     this.#commits.push(appended.lastOffset, nowMs, nowMs + timeoutMs, waiter)
     log.requestSync()
   }
@@ -326,7 +331,7 @@ export class Leadership {
     const { log, highWatermark, clock } = this.replica
     if (appended.lastOffset < highWatermark || this.#endedBy !== null) return
     const nowMs = clock.monotonicMs()
-    this.#awaited.add(this)
+    this.#withWaiters.add(this)
     this.#commits.push(appended.lastOffset, nowMs, nowMs, null)
     log.requestSync()
   }
@@ -340,8 +345,8 @@ export class Leadership {
   whenAllCommitted(timeoutMs: number, waiter: CommitWaiter): void {
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)
     const { log, clock } = this.replica
-    this.#awaited.add(this)
-    this.#commits.pushReader(log.logEndOffset - 1, clock.monotonicMs() + timeoutMs, waiter)
+    this.#withWaiters.add(this)
+    this.#commits.pushWaiter(log.logEndOffset - 1, clock.monotonicMs() + timeoutMs, waiter)
     log.requestSync()
   }
 
@@ -358,12 +363,12 @@ export class Leadership {
     this.#watchers.delete(watcher)
   }
 
-  watchTail(watcher: TailWatcher): void {
-    this.#tailWatchers = [...this.#tailWatchers, watcher]
+  watchLogEnd(watcher: LogEndWatcher): void {
+    this.#logEndWatchers = [...this.#logEndWatchers, watcher]
   }
 
-  unwatchTail(watcher: TailWatcher): void {
-    this.#tailWatchers = this.#tailWatchers.filter(each => each !== watcher)
+  unwatchLogEnd(watcher: LogEndWatcher): void {
+    this.#logEndWatchers = this.#logEndWatchers.filter(each => each !== watcher)
   }
 
   expireWaits(nowMs: number): void {
@@ -372,7 +377,7 @@ export class Leadership {
   }
 
   /** A batch or deletion is still waiting to be committed. */
-  get isAwaited(): boolean {
+  get hasWaiters(): boolean {
     return !this.#commits.isEmpty || !this.#deletions.isEmpty
   }
 
@@ -388,36 +393,35 @@ export class Leadership {
     this.#commits.end(error)
     this.#deletions.end(error)
     this.#watchers.wakeAll()
-    for (const watcher of this.#tailWatchers) watcher.ended()
+    for (const watcher of this.#logEndWatchers) watcher.ended()
   }
 
   /** Advances the high watermark to the offset that all in-sync replicas have reached. */
-  #acknowledge(): void {
+  #advanceHighWatermark(): void {
     const { log, settings, watermark, clock } = this.replica
     const ownOffset = settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset
-    const ackedOffset =
-      this.#inSync === null ? ownOffset : this.#inSync.ackedOffset(ownOffset, settings.minInsyncReplicas)
+    const ackedOffset = this.#isr === null ? ownOffset : this.#isr.ackedOffset(ownOffset, settings.minInsyncReplicas)
     const hasRisen = watermark.advance(ackedOffset, log.logEndOffset)
-    if (this.#inSync !== null) this.#followersMoved(this.#inSync)
+    if (this.#isr !== null) this.#onFollowerProgress(this.#isr)
     if (!hasRisen) return
     this.#commits.advance(watermark.highWatermark, clock.monotonicMs(), this.#onLatency)
     this.#watchers.wakeAll()
-    for (const watcher of this.#tailWatchers) watcher.committed()
+    for (const watcher of this.#logEndWatchers) watcher.committed()
   }
 
-  #followersMoved(inSync: IsrTracker): void {
+  #onFollowerProgress(inSync: IsrTracker): void {
     const { replica } = this
     replica.recordReplicatedOffset(inSync.replicatedOffset(replica.highWatermark))
     if (!this.#deletions.isEmpty) this.#deletions.advance(inSync.lowWatermark, 0, this.#onLatency)
   }
 
   #notifyFollowers(): void {
-    for (const watcher of this.#tailWatchers) watcher.grown()
+    for (const watcher of this.#logEndWatchers) watcher.appended()
   }
 
   /** `flush.policy=os`: a write counts without an fsync. */
   #onWritten(isDuplicate: boolean): void {
-    this.#acknowledge()
+    this.#advanceHighWatermark()
     if (!isDuplicate) this.replica.probe.committed(0)
   }
 
@@ -433,7 +437,7 @@ export class Leadership {
       apiVersion,
       checkRecords: true,
       targetCodec: settings.compressionType,
-      decompressedBytesMax: Math.min(settings.unpackedBytesMax, AT_ONCE_BYTES_MAX)
+      decompressedBytesMax: Math.min(settings.unpackedBytesMax, INLINE_VALIDATION_BYTES_MAX)
     }
   }
 }
@@ -452,15 +456,15 @@ export function untilAllCommitted(
   const behind = [...new Set(partitions)].filter(partition => !partition.isAllCommitted)
   if (behind.length === 0) return null
   return new Promise(resolve => {
-    const late = new Set<Leadership>()
+    const uncommitted = new Set<Leadership>()
     let leftCount = behind.length
     const onSettled = (): void => {
       leftCount--
-      if (leftCount === 0) resolve(late.size === 0 ? NONE : late)
+      if (leftCount === 0) resolve(uncommitted.size === 0 ? NONE : uncommitted)
     }
     for (const partition of behind) {
       const failed = (): void => {
-        late.add(partition)
+        uncommitted.add(partition)
         onSettled()
       }
       partition.whenAllCommitted(timeoutMs, { committed: onSettled, failed })

@@ -5,11 +5,11 @@ import { inStep } from '@streambus/base/scheduling'
 import { beginLog, type LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
-import { hiddenPath, topicIdFile } from './partition-files.ts'
+import { deletionPath, topicIdFile } from './partition-files.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
 
 interface NewPartition {
-  readonly home: LogDirectory
+  readonly logDir: LogDirectory
   readonly topic: string
   readonly partition: number
   readonly topicId: string
@@ -39,19 +39,19 @@ export class NewPartitions {
       const topic = image.topicByName(name)
       for (const { index, replicas, directories: ids } of topic?.partitions ?? []) {
         if (isOpen(name, index)) continue
-        const home = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])
-        if (home !== undefined) wanted.push({ home, topic: name, partition: index, topicId: topic?.id ?? '' })
+        const logDir = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])
+        if (logDir !== undefined) wanted.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
       }
     }
     return wanted.length === 0 ? null : this.#createAll(wanted)
   }
 
   async #createAll(wanted: readonly NewPartition[]): Promise<void> {
-    for (const home of new Set(wanted.map(each => each.home))) {
-      const here = wanted.filter(each => each.home === home)
+    for (const logDir of new Set(wanted.map(each => each.logDir))) {
+      const here = wanted.filter(each => each.logDir === logDir)
       const created: string[] = []
       try {
-        home.forgetCheckpoints(here)
+        logDir.forgetCheckpoints(here)
         await this.#createIn(here, created)
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
@@ -67,15 +67,15 @@ export class NewPartitions {
       wanted.map(each => this.#create(each, created))
     )
     const [first] = wanted
-    if (created.length > 0 && first !== undefined) await syncedDirectory(disk, first.home.path)
+    if (created.length > 0 && first !== undefined) await syncedDirectory(disk, first.logDir.path)
   }
 
   /** Adds the partition's path to `created`, unless it exists already or cannot be created. */
-  *#create({ home, topic, partition, topicId }: NewPartition, created: string[]): DiskWork {
+  *#create({ logDir, topic, partition, topicId }: NewPartition, created: string[]): DiskWork {
     const { disk } = this.#options
-    const path = home.partitionPath(topic, partition)
+    const path = logDir.partitionPath(topic, partition)
     if (disk.exists(path)) return
-    const hidden = hiddenPath(path, topicId)
+    const hidden = deletionPath(path, topicId)
     try {
       if (disk.exists(hidden)) disk.removeDirectory(hidden)
       yield* beginLog(disk, hidden, topicIdFile(topicId))

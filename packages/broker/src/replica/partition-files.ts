@@ -9,7 +9,7 @@ const STRAY_SUFFIX = '-stray'
 const NAME_BYTES_MAX = 255
 
 /** A name for the directory that makes the next start delete it. */
-export function hiddenPath(directory: string, topicId: string): string {
+export function deletionPath(directory: string, topicId: string): string {
   return withSuffix(directory, `.${topicId}${DELETED_SUFFIX}`)
 }
 
@@ -61,8 +61,8 @@ function strayPath(disk: Disk, directory: string, topicId: string): string {
  * Renames a directory so that it is no longer a partition. A 'stray' is kept for the operator, because data that the
  * metadata does not know is never deleted automatically. The caller fsyncs the log directory.
  */
-export function setAside(disk: Disk, directory: string, topicId: string, why: AsideReason): string {
-  const aside = why === 'deleted' ? hiddenPath(directory, topicId) : strayPath(disk, directory, topicId)
+export function setAside(disk: Disk, directory: string, topicId: string, why: RemovalReason): string {
+  const aside = why === 'deleted' ? deletionPath(directory, topicId) : strayPath(disk, directory, topicId)
   if (why === 'deleted') disk.removeDirectory(aside)
   // An operator may have removed it while the broker was running.
   if (!disk.exists(directory)) return aside
@@ -71,7 +71,7 @@ export function setAside(disk: Disk, directory: string, topicId: string, why: As
   } catch (error) {
     if (!mayBeInUse(error)) throw error
     // A slow consumer, a running fsync or the log cleaner still has a file of the closed log open.
-    moveOpenDirectory(disk, { from: directory, to: aside, trash: hiddenPath(directory, `empty.${topicId}`), why })
+    moveOpenDirectory(disk, { from: directory, to: aside, trash: deletionPath(directory, `empty.${topicId}`), why })
   }
   return aside
 }
@@ -85,18 +85,18 @@ export function findDeleted(disk: Disk, logDirectory: string): { readonly path: 
   }))
 }
 
-type AsideReason = 'deleted' | 'stray'
+type RemovalReason = 'deleted' | 'stray'
 
 interface DirectoryMove {
   readonly from: string
   readonly to: string
   /** An unused name that the next start deletes. */
   readonly trash: string
-  readonly why: AsideReason
+  readonly why: RemovalReason
 }
 
-const REASONS: readonly AsideReason[] = ['deleted', 'stray']
-const markerOf = (why: AsideReason): string => `.set-aside-${why}`
+const REASONS: readonly RemovalReason[] = ['deleted', 'stray']
+const markerOf = (why: RemovalReason): string => `.set-aside-${why}`
 
 /**
  * Moves a partition directory file by file, because Windows cannot rename a directory that contains an open file. A
@@ -120,6 +120,6 @@ function moveOpenDirectory(disk: Disk, { from, to, trash, why }: DirectoryMove):
 }
 
 /** Why a directory was being moved when the broker crashed; null for any other directory. */
-export function interruptedMove(disk: Disk, directory: string): AsideReason | null {
+export function interruptedMove(disk: Disk, directory: string): RemovalReason | null {
   return REASONS.find(why => disk.exists(`${directory}/${markerOf(why)}`)) ?? null
 }

@@ -7,24 +7,24 @@ import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import type { NotLed } from './commit-queue.ts'
-import { type DamageStep, damageStep } from './corruption.ts'
+import { nextRepairStep, type RepairStep } from './corruption.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import { FollowerReader } from './follower-reader.ts'
 import {
   applyRole,
-  endCopy,
-  type Held,
+  endFollowerReader,
+  type HostedPartition,
   type ReplicationHost,
   type RoleHost,
   type TopicEntry
-} from './held-partition.ts'
+} from './hosted-partition.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { NewPartitions } from './new-partitions.ts'
-import { type Deletions, PartitionMissing, ReplicaLost } from './partition-home.ts'
+import { type Deletions, PartitionMissing, ReplicaLost } from './partition-locator.ts'
 import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
-import { type LateSyncs, ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
+import { type RecoverySyncs, ReplicaOpener, type ReplicaOpenerOptions } from './replica-opener.ts'
 import { ReplicaRemover } from './replica-remover.ts'
 import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
 
@@ -42,15 +42,15 @@ export interface PartitionSetOptions
 }
 
 /** A partition whose local log is corrupt, with its next repair step. */
-export interface DamagedPartition {
+export interface CorruptPartition {
   readonly topicId: string
   readonly image: PartitionImage
   /** The open replica, or null if its log cannot be opened. */
   readonly replica: Replica | null
-  readonly step: DamageStep
+  readonly step: RepairStep
 }
 
-interface Damage {
+interface CorruptLog {
   readonly topicId: string
   readonly index: number
   /** The leader epoch in which the log could not be opened. */
@@ -60,21 +60,21 @@ interface Damage {
 
 export class PartitionSet {
   /** The fsyncs of logs that were recovered after a crash. */
-  readonly lateSyncs: LateSyncs
+  readonly lateSyncs: RecoverySyncs
   /** Called when partitions may have come online without a metadata change. */
   onReopened: (() => void) | null = null
   readonly #options: PartitionSetOptions
   readonly #byName = new Map<string, TopicEntry>()
   readonly #byId = new Map<string, TopicEntry>()
   /** Ids of topics with partitions that could not be opened for lack of disk space. */
-  readonly #waiting = new Set<string>()
+  readonly #topicsToRetry = new Set<string>()
   /** Partitions with corrupt logs, by topic id and index. */
-  readonly #damaged = new Map<string, Damage>()
+  readonly #corrupt = new Map<string, CorruptLog>()
   /** Leaderships that have, or recently had, waiters. */
-  readonly #awaited = new Set<Leadership>()
+  readonly #withWaiters = new Set<Leadership>()
   /** Topics that set `flush.ms`. */
-  readonly #flushedInTime = new Set<TopicEntry>()
-  readonly #new: NewPartitions
+  readonly #topicsWithFlushMs = new Set<TopicEntry>()
+  readonly #newPartitions: NewPartitions
   readonly #opener: ReplicaOpener
   readonly #remover: ReplicaRemover
   #image: MetadataImage | null = null
@@ -82,14 +82,14 @@ export class PartitionSet {
 
   constructor(options: PartitionSetOptions) {
     this.#options = options
-    this.#new = new NewPartitions(options)
+    this.#newPartitions = new NewPartitions(options)
     this.#remover = new ReplicaRemover(options)
     const deletions: Deletions = {
       wasDeleted: topicId => this.#image?.wasDeleted(topicId) === true,
       onDeleted: (path, topicId) => this.#remover.deleteLater(path, topicId)
     }
     this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#takeOffline(...failure))
-    this.lateSyncs = this.#opener.lateSyncs
+    this.lateSyncs = this.#opener.recoverySyncs
   }
 
   find(topic: string, index: number): Replica | undefined {
@@ -116,12 +116,12 @@ export class PartitionSet {
 
   /** The local follower of a partition, for consumers that fetch from the nearest replica. */
   copy(topic: string, index: number, epoch = -1): FollowerReader | NotLed {
-    const held = this.#byName.get(topic)?.partitions[index]
-    if (held == null || held.followedEpoch < 0) return 'NOT_LEADER_OR_FOLLOWER'
-    if (epoch >= 0 && epoch < held.followedEpoch) return 'FENCED_LEADER_EPOCH'
-    if (epoch > held.followedEpoch) return 'UNKNOWN_LEADER_EPOCH'
-    held.copy ??= new FollowerReader(held.replica)
-    return held.copy
+    const hosted = this.#byName.get(topic)?.partitions[index]
+    if (hosted == null || hosted.followedEpoch < 0) return 'NOT_LEADER_OR_FOLLOWER'
+    if (epoch >= 0 && epoch < hosted.followedEpoch) return 'FENCED_LEADER_EPOCH'
+    if (epoch > hosted.followedEpoch) return 'UNKNOWN_LEADER_EPOCH'
+    hosted.followerReader ??= new FollowerReader(hosted.replica)
+    return hosted.followerReader
   }
 
   /** The partition exists and its log cannot be used. */
@@ -131,28 +131,28 @@ export class PartitionSet {
 
   *all(): IterableIterator<Replica> {
     for (const { partitions } of this.#byName.values()) {
-      for (const held of partitions) if (held != null) yield held.replica
+      for (const hosted of partitions) if (hosted != null) yield hosted.replica
     }
   }
 
   *leaderships(): IterableIterator<Leadership> {
     for (const { partitions } of this.#byName.values()) {
-      for (const held of partitions) if (held != null && held.leadership !== null) yield held.leadership
+      for (const hosted of partitions) if (hosted != null && hosted.leadership !== null) yield hosted.leadership
     }
   }
 
   /** Called a few times a second. Fails the waiters that have timed out. */
   expireWaits(nowMs: number): void {
-    for (const leadership of this.#awaited) {
+    for (const leadership of this.#withWaiters) {
       leadership.expireWaits(nowMs)
-      if (!leadership.isAwaited) this.#awaited.delete(leadership)
+      if (!leadership.hasWaiters) this.#withWaiters.delete(leadership)
     }
   }
 
   /** Called a few times a second. Fsyncs the logs whose `flush.ms` has passed. */
   flushIfDue(): void {
-    for (const { partitions } of this.#flushedInTime) {
-      for (const held of partitions) if (held != null) held.replica.log.flushIfDue()
+    for (const { partitions } of this.#topicsWithFlushMs) {
+      for (const hosted of partitions) if (hosted != null) hosted.replica.log.flushIfDue()
     }
   }
 
@@ -164,15 +164,20 @@ export class PartitionSet {
   }
 
   /** Replicated partitions whose local log is corrupt. */
-  *damaged(): IterableIterator<DamagedPartition> {
-    for (const [key, { topicId, index }] of this.#damaged) {
+  *damaged(): IterableIterator<CorruptPartition> {
+    for (const [key, { topicId, index }] of this.#corrupt) {
       const entry = this.#byId.get(topicId)
-      const held = entry?.partitions[index]
+      const hosted = entry?.partitions[index]
       const image = entry?.image.partitions[index]
-      const isOver = held === undefined || held?.replica.needsResync === false
-      if (entry === undefined || image === undefined || isOver) this.#damaged.delete(key)
+      const isRepaired = hosted === undefined || hosted?.replica.needsResync === false
+      if (entry === undefined || image === undefined || isRepaired) this.#corrupt.delete(key)
       else if (image.replicas.length > 1) {
-        yield { topicId, image, replica: held?.replica ?? null, step: this.#stepFor(entry.image, image, held) }
+        yield {
+          topicId,
+          image,
+          replica: hosted?.replica ?? null,
+          step: this.#repairStepFor(entry.image, image, hosted)
+        }
       }
     }
   }
@@ -182,10 +187,11 @@ export class PartitionSet {
    */
   describeLog(topicId: string, index: number): LogReport | null {
     const entry = this.#byId.get(topicId)
-    const held = entry?.partitions[index]
-    if (entry?.image.partitions[index]?.leader !== -1 || held === undefined) return null
-    if (held !== null) return held.leadership === null && held.followedEpoch < 0 ? reportReplica(held.replica) : null
-    const damaged = this.#damaged.get(keyOf(entry, { index }))
+    const hosted = entry?.partitions[index]
+    if (entry?.image.partitions[index]?.leader !== -1 || hosted === undefined) return null
+    if (hosted !== null)
+      return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
+    const damaged = this.#corrupt.get(keyOf(entry, { index }))
     if (damaged === undefined) return OFFLINE_REPORT
     try {
       const [path] = this.#remover.pathsOf(entry, index)
@@ -197,9 +203,9 @@ export class PartitionSet {
   }
 
   /** Resets the corrupt replicas that can no longer be elected, without waiting for another metadata change. */
-  replaceDamaged(): void {
+  resetCorruptReplicas(): void {
     for (const { topicId, image, step } of this.damaged()) {
-      if (step === 'replace') this.#replace(this.#byId.get(topicId) as TopicEntry, image)
+      if (step === 'replace') this.#resetReplica(this.#byId.get(topicId) as TopicEntry, image)
     }
   }
 
@@ -208,8 +214,8 @@ export class PartitionSet {
   }
 
   /** The log directory that holds `replica`; undefined if the replica is closed. */
-  homeOf(replica: Replica): LogDirectory | undefined {
-    return this.#opener.homeOf(replica)
+  logDirOf(replica: Replica): LogDirectory | undefined {
+    return this.#opener.logDirOf(replica)
   }
 
   switchDirectory(move: DirectorySwitch): ReturnType<typeof switchDirectory> {
@@ -242,7 +248,7 @@ export class PartitionSet {
 
   /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
   follow(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
-    const created = this.#new.create(image, topics, (topic, index) => this.#isAssigned(topic, index))
+    const created = this.#newPartitions.create(image, topics, (topic, index) => this.#isAssigned(topic, index))
     const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
     return created === null ? apply() : created.then(apply).then(() => {})
   }
@@ -261,8 +267,8 @@ export class PartitionSet {
     this.#image = image
     for (const name of topics) {
       const wanted = image.topicByName(name)
-      const present = this.#byName.get(name)
-      if (present !== undefined && present.id !== wanted?.id) yield* this.#deleteTopic(present)
+      const existing = this.#byName.get(name)
+      if (existing !== undefined && existing.id !== wanted?.id) yield* this.#deleteTopic(existing)
       if (wanted !== undefined) yield* this.#update(wanted)
     }
   }
@@ -277,8 +283,8 @@ export class PartitionSet {
 
   /** Reopens the partitions that failed for lack of disk space. Corrupt ones stay offline. */
   retryOffline(): void {
-    const waiting = [...this.#waiting]
-    this.#waiting.clear()
+    const waiting = [...this.#topicsToRetry]
+    this.#topicsToRetry.clear()
     for (const entry of waiting.map(id => this.#byId.get(id))) {
       if (entry === undefined) continue
       // Use the latest image, because another broker may have been elected since.
@@ -297,7 +303,7 @@ export class PartitionSet {
    * startup, after `apply`. Each step handles one partition.
    */
   straySteps(image: MetadataImage): Generator<void, void> {
-    return this.#remover.straySteps(image, (topic, index) => this.#isAssigned(topic, index))
+    return this.#remover.cleanUpDirectories(image, (topic, index) => this.#isAssigned(topic, index))
   }
 
   /** Closes all logs and returns the first error. A `clean` close fsyncs each log and saves its state for a restart. */
@@ -329,35 +335,39 @@ export class PartitionSet {
     const before = entry.image
     entry.image = topic
     entry.partitionCount = topic.partitions.length
-    if (settings.log.flushMs < LOG_CONFIG_DEFAULTS.flushMs) this.#flushedInTime.add(entry)
-    else this.#flushedInTime.delete(entry)
+    if (settings.log.flushMs < LOG_CONFIG_DEFAULTS.flushMs) this.#topicsWithFlushMs.add(entry)
+    else this.#topicsWithFlushMs.delete(entry)
     for (const partition of topic.partitions) {
       if (this.#isClosed) return
       const { index } = partition
-      const present = entry.partitions[index]
+      const existing = entry.partitions[index]
       if (!partition.replicas.includes(this.#options.nodeId)) {
-        if (present !== undefined) yield* this.#remove(entry, partition, present)
-      } else if (present === undefined) {
+        if (existing !== undefined) yield* this.#remove(entry, partition, existing)
+      } else if (existing === undefined) {
         entry.partitions[index] = this.#open(entry, partition, settings)
-      } else if (this.#isDamaged(topic, partition) && this.#stepFor(topic, partition, present) === 'replace') {
-        this.#replace(entry, partition)
-      } else if (present === null) {
+      } else if (this.#isCorrupt(topic, partition) && this.#repairStepFor(topic, partition, existing) === 'replace') {
+        this.#resetReplica(entry, partition)
+      } else if (existing === null) {
         entry.partitions[index] = this.#reopenElsewhere(entry, partition, settings)
       } else {
         const isUnrecorded = partition.directories?.[partition.replicas.indexOf(this.#options.nodeId)] === ''
         if (isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch)
-          this.#opener.reportHome(present.replica)
-        present.replica.updateSettings(settings)
-        present.replica.updateRemote(this.#remoteOf(entry.id, index))
-        entry.partitions[index] = this.#withRole(entry, present, partition)
+          this.#opener.reportLogDir(existing.replica)
+        existing.replica.updateSettings(settings)
+        existing.replica.updateRemote(this.#remoteOf(entry.id, index))
+        entry.partitions[index] = this.#withRole(entry, existing, partition)
       }
       yield
     }
   }
 
   /** Deletes a replica that was reassigned, or quarantines it if the other replicas may lack its records. */
-  *#remove(entry: TopicEntry, { index, uncleanEpoch }: PartitionImage, held: Held | null): Generator<void, void> {
-    const logs = held === null ? this.#remover.removablePathsOf(entry, index) : [held.replica.log]
+  *#remove(
+    entry: TopicEntry,
+    { index, uncleanEpoch }: PartitionImage,
+    hosted: HostedPartition | null
+  ): Generator<void, void> {
+    const logs = hosted === null ? this.#remover.removablePathsOf(entry, index) : [hosted.replica.log]
     const isKept = logs.some(log => predatesUncleanElection(this.#options.disk, log, uncleanEpoch))
     const paths = this.#detach(entry, index, undefined)
     if (isKept) this.#remover.quarantine(entry, index, paths)
@@ -369,10 +379,10 @@ export class PartitionSet {
    * and this one has left the ISR and the ELR, it resyncs into a directory that is present. The replicas of an
    * unmounted disk stay offline, because their copies could fill the other disks.
    */
-  #reopenElsewhere(entry: TopicEntry, partition: PartitionImage, settings: TopicSettings): Held | null {
+  #reopenElsewhere(entry: TopicEntry, partition: PartitionImage, settings: TopicSettings): HostedPartition | null {
     const { leader, replicas, isr, eligible = [] } = partition
-    const isGivenUp = leader >= 0 && ![...isr, ...eligible].includes(this.#options.nodeId)
-    if (!isGivenUp || !this.#opener.isHomeLost(partition)) return null
+    const isReplaceable = leader >= 0 && ![...isr, ...eligible].includes(this.#options.nodeId)
+    if (!isReplaceable || !this.#opener.isLogDirLost(partition)) return null
     return this.#open(entry, { ...partition, directories: replicas.map(() => '') }, settings)
   }
 
@@ -385,18 +395,18 @@ export class PartitionSet {
   }
 
   /** Opens a replica and applies its role. Returns null if the replica is offline. */
-  #open(entry: TopicEntry, image: PartitionImage, settings: TopicSettings): Held | null {
+  #open(entry: TopicEntry, image: PartitionImage, settings: TopicSettings): HostedPartition | null {
     const { index } = image
-    const markDamaged = (): void => void this.#damaged.set(keyOf(entry, image), { topicId: entry.id, index })
+    const onCorruption = (): void => void this.#corrupt.set(keyOf(entry, image), { topicId: entry.id, index })
     try {
       const remote = this.#remoteOf(entry.id, index)
-      const replica = this.#opener.open(entry, image, settings, { remote, onDamaged: markDamaged })
-      const held: Held = { replica, leadership: null, followedEpoch: -1, copy: null }
-      return this.#withRole(entry, held, image)
+      const replica = this.#opener.open(entry, image, settings, { remote, onCorruption })
+      const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
+      return this.#withRole(entry, hosted, image)
     } catch (error) {
       // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
-      if (error instanceof DiskError) this.#waiting.add(entry.id)
+      if (error instanceof DiskError) this.#topicsToRetry.add(entry.id)
       if (error instanceof LogCorrupt || error instanceof ReplicaLost) this.#markUnreadable(entry, image)
       mark('a replica cannot be opened')
       this.#options.onOffline(entry.name, index, error)
@@ -405,87 +415,87 @@ export class PartitionSet {
   }
 
   /** Makes the replica leader or follower. Returns null if that takes it offline. */
-  #withRole(entry: TopicEntry, held: Held, image: PartitionImage): Held | null {
+  #withRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
     try {
-      applyRole(held, image, this.#options, this.#awaited)
-      return held
+      applyRole(hosted, image, this.#options, this.#withWaiters)
+      return hosted
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
       if (error instanceof LogCorrupt) this.#markUnreadable(entry, image)
       // A failed truncation may have closed the replica already.
-      if (!held.replica.isGone) this.#closeForRecovery(entry, held, error)
+      if (!hosted.replica.isClosed) this.#closeForRecovery(entry, hosted, error)
       return null
     }
   }
 
   #markUnreadable(entry: TopicEntry, { index, leaderEpoch }: PartitionImage): void {
-    this.#damaged.set(keyOf(entry, { index }), { topicId: entry.id, index, unreadableEpoch: leaderEpoch })
+    this.#corrupt.set(keyOf(entry, { index }), { topicId: entry.id, index, unreadableEpoch: leaderEpoch })
   }
 
   #takeOffline(topic: string, index: number, error: Error): void {
     const entry = this.#byName.get(topic)
-    const held = entry?.partitions[index]
+    const hosted = entry?.partitions[index]
     // `#withRole` handles a replica that is still being opened.
-    if (entry === undefined || held == null) return
+    if (entry === undefined || hosted == null) return
     entry.partitions[index] = null
-    this.#closeForRecovery(entry, held, error)
+    this.#closeForRecovery(entry, hosted, error)
   }
 
   /** The replica is offline until `retryOffline`, whose recovery repairs a partly changed log. */
-  #closeForRecovery(entry: TopicEntry, held: Held, error: Error): void {
-    this.#close(held, 'NOT_LEADER_OR_FOLLOWER')
-    this.#opener.requireRecovery(held.replica)
-    this.#waiting.add(entry.id)
-    this.#options.onOffline(entry.name, held.replica.index, error)
+  #closeForRecovery(entry: TopicEntry, hosted: HostedPartition, error: Error): void {
+    this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
+    this.#opener.requireRecovery(hosted.replica)
+    this.#topicsToRetry.add(entry.id)
+    this.#options.onOffline(entry.name, hosted.replica.index, error)
   }
 
   /** The first step closes all replicas of the topic. */
   *#deleteTopic(entry: TopicEntry): Generator<void, void> {
     this.#byName.delete(entry.name)
     this.#byId.delete(entry.id)
-    this.#flushedInTime.delete(entry)
+    this.#topicsWithFlushMs.delete(entry)
     entry.probe.gone()
-    for (const held of entry.partitions) if (held != null) this.#close(held, 'UNKNOWN_TOPIC_OR_PARTITION')
+    for (const hosted of entry.partitions) if (hosted != null) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION')
     yield* this.#remover.deleteTopic(entry)
   }
 
-  #isDamaged(topic: TopicImage, partition: PartitionImage): boolean {
-    return this.#options.replication !== undefined && this.#damaged.has(keyOf(topic, partition))
+  #isCorrupt(topic: TopicImage, partition: PartitionImage): boolean {
+    return this.#options.replication !== undefined && this.#corrupt.has(keyOf(topic, partition))
   }
 
-  #stepFor(topic: TopicImage, partition: PartitionImage, held: Held | null): DamageStep {
+  #repairStepFor(topic: TopicImage, partition: PartitionImage, hosted: HostedPartition | null): RepairStep {
     const { nodeId, settingsOf } = this.#options
-    const standing = held?.replica.standing ?? 'silent'
-    return damageStep(partition, {
+    const repairState = hosted?.replica.repairState ?? 'not-fetched'
+    return nextRepairStep(partition, {
       nodeId,
-      standing,
-      isUnreadable: held === null,
-      unreadableEpoch: this.#damaged.get(keyOf(topic, partition))?.unreadableEpoch,
+      repairState,
+      isUnreadable: hosted === null,
+      unreadableEpoch: this.#corrupt.get(keyOf(topic, partition))?.unreadableEpoch,
       minInSync: settingsOf(topic).minInsyncReplicas
     })
   }
 
   /** Quarantines a corrupt log and opens an empty one, which resyncs from the leader. */
-  #replace(entry: TopicEntry, partition: PartitionImage): void {
+  #resetReplica(entry: TopicEntry, partition: PartitionImage): void {
     const { index } = partition
     mark('a corrupt replica is reset')
     this.#remover.quarantine(entry, index, this.#detach(entry, index, null))
-    this.#damaged.delete(keyOf(entry, partition))
+    this.#corrupt.delete(keyOf(entry, partition))
     entry.partitions[index] = this.#open(entry, partition, this.#options.settingsOf(entry.image))
   }
 
   /** Closes a replica, marks it offline (null) or unassigned (undefined), and returns its directories. */
   #detach(entry: TopicEntry, index: number, state: null | undefined): readonly string[] {
-    const held = entry.partitions[index]
+    const hosted = entry.partitions[index]
     const paths = this.#remover.removablePathsOf(entry, index)
     entry.partitions[index] = state
-    if (held != null) this.#close(held, 'NOT_LEADER_OR_FOLLOWER')
+    if (hosted != null) this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
     return paths
   }
 
-  #close(held: Held, error: NotLed): void {
-    const { replica, leadership } = held
-    endCopy(held, error)
+  #close(hosted: HostedPartition, error: NotLed): void {
+    const { replica, leadership } = hosted
+    endFollowerReader(hosted, error)
     this.#opener.forget(replica)
     replica.markClosed()
     leadership?.end(error)
@@ -496,11 +506,11 @@ export class PartitionSet {
 
 /** `epoch`: the leader epoch that the client knows (KIP-320); −1 skips the check. */
 function leaderIn({ partitions, partitionCount }: TopicEntry, index: number, epoch: number): Leadership | NotLed {
-  const held = partitions[index]
-  if (held === undefined)
+  const hosted = partitions[index]
+  if (hosted === undefined)
     return index >= 0 && index < partitionCount ? 'NOT_LEADER_OR_FOLLOWER' : 'UNKNOWN_TOPIC_OR_PARTITION'
-  if (held === null) return 'KAFKA_STORAGE_ERROR'
-  const { leadership } = held
+  if (hosted === null) return 'KAFKA_STORAGE_ERROR'
+  const { leadership } = hosted
   if (leadership === null) return 'NOT_LEADER_OR_FOLLOWER'
   if (epoch < 0 || epoch === leadership.epoch) return leadership
   return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'

@@ -3,7 +3,7 @@ import { type Clock, type Disk, DiskError, parentOf, syncedDirectory, type Timer
 import { isUnreadable, LogCopy, type LogDirectory } from '@streambus/storage-log'
 import type { DirectoryAssignment, MetadataImage } from '../metadata/image.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
-import { refusalLimit } from './log-dirs/space-watch.ts'
+import { rejectThresholdBytes } from './log-dirs/space-watch.ts'
 import { findMarkers, markerPath, setAside } from './partition-files.ts'
 import type { Replica } from './replica.ts'
 import type { PartitionSet } from './replica-manager.ts'
@@ -15,7 +15,7 @@ const SWITCH_BYTES_MAX = 4 * 1024 * 1024
 const SYNC_BYTES = 8 * 1024 * 1024
 const RETRY_MS = 1_000
 
-export type MoveRefusal = 'UNKNOWN_TOPIC_OR_PARTITION' | 'REPLICA_NOT_AVAILABLE' | 'KAFKA_STORAGE_ERROR'
+export type MoveError = 'UNKNOWN_TOPIC_OR_PARTITION' | 'REPLICA_NOT_AVAILABLE' | 'KAFKA_STORAGE_ERROR'
 
 export interface ReplicaMoverOptions {
   readonly clock: Clock
@@ -77,10 +77,10 @@ export class ReplicaMover {
   }
 
   /** Starts a move, which replaces a pending one. A move to the replica's own directory only cancels. */
-  move(topic: string, index: number, target: LogDirectory): MoveRefusal | null {
+  move(topic: string, index: number, target: LogDirectory): MoveError | null {
     const { disk, image, partitions } = this.#options
     const replica = partitions.find(topic, index)
-    const source = replica && partitions.homeOf(replica)
+    const source = replica && partitions.logDirOf(replica)
     if (replica === undefined || source === undefined || this.#isStopped) {
       if (partitions.isOffline(topic, index)) return 'KAFKA_STORAGE_ERROR'
       return image.topicByName(topic)?.partitions[index] ? 'REPLICA_NOT_AVAILABLE' : 'UNKNOWN_TOPIC_OR_PARTITION'
@@ -114,7 +114,7 @@ export class ReplicaMover {
 
   /** The unfinished copies in `directory`. */
   futuresIn(directory: LogDirectory): DirectorySwitch[] {
-    return [...this.#moves.values()].filter(({ replica, target }) => target === directory && !replica.isGone)
+    return [...this.#moves.values()].filter(({ replica, target }) => target === directory && !replica.isClosed)
   }
 
   #enqueue(step: () => Promise<void>): void {
@@ -129,13 +129,13 @@ export class ReplicaMover {
       // After a crash during the switch, the metadata decides between the two copies.
       await this.#recordDirectory(replica)
       // Earlier moves may have taken the space, and a copy that fills the target stops its producers.
-      if (this.#isWanted(move)) this.#check(replica, target, this.#bytesNeeded(replica, move.copy.directory))
-      while (this.#isWanted(move) && !(await this.#catchUp(move)));
+      if (this.#isActive(move)) this.#check(replica, target, this.#bytesNeeded(replica, move.copy.directory))
+      while (this.#isActive(move) && !(await this.#catchUp(move)));
     } catch (error) {
       if (!isUnreadable(error)) throw error
       failure = error
     }
-    if (!this.#isWanted(move)) return this.#drop(move)
+    if (!this.#isActive(move)) return this.#drop(move)
     failure ??= this.#switch(move)
     if (this.#isStopped) return
     this.#drop(move)
@@ -154,10 +154,10 @@ export class ReplicaMover {
       if (unsyncedBytes >= SYNC_BYTES) await copy.sync()
       unsyncedBytes %= SYNC_BYTES
       await this.#pause(Math.floor((bytes * 1000) / bytesPerSecond()))
-      if (!this.#isWanted(move) || isStalled()) break
+      if (!this.#isActive(move) || isStalled()) break
       this.#check(replica, target, 0)
     }
-    if (this.#isWanted(move)) await copy.sync()
+    if (this.#isActive(move)) await copy.sync()
     if (!isStalled()) return replica.log.sizeBytes - copy.progress.sizeBytes <= SWITCH_BYTES_MAX
     await this.#pause(RETRY_MS)
     return false
@@ -184,7 +184,7 @@ export class ReplicaMover {
   /** The bytes that a copy may use before the directory rejects producers. */
   #usableBytes({ path }: LogDirectory): number {
     const space = this.#options.disk.space(path)
-    return space.availableBytes - refusalLimit(space, this.#options.refuseBytes())
+    return space.availableBytes - rejectThresholdBytes(space, this.#options.refuseBytes())
   }
 
   /** The files of an interrupted copy in `path` are deleted before the new one begins. */
@@ -197,16 +197,16 @@ export class ReplicaMover {
   /** Throws DiskError if the move cannot succeed. */
   #check(replica: Replica, target: LogDirectory, neededBytes: number): void {
     const { stateOf } = this.#options
-    const refuse = (code: string, message: string): never => {
+    const fail = (code: string, message: string): never => {
       throw new DiskError({ code, operation: 'move', path: target.path, message })
     }
-    if (replica.isDamaged || replica.log.isFailed) refuse('EIO', 'the log is corrupt: move it once it is repaired')
+    if (replica.isDamaged || replica.log.isFailed) fail('EIO', 'the log is corrupt: move it once it is repaired')
     const isTooSmall = neededBytes > 0 && this.#usableBytes(target) < neededBytes
-    if (isTooSmall || stateOf(target).isOutOfSpace) refuse('ENOSPC', `${target.path} has too little free space`)
+    if (isTooSmall || stateOf(target).isOutOfSpace) fail('ENOSPC', `${target.path} has too little free space`)
   }
 
-  #isWanted(move: DirectorySwitch): boolean {
-    return !this.#isStopped && !move.replica.isGone && this.#moves.get(keyOf(move.replica)) === move
+  #isActive(move: DirectorySwitch): boolean {
+    return !this.#isStopped && !move.replica.isClosed && this.#moves.get(keyOf(move.replica)) === move
   }
 
   #drop(move: DirectorySwitch): void {
@@ -225,10 +225,10 @@ export class ReplicaMover {
     const { nodeId, image, partitions, idOf, assign } = this.#options
     const { topicId, index } = replica
     for (let attempt = 0; !this.#isStopped; attempt++) {
-      const home = partitions.homeOf(replica)
+      const logDir = partitions.logDirOf(replica)
       const partition = image.topicById(topicId)?.partitions[index]
-      if (home === undefined || partition?.directories?.[partition.replicas.indexOf(nodeId)] === idOf(home)) return
-      await (attempt % 2 === 0 ? assign({ topicId, index, directoryId: idOf(home) }) : this.#pause(RETRY_MS))
+      if (logDir === undefined || partition?.directories?.[partition.replicas.indexOf(nodeId)] === idOf(logDir)) return
+      await (attempt % 2 === 0 ? assign({ topicId, index, directoryId: idOf(logDir) }) : this.#pause(RETRY_MS))
     }
   }
 

@@ -13,22 +13,22 @@ import {
 } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { DirectoryAssignment, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
-import type { TopicEntry } from './held-partition.ts'
+import type { TopicEntry } from './hosted-partition.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { writeTopicId } from './partition-files.ts'
 import {
   type Deletions,
-  type PartitionHome,
-  PartitionHomes,
-  type PartitionHomesOptions,
+  type PartitionLocation,
+  PartitionLocator,
+  type PartitionLocatorOptions,
   PartitionMissing,
-  refuseIfLost,
-  refuseIfMoved
-} from './partition-home.ts'
+  throwIfLost,
+  throwIfMoved
+} from './partition-locator.ts'
 import type { RemoteTier } from './remote-tier.ts'
 import { Replica, type ReplicaOptions } from './replica.ts'
 
-export interface ReplicaOpenerOptions extends PartitionHomesOptions {
+export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
   readonly clock: Clock
   readonly nodeId: number
   /** The ids of log directories whose disks are not mounted. Default: none. */
@@ -59,9 +59,9 @@ type TruncationListener = (topic: string, index: number, error: Error) => void
 
 export class ReplicaOpener {
   /** The fsyncs of logs that were recovered after a crash. */
-  readonly lateSyncs: LateSyncs
+  readonly recoverySyncs: RecoverySyncs
   readonly #options: ReplicaOpenerOptions
-  readonly #homes: PartitionHomes
+  readonly #locator: PartitionLocator
   readonly #onTruncationFailed: TruncationListener
   readonly #byDirectory: ReadonlyMap<LogDirectory, Set<Replica>>
   readonly #assignments: DirectoryAssignment[] = []
@@ -73,8 +73,8 @@ export class ReplicaOpener {
     const { directories, openFiles } = options
     this.#options = options
     this.#onTruncationFailed = onTruncationFailed
-    this.lateSyncs = new LateSyncs(options.clock)
-    this.#homes = new PartitionHomes(options, deletions)
+    this.recoverySyncs = new RecoverySyncs(options.clock)
+    this.#locator = new PartitionLocator(options, deletions)
     this.#byDirectory = new Map(directories.map(directory => [directory, new Set()]))
     for (const { journal } of directories) {
       journal.limitTo(openFiles.max / 2 / directories.length)
@@ -87,28 +87,28 @@ export class ReplicaOpener {
     { image: topic, probe }: TopicEntry,
     image: PartitionImage,
     settings: TopicSettings,
-    options: Pick<ReplicaOptions, 'remote' | 'onDamaged'>
+    options: Pick<ReplicaOptions, 'remote' | 'onCorruption'>
   ): Replica {
     const { disk, clock } = this.#options
     const { index } = image
-    const { directory: home, exists, hasTopicId } = this.#findHome(topic, image)
-    const directory = home.partitionPath(topic.name, index)
-    if (!exists) refuseIfLost(directory, image, this.#options.nodeId)
-    if (!exists && image.replicas.length === 1) refuseIfMoved(disk, directory, topic.id)
-    if (!exists) home.forgetCheckpoints([{ topic: topic.name, partition: index }])
+    const { directory: logDir, exists, hasTopicId } = this.#locate(topic, image)
+    const directory = logDir.partitionPath(topic.name, index)
+    if (!exists) throwIfLost(directory, image, this.#options.nodeId)
+    if (!exists && image.replicas.length === 1) throwIfMoved(disk, directory, topic.id)
+    if (!exists) logDir.forgetCheckpoints([{ topic: topic.name, partition: index }])
     const checked = this.#options.checkedLog?.(directory)
     const log = Log.open({
-      ...this.#logOptions(home, topic.name, index, settings),
-      ...home.checkpointOf(topic.name, index),
+      ...this.#logOptions(logDir, topic.name, index, settings),
+      ...logDir.checkpointOf(topic.name, index),
       ...(checked == null
-        ? { cleanStart: home.cleanStart && !this.#unclean.has(directory) }
+        ? { cleanStart: logDir.cleanStart && !this.#unclean.has(directory) }
         : { ...checked, cleanStart: true })
     })
     this.#unclean.delete(directory)
-    this.lateSyncs.add(log)
-    dropStaleCleanerCheckpoint(home, topic.name, index, log)
+    this.recoverySyncs.add(log)
+    dropStaleCleanerCheckpoint(logDir, topic.name, index, log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)
-    if (image.replicas.length === 1) home.soleReplicas.add({ topicId: topic.id, index })
+    if (image.replicas.length === 1) logDir.soleReplicas.add({ topicId: topic.id, index })
     const replica: Replica = new Replica({
       topic: topic.name,
       topicId: topic.id,
@@ -118,13 +118,13 @@ export class ReplicaOpener {
       disk,
       clock,
       probe,
-      directory: this.#options.stateOf(home),
-      ...(image.replicas.length > 1 && { committedOffset: home.highWatermarkOf(topic.name, index) }),
+      directory: this.#options.stateOf(logDir),
+      ...(image.replicas.length > 1 && { committedOffset: logDir.highWatermarkOf(topic.name, index) }),
       onDeletable: () => this.#options.onDeletable?.(replica),
       ...options,
       tier: this.#options.remoteTier?.()
     })
-    this.#byDirectory.get(home)?.add(replica)
+    this.#byDirectory.get(logDir)?.add(replica)
     return replica
   }
 
@@ -146,24 +146,24 @@ export class ReplicaOpener {
     this.#unclean.add(log.directory)
   }
 
-  /** Opens the files of the replica's closed log in `home`. Throws LogCorrupt or DiskError. */
-  reopen({ topic, index, log, settings }: Replica, home: LogDirectory, cleanStart: boolean): Log {
+  /** Opens the files of the replica's closed log in `logDir`. Throws LogCorrupt or DiskError. */
+  reopen({ topic, index, log, settings }: Replica, logDir: LogDirectory, cleanStart: boolean): Log {
     return log.reopen({
-      ...this.#logOptions(home, topic, index, settings),
-      ...home.checkpointOf(topic, index),
+      ...this.#logOptions(logDir, topic, index, settings),
+      ...logDir.checkpointOf(topic, index),
       cleanStart
     })
   }
 
   /** The replica continues with the result of `reopen`. */
-  adopt(replica: Replica, home: LogDirectory, log: Log): void {
+  completeMove(replica: Replica, logDir: LogDirectory, log: Log): void {
     this.forget(replica)
-    this.#byDirectory.get(home)?.add(replica)
-    replica.continueIn(log, this.#options.stateOf(home))
+    this.#byDirectory.get(logDir)?.add(replica)
+    replica.continueIn(log, this.#options.stateOf(logDir))
   }
 
   /** The log directory that holds `replica`; undefined if the replica is closed. */
-  homeOf(replica: Replica): LogDirectory | undefined {
+  logDirOf(replica: Replica): LogDirectory | undefined {
     return this.#options.directories.find(directory => this.#byDirectory.get(directory)?.has(replica))
   }
 
@@ -177,14 +177,14 @@ export class ReplicaOpener {
   }
 
   /** Reports the directory of an open replica again. The metadata forgets it when the replica is removed and added. */
-  reportHome(replica: Replica): void {
-    const home = this.homeOf(replica)
+  reportLogDir(replica: Replica): void {
+    const logDir = this.logDirOf(replica)
     const { topicId, index } = replica
-    if (home !== undefined) this.#assignments.push({ topicId, index, directoryId: this.#options.idOf(home) })
+    if (logDir !== undefined) this.#assignments.push({ topicId, index, directoryId: this.#options.idOf(logDir) })
   }
 
   /** The metadata places the replica in a log directory that is missing, and not merely unmounted. */
-  isHomeLost({ replicas, directories }: PartitionImage): boolean {
+  isLogDirLost({ replicas, directories }: PartitionImage): boolean {
     const { nodeId, idOf } = this.#options
     const known = directories?.[replicas.indexOf(nodeId)] ?? ''
     if (known === '' || this.#options.unmountedIds?.has(known) === true) return false
@@ -212,7 +212,7 @@ export class ReplicaOpener {
   }
 
   #logOptions(
-    home: LogDirectory,
+    logDir: LogDirectory,
     topic: string,
     index: number,
     settings: TopicSettings
@@ -220,7 +220,7 @@ export class ReplicaOpener {
     const { disk, clock, buffers, logProbe, openFiles, onFatal } = this.#options
     return {
       disk,
-      directory: home.partitionPath(topic, index),
+      directory: logDir.partitionPath(topic, index),
       config: settings.log,
       clock,
       probe: logProbe,
@@ -228,32 +228,32 @@ export class ReplicaOpener {
       jitterShare: this.#options.jitterShare(),
       syncsLater: this.#options.syncsLater === true && !this.#isSyncingNow,
       openFiles,
-      journal: home.journal,
-      lowerRecoveryPoint: offset => home.lowerCheckpoints(topic, index, offset),
-      makeRoom: () => this.#options.stateOf(home).releaseBallast(),
+      journal: logDir.journal,
+      lowerRecoveryPoint: offset => logDir.lowerCheckpoints(topic, index, offset),
+      makeRoom: () => this.#options.stateOf(logDir).releaseBallast(),
       onTruncationFailed: error => this.#onTruncationFailed(topic, index, error),
       onFatal
     }
   }
 
   /** The directory that holds the partition, or the one to create it in. Throws PartitionMissing or DiskError. */
-  #findHome(topic: TopicImage, partition: PartitionImage): PartitionHome {
+  #locate(topic: TopicImage, partition: PartitionImage): PartitionLocation {
     const { index, replicas, directories } = partition
     const { nodeId, idOf } = this.#options
     const known = directories?.[replicas.indexOf(nodeId)]
-    const found = this.#homes.find(topic, index, known)
-    if (found === null && known === '') this.#refuseIfUnmounted(topic, partition)
-    const home = found ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }
-    const directoryId = idOf(home.directory)
+    const found = this.#locator.find(topic, index, known)
+    if (found === null && known === '') this.#throwIfUnmounted(topic, partition)
+    const logDir = found ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }
+    const directoryId = idOf(logDir.directory)
     if (directoryId !== known) this.#assignments.push({ topicId: topic.id, index, directoryId })
-    return home
+    return logDir
   }
 
   /**
    * When a broker registers without a log directory, the controller removes that directory's replicas from the ISR and
    * clears their directory ids. New replicas have no id either, but they are in the ISR or ELR, or are being added.
    */
-  #refuseIfUnmounted({ name }: TopicImage, { index, isr, eligible = [], adding = [] }: PartitionImage): void {
+  #throwIfUnmounted({ name }: TopicImage, { index, isr, eligible = [], adding = [] }: PartitionImage): void {
     const { nodeId, unmountedIds = [] } = this.#options
     const ids = [...unmountedIds].join(',')
     if (ids === '' || [...isr, ...eligible, ...adding].includes(nodeId)) return
@@ -272,10 +272,10 @@ export class ReplicaOpener {
  * or replaced. A segment that an operator has restored may not be compacted either. With the checkpoint, the cleaner
  * would drop tombstones and keep the values that they delete. Throws DiskError.
  */
-function dropStaleCleanerCheckpoint(home: LogDirectory, topic: string, index: number, log: Log): void {
+function dropStaleCleanerCheckpoint(logDir: LogDirectory, topic: string, index: number, log: Log): void {
   const compactedOffsetMax = log.mayHaveRestoredSegments ? 0 : log.activeSegment.baseOffset
-  if (home.firstDirtyOffsetOf(topic, index) <= compactedOffsetMax) return
-  home.saveFirstDirtyOffset(topic, index, null)
+  if (logDir.firstDirtyOffsetOf(topic, index) <= compactedOffsetMax) return
+  logDir.saveFirstDirtyOffset(topic, index, null)
 }
 
 const POLL_MS = 2
@@ -283,7 +283,7 @@ const POLL_MS = 2
 type SyncedLog = Pick<Log, 'durableEndOffset' | 'logEndOffset' | 'requestSync'>
 
 /** Runs the fsyncs of crash recovery concurrently instead of one log at a time. */
-export class LateSyncs {
+export class RecoverySyncs {
   readonly #clock: Pick<Clock, 'after'>
   readonly #logs = new Set<SyncedLog>()
 

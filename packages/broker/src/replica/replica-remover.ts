@@ -5,14 +5,14 @@ import { SlicedWork } from '@streambus/base/scheduling'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage } from '../metadata/image.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
-import type { TopicEntry } from './held-partition.ts'
+import type { TopicEntry } from './hosted-partition.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
 import { findDeleted, readTopicId, setAside } from './partition-files.ts'
-import { isSameTopic } from './partition-home.ts'
+import { isSameTopic } from './partition-locator.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
 
 /** Whether a partition was opened. If the metadata has dropped it since, applying that change removes it. */
-type IsHeld = (topic: string, index: number) => boolean
+type IsHosted = (topic: string, index: number) => boolean
 
 export class ReplicaRemover {
   readonly #options: ReplicaOpenerOptions
@@ -28,19 +28,19 @@ export class ReplicaRemover {
 
   /** Deleted topics and replicas that still have files on this broker. */
   get pending(): { readonly topics: number; readonly replicas: number } {
-    const { left } = this.#deleted
-    let replicas = left.size
+    const { remaining } = this.#deleted
+    let replicas = remaining.size
     for (const count of this.#renaming.values()) replicas += count
-    return { topics: new Set([...left.values(), ...this.#renaming.keys()]).size, replicas }
+    return { topics: new Set([...remaining.values(), ...this.#renaming.keys()]).size, replicas }
   }
 
   /** The directories of a replica, also of an offline one. */
   pathsOf({ id, name, partitions }: TopicEntry, index: number): string[] {
     const { disk, directories } = this.#options
-    const held = partitions[index]
-    if (held === undefined) return []
-    if (held !== null) return [held.replica.log.directory]
-    const paths = directories.map(home => home.partitionPath(name, index))
+    const hosted = partitions[index]
+    if (hosted === undefined) return []
+    if (hosted !== null) return [hosted.replica.log.directory]
+    const paths = directories.map(logDir => logDir.partitionPath(name, index))
     return paths.filter(path => disk.exists(path) && isSameTopic(readTopicId(disk, path) ?? id, id))
   }
 
@@ -57,8 +57,8 @@ export class ReplicaRemover {
   /** Deletes the closed replicas of a deleted topic, one directory per step. */
   *deleteTopic(entry: TopicEntry): Generator<void, void> {
     const { disk, directories } = this.#options
-    this.#renaming.set(entry.id, entry.partitions.filter(held => held !== undefined).length)
-    for (const home of directories) home.forgetFirstDirtyOffsets(entry.name)
+    this.#renaming.set(entry.id, entry.partitions.filter(hosted => hosted !== undefined).length)
+    for (const logDir of directories) logDir.forgetFirstDirtyOffsets(entry.name)
     const renamed: string[] = []
     for (const path of entry.partitions.flatMap((_, index) => this.removablePathsOf(entry, index))) {
       if (this.#isStopped) return
@@ -66,8 +66,8 @@ export class ReplicaRemover {
       yield
     }
     // The renames must be durable first, or a power loss could leave a half-deleted log under its old name.
-    const homes = directories.filter(({ path }) => renamed.some(each => each.startsWith(`${path}/`)))
-    for (const { path } of homes) disk.syncDirectory(path)
+    const logDirs = directories.filter(({ path }) => renamed.some(each => each.startsWith(`${path}/`)))
+    for (const { path } of logDirs) disk.syncDirectory(path)
     this.#renaming.delete(entry.id)
     for (const path of renamed) {
       this.#deleted.add(path, entry.id)
@@ -93,11 +93,11 @@ export class ReplicaRemover {
     for (const path of paths) this.#options.onStray(this.#rename(path, entry.id, 'stray'))
   }
 
-  /** See PartitionSet.straySteps. */
-  *straySteps(image: MetadataImage, isHeld: IsHeld): Generator<void, void> {
+  /** See PartitionSet.cleanUpDirectories. */
+  *cleanUpDirectories(image: MetadataImage, isHosted: IsHosted): Generator<void, void> {
     const { disk, directories } = this.#options
     for (const directory of directories) {
-      yield* this.#setAsideLeftovers(directory, image, isHeld)
+      yield* this.#setAsideLeftovers(directory, image, isHosted)
       for (const { path, topicId } of findDeleted(disk, directory.path)) this.#deleted.add(path, topicId)
     }
   }
@@ -108,26 +108,26 @@ export class ReplicaRemover {
    * partition has moved to other brokers with all its records. Anything else is quarantined. `image` may change between
    * steps. Throws DiskError.
    */
-  *#setAsideLeftovers(home: LogDirectory, image: MetadataImage, isHeld: IsHeld): Generator<void, void> {
+  *#setAsideLeftovers(logDir: LogDirectory, image: MetadataImage, isHosted: IsHosted): Generator<void, void> {
     const { disk, nodeId, onStray } = this.#options
     const strays: string[] = []
     let isChanged = false
-    for (const { topic, partition, path } of home.partitions()) {
+    for (const { topic, partition, path } of logDir.partitions()) {
       yield
-      const present = image.topicByName(topic)
-      const { replicas, uncleanEpoch } = present?.partitions[partition] ?? {}
-      if (replicas?.includes(nodeId) === true || isHeld(topic, partition)) continue
+      const existing = image.topicByName(topic)
+      const { replicas, uncleanEpoch } = existing?.partitions[partition] ?? {}
+      if (replicas?.includes(nodeId) === true || isHosted(topic, partition)) continue
       const id = readTopicId(disk, path)
       // Not a partition: the metadata log of data format 1, or a directory that an operator made.
       if (id === null) continue
       const hasMoved =
-        replicas !== undefined && id === present?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
+        replicas !== undefined && id === existing?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
       if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
       else strays.push(setAside(disk, path, id, 'stray'))
       isChanged = true
     }
     // Before any file is deleted: a power loss must not leave half a log under its old name.
-    if (isChanged) disk.syncDirectory(home.path)
+    if (isChanged) disk.syncDirectory(logDir.path)
     for (const stray of strays) onStray(stray)
   }
 
@@ -137,7 +137,7 @@ export class ReplicaRemover {
   }
 
   #forgetCleanerOffset({ name }: TopicEntry, index: number): void {
-    for (const home of this.#options.directories) home.saveFirstDirtyOffset(name, index, null)
+    for (const logDir of this.#options.directories) logDir.saveFirstDirtyOffset(name, index, null)
   }
 
   #rename(path: string, topicId: string, kind: 'deleted' | 'stray'): string {
@@ -151,7 +151,7 @@ export class ReplicaRemover {
 /** The retry interval for a directory that could not be removed. */
 const RETRY_MS = 10_000
 /** Files deleted synchronously, so that a small topic is gone when the DeleteTopics response is sent. */
-const AT_ONCE_FILES = 32
+const SYNC_DELETE_FILES_MAX = 32
 
 /**
  * Deletes the files of deleted partitions in the background, a few at a time. Network and FUSE file systems keep a
@@ -161,7 +161,7 @@ const AT_ONCE_FILES = 32
 class DeletedPartitions {
   readonly #options: ReplicaOpenerOptions
   readonly #sliced: SlicedWork
-  readonly #left = new Map<string, string>()
+  readonly #remaining = new Map<string, string>()
   #timer: Timer | null = null
 
   constructor(options: ReplicaOpenerOptions) {
@@ -175,15 +175,15 @@ class DeletedPartitions {
   }
 
   /** The directories that still exist, with their topic ids. */
-  get left(): ReadonlyMap<string, string> {
-    return this.#left
+  get remaining(): ReadonlyMap<string, string> {
+    return this.#remaining
   }
 
   /** Starts deleting `directory`, which must no longer be in use. */
   add(directory: string, topicId: string): void {
-    this.#left.set(directory, topicId)
+    this.#remaining.set(directory, topicId)
     const work = this.#remove(directory)
-    for (let step = 0; step < AT_ONCE_FILES; step++) if (work.next().done === true) return
+    for (let step = 0; step < SYNC_DELETE_FILES_MAX; step++) if (work.next().done === true) return
     this.#sliced.add(directory, work)
   }
 
@@ -195,22 +195,22 @@ class DeletedPartitions {
 
   *#remove(directory: string): Generator<void, void> {
     const { disk, directories, stateOf } = this.#options
-    const home = directories.find(({ path }) => directory.startsWith(`${path}/`))
-    let isWhole = true
+    const logDir = directories.find(({ path }) => directory.startsWith(`${path}/`))
+    let isEmptied = true
     for (const { name, isDirectory } of tryDisk(() => disk.list(directory)) ?? []) {
       // I/O on a stalled disk would block the event loop.
-      if (home !== undefined && stateOf(home).isStalled) return this.#retryLater()
-      if (!isDirectory) isWhole = tryDisk(() => disk.unlink(`${directory}/${name}`)) !== null && isWhole
+      if (logDir !== undefined && stateOf(logDir).isStalled) return this.#retryLater()
+      if (!isDirectory) isEmptied = tryDisk(() => disk.unlink(`${directory}/${name}`)) !== null && isEmptied
       yield
     }
-    if (isWhole && tryDisk(() => disk.removeDirectory(directory)) !== null) this.#left.delete(directory)
+    if (isEmptied && tryDisk(() => disk.removeDirectory(directory)) !== null) this.#remaining.delete(directory)
     else this.#retryLater()
   }
 
   #retryLater(): void {
     this.#timer ??= this.#options.clock.after(RETRY_MS, () => {
       this.#timer = null
-      for (const directory of this.#left.keys()) this.#sliced.add(directory, this.#remove(directory))
+      for (const directory of this.#remaining.keys()) this.#sliced.add(directory, this.#remove(directory))
     })
   }
 }

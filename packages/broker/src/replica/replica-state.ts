@@ -1,6 +1,6 @@
 // The in-memory state of a replica and its transitions. Replica adds the operations on the log.
 import type { PartitionImage } from '../metadata/image.ts'
-import type { Standing } from './corruption.ts'
+import type { ReplicaRepairState } from './corruption.ts'
 
 /** The part of a leader's log that the continuous backup has yet to upload. Expired offsets become Infinity. */
 export interface ReplicaPin {
@@ -26,11 +26,11 @@ export abstract class ReplicaState {
   #isInIsr = true
   #wasInIsr = false
   #isUnverified = false
-  #isMoving = false
-  #isBackedUp = false
+  #isAdding = false
+  #hasOtherIsrMember = false
   #uncleanEpoch = -1
-  #isGone = false
-  #standing: Standing = 'silent'
+  #isClosed = false
+  #standing: ReplicaRepairState = 'not-fetched'
   #lastAppendMs = 0
   #dataEndOffset = 0
   #lastDeletion: RecordDeletion | null = null
@@ -61,13 +61,13 @@ export abstract class ReplicaState {
   }
 
   /** A reassignment is adding this replica. */
-  get isMoving(): boolean {
-    return this.#isMoving
+  get isAdding(): boolean {
+    return this.#isAdding
   }
 
   /** Another replica is in the ISR, so a corrupt log can resync from it. */
-  get isBackedUp(): boolean {
-    return this.#isBackedUp
+  get hasOtherIsrMember(): boolean {
+    return this.#hasOtherIsrMember
   }
 
   /** The leader epoch of the last unclean election; −1: none. See PartitionImage. */
@@ -76,11 +76,11 @@ export abstract class ReplicaState {
   }
 
   /** The log is closed: the topic was deleted, or the replica was reassigned, reset or taken offline. */
-  get isGone(): boolean {
-    return this.#isGone
+  get isClosed(): boolean {
+    return this.#isClosed
   }
 
-  get standing(): Standing {
+  get repairState(): ReplicaRepairState {
     return this.#standing
   }
 
@@ -112,8 +112,8 @@ export abstract class ReplicaState {
   updateRoles(roles: PartitionImage, nodeId: number): void {
     this.#isAlone = roles.replicas.length === 1
     this.#isLeader = roles.leader === nodeId
-    this.#isMoving = roles.adding?.includes(nodeId) === true
-    this.#isBackedUp = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
+    this.#isAdding = roles.adding?.includes(nodeId) === true
+    this.#hasOtherIsrMember = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
     this.#uncleanEpoch = roles.uncleanEpoch ?? -1
     this.#isInIsr = roles.isr.includes(nodeId)
     this.#isUnverified = roles.unverified?.includes(nodeId) === true
@@ -122,17 +122,17 @@ export abstract class ReplicaState {
 
   /** Called before the log is closed. A replica that is opened again is a new object. */
   markClosed(): void {
-    this.#isGone = true
+    this.#isClosed = true
   }
 
   /** The replica is the leader, so no other broker relies on its earlier fetches. */
   resetRepairState(): void {
-    this.#standing = 'silent'
+    this.#standing = 'not-fetched'
   }
 
   /** The replica begins to follow a leader. A withdrawal stays in effect. */
   startFetching(): void {
-    if (this.#standing === 'silent') this.#standing = 'counted'
+    if (this.#standing === 'not-fetched') this.#standing = 'fetching'
   }
 
   /** From now on the corrupt follower reports an empty log, so that its leader keeps it out of the ISR. */

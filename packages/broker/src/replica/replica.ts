@@ -50,7 +50,7 @@ export interface ReplicaOptions {
   /** Retention may have new segments to delete. Default: the next retention check finds them. */
   readonly onDeletable?: () => void
   /** Called each time that corruption is found. Default: it is not repaired. */
-  readonly onDamaged?: () => void
+  readonly onCorruption?: () => void
   /** The segments in the object store when the replica is opened. Default: none. */
   readonly remote?: RemoteLog | null
   /** Reads remote segments. Default: reads of them fail. */
@@ -79,17 +79,17 @@ export class Replica extends ReplicaState {
   readonly tier: RemoteTier
   readonly #disk: Disk | null
   readonly #onDeletable: () => void
-  readonly #onDamaged: () => void
+  readonly #onCorruption: () => void
   #log: Log
   #directory: DirectoryState
   #remote: RemoteLog | null
-  #damage: Error | null = null
+  #corruption: Error | null = null
   #truncationCount = 0
   #onDurable: (() => void) | null = null
   #onLogStart: (() => void) | null = null
   #onCommitted: (() => void) | null = null
   /** The corruption is gone once the log start reaches this offset. */
-  #damagedUntil = -1
+  #corruptUntilOffset = -1
   /** The lost ranges that begin here or later are on no other replica either. */
   #abandonedFrom = Number.POSITIVE_INFINITY
   #settings: TopicSettings
@@ -114,7 +114,7 @@ export class Replica extends ReplicaState {
     this.#settings = options.settings
     this.#disk = options.disk ?? null
     this.#onDeletable = options.onDeletable ?? (() => {})
-    this.#onDamaged = options.onDamaged ?? (() => {})
+    this.#onCorruption = options.onCorruption ?? (() => {})
     this.watermark = initialWatermark(options.log, options.committedOffset)
     options.log.onDurable(() => this.#onDurable?.())
   }
@@ -135,7 +135,7 @@ export class Replica extends ReplicaState {
 
   /** The last corruption that was found; see `isDamaged`. */
   get damage(): Error | null {
-    return this.#damage
+    return this.#corruption
   }
 
   /** Lets a compaction round notice that the log was truncated, reset or moved. */
@@ -194,7 +194,7 @@ export class Replica extends ReplicaState {
     this.#counts = null
     this.#countsWithAborted = null
     log.onDurable(() => this.#onDurable?.())
-    if (!this.isAlone) this.watchDamage()
+    if (!this.isAlone) this.watchCorruption()
     // A DeleteRecords request had already stored its log start.
     if (log.logStartOffset > logStartOffset) this.#recordsDeleted()
     // Closing the old log has fsynced it.
@@ -225,7 +225,7 @@ export class Replica extends ReplicaState {
 
   /** The log is an unfinished copy of a compacted one. Also true while the purged offset cannot be read. */
   get isBelowPurgedOffset(): boolean {
-    return whereReadable(() => this.#log.logEndOffset < this.purgedOffset) ?? true
+    return tryRead(() => this.#log.logEndOffset < this.purgedOffset) ?? true
   }
 
   /**
@@ -240,7 +240,7 @@ export class Replica extends ReplicaState {
 
   /** For a new leader: after an unclean election, an unfinished copy may have inherited a higher offset. */
   limitPurgedOffset(offset: number): void {
-    whereReadable(() => this.#log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
+    tryRead(() => this.#log.setPurgedOffset(Math.min(offset, this.purgedOffset)))
   }
 
   /**
@@ -250,28 +250,28 @@ export class Replica extends ReplicaState {
   epochEndForConsumers(epoch: number): EpochEnd {
     const end = this.#log.endOffsetForEpoch(epoch)
     if (end.endOffset < 0) return end
-    return { epoch: end.epoch, endOffset: whereReadable(() => gapEnd(this.#log, end.endOffset)) ?? end.endOffset }
+    return { epoch: end.epoch, endOffset: tryRead(() => gapEnd(this.#log, end.endOffset)) ?? end.endOffset }
   }
 
   /** The retained part of the log is corrupt, or must be resynced as if it were. */
   get isDamaged(): boolean {
-    return this.#log.logStartOffset < this.#damagedUntil
+    return this.#log.logStartOffset < this.#corruptUntilOffset
   }
 
   get isCorrupt(): boolean {
-    return this.isDamaged && this.#damage !== null
+    return this.isDamaged && this.#corruption !== null
   }
 
   /** A withdrawal from the ISR is final, even if retention deletes the corrupt records afterwards. */
   get needsResync(): boolean {
-    return this.isDamaged || (this.standing !== 'silent' && this.standing !== 'counted')
+    return this.isDamaged || (this.repairState !== 'not-fetched' && this.repairState !== 'fetching')
   }
 
   /** Applies the partition's metadata and, if there are other replicas, starts the repair of lost ranges. */
   override updateRoles(roles: PartitionImage, nodeId: number): void {
     super.updateRoles(roles, nodeId)
     if (this.isAlone) return
-    this.watchDamage()
+    this.watchCorruption()
     const lost = this.#log.lostRanges.at(-1)
     if (lost === undefined || this.isDamaged) return
     const error = new Error(`offsets ${lost.fromOffset} to ${lost.untilOffset - 1} are missing from its files`)
@@ -283,7 +283,7 @@ export class Replica extends ReplicaState {
    * From now on, records that were on the disk before the start are checked when they are first read. A corrupt batch
    * is withheld while any other replica is assigned: one that is down or outside the ISR may still have it.
    */
-  watchDamage(): void {
+  watchCorruption(): void {
     this.#log.watchDamage((error, endOffset) => {
       this.damaged(error, endOffset)
       return !this.isAlone
@@ -292,19 +292,19 @@ export class Replica extends ReplicaState {
 
   /** Records corruption below `endOffset`. */
   damaged(error: Error, endOffset: number): void {
-    this.#damage = error
-    this.distrust(endOffset)
+    this.#corruption = error
+    this.markForResync(endOffset)
   }
 
   /** Requests a resync as for corruption below `endOffset`, but does not report a fault of the disk. */
-  distrust(endOffset: number): void {
-    this.#damagedUntil = Math.max(this.#damagedUntil, endOffset)
-    this.#onDamaged()
+  markForResync(endOffset: number): void {
+    this.#corruptUntilOffset = Math.max(this.#corruptUntilOffset, endOffset)
+    this.#onCorruption()
   }
 
   /**
    * No other replica's log goes beyond `endOffset`, so nothing can repair the lost ranges from there on, and reads skip
-   * them. The replica stays damaged, and resyncs once a follower has copied what is left.
+   * them. The replica stays corrupt, and resyncs once a follower has copied what is left.
    */
   abandonLostRanges(endOffset: number): void {
     this.#abandonedFrom = Math.min(this.#abandonedFrom, endOffset)
@@ -365,11 +365,7 @@ export class Replica extends ReplicaState {
     const lost = log.lostRanges.find(range => range.fromOffset <= fromOffset && fromOffset < range.untilOffset)
     if (lost === undefined || this.#repairableRanges.includes(lost)) return null
     // The offsets of a lost tail are reused.
-    const untilOffset = Math.min(
-      whereReadable(() => gapEnd(log, fromOffset)) ?? 0,
-      lost.untilOffset,
-      this.highWatermark
-    )
+    const untilOffset = Math.min(tryRead(() => gapEnd(log, fromOffset)) ?? 0, lost.untilOffset, this.highWatermark)
     return fromOffset < untilOffset ? { fromOffset, untilOffset } : null
   }
 
@@ -388,7 +384,7 @@ export class Replica extends ReplicaState {
   }
 
   updateSettings(settings: TopicSettings): void {
-    const isShorter = keepsLess(localRetention(settings), localRetention(this.#settings))
+    const isShorter = isRetentionShorter(localRetention(settings), localRetention(this.#settings))
     this.#settings = settings
     this.#log.updateConfig(settings.log)
     if (!isShorter) return
@@ -397,10 +393,10 @@ export class Replica extends ReplicaState {
   }
 
   /** Appends what the leader of `leaderEpoch` has sent. Throws AppendRefused; see Log. */
-  appendFollowed(batches: Buffer, leaderEpoch: number): void {
-    this.#beginBelow(batches)
+  appendAsFollower(batches: Buffer, leaderEpoch: number): void {
+    this.#resetToBatchStart(batches)
     this.#log.appendFollowed(batches, leaderEpoch, (firstOffset, markerOffset) => {
-      if (firstOffset >= 0) this.watermark.ending(firstOffset, markerOffset)
+      if (firstOffset >= 0) this.watermark.markerAppended(firstOffset, markerOffset)
     })
   }
 
@@ -421,12 +417,12 @@ export class Replica extends ReplicaState {
   }
 
   /** The leader's log may start inside a batch. The whole batch is appended, and the log start is moved afterwards. */
-  #beginBelow(batches: Buffer): void {
+  #resetToBatchStart(batches: Buffer): void {
     const { sizeBytes, logStartOffset, logEndOffset } = this.#log
     const isNew = sizeBytes === 0 && logStartOffset === logEndOffset
     if (!isNew || batches.length < HEADER_BYTES || readLastOffset(batches, 0) < logEndOffset) return
     const baseOffset = readBaseOffset(batches, 0)
-    if (baseOffset < logEndOffset) this.restartAt(baseOffset)
+    if (baseOffset < logEndOffset) this.truncateFullyAndStartAt(baseOffset)
   }
 
   /** Adopts the leader's high watermark, up to the local log end. */
@@ -448,7 +444,7 @@ export class Replica extends ReplicaState {
   }
 
   /** Drops all records and continues at `offset`. Durable when it returns. Throws DiskError. */
-  restartAt(offset: number): void {
+  truncateFullyAndStartAt(offset: number): void {
     this.#truncationCount++
     this.#log.restartAt(offset)
     this.watermark.truncated(offset)
@@ -497,14 +493,14 @@ export class Replica extends ReplicaState {
 
   #rollIfDue(nowMs: number): void {
     const { tiering } = this.#settings
-    if (tiering !== null) whereReadable(() => this.#log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
+    if (tiering !== null) tryRead(() => this.#log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
     this.#log.maybeRoll(nowMs)
   }
 
   *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {
     const keptOffset = this.pin?.keptOffset ?? Number.POSITIVE_INFINITY
     const offset = Math.min(startOffset, this.highWatermark, this.#log.durableEndOffset, keptOffset)
-    if (this.isGone || this.#directory.isStalled || offset <= this.#log.logStartOffset) return
+    if (this.isClosed || this.#directory.isStalled || offset <= this.#log.logStartOffset) return
     this.#log.deleteRecordsBefore(offset)
     this.#logStartMoved()
     yield
@@ -539,7 +535,7 @@ export class Replica extends ReplicaState {
   findUnread(fromOffset: number, earlier: Unread | null, withAborted = false): Unread | null {
     const { highWatermark: untilOffset, lastStableOffset } = this
     const log = withAborted ? withoutAborts(this.#log) : this.#log
-    const found = whereReadable(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
+    const found = tryRead(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, earlier))
     this.#sawTransactions ||= found?.sawTransactions === true
     return found
   }
@@ -560,7 +556,7 @@ export class Replica extends ReplicaState {
       ? (this.#countsWithAborted ??= new RecordCounts())
       : (this.#counts ??= new RecordCounts())
     const log = withAborted ? withoutAborts(this.#log) : this.#log
-    return whereReadable(() => counts.count(log, { fromOffset, untilOffset, lastStableOffset }))
+    return tryRead(() => counts.count(log, { fromOffset, untilOffset, lastStableOffset }))
   }
 }
 
@@ -570,7 +566,7 @@ function withoutAborts(log: Log): SearchedLog {
 }
 
 /** Runs `read`, and returns null if it fails with corruption or a disk error. */
-function whereReadable<T>(read: () => T): T | null {
+function tryRead<T>(read: () => T): T | null {
   try {
     return read()
   } catch (error) {
@@ -584,7 +580,7 @@ function localRetention({ tiering, log }: TopicSettings): RetentionLimits {
 }
 
 /** Whether either retention limit is lower than before. −1 means no limit. */
-function keepsLess(settings: RetentionLimits, than: RetentionLimits): boolean {
+function isRetentionShorter(settings: RetentionLimits, than: RetentionLimits): boolean {
   const isLess = (limit: number, before: number): boolean => limit >= 0 && (before < 0 || limit < before)
   return isLess(settings.retentionMs, than.retentionMs) || isLess(settings.retentionBytes, than.retentionBytes)
 }

@@ -26,9 +26,9 @@ export interface ReplicationProbe {
   isrUpdateFailed(): void
   /** A fetch from the leader on broker `peer` failed. */
   fetchFailed(peer: number, error: string): void
-  /** `isMoving`: the traffic is for a replica that a reassignment is adding. */
-  bytesIn(count: number, isMoving: boolean): void
-  bytesOut(count: number, isMoving: boolean): void
+  /** `isAdding`: the traffic is for a replica that a reassignment is adding. */
+  bytesIn(count: number, isAdding: boolean): void
+  bytesOut(count: number, isAdding: boolean): void
   /** A follower truncated its log to the point where it diverged from the leader's. */
   truncated(): void
   readonly scrub: ScrubProbe

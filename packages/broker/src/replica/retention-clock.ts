@@ -1,8 +1,8 @@
 // The clock that retention uses: it ignores forward jumps of the wall clock until they have lasted.
 import { type Clock, type Disk, readWhole, replaceWhole } from '@streambus/base'
 
-/** A jump is accepted at most `patienceMs / PARTS` late. */
-const PARTS = 64
+/** A jump is accepted at most `patienceMs / TIME_BUCKETS` late. */
+const TIME_BUCKETS = 64
 
 export interface RetentionClockLimits {
   /** A larger forward jump is accepted only after it has lasted. */
@@ -34,7 +34,7 @@ export interface RetentionClockOptions {
 }
 
 /** From `sinceMs` (monotonic) until now, wall − monotonic was never below `offsetMs`. */
-interface Floor {
+interface MinimumOffset {
   sinceMs: number
   offsetMs: number
 }
@@ -49,15 +49,17 @@ interface Floor {
  */
 export class RetentionClock {
   readonly #options: RetentionClockOptions
-  /** The minimum clock offsets, sorted by both fields. The first is the trusted one. At most PARTS + 2 entries. */
-  readonly #floors: Floor[] = []
+  /**
+   * The minimum clock offsets, sorted by both fields. The first is the trusted one. At most TIME_BUCKETS + 2 entries.
+   */
+  readonly #floors: MinimumOffset[] = []
   #isAhead = false
   /** The trusted wall − monotonic offset at the last reading; null: none yet. */
-  #believedOffsetMs: number | null = null
+  #acceptedOffsetMs: number | null = null
   /** The actual offset at the last reading; null: none in this run. */
   #readOffsetMs: number | null = null
   /** The wall clock is ahead only by the time between two runs. */
-  #isAheadSinceOff = false
+  #isAheadAfterDowntime = false
 
   constructor(options: RetentionClockOptions) {
     this.#options = options
@@ -79,21 +81,21 @@ export class RetentionClock {
     const ownMs = clock.wallMs()
     const wallMs = agreedMs(ownMs)
     const offsetMs = wallMs - atMs
-    const expectedMs = Math.floor((this.#believedOffsetMs ?? this.#begin(offsetMs)) + atMs)
+    const expectedMs = Math.floor((this.#acceptedOffsetMs ?? this.#begin(offsetMs)) + atMs)
     this.#read(offsetMs, atMs, patienceMs)
     const trustedOffsetMs = this.#floors[0]?.offsetMs ?? offsetMs
     const wasAhead = this.#isAhead
     this.#isAhead = offsetMs - trustedOffsetMs > jumpMs
-    this.#believedOffsetMs = this.#isAhead ? trustedOffsetMs : offsetMs
+    this.#acceptedOffsetMs = this.#isAhead ? trustedOffsetMs : offsetMs
     const nowMs = this.#isAhead ? Math.floor(trustedOffsetMs + atMs) : wallMs
     const lastOffsetMs = this.#readOffsetMs
     this.#readOffsetMs = offsetMs
-    const hasLeapt = lastOffsetMs !== null && offsetMs - lastOffsetMs > jumpMs
+    const hasJumped = lastOffsetMs !== null && offsetMs - lastOffsetMs > jumpMs
     if (this.#isAhead && !wasAhead) {
-      this.#isAheadSinceOff = lastOffsetMs === null && this.#options.lastTrustedMs !== null
-      probe.stepped(this.#isAheadSinceOff ? 'off' : 'forward', wallMs, expectedMs)
-    } else if (this.#isAheadSinceOff && hasLeapt) {
-      this.#isAheadSinceOff = false
+      this.#isAheadAfterDowntime = lastOffsetMs === null && this.#options.lastTrustedMs !== null
+      probe.stepped(this.#isAheadAfterDowntime ? 'off' : 'forward', wallMs, expectedMs)
+    } else if (this.#isAheadAfterDowntime && hasJumped) {
+      this.#isAheadAfterDowntime = false
       probe.stepped('forward', wallMs, Math.floor(lastOffsetMs + atMs))
     }
     if (expectedMs - wallMs > jumpMs) probe.stepped('backward', wallMs, expectedMs)
@@ -104,7 +106,7 @@ export class RetentionClock {
 
   #begin(offsetMs: number): number {
     this.#floors.push({ sinceMs: Number.NEGATIVE_INFINITY, offsetMs })
-    this.#believedOffsetMs = offsetMs
+    this.#acceptedOffsetMs = offsetMs
     return offsetMs
   }
 
@@ -117,21 +119,21 @@ export class RetentionClock {
     }
     const last = floors.at(-1)
     // A higher floor soon after the last one is skipped to save memory. The last one then applies a little longer.
-    if (last === undefined || sinceMs < atMs || atMs - last.sinceMs >= patienceMs / PARTS) {
+    if (last === undefined || sinceMs < atMs || atMs - last.sinceMs >= patienceMs / TIME_BUCKETS) {
       floors.push({ sinceMs, offsetMs })
     }
     for (let next = floors[1]; next !== undefined && next.sinceMs <= atMs - patienceMs; next = floors[1]) floors.shift()
   }
 }
 
-const FILE = 'retention-clock-checkpoint'
-const VERSION = '0'
+const CHECKPOINT_FILE = 'retention-clock-checkpoint'
+const CHECKPOINT_VERSION = '0'
 
 /** The latest trusted time in any log directory; null if none has one. */
 export function readTrustedTime(disk: Disk, logDirectories: readonly string[]): number | null {
   let latestMs: number | null = null
   for (const directory of logDirectories) {
-    const path = `${directory}/${FILE}`
+    const path = `${directory}/${CHECKPOINT_FILE}`
     if (!disk.exists(path)) continue
     // A corrupt file is ignored: it only guards against a clock that is wrong at startup.
     const text = /^0\n(\d{1,15})\n$/.exec(readWhole(disk, path).toString('utf8'))?.[1]
@@ -145,5 +147,5 @@ export function readTrustedTime(disk: Disk, logDirectories: readonly string[]): 
  * Throws DiskError.
  */
 export function writeTrustedTime(disk: Disk, logDirectory: string, trustedMs: number): void {
-  replaceWhole(disk, `${logDirectory}/${FILE}`, Buffer.from(`${VERSION}\n${trustedMs}\n`))
+  replaceWhole(disk, `${logDirectory}/${CHECKPOINT_FILE}`, Buffer.from(`${CHECKPOINT_VERSION}\n${trustedMs}\n`))
 }

@@ -33,7 +33,7 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
   const moved = openCopy(move, host, isClean)
   if (moved instanceof Error) {
     try {
-      opener.adopt(replica, source, opener.reopen(replica, source, isClean))
+      opener.completeMove(replica, source, opener.reopen(replica, source, isClean))
     } catch (error) {
       if (!isUnreadable(error)) throw error
       host.onOffline(error)
@@ -42,7 +42,7 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
   }
   const aside = source.ballast.withRoom(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
   disk.syncDirectory(source.path)
-  opener.adopt(replica, target, moved)
+  opener.completeMove(replica, target, moved)
   if (replica.isAlone) target.soleReplicas.add(replica)
   remover.deleteLater(aside, replica.topicId)
   return null

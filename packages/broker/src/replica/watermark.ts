@@ -5,7 +5,7 @@ import type { Log } from '@streambus/storage-log'
 
 export type FlushPolicy = 'synced' | 'os'
 
-interface Ending {
+interface UnreplicatedTransaction {
   readonly firstOffset: number
   readonly markerOffset: number
 }
@@ -14,7 +14,7 @@ interface Ending {
 export class Watermark {
   #highWatermark: number
   /** Transactions whose markers are written but not committed. Their outcome must not be visible yet. */
-  #ending: readonly Ending[] = []
+  #unreplicated: readonly UnreplicatedTransaction[] = []
   #recovered: { readonly firstOffset: number; endOffset: number } | null = null
 
   constructor(highWatermark: number) {
@@ -32,13 +32,13 @@ export class Watermark {
     let offset = this.#highWatermark
     if (this.#recovered !== null && offset < this.#recovered.endOffset) offset = this.#recovered.firstOffset
     if (firstUndecidedOffset >= 0 && firstUndecidedOffset < offset) offset = firstUndecidedOffset
-    for (const { firstOffset } of this.#ending) if (firstOffset < offset) offset = firstOffset
+    for (const { firstOffset } of this.#unreplicated) if (firstOffset < offset) offset = firstOffset
     return offset
   }
 
   /** A marker was written for a transaction that began at `firstOffset`. */
-  ending(firstOffset: number, markerOffset: number): void {
-    if (markerOffset >= this.#highWatermark) this.#ending = [...this.#ending, { firstOffset, markerOffset }]
+  markerAppended(firstOffset: number, markerOffset: number): void {
+    if (markerOffset >= this.#highWatermark) this.#unreplicated = [...this.#unreplicated, { firstOffset, markerOffset }]
   }
 
   /** For a recovered log, whose markers below `logEndOffset` may end any transaction from `firstOffset` on. */
@@ -49,7 +49,7 @@ export class Watermark {
   /** The log was truncated to `logEndOffset`. Transactions whose markers were removed are open again. */
   truncated(logEndOffset: number): void {
     if (this.#recovered !== null) this.#recovered.endOffset = Math.min(this.#recovered.endOffset, logEndOffset)
-    this.#ending = this.#ending.filter(({ markerOffset }) => markerOffset < logEndOffset)
+    this.#unreplicated = this.#unreplicated.filter(({ markerOffset }) => markerOffset < logEndOffset)
     this.#highWatermark = Math.min(this.#highWatermark, logEndOffset)
   }
 
@@ -61,7 +61,8 @@ export class Watermark {
     assert(ackedOffset <= logEndOffset, 'nothing is acknowledged beyond the log end')
     if (ackedOffset <= this.#highWatermark) return false
     this.#highWatermark = ackedOffset
-    if (this.#ending.length > 0) this.#ending = this.#ending.filter(({ markerOffset }) => markerOffset >= ackedOffset)
+    if (this.#unreplicated.length > 0)
+      this.#unreplicated = this.#unreplicated.filter(({ markerOffset }) => markerOffset >= ackedOffset)
     return true
   }
 }

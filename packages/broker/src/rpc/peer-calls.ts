@@ -36,14 +36,14 @@ export interface PeerCallsOptions {
   /** The first request id. It differs in each process, because a response to the previous process may still arrive. */
   readonly firstId: number
   /** Sends a message to a peer. Returns false if it was not sent. */
-  tell(to: PeerId, bytes: Uint8Array): boolean
+  send(to: PeerId, bytes: Uint8Array): boolean
   /** Handles a request. Errors are sent to the caller, except failed assertions and disk errors. */
-  answer(name: string, args: readonly unknown[], from: PeerId, peerVersion: number): Promise<unknown>
+  handle(name: string, args: readonly unknown[], from: PeerId, peerVersion: number): Promise<unknown>
 }
 
 type Request = [name: string, args: readonly unknown[], peerVersion?: number]
 
-interface Waiting {
+interface PendingCall {
   readonly to: PeerId
   readonly timer: Timer
   resolve(answer: unknown): void
@@ -56,7 +56,7 @@ export class PeerCalls {
   readonly #options: PeerCallsOptions
   readonly #packr = new Packr(OPTIONS)
   readonly #unpackr = new Unpackr(OPTIONS)
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, PendingCall>()
   #lastId: number
 
   constructor(options: PeerCallsOptions) {
@@ -68,7 +68,7 @@ export class PeerCalls {
   call(to: PeerId, name: string, args: readonly unknown[], timeoutMs: number): Promise<unknown> {
     const id = ++this.#lastId
     return new Promise((resolve, reject) => {
-      if (!this.#options.tell(to, this.#packr.pack(['call', id, name, args, LATEST_VERSION]))) {
+      if (!this.#options.send(to, this.#packr.pack(['call', id, name, args, LATEST_VERSION]))) {
         reject(new PeerCallFailed('unreachable', `broker ${to} cannot be reached`))
         return
       }
@@ -80,7 +80,7 @@ export class PeerCalls {
   }
 
   /** Handles a message from another broker. */
-  told(from: PeerId, bytes: Uint8Array): void {
+  receive(from: PeerId, bytes: Uint8Array): void {
     let message: unknown
     try {
       message = this.#unpackr.unpack(bytes)
@@ -90,12 +90,12 @@ export class PeerCalls {
     }
     if (!Array.isArray(message)) return
     const [kind, id, ...rest] = message as [string, number, ...unknown[]]
-    if (kind === 'call') void this.#answer(from, id, rest as Request)
+    if (kind === 'call') void this.#serve(from, id, rest as Request)
     else this.#onResponse(from, id, { kind, rest })
   }
 
   /** Fails the pending calls to a peer whose process has exited. */
-  gone(peer: PeerId): void {
+  onPeerExited(peer: PeerId): void {
     for (const [id, { to }] of this.#waiting) if (to === peer) this.#fail(id, `broker ${peer} has exited`)
   }
 
@@ -103,16 +103,16 @@ export class PeerCalls {
     for (const id of this.#waiting.keys()) this.#fail(id, 'this broker is stopping')
   }
 
-  async #answer(from: PeerId, id: number, [name, args, peerVersion = 0]: Request): Promise<void> {
+  async #serve(from: PeerId, id: number, [name, args, peerVersion = 0]: Request): Promise<void> {
     let answer: readonly unknown[]
     try {
-      answer = ['answer', id, await this.#options.answer(name, args, from, peerVersion)]
+      answer = ['answer', id, await this.#options.handle(name, args, from, peerVersion)]
     } catch (error) {
       if (!(error instanceof Error) || error instanceof DiskError || error.name === 'AssertionError') throw error
       const reason = 'errorName' in error ? error.errorName : 'UNKNOWN_SERVER_ERROR'
       answer = ['error', id, reason, error.message, LATEST_VERSION]
     }
-    this.#options.tell(from, this.#packr.pack(answer))
+    this.#options.send(from, this.#packr.pack(answer))
   }
 
   #onResponse(from: PeerId, id: number, { kind, rest }: { kind: string; rest: readonly unknown[] }): void {

@@ -270,7 +270,7 @@ function result<T>(value: Shape<T>) {
   })
 }
 
-/** RPCs by the name of the method that serves them. */
+/** RPCs by the name of the method that serves them. The first argument of `rpc` is the wire name. */
 export const RPCS = {
   // Served by the active controller.
   createTopics: rpc(
@@ -303,9 +303,14 @@ export const RPCS = {
     IDEMPOTENT
   ),
   unregister: rpc('unregister', [number], refusal),
-  changeBroker: rpc('changeBroker', [struct({ ...brokerState, brokerEpoch: optional(number) })], ignored, IDEMPOTENT),
-  noteRoom: rpc('noteRoom', [struct({ nodeId: number, isFull: boolean })], ignored, IDEMPOTENT),
-  alterInSync: rpc('alterInSync', [array(isrProposal)], strings),
+  changeBrokerState: rpc(
+    'changeBroker',
+    [struct({ ...brokerState, brokerEpoch: optional(number) })],
+    ignored,
+    IDEMPOTENT
+  ),
+  reportDiskFull: rpc('noteRoom', [struct({ nodeId: number, isFull: boolean })], ignored, IDEMPOTENT),
+  alterPartition: rpc('alterInSync', [array(isrProposal)], strings),
   electLeaders: rpc('electLeaders', [array(struct(partitionName)), boolean], strings),
   reassign: rpc('reassign', [array(struct({ ...partitionName, replicas: nullable(ids) }))], strings),
   raiseVersion: rpc('raiseVersion', [struct({ version: number, validateOnly: boolean })], refusal, {

@@ -3,9 +3,9 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { AlterPartitionBatcher } from '../../src/cluster/alter-partition-batcher.ts'
 
-const wish = (index: number) => ({ topicId: 't', index, nodeId: 1, leaderEpoch: 0, partitionEpoch: 0, isr: [] })
+const change = (index: number) => ({ topicId: 't', index, nodeId: 1, leaderEpoch: 0, partitionEpoch: 0, isr: [] })
 
-function asking() {
+function openBatcher() {
   const clock = new ManualClock()
   const requests: { readonly partitions: readonly number[]; readonly answer: PromiseWithResolvers<ErrorName[]> }[] = []
   const wishes = new AlterPartitionBatcher(clock, asked => {
@@ -18,27 +18,27 @@ function asking() {
 }
 
 test('the first goes at once, and those that come until it is answered go together', async () => {
-  const { requests, wishes, asked } = asking()
-  const answers = [0, 1, 2].map(index => wishes.ask(wish(index)))
+  const { requests, wishes, asked } = openBatcher()
+  const answers = [0, 1, 2].map(index => wishes.submit(change(index)))
   expect(asked()).toEqual(['0'])
   requests[0]?.answer.resolve(['NONE'])
   expect(await answers[0]).toBe('NONE')
   expect(asked()).toEqual(['0', '1,2'])
   requests[1]?.answer.resolve(['INELIGIBLE_REPLICA', 'NONE'])
   expect(await Promise.all(answers)).toEqual(['NONE', 'INELIGIBLE_REPLICA', 'NONE'])
-  void wishes.ask(wish(3))
+  void wishes.submit(change(3))
   expect(asked()).toEqual(['0', '1,2', '3'])
 })
 
 test('an answer that is lost holds up nobody, and its failure is told to those who asked', async () => {
-  const { clock, requests, wishes, asked } = asking()
-  const lost = wishes.ask(wish(0))
-  const next = wishes.ask(wish(1))
+  const { clock, requests, wishes, asked } = openBatcher()
+  const lost = wishes.submit(change(0))
+  const next = wishes.submit(change(1))
   clock.advance(499)
   expect(asked()).toEqual(['0'])
   clock.advance(1)
   expect(asked()).toEqual(['0', '1'])
-  const third = wishes.ask(wish(2))
+  const third = wishes.submit(change(2))
   requests[0]?.answer.reject(new Error('lost'))
   await expect(lost).rejects.toThrow('lost')
   expect(asked()).toEqual(['0', '1'])

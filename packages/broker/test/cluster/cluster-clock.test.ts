@@ -5,7 +5,7 @@ import { ClusterClock } from '../../src/cluster/cluster-clock.ts'
 const HOUR_MS = 3_600_000
 
 /** A broker among others whose clocks are ahead of the right time by so much; null: it does not answer. */
-async function among(others: readonly (number | null)[], ownMs = 0) {
+async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
   const machine = new ManualClock()
   const rightMs = (): number => machine.wallMs()
   const apart: number[] = []
@@ -18,7 +18,7 @@ async function among(others: readonly (number | null)[], ownMs = 0) {
       wallMs: () => rightMs() + own.ahead
     },
     others: () => [...aheads.keys()],
-    async ask(id) {
+    async fetchWallClock(id) {
       const aheadMs = aheads.get(id) ?? null
       return aheadMs === null ? null : rightMs() + aheadMs
     },
@@ -32,7 +32,7 @@ async function among(others: readonly (number | null)[], ownMs = 0) {
     }
   }
   /** By how much it is ahead of the right time: for all, and for what is deleted. */
-  const aheadMs = (): number[] => [clock.wallMs() - rightMs(), clock.agedMs(rightMs() + own.ahead) - rightMs()]
+  const aheadMs = (): number[] => [clock.wallMs() - rightMs(), clock.retentionTimeMs(rightMs() + own.ahead) - rightMs()]
   return { clock, rightMs, aheads, own, apart, pass, aheadMs }
 }
 
@@ -49,7 +49,7 @@ describe('the time of records', () => {
     ['of five: two that are ahead do not count', [HOUR_MS, 0, 0, 0], HOUR_MS, [0, 0]],
     ['a difference of seconds is none', [0, 0], 5_000, [5_000, 5_000]]
   ])('%s', async (_name, others, ownMs, expected) => {
-    const { aheadMs } = await among(others, ownMs)
+    const { aheadMs } = await withPeerClocks(others, ownMs)
     expect(aheadMs()).toEqual(expected)
   })
 
@@ -58,12 +58,12 @@ describe('the time of records', () => {
     ['is ahead with its own clock', 0, HOUR_MS, HOUR_MS],
     ['is not behind the others', 0, -HOUR_MS, 0]
   ])('in logs %s', async (_name, othersMs, ownMs, expected) => {
-    const { clock, rightMs } = await among([othersMs, othersMs], ownMs)
-    expect(clock.ofLogs.wallMs() - rightMs()).toBe(expected)
+    const { clock, rightMs } = await withPeerClocks([othersMs, othersMs], ownMs)
+    expect(clock.logClock.wallMs() - rightMs()).toBe(expected)
   })
 
   test('goes on while the others are away, and follows them when they are back', async () => {
-    const { aheads, own, pass, aheadMs, apart } = await among([0, 0], HOUR_MS)
+    const { aheads, own, pass, aheadMs, apart } = await withPeerClocks([0, 0], HOUR_MS)
     for (const id of aheads.keys()) aheads.set(id, null)
     await pass(2 * HOUR_MS)
     expect(aheadMs()).toEqual([0, 0])
@@ -75,7 +75,7 @@ describe('the time of records', () => {
   })
 
   test('forgets who has left, and hears at once of a new one', async () => {
-    const { aheads, pass, aheadMs } = await among([0], HOUR_MS)
+    const { aheads, pass, aheadMs } = await withPeerClocks([0], HOUR_MS)
     aheads.clear()
     await pass(10_000)
     expect(aheadMs()).toEqual([HOUR_MS, HOUR_MS])
@@ -90,7 +90,7 @@ test('a start does not wait for a broker that hangs', async () => {
   const clock = new ClusterClock({
     clock: machine,
     others: () => [2],
-    ask: () => new Promise(() => {}),
+    fetchWallClock: () => new Promise(() => {}),
     onClockSkew() {}
   })
   const started = clock.start()
@@ -103,6 +103,6 @@ test("it defers work to the turn of the broker's clock, which a simulation contr
   const turns: (() => void)[] = []
   const clock = Object.assign(new ManualClock(), { nextTurn: (run: () => void) => void turns.push(run) })
   const run = (): void => {}
-  new ClusterClock({ clock, others: () => [], ask: async () => null, onClockSkew() {} }).nextTurn(run)
+  new ClusterClock({ clock, others: () => [], fetchWallClock: async () => null, onClockSkew() {} }).nextTurn(run)
   expect(turns).toEqual([run])
 })

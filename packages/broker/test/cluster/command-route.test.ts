@@ -9,7 +9,7 @@ test('when the broker that decides ends, only what may happen twice is asked of 
   const asked: string[] = []
   const route = new CommandRoute({
     clock,
-    isHere: () => false,
+    isLocalController: () => false,
     leader: () => `${asked.length + 1}-disk`,
     call(to, name) {
       asked.push(`${name} ${to}`)
@@ -22,7 +22,7 @@ test('when the broker that decides ends, only what may happen twice is asked of 
     timeoutMs: () => 1_000
   })
   const unused = (): Promise<never> => Promise.reject(new Error('decided here'))
-  const { register, createTopics } = route.through({ register: unused, createTopics: unused }, [
+  const { register, createTopics } = route.wrap({ register: unused, createTopics: unused }, [
     'register',
     'createTopics'
   ])
@@ -41,7 +41,7 @@ function withLostResponse() {
   const sent: string[] = []
   const route = new CommandRoute({
     clock,
-    isHere: () => false,
+    isLocalController: () => false,
     leader: () => quorum.leader,
     call: (to, _name, _args, timeoutMs) =>
       new Promise((resolve, reject) => {
@@ -52,7 +52,7 @@ function withLostResponse() {
     timeoutMs: () => 30_000
   })
   const unused = (): Promise<never> => Promise.reject(new Error('this broker is not the controller'))
-  const commands = route.through({ register: unused, createTopics: unused }, ['register', 'createTopics'])
+  const commands = route.wrap({ register: unused, createTopics: unused }, ['register', 'createTopics'])
   const outcomes: unknown[] = []
   const send = (name: keyof typeof commands): void => {
     const note = (outcome: unknown): void => void outcomes.push(outcome)

@@ -6,8 +6,8 @@ import { expect, test } from 'vitest'
 import { peerSockets } from '../../src/cluster/peer-sockets.ts'
 
 const clock = new ManualClock(Date.now())
-const wish = { fromMs: clock.wallMs(), days: 3_650 }
-const authority = makeCertificate({ commonName: 'CA', authority: null, ...wish })
+const caOptions = { fromMs: clock.wallMs(), days: 3_650 }
+const authority = makeCertificate({ commonName: 'CA', authority: null, ...caOptions })
 
 const refused: string[] = []
 
@@ -29,7 +29,7 @@ function sockets(brokerId: number, ca: KeyAndCertificate = authority): Promise<S
 }
 
 /** What comes back, or '' when the other end does not talk. */
-function talk(socket: net.Socket): Promise<string> {
+function exchange(socket: net.Socket): Promise<string> {
   return new Promise(resolve => {
     socket.on('data', chunk => {
       resolve(chunk.toString())
@@ -53,12 +53,12 @@ test('brokers with the same authority talk, and nobody else does', async () => {
   })
   try {
     const two = await sockets(2)
-    expect(await talk(two.dial(address))).toBe('welcome')
-    const other = makeCertificate({ commonName: 'CA', authority: null, ...wish })
-    const client = makeCertificate({ commonName: 'alice', authority, ...wish })
+    expect(await exchange(two.dial(address))).toBe('welcome')
+    const other = makeCertificate({ commonName: 'CA', authority: null, ...caOptions })
+    const client = makeCertificate({ commonName: 'alice', authority, ...caOptions })
     const files = { key: client.key, cert: client.certificate, ca: authority.certificate, isMember: () => true }
     const strangers = [await sockets(3, other), tlsSockets(files), plainSockets()]
-    for (const stranger of strangers) expect(await talk(stranger.dial(address))).toBe('')
+    for (const stranger of strangers) expect(await exchange(stranger.dial(address))).toBe('')
     expect(heard).toEqual(['hello'])
     expect(refused).toEqual([
       `3: ${address} SELF_SIGNED_CERT_IN_CHAIN`,

@@ -14,7 +14,7 @@ async function openCluster(minInSync = 1) {
   const topicId = image.topicByName('t')?.id ?? ''
   const partitions = () => image.topicByName('t')?.partitions ?? []
   const change = (nodeId: number, isFenced: boolean, isStopping = false) =>
-    commands.changeBroker({ nodeId, isFenced, isStopping })
+    commands.changeBrokerState({ nodeId, isFenced, isStopping })
   const members = (isr: readonly number[]) =>
     isr.map(brokerId => ({ brokerId, brokerEpoch: image.brokers.get(brokerId)?.epoch ?? 0 }))
   return { ...opened, image, commands, topicId, partitions, change, members }
@@ -42,7 +42,7 @@ test('a leader may change its in-sync set, and hears why when it may not', async
   const { partitions, commands, topicId, change, members } = await openCluster()
   const ask = (nodeId: number, isr: number[], epochs = {}) => {
     const { leaderEpoch = 0, partitionEpoch = 0 } = { ...partitions()[0], ...epochs }
-    return commands.alterInSync([{ topicId, index: 0, nodeId, leaderEpoch, partitionEpoch, isr: members(isr) }])
+    return commands.alterPartition([{ topicId, index: 0, nodeId, leaderEpoch, partitionEpoch, isr: members(isr) }])
   }
   expect(await ask(1, [1, 2])).toEqual(['NONE'])
   expect(partitions()[0]?.isr).toEqual([1, 2])
@@ -79,7 +79,7 @@ test('leaders are elected when somebody asks: the preferred ones, or whoever is 
   expect(await commands.electLeaders(first, false)).toEqual(['PREFERRED_LEADER_NOT_AVAILABLE'])
   await change(1, false)
   const { leaderEpoch, partitionEpoch, leader: nodeId } = partitions()[0] as PartitionImage
-  await commands.alterInSync([{ topicId, index: 0, nodeId, leaderEpoch, partitionEpoch, isr: members([2, 3, 1]) }])
+  await commands.alterPartition([{ topicId, index: 0, nodeId, leaderEpoch, partitionEpoch, isr: members([2, 3, 1]) }])
   expect(await commands.electLeaders(first, false)).toEqual(['NONE'])
   expect(partitions()[0]?.leader).toBe(1)
   expect(await commands.electLeaders(first, false)).toEqual(['ELECTION_NOT_NEEDED'])
@@ -113,25 +113,25 @@ test('a broker leaves for good when it has nothing, or is gone; its epoch is nev
 describe('a broker whose disk is full', () => {
   test('leads nothing that another one in sync can, stays in sync, and is not preferred until it has room', async () => {
     const { partitions, commands, topicId, change, image, log } = await openCluster()
-    await commands.noteRoom({ nodeId: 1, isFull: true })
+    await commands.reportDiskFull({ nodeId: 1, isFull: true })
     expect(partitions()[0]).toMatchObject({ leader: 2, leaderEpoch: 1, isr: [1, 2, 3] })
     expect(partitions().map(({ leader }) => leader)).toEqual([2, 2, 3])
     const before = log.status.commitIndex
-    await commands.noteRoom({ nodeId: 1, isFull: true })
+    await commands.reportDiskFull({ nodeId: 1, isFull: true })
     expect(log.status.commitIndex).toBe(before)
     expect(await commands.electLeaders([{ topicId, index: 0 }], false)).toEqual(['PREFERRED_LEADER_NOT_AVAILABLE'])
     await change(2, true)
     expect(partitions().map(({ leader }) => leader)).toEqual([3, 3, 3])
     expect(image.brokers.get(1)?.isFull).toBe(true)
     await change(2, false)
-    await commands.noteRoom({ nodeId: 1, isFull: false })
+    await commands.reportDiskFull({ nodeId: 1, isFull: false })
     expect(image.brokers.get(1)?.isFull).toBeUndefined()
     expect(await commands.electLeaders([{ topicId, index: 0 }], false)).toEqual(['NONE'])
   })
 
   test('goes on when all are full, or nobody else is in sync, and gives way as soon as somebody is', async () => {
     const { partitions, commands, topicId, change, members } = await openCluster()
-    for (const nodeId of [3, 2, 1]) await commands.noteRoom({ nodeId, isFull: true })
+    for (const nodeId of [3, 2, 1]) await commands.reportDiskFull({ nodeId, isFull: true })
     const led = partitions().map(({ leader, leaderEpoch }) => [leader, leaderEpoch])
     expect(led).toEqual([
       [1, 0],
@@ -141,16 +141,16 @@ describe('a broker whose disk is full', () => {
     await change(2, true)
     await change(3, true)
     await change(2, false)
-    await commands.noteRoom({ nodeId: 2, isFull: false })
+    await commands.reportDiskFull({ nodeId: 2, isFull: false })
     const [{ leader, leaderEpoch, partitionEpoch } = expect.fail('there is one')] = partitions()
     expect(leader).toBe(1)
-    await commands.alterInSync([{ topicId, index: 0, nodeId: 1, leaderEpoch, partitionEpoch, isr: members([1, 2]) }])
+    await commands.alterPartition([{ topicId, index: 0, nodeId: 1, leaderEpoch, partitionEpoch, isr: members([1, 2]) }])
     expect(partitions()[0]).toMatchObject({ leader: 2, isr: [1, 2], leaderEpoch: leaderEpoch + 1 })
   })
 
   test('does not begin as the leader of a new topic', async () => {
     const { controller, commands, image } = await openCluster()
-    await commands.noteRoom({ nodeId: 1, isFull: true })
+    await commands.reportDiskFull({ nodeId: 1, isFull: true })
     await controller.createTopics([wish('new', { assignments: [[1, 3], [1]] })], { validateOnly: false })
     expect(image.topicByName('new')?.partitions).toMatchObject([
       { leader: 3, replicas: [1, 3] },
@@ -163,16 +163,16 @@ test('a delayed shutdown request of an earlier process does not apply to the bro
   const { cluster, store } = await openController({ brokerIds: [1, 2] })
   const stopping = { nodeId: 2, isFenced: false, isStopping: true, brokerEpoch: store.image.brokers.get(2)!.epoch }
   await cluster.register({ nodeId: 2, host: 'h2', port: 9092, rack: null, isClean: true, clusterId: 'cluster' })
-  await cluster.changeBroker(stopping)
+  await cluster.changeBrokerState(stopping)
   expect(store.image.brokers.get(2)).toMatchObject({ isFenced: true, isStopping: false })
-  await cluster.changeBroker({ ...stopping, brokerEpoch: store.image.brokers.get(2)!.epoch })
+  await cluster.changeBrokerState({ ...stopping, brokerEpoch: store.image.brokers.get(2)!.epoch })
   expect(store.image.brokers.get(2)).toMatchObject({ isFenced: false, isStopping: true })
 })
 
 test('a full-disk report of an unregistered broker commits nothing', async () => {
   const { commands, log } = await openCluster()
   const before = log.status.commitIndex
-  await commands.noteRoom({ nodeId: 9, isFull: true })
+  await commands.reportDiskFull({ nodeId: 9, isFull: true })
   expect(log.status.commitIndex).toBe(before)
 })
 
@@ -197,7 +197,7 @@ describe('after the only ISR member has yielded', () => {
     const name = { topicId: topic().id, index: 0 }
     const { leaderEpoch, partitionEpoch } = partition()
     const isr = [{ brokerId: 1, brokerEpoch: -1 }]
-    await commands.alterInSync([{ ...name, nodeId: 1, leaderEpoch, partitionEpoch, isr, isYielding: true }])
+    await commands.alterPartition([{ ...name, nodeId: 1, leaderEpoch, partitionEpoch, isr, isYielding: true }])
     expect(partition().leader).toBe(-1)
     events.length = 0
     return { commands, name, partition, events }

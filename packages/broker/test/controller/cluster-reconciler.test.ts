@@ -29,7 +29,7 @@ async function open() {
         return { ...numbers, leader: member(1), voters: state.voters, learners: state.learners }
       },
       changeMembers: change => Promise.resolve(void changes.push(change)),
-      handOver: () => Promise.resolve(void changes.push('hand over'))
+      transferLeadership: () => Promise.resolve(void changes.push('hand over'))
     },
     quorumAdmin: { tick() {} },
     cluster,

@@ -144,7 +144,7 @@ describe('creating topics', () => {
   ])('a broker that %s gets replicas, too: it follows when it is back', async (_, state) => {
     const { controller, cluster } = await openController({ brokerIds: [1, 2, 3], replicationFactor: -1 })
     const partitions = () => controller.image.topicByName('t')?.partitions ?? []
-    await cluster.changeBroker({ nodeId: 3, ...state })
+    await cluster.changeBrokerState({ nodeId: 3, ...state })
     const topic = wish('t', { partitionCount: 4 })
     expect(codes(await controller.createTopics([topic], { validateOnly: false }))).toEqual([0])
     const more = { name: 't', partitionCount: 6, assignments: null, validateOnly: false }
@@ -166,7 +166,7 @@ describe('creating topics', () => {
   test('new partitions of a topic that has more replicas than there are brokers by now are refused', async () => {
     const { controller, cluster } = await openController({ brokerIds: [1, 2, 3] })
     await controller.createTopics([wish('t', { replicationFactor: 3 })], { validateOnly: false })
-    await cluster.changeBroker({ nodeId: 3, isFenced: true, isStopping: false })
+    await cluster.changeBrokerState({ nodeId: 3, isFenced: true, isStopping: false })
     expect((await cluster.unregister(3)).errorCode).toBe(0)
     const more = { name: 't', partitionCount: 6, assignments: null, validateOnly: false }
     expect((await controller.createPartitions(more)).errorCode).toBe(38)

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest'
 import { ElectionWatch } from '../../src/controller/election-watch.ts'
 import { openController, wish } from './harness.ts'
 
-/** A partition with replicas on brokers 1 to 3, led by the first. `word`: when brokers were heard of last. */
+/** A partition with replicas on brokers 1 to 3, led by the first. `lastContact`: when brokers were heard of last. */
 async function open(minInSync = 1) {
   const elected: [type: string, leaderlessMs: number | null][] = []
-  const word = new Map<number, number>()
+  const lastContact = new Map<number, number>()
   let watch: ElectionWatch | undefined
   const elections = {
     decided: (records: Parameters<ElectionWatch['decided']>[0]) => watch?.decided(records) ?? (() => {})
@@ -15,20 +15,26 @@ async function open(minInSync = 1) {
   const probe = { elected: (type: string, leaderlessMs: number | null) => void elected.push([type, leaderlessMs]) }
   const unclean: unknown[] = []
   const onUnclean = (...of: [topic: string, index: number, leader: number]) => void unclean.push(of)
-  watch = new ElectionWatch({ clock, image, probe, lastContactMs: nodeId => word.get(nodeId) ?? null, onUnclean })
+  watch = new ElectionWatch({
+    clock,
+    image,
+    probe,
+    lastContactMs: nodeId => lastContact.get(nodeId) ?? null,
+    onUnclean
+  })
   await controller.createTopics([wish('t', { assignments: [[1, 2, 3]] })], { validateOnly: false })
   const change = (nodeId: number, isFenced: boolean, isStopping = false) =>
-    cluster.changeBroker({ nodeId, isFenced, isStopping })
+    cluster.changeBrokerState({ nodeId, isFenced, isStopping })
   const elect = (isUnclean: boolean) =>
     cluster.electLeaders([{ topicId: image.topicByName('t')?.id ?? '', index: 0 }], isUnclean)
   const partition = () => image.topicByName('t')?.partitions[0]
-  return { clock, word, change, elect, unclean, partition, seen: () => elected.splice(0) }
+  return { clock, lastContact, change, elect, unclean, partition, seen: () => elected.splice(0) }
 }
 
 test('a leader that is gone leaves a gap; one that hands over, or gives back, does not', async () => {
-  const { clock, word, change, elect, seen } = await open()
+  const { clock, lastContact, change, elect, seen } = await open()
   expect(seen()).toEqual([])
-  word.set(1, clock.monotonicMs())
+  lastContact.set(1, clock.monotonicMs())
   clock.advance(200)
   await change(1, true)
   expect(seen()).toEqual([['clean', 200]])
@@ -42,10 +48,10 @@ test('a leader that is gone leaves a gap; one that hands over, or gives back, do
 })
 
 test('a partition that nobody could lead has had no leader since the last one was heard of', async () => {
-  const { clock, word, change, elect, unclean, partition, seen } = await open()
+  const { clock, lastContact, change, elect, unclean, partition, seen } = await open()
   await change(2, true)
   await change(3, true)
-  word.set(1, clock.monotonicMs())
+  lastContact.set(1, clock.monotonicMs())
   clock.advance(1_500)
   await change(1, true)
   expect(seen()).toEqual([])

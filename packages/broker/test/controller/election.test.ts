@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { alterInSync } from '../../src/controller/alter-partition.ts'
+import { alterPartition } from '../../src/controller/alter-partition.ts'
 import type { ControllerEvent } from '../../src/controller/controller-probe.ts'
 import { elect, preferLeader, withMinInSync } from '../../src/controller/election.ts'
 import { changeViolation } from '../../src/controller/partition-invariants.ts'
@@ -34,22 +34,22 @@ class World {
   readonly has = new Map(BROKERS.map(nodeId => [nodeId, 0]))
   committed = 0
   partition: PartitionImage
-  readonly electorate
+  readonly context
 
   constructor(replicas: readonly number[], minInSync: MinInSyncSetting) {
-    this.electorate = { minInSync, isAvailable: (nodeId: number) => this.available.has(nodeId) }
+    this.context = { minInSync, isAvailable: (nodeId: number) => this.available.has(nodeId) }
     const [leader = -1] = replicas
     this.partition = { index: 0, leader, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas }
   }
 
   take(action: Step): void {
-    const { electorate, available } = this
+    const { context, available } = this
     switch (action.do) {
       case 'leave':
       case 'return':
         if (action.do === 'leave') available.delete(action.who)
         else available.add(action.who)
-        return this.#become(elect(this.partition, electorate))
+        return this.#become(elect(this.partition, context))
       case 'catch-up':
         return this.#alter([...this.partition.isr, action.who])
       case 'lag':
@@ -57,14 +57,14 @@ class World {
       case 'commit':
         return this.#commit()
       case 'move':
-        return this.#become(reassign(this.partition, action.to, electorate))
+        return this.#become(reassign(this.partition, action.to, context))
       case 'cancel':
-        return this.#become(cancelReassignment(this.partition, electorate))
+        return this.#become(cancelReassignment(this.partition, context))
       case 'require':
-        electorate.minInSync = action.min
+        context.minInSync = action.min
         return this.#become(withMinInSync(this.partition, action.min))
       case 'prefer':
-        return this.#become(preferLeader(this.partition, electorate))
+        return this.#become(preferLeader(this.partition, context))
     }
   }
 
@@ -72,14 +72,14 @@ class World {
     const { leader: nodeId, leaderEpoch, partitionEpoch } = this.partition
     if (nodeId === -1) return
     const proposal = { nodeId, leaderEpoch, partitionEpoch, isr: [...new Set(isr)] }
-    const answer = alterInSync(this.partition, proposal, this.electorate)
+    const answer = alterPartition(this.partition, proposal, this.context)
     if (typeof answer !== 'string') for (const id of isr) this.has.set(id, this.committed)
     this.#become(answer, 'alter_in_sync')
   }
 
   #commit(): void {
     const { leader, isr } = this.partition
-    if (leader === -1 || isr.length < effectiveMinInSync(this.electorate.minInSync, this.partition)) return
+    if (leader === -1 || isr.length < effectiveMinInSync(this.context.minInSync, this.partition)) return
     this.committed++
     for (const nodeId of isr) this.has.set(nodeId, this.committed)
   }
@@ -89,7 +89,7 @@ class World {
     const before = this.partition
     this.partition = next
     const { leader, leaderEpoch, partitionEpoch, replicas, isr, eligible = [] } = next
-    expect(changeViolation(before, next, { event, minInSync: this.electorate.minInSync })).toBeNull()
+    expect(changeViolation(before, next, { event, minInSync: this.context.minInSync })).toBeNull()
     expect([...isr, ...eligible].filter(nodeId => this.has.get(nodeId) === this.committed)).not.toEqual([])
     // A removed replica deletes its log.
     for (const nodeId of before.replicas) if (!replicas.includes(nodeId)) this.has.set(nodeId, 0)

@@ -9,7 +9,7 @@ import type { ControllerProbe } from '../../src/controller/controller-probe.ts'
 import type { ElectionWatch } from '../../src/controller/election-watch.ts'
 import { MinInSyncPolicy } from '../../src/controller/min-in-sync-policy.ts'
 import type { Violation } from '../../src/controller/partition-invariants.ts'
-import type { MetadataHome } from '../../src/controller/quorum/metadata-home.ts'
+import type { MetadataHome } from '../../src/controller/quorum/metadata-location.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../src/controller/quorum/metadata-store.ts'
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
@@ -21,9 +21,9 @@ const HOME: MetadataHome = {
   directory: '/data/__cluster_metadata',
   logDirectory: '/data',
   former: null,
-  removeFormer() {},
-  refuseIfUsed() {},
-  refuseIfJoining() {}
+  removeLegacy() {},
+  throwIfHasPartitions() {},
+  throwIfJoining() {}
 }
 
 /** The only member, on a disk that may have a past. */
@@ -119,7 +119,7 @@ export async function openController(options: HarnessOptions = {}) {
   })
   for (const nodeId of brokerIds) {
     await cluster.register({ nodeId, host: `h${nodeId}`, port: 9092, rack: null, isClean, clusterId: 'cluster' })
-    await cluster.changeBroker({ nodeId, isFenced: false, isStopping: false })
+    await cluster.changeBrokerState({ nodeId, isFenced: false, isStopping: false })
   }
   return { disk, clock, log, store, queue, controller, cluster, minInSync, violations }
 }

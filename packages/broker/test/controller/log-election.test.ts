@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { alterInSync } from '../../src/controller/alter-partition.ts'
+import { alterPartition } from '../../src/controller/alter-partition.ts'
 import { elect } from '../../src/controller/election.ts'
 import { electByLogs, type LogElection } from '../../src/controller/log-election.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
@@ -117,11 +117,11 @@ class Model {
   readonly logs = new Map<number, Log>()
   readonly down = new Set<number>()
   committed: Log = []
-  readonly electorate
+  readonly context
 
   constructor(replicas: readonly number[], minInSync: number) {
     this.partition = { index: 0, leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas }
-    this.electorate = { minInSync, comparesLogs: true, isAvailable: (id: number) => !this.down.has(id) }
+    this.context = { minInSync, comparesLogs: true, isAvailable: (id: number) => !this.down.has(id) }
     for (const id of replicas) this.logs.set(id, [])
   }
 
@@ -131,20 +131,20 @@ class Model {
     if (kind === 'fence') this.fence(id)
     else if (kind === 'return') this.down.delete(id)
     if (own === undefined)
-      this.partition = this.elect([...this.logs.keys()].filter(this.electorate.isAvailable), 'verified')
+      this.partition = this.elect([...this.logs.keys()].filter(this.context.isAvailable), 'verified')
     else if (kind === 'append') this.logs.set(leader, [...own, leaderEpoch])
     else if (kind === 'fetch' && !this.down.has(id)) this.logs.set(id, own)
     else if (kind === 'alter') {
       const joins = !this.down.has(id) && !isr.includes(id) && this.logs.get(id) === own
       const proposal = { nodeId: leader, leaderEpoch, partitionEpoch, isr: joins ? [...isr, id] : isr }
-      this.partition = alterInSync(this.partition, proposal, this.electorate) as PartitionImage
+      this.partition = alterPartition(this.partition, proposal, this.context) as PartitionImage
     }
     this.#commit()
   }
 
   fence(id: number): void {
     this.down.add(id)
-    this.partition = elect(this.partition, this.electorate)
+    this.partition = elect(this.partition, this.context)
   }
 
   elect(ids: readonly number[], condition: LogCondition): PartitionImage {
@@ -154,7 +154,7 @@ class Model {
 
   #commit(): void {
     const { leader, isr, eligible = [] } = this.partition
-    if (leader === -1 || eligible.length > 0 || isr.length < this.electorate.minInSync) return
+    if (leader === -1 || eligible.length > 0 || isr.length < this.context.minInSync) return
     const own = this.logs.get(leader)!
     const end = Math.min(...isr.map(id => commonLength(own, this.logs.get(id)!)))
     if (end > this.committed.length) this.committed = own.slice(0, end)
@@ -255,8 +255,8 @@ describe('a log outside the ELR whose records all precede an unclean election', 
   })
 
   test('loses to later records even after its replica has rejoined, because its disk may be rolled back', () => {
-    const electorate = { isAvailable: () => true, minInSync: 1 }
-    const healed = alterInSync(elected, { ...elected, nodeId: 1, isr: [1, 2, 3] }, electorate) as PartitionImage
+    const context = { isAvailable: () => true, minInSync: 1 }
+    const healed = alterPartition(elected, { ...elected, nodeId: 1, isr: [1, 2, 3] }, context) as PartitionImage
     expect(healed.isr).toEqual([1, 2, 3])
     const partition = { ...healed, leader: -1, isr: [], eligible: [1] }
     const current = committed([0, 1, 1, 1, 6])

@@ -12,12 +12,12 @@ export async function openTopic(replicas: readonly number[], options: HarnessOpt
   const partition = (): PartitionImage => topic().partitions[0] as PartitionImage
   const name = { topicId: topic().id, index: 0 }
   const setFenced = async (nodeIds: readonly number[], isFenced: boolean): Promise<void> => {
-    for (const nodeId of nodeIds) await cluster.changeBroker({ nodeId, isFenced, isStopping: false })
+    for (const nodeId of nodeIds) await cluster.changeBrokerState({ nodeId, isFenced, isStopping: false })
   }
   const proposeIsr = async (members: readonly number[]): Promise<void> => {
     const { leader: nodeId, leaderEpoch, partitionEpoch } = partition()
     const isr = members.map(brokerId => ({ brokerId, brokerEpoch: -1 }))
-    expect(await cluster.alterInSync([{ ...name, nodeId, leaderEpoch, partitionEpoch, isr }])).toEqual(['NONE'])
+    expect(await cluster.alterPartition([{ ...name, nodeId, leaderEpoch, partitionEpoch, isr }])).toEqual(['NONE'])
   }
   return {
     ...opened,

@@ -6,7 +6,8 @@ import { openController } from './harness.ts'
 test('clients wait for a broker that has come back, and another one leads rather than it', async () => {
   const { cluster, store, clock } = await openController({ brokerIds: [1, 2, 3] })
   const { clientBackoffMs } = new RecentlyUnfencedBrokers(store, clock)
-  const change = (nodeId: number, isFenced: boolean) => cluster.changeBroker({ nodeId, isFenced, isStopping: false })
+  const change = (nodeId: number, isFenced: boolean) =>
+    cluster.changeBrokerState({ nodeId, isFenced, isStopping: false })
   await change(3, true)
   clock.advance(12_000)
   expect([1, 2, 3].map(clientBackoffMs)).toEqual([0, 0, 12_000])
@@ -18,9 +19,9 @@ test('clients wait for a broker that has come back, and another one leads rather
   expect([1, 2, 3].map(clientBackoffMs)).toEqual([0, 12_000, 7_000])
 
   const partition = { index: 0, leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1, 2, 3], isr: [1, 2, 3] }
-  const electorate = { minInSync: 1, clientBackoffMs, isAvailable: (nodeId: number) => nodeId !== 1 }
-  expect(elect(partition, electorate).leader).toBe(3)
+  const context = { minInSync: 1, clientBackoffMs, isAvailable: (nodeId: number) => nodeId !== 1 }
+  expect(elect(partition, context).leader).toBe(3)
   clock.advance(12_000)
-  expect(elect(partition, electorate).leader).toBe(2)
-  expect(elect({ ...partition, isr: [1, 3] }, electorate).leader).toBe(3)
+  expect(elect(partition, context).leader).toBe(2)
+  expect(elect({ ...partition, isr: [1, 3] }, context).leader).toBe(3)
 })

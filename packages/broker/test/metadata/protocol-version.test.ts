@@ -17,7 +17,7 @@ test('a new cluster starts at the version of its first broker', async () => {
 test('an upgraded cluster keeps its version until it is raised, which needs every broker', async () => {
   const { cluster, store, disk, log } = await openController({ brokerIds: [1, 2] })
   await cluster.register(registration(1, 1))
-  await cluster.changeBroker({ nodeId: 2, isFenced: true, isStopping: false })
+  await cluster.changeBrokerState({ nodeId: 2, isFenced: true, isStopping: false })
   expect((await cluster.raiseVersion(RAISE)).errorMessage).toMatch(/^broker 2 does not support metadata.version 26/)
   await cluster.register(registration(2, 1))
   // A rollback withdraws the support.
@@ -53,9 +53,9 @@ test.each([
   const { cluster, controller, store } = await openController({ brokerIds: [], minInSync: 2 })
   for (const nodeId of [1, 2, 3]) {
     await cluster.register(registration(nodeId, 1))
-    await cluster.changeBroker({ nodeId, isFenced: false, isStopping: false })
+    await cluster.changeBrokerState({ nodeId, isFenced: false, isStopping: false })
   }
   await controller.createTopics([wish('t', { assignments: [[3, 1, 2]] })], { validateOnly: false })
-  await cluster.changeBroker({ nodeId: 3, isFenced: true, isStopping: false, isOnlyFailure })
+  await cluster.changeBrokerState({ nodeId: 3, isFenced: true, isStopping: false, isOnlyFailure })
   expect(store.image.topicByName('t')?.partitions[0]).toMatchObject({ leader: 1, isr: [1, 2], eligible })
 })

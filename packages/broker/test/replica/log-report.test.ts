@@ -5,7 +5,7 @@ import { batchAt, newReplica, rolesOf } from './replication/replicas.ts'
 
 test('a log is verified once this process has had it in the ISR, until corruption is found', () => {
   const { replica } = newReplica()
-  replica.appendFollowed(batchAt(0, 'a'), 1)
+  replica.appendAsFollower(batchAt(0, 'a'), 1)
   const conditionWith = (isr: readonly number[]): string => {
     replica.updateRoles({ ...rolesOf(isr), index: 0 }, 2)
     return reportReplica(replica).condition
@@ -18,7 +18,7 @@ test('a log is verified once this process has had it in the ISR, until corruptio
 test('only a log whose records were all deleted reports their epoch', () => {
   const { replica } = newReplica()
   expect(reportReplica(replica)).not.toHaveProperty('deletedEpoch')
-  replica.appendFollowed(batchAt(0, 'a'), 1)
+  replica.appendAsFollower(batchAt(0, 'a'), 1)
   expect(reportReplica(replica)).not.toHaveProperty('deletedEpoch')
   replica.commitFollowed(1)
   replica.moveLogStart(1)

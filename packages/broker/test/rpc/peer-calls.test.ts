@@ -16,13 +16,13 @@ beforeEach(() => {
     new PeerCalls({
       clock,
       firstId,
-      tell: (to, bytes) => {
+      send: (to, bytes) => {
         if (isCut || peers[to] === undefined) return false
         const copy = Buffer.from(bytes)
-        queueMicrotask(() => peers[to]?.told(name, copy))
+        queueMicrotask(() => peers[to]?.receive(name, copy))
         return true
       },
-      answer: async (question, args, from) => {
+      handle: async (question, args, from) => {
         if (question === 'refuse') throw new ProposalRefused('NOT_CONTROLLER', 'not me')
         if (question === 'wait') return new Promise(() => {})
         if (question === 'hold') await new Promise<void>(resolve => void (release = resolve))
@@ -48,14 +48,14 @@ test('what did not leave is told apart from what nobody knows', async () => {
   clock.advance(1_000)
   await late
   const ended = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown', message: 'broker b has exited' })
-  peers['a']?.gone('b')
+  peers['a']?.onPeerExited('b')
   await ended
   isCut = true
   await expect(ask('echo')).rejects.toMatchObject({ reason: 'unreachable' })
 })
 
 test('what is neither a question nor an answer is passed over', async () => {
-  for (const bytes of [[5], [0xc0], [0xc1], []]) peers['b']?.told('a', Buffer.from(bytes))
+  for (const bytes of [[5], [0xc0], [0xc1], []]) peers['b']?.receive('a', Buffer.from(bytes))
   expect(await ask('echo')).toMatchObject({ question: 'echo' })
 })
 

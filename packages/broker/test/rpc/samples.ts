@@ -118,9 +118,9 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
   assignDirectories: [[1, [{ ...place, directoryId: 'd' }]], true],
   register: [[{ ...broker, clusterId: 'c', directoryIds: ['d'], maxVersion: 1 }], undefined],
   unregister: [[1], refusal],
-  changeBroker: [[state], undefined],
-  noteRoom: [[{ nodeId: 1, isFull: true }], undefined],
-  alterInSync: [[[{ ...place, nodeId: 1, ...epochs, isr: [{ brokerId: 1, brokerEpoch: -1 }] }]], ['NONE']],
+  changeBrokerState: [[state], undefined],
+  reportDiskFull: [[{ nodeId: 1, isFull: true }], undefined],
+  alterPartition: [[[{ ...place, nodeId: 1, ...epochs, isr: [{ brokerId: 1, brokerEpoch: -1 }] }]], ['NONE']],
   electLeaders: [[[place], true], ['ELECTION_NOT_NEEDED']],
   reassign: [[[{ ...place, replicas: [1, 2] }]], ['NONE']],
   raiseVersion: [[{ version: 1, validateOnly: false }], refusal],
@@ -235,7 +235,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
 export const OPTIONAL_FIELD_SAMPLES: Record<string, readonly [RpcName, readonly unknown[], unknown]> = {
   'register with an epoch marker': ['register', [{ ...broker, clusterId: 'c', hasEpochMarker: true }], undefined],
   'alterInSync with options': [
-    'alterInSync',
+    'alterPartition',
     [
       [
         {

@@ -33,11 +33,11 @@ function endpoint(answer?: unknown) {
   const calls = new PeerCalls({
     clock: new ManualClock(),
     firstId: 0,
-    tell: (_, bytes) => sent.push(Buffer.from(bytes)) > 0,
-    answer: (name, args) => serveRpc(name, args, handle)
+    send: (_, bytes) => sent.push(Buffer.from(bytes)) > 0,
+    handle: (name, args) => serveRpc(name, args, handle)
   })
   const respondTo = async (request: Uint8Array) => {
-    calls.told('2-d', request)
+    calls.receive('2-d', request)
     await new Promise(setImmediate)
     return sent.at(-1) as Buffer
   }
@@ -66,7 +66,7 @@ test("a registration's epoch marker flag survives fencing and a metadata snapsho
 })
 
 const SAMPLES = [
-  ...(Object.keys(RPCS) as RpcName[]).map(name => [name, name, RPC_SAMPLES[name]] as const),
+  ...(Object.keys(RPCS) as RpcName[]).map(name => [RPCS[name].wireName, name, RPC_SAMPLES[name]] as const),
   ...Object.entries(OPTIONAL_FIELD_SAMPLES).map(([key, [name, ...sample]]) => [key, name, sample] as const)
 ]
 
@@ -80,7 +80,7 @@ describe.each(SAMPLES)('the RPC %s', (key, name, [args, answer]) => {
     expect(request, `request: ${own.toString('base64')}`).toBeDefined()
     expect(unpack(own)).toEqual([...unpack(frame(request)).slice(0, 4), LATEST_VERSION])
     if (response === undefined) expect.fail(`response: ${(await endpoint(answer).respondTo(own)).toString('base64')}`)
-    calls.told('2-d', frame(response))
+    calls.receive('2-d', frame(response))
     expect(await result).toEqual({ answer, index: 9 })
   })
 
@@ -100,15 +100,15 @@ test('an RPC that a controller of version 0 does not know fails at once, without
   const { calls, sent } = endpoint()
   const route = new CommandRoute({
     clock: new ManualClock(),
-    isHere: () => false,
+    isLocalController: () => false,
     leader: () => '2-d',
     call: (to, name, args, timeoutMs) => sendRpc(calls, to, { name, args }, timeoutMs),
     reached: async () => {},
     timeoutMs: () => 30_000
   })
   const local = { raiseVersion: async (_request: { version: number; validateOnly: boolean }) => ({ errorCode: 0 }) }
-  const raised = route.through(local, ['raiseVersion']).raiseVersion({ version: 1, validateOnly: false })
-  calls.told('2-d', pack(['error', 1, 'NOT_CONTROLLER', 'this version does not know raiseVersion']))
+  const raised = route.wrap(local, ['raiseVersion']).raiseVersion({ version: 1, validateOnly: false })
+  calls.receive('2-d', pack(['error', 1, 'NOT_CONTROLLER', 'this version does not know raiseVersion']))
   await expect(raised).rejects.toMatchObject({ errorName: 'UNSUPPORTED_VERSION', message: /broker 2 .* upgrade it/ })
   expect(sent).toHaveLength(1)
 })

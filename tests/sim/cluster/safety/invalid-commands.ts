@@ -21,7 +21,7 @@ export function resignLastMember({ cluster }: Context, { topic, image }: Partiti
   if (isr.length !== 1 || (cluster.image.protocolVersion === 0 && eligible.length > 0)) return
   const { isServing, running } = cluster.machines.get(cluster.controllerId ?? -1) ?? {}
   if (isServing)
-    void running?.cluster.alterInSync([{ topicId: topic.id, index, nodeId, leaderEpoch, partitionEpoch, isr: [] }])
+    void running?.cluster.alterPartition([{ topicId: topic.id, index, nodeId, leaderEpoch, partitionEpoch, isr: [] }])
 }
 
 /** To a healthy cluster. */
@@ -48,13 +48,13 @@ export async function sendInvalidCommands({ cluster, count }: Context, ledger: P
       isr: members.map(brokerId => ({ brokerId, brokerEpoch: -1 }))
     }
   }
-  await commands.alterInSync([proposal(leader, [...isr, UNKNOWN])])
+  await commands.alterPartition([proposal(leader, [...isr, UNKNOWN])])
   for (const ahead of [{ leaderEpoch: UNKNOWN }, { partitionEpoch: UNKNOWN }])
-    expect(await commands.alterInSync([{ ...proposal(leader, isr), ...ahead }]), 'NOT_CONTROLLER')
+    expect(await commands.alterPartition([{ ...proposal(leader, isr), ...ahead }]), 'NOT_CONTROLLER')
   const follower = isr.find(id => id !== leader)
   if (follower === undefined) return
-  await commands.alterInSync([proposal(follower, isr)])
-  expect(await commands.alterInSync([proposal(follower, [])]), 'INVALID_REQUEST')
+  await commands.alterPartition([proposal(follower, isr)])
+  expect(await commands.alterPartition([proposal(follower, [])]), 'INVALID_REQUEST')
   // The second one would be decided on the state before the first.
   const reversed = { ...name, replicas: replicas.toReversed() }
   expect(await commands.reassign([reversed, reversed]), 'NONE,INVALID_REQUEST')

@@ -180,7 +180,7 @@ export class Oracle {
       if (!replica.isUnverified || replica.log.logStartOffset < replica.log.logEndOffset)
         throw new Violation('FALSE_DAMAGE', `broker ${id} distrusts ${history.label}, which is verified or has records`)
     }
-    const isClosed = replica.isGone || machine?.running !== running
+    const isClosed = replica.isClosed || machine?.running !== running
     // The only replica of a partition has recovered its log, and serves it once that is fsynced.
     const isRecovering =
       replica.isAlone &&

@@ -3,7 +3,7 @@ import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
-import { type MetadataRecord, piecesOf, RecordCodec } from '../../metadata/records.ts'
+import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { type MetaProperties, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
 import { enablesTiering, type PartitionRemoteLog, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
@@ -75,10 +75,10 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
     // A stored default belongs to the former replication factor.
     if (others.size > 0 && record.type === 'config' && record.isAutomatic === true) return []
     if (record.type !== 'partition') return [record]
-    if (others.size === 0) return [{ ...record, ...moved(record, ids) }]
+    if (others.size === 0) return [{ ...record, ...withNewDirectoryIds(record, ids) }]
     const { type, topicId, index, replicas } = record
     if (!replicas.includes(nodeId)) missing.push(`${state.topicById(topicId)?.name}-${index}`)
-    return [{ type, topicId, ...alone(record, { nodeId, ids, missingId }) }]
+    return [{ type, topicId, ...asSoleReplica(record, { nodeId, ids, missingId }) }]
   })
   const directoryId = ids.get(home.properties.directoryId) as string
   const own = { ...home.properties, clusterId, directoryId }
@@ -94,7 +94,7 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   return { clusterId, others: [...others].toSorted((a, b) => a - b), missing, missingId }
 }
 
-interface Home {
+interface CopiedDirectory {
   readonly path: string
   readonly properties: MetaProperties
 }
@@ -104,7 +104,10 @@ interface Position {
   readonly term: number
 }
 
-function findDirectories({ disk, directories }: CopiedMetadataOptions): { found: Home[]; home: Home | undefined } {
+function findDirectories({ disk, directories }: CopiedMetadataOptions): {
+  found: CopiedDirectory[]
+  home: CopiedDirectory | undefined
+} {
   const found = directories.flatMap(path => {
     const properties = readMetaProperties(disk, path)
     return properties === null ? [] : [{ path, properties }]
@@ -112,7 +115,7 @@ function findDirectories({ disk, directories }: CopiedMetadataOptions): { found:
   return { found, home: found.find(({ path }) => disk.exists(`${path}/${METADATA_LOG}`)) }
 }
 
-async function read(options: CopiedMetadataOptions, { path, properties }: Home) {
+async function read(options: CopiedMetadataOptions, { path, properties }: CopiedDirectory) {
   const { nodeId, clusterId, directoryId } = properties
   const directory = `${path}/${METADATA_DIRECTORY}`
   const identity = { cluster: clusterId, id: `${nodeId}-${directoryId}` }
@@ -155,7 +158,7 @@ async function write(
 ): Promise<void> {
   const { directory, own, records, last } = of
   const codec = new RecordCodec()
-  const commands = Array.from(piecesOf(records), piece => codec.encodeAll(piece))
+  const commands = Array.from(chunksOf(records), piece => codec.encodeAll(piece))
   const id = `${own.nodeId}-${own.directoryId}`
   const at = { index: last.index + 1, term: last.term + 1 }
   const founding = () => ({ commands, at })
@@ -170,12 +173,15 @@ async function write(
   await storage.close()
 }
 
-function moved({ directories }: PartitionImage, ids: ReadonlyMap<string, string>): Pick<PartitionImage, 'directories'> {
+function withNewDirectoryIds(
+  { directories }: PartitionImage,
+  ids: ReadonlyMap<string, string>
+): Pick<PartitionImage, 'directories'> {
   return directories === undefined ? {} : { directories: directories.map(id => ids.get(id) ?? id) }
 }
 
 /** Makes this broker the partition's only replica. Later records of the other replicas are not in the copy. */
-function alone(
+function asSoleReplica(
   partition: PartitionImage,
   of: { readonly nodeId: number; readonly ids: ReadonlyMap<string, string>; readonly missingId: string }
 ): PartitionImage {

@@ -31,7 +31,7 @@ export async function awaitCaller(options: DiscoveryOptions): Promise<Caller | n
     sockets,
     isNew: () => true,
     // This broker may create a cluster, so it must not count as a vote for another new broker.
-    greeting: question => (question === BOOTSTRAP_REQUEST ? encodeBallot({ seeds: [], vote: null }) : ''),
+    greeting: request => (request === BOOTSTRAP_REQUEST ? encodeBallot({ seeds: [], vote: null }) : ''),
     misdialed: caller => void ((nodeId === null || expectedNodeId(caller) === nodeId) && callers.push(caller)),
     receive() {},
     connected() {},

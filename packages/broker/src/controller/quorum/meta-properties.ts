@@ -96,7 +96,7 @@ function fromVote(disk: Disk, directory: string): MetaProperties | null {
 
 /** Durable when it returns. */
 export function writeMetaProperties(disk: Disk, directory: string, properties: MetaProperties): void {
-  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(print(properties)))
+  replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(serialize(properties)))
   if (disk.exists(`${directory}/${META_PROPERTIES_COPY}`)) saveCopy(disk, directory, properties)
 }
 
@@ -105,7 +105,7 @@ function readText(disk: Disk, path: string): string | null {
 }
 
 /** The checksum comes before what it covers, so that a shortened file does not look like one of an earlier release. */
-function print(properties: MetaProperties): string {
+function serialize(properties: MetaProperties): string {
   return `version=${VERSION}\nchecksum=${checksumOf(properties)}\n${identityLines(properties)}`
 }
 
@@ -144,26 +144,26 @@ function parse(text: string | null): MetaProperties | null {
 
 function saveCopy(disk: Disk, directory: string, properties: MetaProperties): void {
   const path = `${directory}/${META_PROPERTIES_COPY}`
-  const text = print(properties)
+  const text = serialize(properties)
   if (readText(disk, path) !== text) replaceWhole(disk, path, Buffer.from(text))
 }
 
 /** Gives the file a checksum and a copy, or restores it from the copy. True: it was corrupt or missing. */
-function protect(disk: Disk, directory: string, properties: MetaProperties): boolean {
+function addChecksumAndCopy(disk: Disk, directory: string, properties: MetaProperties): boolean {
   const text = readText(disk, `${directory}/${FILE}`)
-  const isDamaged = parse(text) === null
-  if (isDamaged) writeMetaProperties(disk, directory, properties)
+  const isCorrupt = parse(text) === null
+  if (isCorrupt) writeMetaProperties(disk, directory, properties)
   try {
-    if (!isDamaged && text?.includes('\nchecksum=') === false) {
+    if (!isCorrupt && text?.includes('\nchecksum=') === false) {
       const version = /^version=.*$/m.exec(text)?.[0] ?? ''
-      replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(print(properties).replace(/^.*/, version)))
+      replaceWhole(disk, `${directory}/${FILE}`, Buffer.from(serialize(properties).replace(/^.*/, version)))
     }
     saveCopy(disk, directory, properties)
   } catch (error) {
     // A broker has to start on a full disk; the next start tries again.
     if (!isDiskFull(error)) throw error
   }
-  return isDamaged
+  return isCorrupt
 }
 
 /** Called before a directory's journal is created and after it is removed. Durable on return. False: no change. */
@@ -208,11 +208,11 @@ export function claimDirectories(options: {
       )
     }
     if (properties.clusterId !== clusterId) {
-      const said = `${directory} belongs to cluster ${properties.clusterId}, not ${clusterId}`
-      throw new Error(`${said}: change cluster.id or log.dirs`)
+      const mismatch = `${directory} belongs to cluster ${properties.clusterId}, not ${clusterId}`
+      throw new Error(`${mismatch}: change cluster.id or log.dirs`)
     }
   }
-  checkTwins(found)
+  checkUniqueDirectoryIds(found)
   // Files are written only after all checks, so that a rejected start claims no directory.
   const joining = options.joins === undefined ? {} : { joins: options.joins }
   const directoryIds = new Map<string, string>()
@@ -220,7 +220,7 @@ export function claimDirectories(options: {
   for (const { directory, properties } of found) {
     const own = properties ?? { clusterId, nodeId, directoryId: newId(), ...joining }
     if (properties === null) writeMetaProperties(disk, directory, own)
-    if (protect(disk, directory, own)) restored.push(directory)
+    if (addChecksumAndCopy(disk, directory, own)) restored.push(directory)
     directoryIds.set(directory, own.directoryId)
   }
   const begun = found.filter(({ properties }) => properties === null).map(({ directory }) => directory)
@@ -237,15 +237,15 @@ export function requireData(disk: Disk, directories: readonly string[]): void {
 }
 
 /** Directory ids must be unique, because the metadata refers to directories by id. */
-function checkTwins(
+function checkUniqueDirectoryIds(
   found: readonly { readonly directory: string; readonly properties: MetaProperties | null }[]
 ): void {
   const byId = new Map<string, string>()
   for (const { directory, properties } of found) {
     if (properties === null) continue
-    const twin = byId.get(properties.directoryId)
-    if (twin !== undefined) {
-      const both = `${twin} and ${directory} have the same directory.id ${properties.directoryId}`
+    const duplicate = byId.get(properties.directoryId)
+    if (duplicate !== undefined) {
+      const both = `${duplicate} and ${directory} have the same directory.id ${properties.directoryId}`
       throw new Error(`${both}: one is a copy of the other; remove it from log.dirs`)
     }
     byId.set(properties.directoryId, directory)

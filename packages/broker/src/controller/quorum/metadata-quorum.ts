@@ -19,11 +19,11 @@ import {
   type StateMachine
 } from '@streambus/raft/embedded'
 import { LogCorrupt, type LogProbe } from '@streambus/storage-log'
-import { type MetadataRecord, NewerMetadata, piecesOf, RecordCodec } from '../../metadata/records.ts'
+import { chunksOf, type MetadataRecord, NewerMetadata, RecordCodec } from '../../metadata/records.ts'
 import type { PeerId } from '../../rpc/peer-calls.ts'
-import { readFormerMetadata, withRemedy } from './former-metadata.ts'
+import { readLegacyMetadata, withRemedy } from './legacy-metadata.ts'
 import { withoutLostVoters } from './lost-voters.ts'
-import type { MetadataHome } from './metadata-home.ts'
+import type { MetadataHome } from './metadata-location.ts'
 import { type MetadataDecider, type MetadataFollower, type MetadataStream, ProposalRefused } from './metadata-stream.ts'
 import { QuorumWatch, type QuorumWatchProbe, SentSnapshots } from './quorum-watch.ts'
 
@@ -135,7 +135,7 @@ export class MetadataQuorum implements MetadataStream {
   readonly #options: MetadataQuorumOptions
   readonly #codec = new RecordCodec()
   #running: Running | null = null
-  #ticking: Timer | null = null
+  #tickTimer: Timer | null = null
   #pendingCount = 0
   #isClosed = false
   #hasRemovedLostVoters = false
@@ -151,13 +151,13 @@ export class MetadataQuorum implements MetadataStream {
   async start({ follower, decider }: { follower: MetadataFollower; decider: MetadataDecider }): Promise<void> {
     const { disk, home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
     const opened = await this.#open()
-    this.#refuseIfLost(opened)
+    this.#throwIfLost(opened)
     const own = { id: opened.identity.id, address: network?.address ?? '' }
     const stored = await withoutLostVoters({ ...opened, disk, directory: home.directory, own, lost })
     this.#hasRemovedLostVoters = stored !== opened.stored
     const started = Promise.withResolvers<void>()
     let isStarted = false
-    const machine = this.#machine(follower, error => {
+    const machine = this.#stateMachine(follower, error => {
       this.#running?.driver.stop()
       if (isStarted) this.#fatal(error)
       else started.reject(error)
@@ -181,8 +181,8 @@ export class MetadataQuorum implements MetadataStream {
         started.resolve()
       },
       onDeposed: () => decider.onDeposed(),
-      onStanding: standing => watch?.noticed(standing),
-      onPieceSent: (to, piece) => sent.noticed(to, piece),
+      onStanding: standing => watch?.onStateChange(standing),
+      onPieceSent: (to, piece) => sent.onChunkSent(to, piece),
       ...(network !== null && {
         // One write for all messages of a packet.
         defer: microtask,
@@ -190,21 +190,21 @@ export class MetadataQuorum implements MetadataStream {
       })
     })
     this.#running = { storage: opened.storage, driver }
-    if (network === null) this.#refuseWithoutOthers()
+    if (network === null) this.#throwIfHasPeers()
     network?.attach(driver)
     if (network !== null) this.#tick(watch)
     const leadsAlone = isAlone(driver.raft.membership, opened.identity.id) && !driver.raft.isRecovering
     if (network === null || leadsAlone) await started.promise
     isStarted = true
     // Until now the old log was the only copy.
-    home.removeFormer()
+    home.removeLegacy()
   }
 
   /** Changes the quorum's membership; only on its leader. Resolves when the change is committed. */
   async changeMembers(change: MembershipChange): Promise<void> {
-    if (this.#running === null) throw refusalFor('not-leader')
+    if (this.#running === null) throw proposalError('not-leader')
     const refusal = await changeMembers(this.#running.driver, change, this.#options.clock, () => this.#isClosed)
-    if (refusal !== null) throw refusalFor(refusal)
+    if (refusal !== null) throw proposalError(refusal)
   }
 
   /**
@@ -212,14 +212,14 @@ export class MetadataQuorum implements MetadataStream {
    * unless this broker is the leader.
    */
   async confirm(): Promise<void> {
-    if (this.#running === null) throw refusalFor('not-leader')
+    if (this.#running === null) throw proposalError('not-leader')
     const { driver } = this.#running
     const outcome = await new Promise<Outcome<null>>(resolve => driver.read(resolve))
-    if (!outcome.isDone) throw refusalFor(outcome.why)
+    if (!outcome.isDone) throw proposalError(outcome.why)
   }
 
   /** Leadership transfer. Resolves when another voter leads, if there is one and it responds in time. */
-  async handOver(): Promise<void> {
+  async transferLeadership(): Promise<void> {
     const { driver } = this.#running ?? {}
     if (driver?.raft.role !== 'leader' || driver.raft.handOver() !== null) return
     driver.work()
@@ -285,13 +285,13 @@ export class MetadataQuorum implements MetadataStream {
     const { driver } = this.#running
     const command = this.#codec.encodeAll(records)
     const isVersion0 = (this.#options.protocolVersion?.() ?? 0) === 0
-    if (isVersion0 && command.length > VERSION_0_ENTRY_BYTES_MAX) throw refusalFor('too-large')
+    if (isVersion0 && command.length > VERSION_0_ENTRY_BYTES_MAX) throw proposalError('too-large')
     this.#pendingCount++
     try {
       const outcome = await new Promise<Outcome<void>>(resolve => {
         driver.propose(command, resolve)
       })
-      if (!outcome.isDone) throw refusalFor(outcome.why)
+      if (!outcome.isDone) throw proposalError(outcome.why)
     } finally {
       this.#pendingCount--
     }
@@ -302,14 +302,14 @@ export class MetadataQuorum implements MetadataStream {
     this.#isClosed = true
     if (this.#running === null) return
     const { driver, storage } = this.#running
-    this.#ticking?.cancel()
+    this.#tickTimer?.cancel()
     driver.stop()
     if (isClean) await storage.close()
     else storage.closeUnclean()
   }
 
   #tick(watch: QuorumWatch | null): void {
-    this.#ticking = this.#options.clock.after(TICK_MS, () => {
+    this.#tickTimer = this.#options.clock.after(TICK_MS, () => {
       this.#running?.driver.tick()
       watch?.tick()
       this.#tick(watch)
@@ -325,7 +325,7 @@ export class MetadataQuorum implements MetadataStream {
         saved: (bytes, durationMs) => quorumProbe?.snapshot('write', durationMs, bytes),
         failed: error => quorumProbe?.snapshotFailed(error)
       }
-      const founding = isJoining ? undefined : (): Founding => this.#founding()
+      const founding = isJoining ? undefined : (): Founding => this.#initialState()
       const options = { ...this.#options, directory: home.directory, identity, founding, onFatal, snapshotProbe }
       return await DiskStorage.open(options)
     } catch (error) {
@@ -334,7 +334,7 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   /** Without its peers, this broker can neither elect a leader nor replicate. */
-  #refuseWithoutOthers(): void {
+  #throwIfHasPeers(): void {
     const others = this.members.map(({ id }) => memberOf(id).nodeId).filter(id => id !== this.#options.nodeId)
     if (others.length === 0) return
     throw new Error(
@@ -348,14 +348,14 @@ export class MetadataQuorum implements MetadataStream {
    * Partitions are created after their records, so partitions without any record mean that the log is lost. A cluster
    * member fetches it again, and opens no partition until it has caught up.
    */
-  #refuseIfLost({ storage, stored, pieces }: OpenedStorage): void {
+  #throwIfLost({ storage, stored, pieces }: OpenedStorage): void {
     const { home, network = null, isJoining = false } = this.#options
     const isRecovering = stored.recoverTo !== null
     // The vote file shows that this broker is one of several members, or it would have created a quorum of its own.
     const hasNoQuorum = stored.entries.length === 0 && stored.snapshot.membership.voters.length === 0
     if (network !== null && (isJoining || isRecovering || hasNoQuorum)) return
     try {
-      if (stored.entries.length === 0 && pieces.length === 0) home.refuseIfUsed()
+      if (stored.entries.length === 0 && pieces.length === 0) home.throwIfHasPartitions()
       if (isRecovering)
         throw new Error(`${home.directory} lacks entries that only other brokers have: set cluster.listener`)
     } catch (error) {
@@ -367,21 +367,21 @@ export class MetadataQuorum implements MetadataStream {
   #fatal(error: Error): void {
     const { home, onFatal } = this.#options
     const { message } = error
-    const damage = { code: 'EIO', operation: 'read', path: home.directory, cause: error, message }
-    onFatal(error instanceof DiskError ? error : new DiskError(damage))
+    const details = { code: 'EIO', operation: 'read', path: home.directory, cause: error, message }
+    onFatal(error instanceof DiskError ? error : new DiskError(details))
   }
 
   /** The cluster's initial state: empty, or migrated from a log of format 1. */
-  #founding(): Founding {
+  #initialState(): Founding {
     const { home } = this.#options
-    home.refuseIfJoining()
-    const former = home.former === null ? null : readFormerMetadata(home.former, this.#options)
-    if (former === null) home.refuseIfUsed()
+    home.throwIfJoining()
+    const former = home.former === null ? null : readLegacyMetadata(home.former, this.#options)
+    if (former === null) home.throwIfHasPartitions()
     const { records, ...at } = former ?? { records: [], index: 1, term: 1 }
-    return { commands: [...this.#pieces(records)], at }
+    return { commands: [...this.#encodeChunks(records)], at }
   }
 
-  #machine(follower: MetadataFollower, fail: (error: Error) => void): StateMachine<void> {
+  #stateMachine(follower: MetadataFollower, fail: (error: Error) => void): StateMachine<void> {
     return {
       apply: (command, { index }) => {
         try {
@@ -394,7 +394,7 @@ export class MetadataQuorum implements MetadataStream {
           fail(withRemedy(this.#options.home.directory, corrupt) as Error)
         }
       },
-      snapshot: () => this.#pieces([...follower.records()]),
+      snapshot: () => this.#encodeChunks([...follower.records()]),
       restore: pieces => {
         this.#load(this.#running?.driver.raft.snapshot.index ?? 0, pieces, follower)
       }
@@ -402,8 +402,8 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   /** Encodes lazily, so that other work can run between the chunks. */
-  *#pieces(records: readonly MetadataRecord[]): Generator<Uint8Array, void> {
-    for (const piece of piecesOf(records)) yield this.#codec.encodeAll(piece)
+  *#encodeChunks(records: readonly MetadataRecord[]): Generator<Uint8Array, void> {
+    for (const piece of chunksOf(records)) yield this.#codec.encodeAll(piece)
   }
 
   #load(index: number, pieces: readonly Uint8Array[], follower: MetadataFollower): void {
@@ -424,7 +424,7 @@ function memberOf(id: NodeId): QuorumMember {
   return { nodeId: Number(id.slice(0, at)), directoryId: id.slice(at + 1) }
 }
 
-function refusalFor(why: (Outcome<void> & { isDone: false })['why']): ProposalRefused {
+function proposalError(why: (Outcome<void> & { isDone: false })['why']): ProposalRefused {
   if (why === 'no-room') {
     return new ProposalRefused('KAFKA_STORAGE_ERROR', 'the disk with the metadata is full; free space and retry')
   }

@@ -1,2 +1,2 @@
 // SHIM
-export * from './metadata-home.ts'
+export * from './metadata-location.ts'

@@ -50,11 +50,12 @@ export class QuorumAdmin {
     for (const member of [...voters, ...learners]) {
       const key = peerIdOf(member)
       const before = this.#seen.get(key) ?? { heardMs: -1, caughtUpMs: -1 }
-      const has = quorum.lastIndexOf(member)
-      const caughtUpMs = has >= lastIndex ? atMs : has >= this.#last.index ? this.#last.atMs : before.caughtUpMs
-      const heard = heardMs(member)
-      const heardWallMs = heard === null ? before.heardMs : atMs - Math.round(clock.monotonicMs() - heard)
-      this.#seen.set(key, { heardMs: heardWallMs, caughtUpMs: Math.max(before.caughtUpMs, caughtUpMs) })
+      const matchIndex = quorum.lastIndexOf(member)
+      const caughtUpMs =
+        matchIndex >= lastIndex ? atMs : matchIndex >= this.#last.index ? this.#last.atMs : before.caughtUpMs
+      const contactMs = heardMs(member)
+      const contactWallMs = contactMs === null ? before.heardMs : atMs - Math.round(clock.monotonicMs() - contactMs)
+      this.#seen.set(key, { heardMs: contactWallMs, caughtUpMs: Math.max(before.caughtUpMs, caughtUpMs) })
     }
     this.#last = { atMs, index: lastIndex }
   }
@@ -110,7 +111,7 @@ export class QuorumAdmin {
     const { quorum, clock, heardMs } = this.#options
     const { leader } = quorum.status
     if (leader !== null && peerIdOf(leader) === peerIdOf(member)) return true
-    const heard = heardMs(member)
-    return heard !== null && clock.monotonicMs() - heard < MEMBER_TIMEOUT_MS
+    const contactMs = heardMs(member)
+    return contactMs !== null && clock.monotonicMs() - contactMs < MEMBER_TIMEOUT_MS
   }
 }

@@ -3,7 +3,7 @@ import type { Clock } from '@streambus/base'
 import type { PauseDetector } from '@streambus/base/scheduling'
 
 /** The time that the other brokers need to detect the failure and elect new leaders. */
-const ELECTED_MS = 300
+const FAILOVER_MS = 300
 
 export interface QuorumLossOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -47,7 +47,7 @@ export class QuorumLossDetector {
       return
     }
     // Clients are disconnected only after the other brokers have had time to fail over.
-    if (silentMs < this.#nextMs + ELECTED_MS) return
+    if (silentMs < this.#nextMs + FAILOVER_MS) return
     this.#nextMs = silentMs * 2
     this.#isLost = true
     onQuorumLost()

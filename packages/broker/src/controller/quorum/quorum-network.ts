@@ -10,13 +10,13 @@ import { isLost } from './lost-voters.ts'
 import type { QuorumListener } from './metadata-quorum.ts'
 
 /** How long a peer's rejection of this process as a duplicate stays valid. Longer than the reconnect backoff. */
-const REFUSED_MS = 2_000
+const DUPLICATE_REJECTION_MS = 2_000
 /** A few members suffice as seeds. */
 const CALLERS_MAX = 16
 /** For this long after creating its cluster, a single broker stops if another cluster expects it as a member. */
 const NEW_CLUSTER_MS = 24 * 3_600_000
 
-export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
+export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'handle'> {
   readonly clusterId: string
   readonly id: PeerId
   readonly clock: Clock
@@ -27,7 +27,7 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   readonly listen: string
   readonly advertised?: string | undefined
   /** Responds to the handshake of a broker that is not a member yet. */
-  readonly greeting: (question: string) => string
+  readonly onHandshake: (request: string) => string
   /** Directory ids of voters that were declared lost. They are ignored, and rejected once they are removed. */
   readonly lostVoters: ReadonlySet<string>
   /** This broker forms a second cluster beside its original one. `problem` has the evidence and the remedy. */
@@ -37,9 +37,9 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'answer'> {
   /** Another cluster expects its member here, but this broker has data of its own and keeps running. */
   readonly onForeignCaller?: (problem: string) => void
   /** Another broker has opened a connection for Kafka requests. */
-  readonly visited: (brokerId: number, socket: Socket) => void
+  readonly onKafkaConnection: (brokerId: number, socket: Socket) => void
   /** The peer's process has exited. */
-  readonly gone: (id: PeerId) => void
+  readonly onPeerExited: (id: PeerId) => void
 }
 
 export class QuorumNetwork {
@@ -49,11 +49,11 @@ export class QuorumNetwork {
   readonly #traffic: QuorumTraffic
   readonly #lastContact = new Map<PeerId, number | 'gone'>()
   /** When each disconnected peer lost its connection. */
-  readonly #lost = new Map<PeerId, number>()
+  readonly #disconnectedSinceMs = new Map<PeerId, number>()
   /** When a member first and last rejected this process because it is connected to another one with the same id. */
-  readonly #refused = new Map<PeerId, { readonly sinceMs: number; readonly lastMs: number }>()
+  readonly #duplicateRejections = new Map<PeerId, { readonly sinceMs: number; readonly lastMs: number }>()
   /** Addresses at which members have responded. They override the addresses stored in the quorum. */
-  readonly #found = new Map<PeerId, string>()
+  readonly #discoveredAddresses = new Map<PeerId, string>()
   /** The addresses of members that dial this broker for a member id that it no longer has. */
   readonly callers = new Set<string>()
   #members: readonly Member[] = []
@@ -68,8 +68,8 @@ export class QuorumNetwork {
     this.calls = new PeerCalls({
       clock,
       firstId: options.prng.u32(),
-      tell: (to, bytes) => this.#transport.tell(to, bytes),
-      answer: options.answer
+      send: (to, bytes) => this.#transport.tell(to, bytes),
+      handle: options.handle
     })
     this.#transport = this.#createTransport()
   }
@@ -85,7 +85,7 @@ export class QuorumNetwork {
       clock,
       sockets: options.sockets,
       isNew: () => !this.#isMember,
-      greeting: options.greeting,
+      greeting: options.onHandshake,
       receive: message => {
         if (isLost(options.lostVoters, message.from)) return
         this.#lastContact.set(message.from, clock.monotonicMs())
@@ -93,30 +93,30 @@ export class QuorumNetwork {
         this.#listener?.receive(message)
       },
       told: (from, bytes) => {
-        if (!isLost(options.lostVoters, from)) this.calls.told(from, bytes)
+        if (!isLost(options.lostVoters, from)) this.calls.receive(from, bytes)
       },
-      visited: (from, socket) => options.visited(Number.parseInt(from, 10), socket),
+      visited: (from, socket) => options.onKafkaConnection(Number.parseInt(from, 10), socket),
       connected: id => {
         this.#lastContact.set(id, clock.monotonicMs())
-        this.#lost.delete(id)
-        this.#refused.delete(id)
+        this.#disconnectedSinceMs.delete(id)
+        this.#duplicateRejections.delete(id)
         this.#traffic.connected(id)
         this.#listener?.peerConnected(id)
       },
       alive: id => void this.#lastContact.set(id, clock.monotonicMs()),
-      lost: id => void this.#lost.set(id, clock.monotonicMs()),
+      lost: id => void this.#disconnectedSinceMs.set(id, clock.monotonicMs()),
       gone: id => {
         this.#lastContact.set(id, 'gone')
-        this.calls.gone(id)
+        this.calls.onPeerExited(id)
         this.#listener?.peerGone(id)
-        options.gone(id)
+        options.onPeerExited(id)
       },
       refusedAsCopy: id => {
         const lastMs = clock.monotonicMs()
-        const earlier = this.#refused.get(id)
+        const earlier = this.#duplicateRejections.get(id)
         // A rejection that is read after a pause of this process does not show that the other process still runs.
-        const isContinued = earlier !== undefined && lastMs - earlier.lastMs < REFUSED_MS
-        this.#refused.set(id, { sinceMs: isContinued ? earlier.sinceMs : lastMs, lastMs })
+        const isContinued = earlier !== undefined && lastMs - earlier.lastMs < DUPLICATE_REJECTION_MS
+        this.#duplicateRejections.set(id, { sinceMs: isContinued ? earlier.sinceMs : lastMs, lastMs })
       },
       isLost: id =>
         isLost(options.lostVoters, id) && this.#members.length > 0 && !this.#members.some(each => each.id === id),
@@ -180,18 +180,20 @@ export class QuorumNetwork {
   follow(members: readonly Member[]): void {
     this.#members = members
     this.#isMember = members.some(({ id }) => id === this.#options.id)
-    this.#transport.follow(members.map(({ id, address }) => ({ id, address: this.#found.get(id) ?? address })))
+    this.#transport.follow(
+      members.map(({ id, address }) => ({ id, address: this.#discoveredAddresses.get(id) ?? address }))
+    )
   }
 
   /** Records that a member responds at this address. */
-  found({ id, address }: Member): void {
-    if (this.#found.get(id) === address) return
-    this.#found.set(id, address)
+  updateAddress({ id, address }: Member): void {
+    if (this.#discoveredAddresses.get(id) === address) return
+    this.#discoveredAddresses.set(id, address)
     this.follow(this.#members)
   }
 
   /** Opens a connection for Kafka requests to another broker. Rejects if it is unreachable. */
-  visit(id: PeerId): Promise<Socket> {
+  connect(id: PeerId): Promise<Socket> {
     return this.#transport.visit(id)
   }
 
@@ -202,7 +204,7 @@ export class QuorumNetwork {
 
   /** The monotonic time at which a member disconnected; null: it is connected, or never was. */
   lostSinceMs(id: PeerId): number | null {
-    return this.#lost.get(id) ?? null
+    return this.#disconnectedSinceMs.get(id) ?? null
   }
 
   /**
@@ -211,12 +213,12 @@ export class QuorumNetwork {
    */
   duplicateDetectedMs(): number | null {
     const nowMs = this.#options.clock.monotonicMs()
-    const now = [...this.#refused.values()].filter(({ lastMs }) => nowMs - lastMs < REFUSED_MS)
+    const now = [...this.#duplicateRejections.values()].filter(({ lastMs }) => nowMs - lastMs < DUPLICATE_REJECTION_MS)
     return now.length === 0 ? null : Math.max(...now.map(({ sinceMs, lastMs }) => lastMs - sinceMs))
   }
 
   /** Performs a handshake with an address. Rejects if there is no response, or one from another cluster. */
-  meet(address: string): Promise<Welcome> {
+  handshake(address: string): Promise<Welcome> {
     return this.#transport.meet(address)
   }
 

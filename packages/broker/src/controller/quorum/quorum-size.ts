@@ -22,7 +22,7 @@ export interface Members<M> {
  * The voter to demote: a surplus or decommissioned one, never the leader. Null: there is none, or the remaining voters
  * would have no live majority.
  */
-export function spareVoter<M>(members: Members<M>, isLeader: (member: M) => boolean): M | null {
+export function voterToDemote<M>(members: Members<M>, isLeader: (member: M) => boolean): M | null {
   const { voters, isRegistered, isAlive } = members
   const isTooMany = missingVoters(members) < 0
   const spare = voters.filter(each => !isLeader(each) && (isTooMany || !isRegistered(each)))
@@ -36,7 +36,7 @@ export function spareVoter<M>(members: Members<M>, isLeader: (member: M) => bool
 
 /**
  * The learner to promote, from the rack with the fewest voters; null: none. A full quorum gets one voter more if that
- * spreads it over more racks; `spareVoter` then demotes one from the rack with the most.
+ * spreads it over more racks; `voterToDemote` then demotes one from the rack with the most.
  */
 export function nextVoter<M>(members: Members<M>): M | null {
   const { voters, learners, isRegistered, isAlive } = members
@@ -47,7 +47,7 @@ export function nextVoter<M>(members: Members<M>): M | null {
   const needsPair = missing > 0 && voters.length % 2 === 1 && voters.every(isRegistered)
   if (needsPair && candidates.length < 2) return null
   if (best === null || missing > 0) return best
-  // With a voter down, `spareVoter` would demote that one, whatever its rack.
+  // With a voter down, `voterToDemote` would demote that one, whatever its rack.
   const isStable = missing === 0 && voters.every(each => isRegistered(each) && isAlive(each))
   return isStable && voters.some(each => votersInRack(members, each) > votersInRack(members, best) + 1) ? best : null
 }

@@ -30,7 +30,7 @@ export class QuorumWatch {
     this.#probe = probe
   }
 
-  noticed({ role, term, leader }: Standing): void {
+  onStateChange({ role, term, leader }: Standing): void {
     if (this.#role === 'candidate' && role === 'pre-candidate') this.#probe.defeated('timeout')
     if (this.#role === 'candidate' && role === 'follower') this.#probe.defeated('lost')
     this.#role = role
@@ -58,7 +58,7 @@ export class QuorumWatch {
   }
 }
 
-interface Sending {
+interface SnapshotTransfer {
   readonly snapshot: string
   readonly sinceMs: number
   bytes: number
@@ -70,25 +70,25 @@ interface Sending {
 export class SentSnapshots {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #onSent: (durationMs: number, bytes: number) => void
-  readonly #sendings = new Map<NodeId, Sending>()
+  readonly #transfers = new Map<NodeId, SnapshotTransfer>()
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, onSent: (durationMs: number, bytes: number) => void) {
     this.#clock = clock
     this.#onSent = onSent
   }
 
-  noticed(to: NodeId, { snapshot: { index, term }, piece, pieceCount, bytes }: SnapshotPiece): void {
+  onChunkSent(to: NodeId, { snapshot: { index, term }, piece, pieceCount, bytes }: SnapshotPiece): void {
     const snapshot = `${index}/${term}`
     const nowMs = this.#clock.monotonicMs()
-    let sending = this.#sendings.get(to)
-    if (sending?.snapshot !== snapshot) {
+    let transfer = this.#transfers.get(to)
+    if (transfer?.snapshot !== snapshot) {
       // The member may have received the first chunks from another leader.
-      sending = { snapshot, sinceMs: nowMs, bytes: 0, next: piece }
-      this.#sendings.set(to, sending)
+      transfer = { snapshot, sinceMs: nowMs, bytes: 0, next: piece }
+      this.#transfers.set(to, transfer)
     }
-    if (piece < sending.next) return
-    sending.next = piece + 1
-    sending.bytes += bytes.length
-    if (sending.next >= pieceCount) this.#onSent(nowMs - sending.sinceMs, sending.bytes)
+    if (piece < transfer.next) return
+    transfer.next = piece + 1
+    transfer.bytes += bytes.length
+    if (transfer.next >= pieceCount) this.#onSent(nowMs - transfer.sinceMs, transfer.bytes)
   }
 }

@@ -4,7 +4,7 @@ import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
-import { type MetadataRecord, piecesOf, RecordCodec } from '../../metadata/records.ts'
+import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { SEEDED } from '../../security/sasl/first-users.ts'
 import { placeReplicas } from '../placement.ts'
@@ -194,7 +194,7 @@ export async function writeRestoredMetadata(options: RestoredBroker): Promise<vo
 function entriesOf({ records }: RestorePlan, founderId: string): OpenedStorage['stored']['entries'] {
   const codec = new RecordCodec()
   const membership = { voters: [{ id: founderId, address: '' }], learners: [] }
-  const commands = Array.from(piecesOf(records), (piece, at) => {
+  const commands = Array.from(chunksOf(records), (piece, at) => {
     return { kind: 'command', command: codec.encodeAll(piece), index: at + 2, term: 0 } as const
   })
   return [

@@ -23,7 +23,7 @@ export interface BallastWatchOptions {
   readonly probe: BallastProbe
 }
 
-interface Place {
+interface WatchedDirectory {
   readonly directory: LogDirectory
   readonly state: DirectoryState
   /** The directory's file system; null if unknown. */
@@ -37,12 +37,12 @@ interface Place {
  */
 export class BallastWatch {
   readonly #options: BallastWatchOptions
-  readonly #places: readonly Place[]
+  readonly #directories: readonly WatchedDirectory[]
   #isRunning = false
 
   constructor(options: BallastWatchOptions) {
     this.#options = options
-    this.#places = [...options.states].map(([directory, state]) => {
+    this.#directories = [...options.states].map(([directory, state]) => {
       directory.ballast.onGiven(() => this.#evaluate())
       return { directory, state, device: this.#space(directory)?.device ?? null, retryMs: 0 }
     })
@@ -61,29 +61,29 @@ export class BallastWatch {
   /** Called about once a second. */
   check(): void {
     if (!this.#isRunning) return
-    for (const place of this.#places) {
-      const { directory, state, retryMs } = place
+    for (const watched of this.#directories) {
+      const { directory, state, retryMs } = watched
       if (directory.ballast.isThere || state.isStalled || this.#options.clock.monotonicMs() < retryMs) continue
       const availableBytes = this.#space(directory)?.availableBytes ?? 0
-      if (availableBytes >= RECOVERY_FACTOR * BALLAST_BYTES) this.#takeOn(place)
+      if (availableBytes >= RECOVERY_FACTOR * BALLAST_BYTES) this.#restoreBallast(watched)
     }
     this.#evaluate()
   }
 
-  #takeOn(place: Place): void {
+  #restoreBallast(watched: WatchedDirectory): void {
     // The directory's logs report a failing disk.
-    if (tryDisk(() => place.directory.ballast.takeOn()) === true) return
-    place.retryMs = this.#options.clock.monotonicMs() + RETRY_MS
+    if (tryDisk(() => watched.directory.ballast.takeOn()) === true) return
+    watched.retryMs = this.#options.clock.monotonicMs() + RETRY_MS
   }
 
   #evaluate(): void {
     if (!this.#isRunning) return
-    for (const { state, directory, device } of this.#places) {
-      const isFull = this.#places.some(
+    for (const { state, directory, device } of this.#directories) {
+      const isFull = this.#directories.some(
         other => !other.directory.ballast.isThere && (other.directory === directory || other.device === device)
       )
       if (isFull === state.isFull) continue
-      const refusal = isFull ? refusalText(directory) : null
+      const refusal = isFull ? rejectionMessage(directory) : null
       state.setFull(refusal)
       this.#options.probe.fullRefusal(directory.path, refusal)
     }
@@ -94,8 +94,8 @@ export class BallastWatch {
   }
 }
 
-function refusalText({ path }: LogDirectory): string {
+function rejectionMessage({ path }: LogDirectory): string {
   const why = `${path}: the disk is full, and the space reserved for deletions is in use`
-  const way = `free ${RECOVERY_FACTOR * BALLAST_BYTES} bytes, delete records or topics, or shorten retention`
-  return `${why}: writes are rejected, reads continue; ${way}`
+  const remedy = `free ${RECOVERY_FACTOR * BALLAST_BYTES} bytes, delete records or topics, or shorten retention`
+  return `${why}: writes are rejected, reads continue; ${remedy}`
 }

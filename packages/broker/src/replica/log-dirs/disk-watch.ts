@@ -77,8 +77,8 @@ export class DiskWatch {
   fullFor(path: string): string | null {
     const full = [...this.#states.values()].filter(({ isFull }) => isFull)
     const own = full.find(state => path.startsWith(`${state.path}/`))
-    const stops = own ?? (full.length === this.#states.size ? full[0] : undefined)
-    return stops?.refusal ?? null
+    const blocking = own ?? (full.length === this.#states.size ? full[0] : undefined)
+    return blocking?.refusal ?? null
   }
 
   /** Called after startup. Allocates the ballast as soon as there is space, and rejects producers until then. */
@@ -88,7 +88,7 @@ export class DiskWatch {
 
   start(): void {
     this.#checkedMs = this.#options.clock.monotonicMs()
-    this.#plan()
+    this.#scheduleStallCheck()
     // Immediately, so that a broker that starts on a full disk does not accept writes for a second.
     this.#checkSpace()
   }
@@ -108,9 +108,9 @@ export class DiskWatch {
     this.#ballasts.stop()
   }
 
-  #plan(): void {
+  #scheduleStallCheck(): void {
     this.#timer = this.#options.clock.after(PERIOD_MS, () => {
-      this.#plan()
+      this.#scheduleStallCheck()
       this.#checkStalls()
     })
   }
@@ -130,10 +130,10 @@ export class DiskWatch {
     const nowMs = this.#options.clock.monotonicMs()
     const gapMs = nowMs - this.#checkedMs
     this.#checkedMs = nowMs
-    const lostMs = gapMs > 2 * PERIOD_MS ? gapMs - PERIOD_MS : 0
+    const pausedMs = gapMs > 2 * PERIOD_MS ? gapMs - PERIOD_MS : 0
     for (const { stalls, space, state } of this.#watches) {
       const wasStalled = state.isStalled
-      stalls.check(nowMs, lostMs)
+      stalls.check(nowMs, pausedMs)
       // The free space was not checked during the stall.
       if (wasStalled && !state.isStalled) space.check()
     }

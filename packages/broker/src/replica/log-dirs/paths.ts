@@ -4,24 +4,24 @@ import { parsePartitionDirectoryName } from '@streambus/storage-log'
 import { ConfigErrors } from '../../config/errors.ts'
 
 /** A resolved path. */
-export interface Place {
+export interface ResolvedPath {
   /** The absolute path, with symbolic links resolved. */
   readonly path: string
   /** Identifies the directory under any of its names; null: it does not exist. */
   readonly identity: string | null
 }
 
-export interface PlacesOptions {
+export interface LogDirPathOptions {
   readonly home: string
-  readonly placeOf: (path: string) => Place
+  readonly placeOf: (path: string) => ResolvedPath
 }
 
 /** The paths to open, in order. Throws ConfigErrors if two of them conflict. */
-export function logDirPaths(given: readonly string[], { home, placeOf }: PlacesOptions): readonly string[] {
+export function logDirPaths(given: readonly string[], { home, placeOf }: LogDirPathOptions): readonly string[] {
   const paths = given.map(path => withHome(path, placeOf, home).replace(/(?<=.)\/+$/, ''))
-  const places = paths.map(path => ({ path, place: placeOf(path) }))
-  const problems = places.flatMap(({ path, place }, index) =>
-    places.slice(0, index).map(other => problemOf(path, place, other))
+  const entries = paths.map(path => ({ path, resolved: placeOf(path) }))
+  const problems = entries.flatMap(({ path, resolved }, index) =>
+    entries.slice(0, index).map(other => problemOf(path, resolved, other))
   )
   const messages = problems.filter(problem => problem !== null)
   if (messages.length > 0) throw new ConfigErrors(messages)
@@ -29,15 +29,20 @@ export function logDirPaths(given: readonly string[], { home, placeOf }: PlacesO
 }
 
 /** Expands `~`, which shells leave alone in `--log-dirs=~/data` and `A=x,~/data`, as do configuration files. */
-function withHome(path: string, placeOf: PlacesOptions['placeOf'], home: string): string {
+function withHome(path: string, placeOf: LogDirPathOptions['placeOf'], home: string): string {
   const isHome = path === '~' || path.startsWith('~/')
   return isHome && home !== '' && placeOf('./~').identity === null ? `${home}${path.slice(1)}` : path
 }
 
-function problemOf(path: string, place: Place, other: { readonly path: string; readonly place: Place }): string | null {
-  const isSame = place.path === other.place.path || (place.identity ?? '') === other.place.identity
-  if (isSame) return `log.dirs: ${other.path} and ${path} are the same directory, ${place.path}: give it once`
-  const inner = partitionNameWithin(place.path, other.place.path) ?? partitionNameWithin(other.place.path, place.path)
+function problemOf(
+  path: string,
+  resolved: ResolvedPath,
+  other: { readonly path: string; readonly resolved: ResolvedPath }
+): string | null {
+  const isSame = resolved.path === other.resolved.path || (resolved.identity ?? '') === other.resolved.identity
+  if (isSame) return `log.dirs: ${other.path} and ${path} are the same directory, ${resolved.path}: give it once`
+  const inner =
+    partitionNameWithin(resolved.path, other.resolved.path) ?? partitionNameWithin(other.resolved.path, resolved.path)
   if (inner === null) return null
   const both = `log.dirs: of ${other.path} and ${path} one is inside the other`
   return `${both}, where ${inner} would be a partition: choose directories beside each other`

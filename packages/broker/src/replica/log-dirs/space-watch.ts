@@ -7,8 +7,8 @@ import type { DirectoryState } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
 
 /** On small disks, these fractions cap the configured byte limits. */
-const WARN_SHARE_MAX = 0.15
-const REFUSE_SHARE_MAX = 0.05
+const WARN_FRACTION_MAX = 0.15
+const REJECT_FRACTION_MAX = 0.05
 /** Hysteresis: this multiple of the limit must be free again, so that a disk at its limit does not flap. */
 const RECOVERY_FACTOR = 1.1
 /** Writes count as working again after this long without a failure, if this much space is free. */
@@ -16,8 +16,8 @@ const QUIET_MS = 10_000
 const RECOVERED_BYTES_MIN = BALLAST_BYTES
 
 /** The number of free bytes below which producers are rejected. */
-export function refusalLimit({ totalBytes }: DiskSpace, refuseBytes: number): number {
-  return Math.min(refuseBytes, totalBytes * REFUSE_SHARE_MAX)
+export function rejectThresholdBytes({ totalBytes }: DiskSpace, refuseBytes: number): number {
+  return Math.min(refuseBytes, totalBytes * REJECT_FRACTION_MAX)
 }
 
 export interface SpaceProbe {
@@ -44,7 +44,7 @@ export interface SpaceWatchOptions {
 export class SpaceWatch {
   readonly #options: SpaceWatchOptions
   #isLow = false
-  #isRefusing = false
+  #isRejecting = false
   #isFailing = false
   #failedCount = 0
   #failedMs = 0
@@ -64,18 +64,18 @@ export class SpaceWatch {
     if (space === null) return Number.POSITIVE_INFINITY
     const { warnBytes, refuseBytes } = limits()
     const free = `${state.path}: ${space.availableBytes} of ${space.totalBytes} bytes are free`
-    const warnBelow = Math.min(warnBytes, space.totalBytes * WARN_SHARE_MAX)
-    const refuseBelow = refusalLimit(space, refuseBytes)
+    const warnBelow = Math.min(warnBytes, space.totalBytes * WARN_FRACTION_MAX)
+    const rejectBelow = rejectThresholdBytes(space, refuseBytes)
     const wasLow = this.#isLow
-    const wasRefusing = this.#isRefusing
+    const wasRejecting = this.#isRejecting
     this.#isLow = isBelow(space, warnBelow, wasLow)
-    this.#isRefusing = isBelow(space, refuseBelow, wasRefusing)
+    this.#isRejecting = isBelow(space, rejectBelow, wasRejecting)
     const warning = this.#isLow ? `${free}, ${warningText(warnBelow)}` : null
-    const refusal = this.#isRefusing ? `${free}, ${refusalText(refuseBelow)}` : null
+    const refusal = this.#isRejecting ? `${free}, ${rejectionMessage(rejectBelow)}` : null
     state.setSpace(warning, refusal)
     if (this.#isLow !== wasLow) probe.spaceLow(state.path, warning)
-    if (this.#isRefusing !== wasRefusing) probe.spaceRefusal(state.path, refusal)
-    return refuseBelow === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - refuseBelow
+    if (this.#isRejecting !== wasRejecting) probe.spaceRefusal(state.path, refusal)
+    return rejectBelow === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - rejectBelow
   }
 
   /** A disk quota can fail writes although the file system reports free space, so failed writes are tracked too. */
@@ -98,7 +98,7 @@ export class SpaceWatch {
 }
 
 function hasSpace({ availableBytes, totalBytes }: DiskSpace): boolean {
-  return availableBytes >= Math.min(RECOVERED_BYTES_MIN, totalBytes * REFUSE_SHARE_MAX)
+  return availableBytes >= Math.min(RECOVERED_BYTES_MIN, totalBytes * REJECT_FRACTION_MAX)
 }
 
 function isBelow({ availableBytes }: DiskSpace, limitBytes: number, wasBelow: boolean): boolean {
@@ -109,7 +109,7 @@ function warningText(limitBytes: number): string {
   return `fewer than ${limitText('log.dir.free.warn.bytes', limitBytes)}: free space or shorten retention`
 }
 
-function refusalText(limitBytes: number): string {
+function rejectionMessage(limitBytes: number): string {
   const limit = limitText('log.dir.free.refuse.bytes', limitBytes)
   return `fewer than ${limit}: writes are rejected, reads continue; free space or shorten retention`
 }

@@ -25,7 +25,7 @@ export interface StallProbe {
 
 interface Pause {
   readonly endedMs: number
-  readonly lostMs: number
+  readonly pausedMs: number
 }
 
 /**
@@ -36,23 +36,23 @@ export class StallWatch {
   readonly #options: StallWatchOptions
   #pauses: Pause[] = []
   #isReported = false
-  #isRefusing = false
+  #isRejecting = false
 
   constructor(options: StallWatchOptions) {
     this.#options = options
   }
 
   /**
-   * Called about once a second. `lostMs`: how long the process was paused before this call (SIGSTOP, a frozen VM). That
-   * time is not counted, because an fsync may have completed during it.
+   * Called about once a second. `pausedMs`: how long the process was paused before this call (SIGSTOP, a frozen VM).
+   * That time is not counted, because an fsync may have completed during it.
    */
-  check(nowMs: number, lostMs: number): void {
+  check(nowMs: number, pausedMs: number): void {
     const { state, probe, limits } = this.#options
     const { warnMs, refuseMs, exitMs } = limits()
-    const runningMs = this.#runningMs(nowMs, lostMs)
+    const runningMs = this.#runningMs(nowMs, pausedMs)
     probe.syncRunning(state.path, runningMs)
     const isOver = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
-    if (isOver(exitMs)) return this.#giveUp(runningMs, exitMs)
+    if (isOver(exitMs)) return this.#reportUnresponsive(runningMs, exitMs)
     const took = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
     const refusal = isOver(refuseMs)
       ? `${took}, longer than log.dir.stall.refuse.ms (${refuseMs}): writes are rejected until it completes; check the disk`
@@ -67,24 +67,24 @@ export class StallWatch {
   #report(runningMs: number, refusal: string | null): void {
     const { state, probe } = this.#options
     if (state.isStalled && !this.#isReported) probe.stalled(state.path, runningMs)
-    if ((refusal !== null) !== this.#isRefusing) probe.stallRefusal(state.path, refusal)
+    if ((refusal !== null) !== this.#isRejecting) probe.stallRefusal(state.path, refusal)
     if (!state.isStalled && this.#isReported) probe.stallEnded(state.path)
     this.#isReported = state.isStalled
-    this.#isRefusing = refusal !== null
+    this.#isRejecting = refusal !== null
   }
 
-  #runningMs(nowMs: number, lostMs: number): number {
+  #runningMs(nowMs: number, pausedMs: number): number {
     const runningMs = this.#options.syncRunningMs(nowMs)
     const startedMs = nowMs - runningMs
-    if (lostMs > 0) this.#pauses.push({ endedMs: nowMs, lostMs })
+    if (pausedMs > 0) this.#pauses.push({ endedMs: nowMs, pausedMs })
     // Pauses that ended before the oldest pending fsync began are irrelevant.
     this.#pauses = runningMs === 0 ? [] : this.#pauses.filter(pause => pause.endedMs > startedMs)
     let countedMs = runningMs
-    for (const pause of this.#pauses) countedMs -= pause.lostMs
+    for (const pause of this.#pauses) countedMs -= pause.pausedMs
     return Math.max(0, countedMs)
   }
 
-  #giveUp(runningMs: number, exitMs: number): void {
+  #reportUnresponsive(runningMs: number, exitMs: number): void {
     const { path } = this.#options.state
     const took = `${path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
     const message = `${took}, longer than log.dir.stall.exit.ms (${exitMs}): the disk is unresponsive`

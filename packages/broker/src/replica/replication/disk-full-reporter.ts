@@ -8,7 +8,7 @@ const RETRY_MS = 1_000
 export interface ClusterDisks {
   isFull(brokerId: number): boolean
   /** Reports this broker's state. Never rejects. */
-  tell(isFull: boolean): Promise<void>
+  report(isFull: boolean): Promise<void>
 }
 
 export interface DiskFullReporterOptions {
@@ -30,12 +30,12 @@ export class DiskFullReporter {
   }
 
   /** Called a few times a second. */
-  review(): void {
+  tick(): void {
     const { clock, nodeId, partitions, cluster } = this.#options
     const isFull = partitions.isOutOfSpace
     if (cluster.isFull(nodeId) === isFull || clock.monotonicMs() < this.#nextMs) return
     this.#nextMs = Number.POSITIVE_INFINITY
-    void cluster.tell(isFull).then(() => {
+    void cluster.report(isFull).then(() => {
       // The report is in the metadata by now, or it was lost.
       this.#nextMs = cluster.isFull(nodeId) === isFull ? 0 : clock.monotonicMs() + RETRY_MS
     })

@@ -14,8 +14,8 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
   readonly #frameBytesMax: number
   #onResponse: (frame: Buffer) => void = () => {}
   #onError: (error: Error) => void = () => {}
-  #own: Buffer | null = null
-  #ownBytes = 0
+  #current: Buffer | null = null
+  #currentBytes = 0
   #used: Buffer | null = null
 
   constructor(pool: BufferPool, frameBytesMax: number) {
@@ -29,13 +29,13 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
   }
 
   buffer(): Buffer {
-    this.#own ??= this.#pool.take(READ_BYTES_MIN)
-    return this.#own.subarray(this.#ownBytes)
+    this.#current ??= this.#pool.take(READ_BYTES_MIN)
+    return this.#current.subarray(this.#currentBytes)
   }
 
   callback(count: number): boolean {
-    this.#giveBack()
-    this.#ownBytes += count
+    this.#releaseUsed()
+    this.#currentBytes += count
     try {
       this.#advance()
     } catch (error) {
@@ -46,37 +46,37 @@ export class FetchResponseReader implements ReadInto, AnswerSource {
 
   /** Called after the connection has closed. */
   close(): void {
-    this.#giveBack()
-    if (this.#own !== null) this.#pool.give(this.#own)
-    this.#own = null
+    this.#releaseUsed()
+    if (this.#current !== null) this.#pool.give(this.#current)
+    this.#current = null
   }
 
   #advance(): void {
-    const own = this.#own as Buffer
-    const end = this.#ownBytes
+    const current = this.#current as Buffer
+    const end = this.#currentBytes
     let at = 0
-    let frameBytes = this.#frameBytesAt(own, at)
+    let frameBytes = this.#frameBytesAt(current, at)
     while (frameBytes <= end - at) {
-      this.#onResponse(own.subarray(at + FRAME_LENGTH_BYTES, at + frameBytes))
+      this.#onResponse(current.subarray(at + FRAME_LENGTH_BYTES, at + frameBytes))
       at += frameBytes
-      frameBytes = this.#frameBytesAt(own, at)
+      frameBytes = this.#frameBytesAt(current, at)
     }
-    if (at === 0 && frameBytes <= own.length) return
-    this.#own = this.#pool.take(Math.max(READ_BYTES_MIN, frameBytes))
-    this.#ownBytes = own.copy(this.#own, 0, at, end)
-    if (at === 0) this.#pool.give(own)
-    else this.#used = own
+    if (at === 0 && frameBytes <= current.length) return
+    this.#current = this.#pool.take(Math.max(READ_BYTES_MIN, frameBytes))
+    this.#currentBytes = current.copy(this.#current, 0, at, end)
+    if (at === 0) this.#pool.give(current)
+    else this.#used = current
   }
 
   /** The frame's size, including its length prefix. While the prefix is incomplete, more than the bytes available. */
-  #frameBytesAt(own: Buffer, at: number): number {
-    if (this.#ownBytes - at < FRAME_LENGTH_BYTES) return FRAME_LENGTH_BYTES + 1
-    const length = own.readInt32BE(at)
+  #frameBytesAt(current: Buffer, at: number): number {
+    if (this.#currentBytes - at < FRAME_LENGTH_BYTES) return FRAME_LENGTH_BYTES + 1
+    const length = current.readInt32BE(at)
     checkFrameLength(length, this.#frameBytesMax)
     return FRAME_LENGTH_BYTES + length
   }
 
-  #giveBack(): void {
+  #releaseUsed(): void {
     if (this.#used !== null) this.#pool.give(this.#used)
     this.#used = null
   }

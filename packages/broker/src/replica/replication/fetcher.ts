@@ -2,7 +2,7 @@
 import { type Clock, mark, microtask, type Timer } from '@streambus/base'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
-import type { Following, FollowStep, LeaderResponse } from './following.ts'
+import type { Following, FollowStep, LeaderResponse } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
 import { CatchUpLimit, type ReassignmentThrottle } from './reassignment-throttle.ts'
 
@@ -19,8 +19,8 @@ const RESPONSE_TIMEOUT_MS = 1_500
 /** After a process pause, the watchdog fires before pending responses are read, so it checks once more. */
 const RECHECK_MS = 20
 /** The bounds of the retry backoff. */
-const PAUSE_MS_MIN = 20
-const PAUSE_MS_MAX = 1_000
+const BACKOFF_MS_MIN = 20
+const BACKOFF_MS_MAX = 1_000
 
 /** A connection to the leader's broker. */
 export interface LeaderLink {
@@ -47,7 +47,7 @@ export interface FetcherOptions {
   readonly throttle: ReassignmentThrottle
   /** Called with a Kafka error name, DISCONNECTED or TIMED_OUT. */
   readonly onFailed: (error: string) => void
-  readonly onRecords: (following: Following, byteCount: number) => void
+  readonly onRecords: (fetchState: Following, byteCount: number) => void
 }
 
 /**
@@ -70,12 +70,12 @@ export class Fetcher {
   #session = 0
   #requestCount = 0
   #inFlight = 0
-  #pauseMs = 0
+  #backoffMs = 0
   #timer: Timer | null = null
   #watchdog: Timer | null = null
   #lastContactMs = 0
   #receivedBytes: number | undefined
-  #isPumpScheduled = false
+  #isSendScheduled = false
   #isPaused = false
   #isClosed = false
 
@@ -88,31 +88,31 @@ export class Fetcher {
     return this.#followed.size
   }
 
-  add(following: Following): void {
-    const { topicId, index } = following.replica
-    this.#followed.set(topicId, index, following)
-    this.#name(following)
+  add(fetchState: Following): void {
+    const { topicId, index } = fetchState.replica
+    this.#followed.set(topicId, index, fetchState)
+    this.#requestWhenDurable(fetchState)
   }
 
-  remove(following: Following): void {
-    const { topicId, index } = following.replica
-    if (this.#followed.get(topicId, index) !== following) return
+  remove(fetchState: Following): void {
+    const { topicId, index } = fetchState.replica
+    if (this.#followed.get(topicId, index) !== fetchState) return
     this.#followed.delete(topicId, index)
-    this.#due.delete(following)
-    this.#syncing.delete(following)
-    this.#forgotten.push(following)
-    this.#pump()
+    this.#due.delete(fetchState)
+    this.#syncing.delete(fetchState)
+    this.#forgotten.push(fetchState)
+    this.#maybeSend()
   }
 
-  /** Called when the fetched records of `following` are fsynced. One request reports all partitions of that fsync. */
-  durable(following: Following): void {
-    if (!following.isDurable || !this.#syncing.delete(following)) return
-    this.#enqueue(following)
-    if (this.#isPumpScheduled) return
-    this.#isPumpScheduled = true
+  /** Called when the fetched records of `fetchState` are fsynced. One request reports all partitions of that fsync. */
+  durable(fetchState: Following): void {
+    if (!fetchState.isDurable || !this.#syncing.delete(fetchState)) return
+    this.#enqueue(fetchState)
+    if (this.#isSendScheduled) return
+    this.#isSendScheduled = true
     microtask(() => {
-      this.#isPumpScheduled = false
-      this.#pump()
+      this.#isSendScheduled = false
+      this.#maybeSend()
     })
   }
 
@@ -123,26 +123,26 @@ export class Fetcher {
     this.#link.close()
   }
 
-  #name(following: Following): void {
-    if (following.isDurable) this.#enqueue(following)
-    else this.#syncing.add(following)
-    this.#pump()
+  #requestWhenDurable(fetchState: Following): void {
+    if (fetchState.isDurable) this.#enqueue(fetchState)
+    else this.#syncing.add(fetchState)
+    this.#maybeSend()
   }
 
   /** Includes the partition in the next request, or later if its reassignment is throttled. */
-  #enqueue(following: Following): void {
-    const waitMs = isBeingAdded(following) ? this.#options.throttle.waitMs : 0
-    if (waitMs <= 0) return void this.#due.add(following)
+  #enqueue(fetchState: Following): void {
+    const waitMs = isBeingAdded(fetchState) ? this.#options.throttle.waitMs : 0
+    if (waitMs <= 0) return void this.#due.add(fetchState)
     mark('a reassignment is throttled')
-    this.#nameAfter(following, Math.min(waitMs, THROTTLE_CHECK_MS))
+    this.#requestAfter(fetchState, Math.min(waitMs, THROTTLE_CHECK_MS))
   }
 
-  #pump(): void {
+  #maybeSend(): void {
     if (this.#isClosed || this.#isPaused || this.#followed.size === 0) return
-    const hasNews = this.#due.size > 0 || this.#forgotten.length > 0
+    const hasUpdates = this.#due.size > 0 || this.#forgotten.length > 0
     // The session id is not known before the first response.
     const mayOverlap = this.#sessionId !== 0 && this.#inFlight < IN_FLIGHT_MAX
-    if (hasNews ? this.#inFlight === 0 || mayOverlap : this.#inFlight === 0 && this.#syncing.size === 0) this.#send()
+    if (hasUpdates ? this.#inFlight === 0 || mayOverlap : this.#inFlight === 0 && this.#syncing.size === 0) this.#send()
     else if (this.#inFlight === 0) this.#after(SYNC_MS, () => this.#poll())
   }
 
@@ -153,8 +153,8 @@ export class Fetcher {
   #send(): void {
     const session = this.#session
     const number = ++this.#requestCount
-    if (this.#inFlight === 0) this.#noteContact()
-    this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#watch())
+    if (this.#inFlight === 0) this.#recordContact()
+    this.#watchdog ??= this.#options.clock.after(WAIT_MS_MAX + RESPONSE_TIMEOUT_MS, () => this.#checkTimeout())
     const request = this.#request(number)
     const sentMs = this.#options.clock.monotonicMs()
     this.#inFlight++
@@ -168,21 +168,21 @@ export class Fetcher {
     )
   }
 
-  #noteContact(): void {
+  #recordContact(): void {
     this.#lastContactMs = this.#options.clock.monotonicMs()
     this.#receivedBytes = this.#link.receivedBytes
   }
 
   /** Reconnects if the leader has not responded in time. All requests share this one timer. */
-  #watch(hasRechecked = false): void {
+  #checkTimeout(hasRechecked = false): void {
     this.#watchdog = null
     if (this.#inFlight === 0) return
     const { clock, link } = this.#options
     // A large response on a slow link is still arriving.
-    if (this.#link.receivedBytes !== this.#receivedBytes) this.#noteContact()
+    if (this.#link.receivedBytes !== this.#receivedBytes) this.#recordContact()
     const leftMs = this.#lastContactMs + WAIT_MS_MAX + RESPONSE_TIMEOUT_MS - clock.monotonicMs()
     if (leftMs > 0 || !hasRechecked) {
-      this.#watchdog = clock.after(Math.max(leftMs, RECHECK_MS), () => this.#watch(leftMs <= 0))
+      this.#watchdog = clock.after(Math.max(leftMs, RECHECK_MS), () => this.#checkTimeout(leftMs <= 0))
       return
     }
     mark('a fetch times out')
@@ -195,20 +195,20 @@ export class Fetcher {
     const { nodeId, brokerEpoch, bytesMax, partitionBytesMax } = this.#options
     const topics = new Map<string, ReturnType<Following['request']>[]>()
     let catchUpBytes: number | undefined
-    for (const following of this.#due) {
+    for (const fetchState of this.#due) {
       // The topic had `flush.policy=os` when the partition was queued.
-      if (!following.isDurable) {
-        this.#syncing.add(following)
-        following.replica.log.requestSync()
+      if (!fetchState.isDurable) {
+        this.#syncing.add(fetchState)
+        fetchState.replica.log.requestSync()
         continue
       }
-      const { topicId } = following.replica
+      const { topicId } = fetchState.replica
       const partitions = topics.get(topicId) ?? []
       topics.set(topicId, partitions)
       partitions.push(
-        following.request(isBeingAdded(following) ? (catchUpBytes ??= this.#catchUpBytes()) : partitionBytesMax())
+        fetchState.request(isBeingAdded(fetchState) ? (catchUpBytes ??= this.#catchUpBytes()) : partitionBytesMax())
       )
-      following.requestedIn = number
+      fetchState.lastRequestNumber = number
     }
     this.#due.clear()
     const forgotten = this.#forgotten.filter(
@@ -243,41 +243,41 @@ export class Fetcher {
   #onResponse(response: FetchResponse, number: number, sentMs: number): void {
     if (response.errorCode !== Errors.NONE.code) return this.#failed(errorByCode(response.errorCode).name)
     this.#inFlight--
-    this.#noteContact()
+    this.#recordContact()
     this.#sessionId = response.sessionId
-    this.#pauseMs = 0
+    this.#backoffMs = 0
     for (const { topicId, partitions } of response.responses) {
       for (const partition of partitions) {
-        const following = this.#followed.get(topicId, partition.partitionIndex)
+        const fetchState = this.#followed.get(topicId, partition.partitionIndex)
         // The response is for a partition that was removed, or for an earlier leader epoch.
-        if (following === undefined || following.requestedIn > number) continue
+        if (fetchState === undefined || fetchState.lastRequestNumber > number) continue
         // A backoff from before this session may have expired meanwhile. Only this response determines the next step.
-        this.#due.delete(following)
+        this.#due.delete(fetchState)
         const byteCount = partition.records?.length ?? 0
-        if (byteCount > 0) this.#options.onRecords(following, byteCount)
-        if (following.replica.isMoving) this.#options.throttle.spend(byteCount)
-        const step = accept(following, partition)
-        const { log } = following.replica
-        this.#catchUp.count(byteCount, isBeingAdded(following) && log.logEndOffset < partition.highWatermark)
-        if (step === 'fetch') this.#enqueue(following)
-        else if (step === 'sync') this.#syncing.add(following)
-        if (step === 'later') this.#nameLater(following)
-        else following.pauseMs = 0
+        if (byteCount > 0) this.#options.onRecords(fetchState, byteCount)
+        if (fetchState.replica.isAdding) this.#options.throttle.spend(byteCount)
+        const step = accept(fetchState, partition)
+        const { log } = fetchState.replica
+        this.#catchUp.count(byteCount, isBeingAdded(fetchState) && log.logEndOffset < partition.highWatermark)
+        if (step === 'fetch') this.#enqueue(fetchState)
+        else if (step === 'sync') this.#syncing.add(fetchState)
+        if (step === 'later') this.#requestAfterBackoff(fetchState)
+        else fetchState.backoffMs = 0
       }
     }
     this.#catchUp.adjust(sentMs, this.#lastContactMs)
-    this.#pump()
+    this.#maybeSend()
   }
 
-  #nameLater(following: Following): void {
-    following.pauseMs = longer(following.pauseMs)
-    this.#nameAfter(following, following.pauseMs)
+  #requestAfterBackoff(fetchState: Following): void {
+    fetchState.backoffMs = nextBackoffMs(fetchState.backoffMs)
+    this.#requestAfter(fetchState, fetchState.backoffMs)
   }
 
-  #nameAfter(following: Following, delayMs: number): void {
+  #requestAfter(fetchState: Following, delayMs: number): void {
     this.#options.clock.after(delayMs, () => {
-      const { topicId, index } = following.replica
-      if (!this.#isClosed && this.#followed.get(topicId, index) === following) this.#name(following)
+      const { topicId, index } = fetchState.replica
+      if (!this.#isClosed && this.#followed.get(topicId, index) === fetchState) this.#requestWhenDurable(fetchState)
     })
   }
 
@@ -288,18 +288,18 @@ export class Fetcher {
     this.#sessionEpoch = 0
     this.#inFlight = 0
     this.#forgotten = []
-    for (const following of this.#followed.values()) {
-      following.onSessionLost()
-      if (following.isDurable) this.#due.add(following)
-      else this.#syncing.add(following)
+    for (const fetchState of this.#followed.values()) {
+      fetchState.onSessionLost()
+      if (fetchState.isDurable) this.#due.add(fetchState)
+      else this.#syncing.add(fetchState)
     }
     this.#options.onFailed(error)
-    const pauseMs = this.#pauseMs
-    this.#pauseMs = longer(pauseMs)
+    const backoffMs = this.#backoffMs
+    this.#backoffMs = nextBackoffMs(backoffMs)
     this.#isPaused = true
-    this.#after(pauseMs, () => {
+    this.#after(backoffMs, () => {
       this.#isPaused = false
-      this.#pump()
+      this.#maybeSend()
     })
   }
 
@@ -314,19 +314,19 @@ export class Fetcher {
 
 /** Only a replica that a reassignment is adding may be throttled: an ISR member would delay every write. */
 function isBeingAdded({ replica }: Following): boolean {
-  return replica.isMoving && !replica.isInIsr
+  return replica.isAdding && !replica.isInIsr
 }
 
 /** A read error during truncation may be transient. */
-function accept(following: Following, partition: LeaderResponse): FollowStep {
+function accept(fetchState: Following, partition: LeaderResponse): FollowStep {
   try {
-    return following.accept(partition)
+    return fetchState.accept(partition)
   } catch (error) {
     if (!isUnreadable(error)) throw error
     return 'later'
   }
 }
 
-function longer(pauseMs: number): number {
-  return Math.min(Math.max(PAUSE_MS_MIN, pauseMs * 2), PAUSE_MS_MAX)
+function nextBackoffMs(backoffMs: number): number {
+  return Math.min(Math.max(BACKOFF_MS_MIN, backoffMs * 2), BACKOFF_MS_MAX)
 }

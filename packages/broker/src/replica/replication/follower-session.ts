@@ -4,16 +4,16 @@ import { afterTurn } from '@streambus/base/scheduling'
 import { type ErrorName, Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { isUnreadable, type ReadResult } from '@streambus/storage-log'
 import type { FollowerContact } from '../isr-tracker.ts'
-import type { Leadership, TailWatcher } from '../leadership.ts'
+import type { Leadership, LogEndWatcher } from '../leadership.ts'
 import { gapEnd } from '../log-gaps.ts'
 import type { Replica } from '../replica.ts'
 import type { PartitionSet } from '../replica-manager.ts'
 import type { ReplicationProbe } from '../replication-probe.ts'
-import type { FollowedPartition } from './following.ts'
+import type { FollowedPartition } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
 
 /** The delay of a response that carries only a new high watermark, so that not every batch causes one. */
-const COMMITTED_MS = 10
+const HIGH_WATERMARK_DELAY_MS = 10
 const WAIT_MS_MAX = 30_000
 /** A follower sends no request while a response arrives. Its link is assumed to carry at least this rate. */
 const BYTES_PER_MS_MIN = 16
@@ -44,7 +44,7 @@ export interface ResponseContext {
   endConnection?(detail: string): void
 }
 
-interface Parked {
+interface DelayedFetch {
   readonly request: FetchRequest
   readonly context: ResponseContext
   readonly timer: Timer
@@ -65,38 +65,38 @@ export class FollowerSession implements FollowerContact {
   /** The session epoch of the next request. */
   nextEpoch = 1
   readonly #host: SessionHost
-  readonly #partitions = new PartitionMap<SentPartition>()
+  readonly #partitions = new PartitionMap<SessionPartition>()
   /** Partitions with something to send, longest waiting first. */
-  readonly #ready = new Set<SentPartition>()
-  #parked: Parked | null = null
+  readonly #ready = new Set<SessionPartition>()
+  #delayed: DelayedFetch | null = null
   #isResponding = false
   /** Partitions whose follower does not know the current high watermark or log start. */
-  readonly #behind = new Set<SentPartition>()
+  readonly #behind = new Set<SessionPartition>()
   #behindTimer: Timer | null = null
 
-  constructor(host: SessionHost, who: Pick<FollowerSession, 'id' | 'brokerId' | 'brokerEpoch' | 'connectionId'>) {
+  constructor(host: SessionHost, identity: Pick<FollowerSession, 'id' | 'brokerId' | 'brokerEpoch' | 'connectionId'>) {
     this.#host = host
-    this.id = who.id
-    this.brokerId = who.brokerId
-    this.brokerEpoch = who.brokerEpoch
-    this.connectionId = who.connectionId
+    this.id = identity.id
+    this.brokerId = identity.brokerId
+    this.brokerEpoch = identity.brokerEpoch
+    this.connectionId = identity.connectionId
     this.lastContactMs = host.clock.monotonicMs()
   }
 
   request(request: FetchRequest, context: ResponseContext): Response | Promise<Response> {
     this.lastContactMs = this.#host.clock.monotonicMs()
-    this.#respondToParked()
+    this.#completeDelayedFetch()
     for (const { topicId, partitions } of request.forgottenTopicsData) {
       for (const index of partitions) this.#forget(topicId, index)
     }
     for (const { topicId, partitions } of request.topics) {
-      for (const requested of partitions) this.#name(topicId, requested)
+      for (const requested of partitions) this.#updatePartition(topicId, requested)
     }
     if (this.#ready.size > 0 || request.maxWaitMs <= 0) return this.#respond(request, context)
     return new Promise(resolve => {
       const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
-      const timer = this.#host.clock.after(waitMs, () => this.#respondToParked())
-      this.#parked = { request, context, timer, resolve }
+      const timer = this.#host.clock.after(waitMs, () => this.#completeDelayedFetch())
+      this.#delayed = { request, context, timer, resolve }
     })
   }
 
@@ -105,26 +105,26 @@ export class FollowerSession implements FollowerContact {
     this.#behindTimer?.cancel()
     for (const partition of this.#partitions.values()) partition.end()
     this.#ready.clear()
-    this.#respondToParked()
+    this.#completeDelayedFetch()
   }
 
   /** Responds after this event loop turn, so that all its changes share the response. */
-  ready(partition: SentPartition): void {
+  ready(partition: SessionPartition): void {
     this.#ready.add(partition)
-    if (this.#parked === null || this.#isResponding) return
+    if (this.#delayed === null || this.#isResponding) return
     this.#isResponding = true
     afterTurn(this.#host.clock, () => {
       this.#isResponding = false
-      if (this.#ready.size > 0) this.#respondToParked()
+      if (this.#ready.size > 0) this.#completeDelayedFetch()
     })
   }
 
-  /** Sends the new high watermark with the next response, or after COMMITTED_MS. */
-  committed(partition: SentPartition): void {
+  /** Sends the new high watermark with the next response, or after HIGH_WATERMARK_DELAY_MS. */
+  committed(partition: SessionPartition): void {
     this.#behind.add(partition)
-    this.#behindTimer ??= this.#host.clock.after(COMMITTED_MS, () => {
+    this.#behindTimer ??= this.#host.clock.after(HIGH_WATERMARK_DELAY_MS, () => {
       this.#addBehind()
-      if (this.#ready.size > 0) this.#respondToParked()
+      if (this.#ready.size > 0) this.#completeDelayedFetch()
     })
   }
 
@@ -147,14 +147,14 @@ export class FollowerSession implements FollowerContact {
   #addBehind(): void {
     this.#behindTimer?.cancel()
     this.#behindTimer = null
-    for (const partition of this.#behind) if (partition.hasNews) this.#ready.add(partition)
+    for (const partition of this.#behind) if (partition.hasUpdates) this.#ready.add(partition)
     this.#behind.clear()
   }
 
-  #name(topicId: string, requested: FollowedPartition): void {
+  #updatePartition(topicId: string, requested: FollowedPartition): void {
     let partition = this.#partitions.get(topicId, requested.partition)
     if (partition === undefined) {
-      partition = new SentPartition(this, topicId, requested.partition)
+      partition = new SessionPartition(this, topicId, requested.partition)
       this.#partitions.set(topicId, requested.partition, partition)
     }
     this.#ready.delete(partition)
@@ -165,25 +165,25 @@ export class FollowerSession implements FollowerContact {
       )
     ) {
       this.#ready.add(partition)
-    } else if (partition.hasNews) this.committed(partition)
+    } else if (partition.hasUpdates) this.committed(partition)
   }
 
   #forget(topicId: string, index: number): void {
     const partition = this.#partitions.get(topicId, index)
     if (partition === undefined) return
-    partition.leadership?.inSync?.stuck(this.brokerId)
+    partition.leadership?.inSync?.markStuck(this.brokerId)
     partition.end()
     this.#ready.delete(partition)
     this.#partitions.delete(topicId, index)
   }
 
-  #respondToParked(): void {
-    const parked = this.#parked
-    if (parked === null) return
-    this.#parked = null
-    parked.timer.cancel()
-    parked.context.unpark()
-    parked.resolve(this.#respond(parked.request, parked.context))
+  #completeDelayedFetch(): void {
+    const delayed = this.#delayed
+    if (delayed === null) return
+    this.#delayed = null
+    delayed.timer.cancel()
+    delayed.context.unpark()
+    delayed.resolve(this.#respond(delayed.request, delayed.context))
   }
 
   #respond(request: FetchRequest, context: ResponseContext): Response {
@@ -212,14 +212,14 @@ export class FollowerSession implements FollowerContact {
     return { errorCode: Errors.NONE.code, sessionId: this.id, responses }
   }
 
-  #read(partition: SentPartition, limits: ReadLimits): PartitionResult | null {
+  #read(partition: SessionPartition, limits: ReadLimits): PartitionResult | null {
     try {
       return partition.read(limits)
     } catch (error) {
       const { leadership } = partition
       if (!isUnreadable(error) || leadership === null) throw error
       this.#host.onStorageError(leadership.replica, error)
-      return { response: partition.refuse('KAFKA_STORAGE_ERROR'), read: null }
+      return { response: partition.errorResponse('KAFKA_STORAGE_ERROR'), read: null }
     }
   }
 }
@@ -253,7 +253,7 @@ function purgeStateOf({
 }
 
 /** One partition of a fetch session, with the follower's latest request for it. */
-class SentPartition implements TailWatcher {
+class SessionPartition implements LogEndWatcher {
   readonly topicId: string
   readonly index: number
   /** Null if this broker cannot serve the partition; `#error` then has the reason. */
@@ -264,14 +264,14 @@ class SentPartition implements TailWatcher {
   #requested: FollowedPartition | null = null
   #error: ErrorName = 'NONE'
   /** The follower has requested this partition and has not received records since. */
-  #isAwaited = false
+  #isRequested = false
   /** The fetch offset of the last response, if that had records; otherwise −1. */
   #sentOffset = -1
   #sentHighWatermark = -1
   #sentLogStart = -1
   /** When the log grew beyond the follower's offset, and where that batch ended; −1: the follower is caught up. */
-  #grownMs = -1
-  #grownOffset = 0
+  #appendedMs = -1
+  #appendedOffset = 0
 
   constructor(session: FollowerSession, topicId: string, index: number) {
     this.#session = session
@@ -282,11 +282,11 @@ class SentPartition implements TailWatcher {
   /** Handles the follower's request for this partition. Returns true if there is something to send immediately. */
   onRequest(requested: FollowedPartition, leader: Leadership | ErrorName): boolean {
     this.#requested = requested
-    this.#isAwaited = true
+    this.#isRequested = true
     if (requested.fetchOffset === this.#sentOffset) {
       mark('a follower does not append what it was sent')
       // Either the follower's disk fails, or a checksum is wrong.
-      this.leadership?.inSync?.stuck(this.#session.brokerId)
+      this.leadership?.inSync?.markStuck(this.#session.brokerId)
       this.leadership?.replica.log.distrust()
     }
     this.#sentOffset = -1
@@ -297,52 +297,52 @@ class SentPartition implements TailWatcher {
     if (leadership !== this.leadership) {
       this.end()
       this.leadership = leadership
-      leadership?.watchTail(this)
+      leadership?.watchLogEnd(this)
     }
     this.#error = typeof leader === 'string' ? leader : this.#evaluate(leader, requested)
     return this.#error !== 'NONE' || this.#hasRecords || this.#divergence() !== null
   }
 
-  get hasNews(): boolean {
-    if (!this.#isAwaited || this.leadership === null) return false
+  get hasUpdates(): boolean {
+    if (!this.#isRequested || this.leadership === null) return false
     const { highWatermark, sharedLogStart } = this.leadership.replica
     return highWatermark > this.#sentHighWatermark || sharedLogStart > this.#sentLogStart
   }
 
-  grown(): void {
-    if (this.#grownMs < 0) {
-      this.#grownMs = this.#session.nowMs
-      this.#grownOffset = this.leadership?.replica.log.logEndOffset ?? 0
+  appended(): void {
+    if (this.#appendedMs < 0) {
+      this.#appendedMs = this.#session.nowMs
+      this.#appendedOffset = this.leadership?.replica.log.logEndOffset ?? 0
     }
-    if (this.#isAwaited) this.#session.ready(this)
+    if (this.#isRequested) this.#session.ready(this)
   }
 
   committed(): void {
-    if (this.#isAwaited) this.#session.committed(this)
+    if (this.#isRequested) this.#session.committed(this)
   }
 
-  review(): void {
-    this.#reviewUnconfirmed()
-    this.#reviewLogStart()
+  tick(): void {
+    this.#checkUnconfirmed()
+    this.#checkLogStart()
   }
 
   /**
    * A follower whose fsync hangs keeps its session alive with other partitions. It counts as stuck only once a minimum
    * ISR has confirmed the same records, so that slow disks on all followers do not make writes fail.
    */
-  #reviewUnconfirmed(): void {
+  #checkUnconfirmed(): void {
     if (this.#sentOffset < 0 || this.leadership?.inSync == null) return
     const { inSync, minInSync, replica } = this.leadership
     // Until the leader's own fsync completes, a smaller ISR would commit nothing sooner.
     if (replica.settings.flushPolicy !== 'os' && replica.log.durableEndOffset <= this.#sentOffset) return
-    const ahead = inSync.members.filter(brokerId => inSync.endOf(brokerId) > this.#sentOffset)
-    if (ahead.length + 1 >= minInSync) inSync.stuck(this.#session.brokerId)
+    const ahead = inSync.members.filter(brokerId => inSync.followerEndOffset(brokerId) > this.#sentOffset)
+    if (ahead.length + 1 >= minInSync) inSync.markStuck(this.#session.brokerId)
   }
 
   /** A follower of an older release, or one whose disk was stalled, reports its log start only in a new request. */
-  #reviewLogStart(): void {
+  #checkLogStart(): void {
     const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
-    if (!this.#isAwaited || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
+    if (!this.#isRequested || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
     if (this.#requested === null || this.#requested.logStartOffset >= logStartOffset) return
     mark('a leader asks a follower for its log start again')
     this.#error = 'OFFSET_NOT_AVAILABLE'
@@ -351,11 +351,11 @@ class SentPartition implements TailWatcher {
 
   ended(): void {
     this.#error = this.leadership?.endedBy ?? 'NOT_LEADER_OR_FOLLOWER'
-    if (this.#isAwaited) this.#session.ready(this)
+    if (this.#isRequested) this.#session.ready(this)
   }
 
   end(): void {
-    this.leadership?.unwatchTail(this)
+    this.leadership?.unwatchLogEnd(this)
     this.leadership = null
   }
 
@@ -364,12 +364,12 @@ class SentPartition implements TailWatcher {
     const { leadership } = this
     const requested = this.#requested
     if (leadership === null || requested === null || this.#error !== 'NONE') {
-      return { response: this.refuse(this.#error), read: null }
+      return { response: this.errorResponse(this.#error), read: null }
     }
     const divergingEpoch = this.#divergence()
     if (divergingEpoch !== null) {
       const compaction = { divergingGapEnd: gapEndBeforeLoss(leadership.replica, divergingEpoch.endOffset) }
-      this.#isAwaited = false
+      this.#isRequested = false
       return { response: { ...this.#respond('NONE', EMPTY), divergingEpoch, compaction }, read: null }
     }
     const purge = purgeStateOf(leadership.replica)
@@ -377,7 +377,7 @@ class SentPartition implements TailWatcher {
     const { replica } = leadership
     // The records were deleted while they waited for space in a response.
     if (requested.fetchOffset < replica.sharedLogStart)
-      return { response: this.refuse('OFFSET_OUT_OF_RANGE'), read: null }
+      return { response: this.errorResponse('OFFSET_OUT_OF_RANGE'), read: null }
     const read = replica.read({
       fromOffset: requested.fetchOffset,
       untilOffset: replica.log.logEndOffset,
@@ -388,12 +388,12 @@ class SentPartition implements TailWatcher {
     if (read.buffer === null) return null
     this.#sentOffset = requested.fetchOffset
     this.sentBytes = read.bytes
-    this.#isAwaited = false
+    this.#isRequested = false
     return { response: Object.assign(this.#respond('NONE', read.late ?? read.buffer), purge), read }
   }
 
-  refuse(error: ErrorName): PartitionResponse {
-    this.#isAwaited = false
+  errorResponse(error: ErrorName): PartitionResponse {
+    this.#isRequested = false
     return this.#respond(error, EMPTY)
   }
 
@@ -413,10 +413,11 @@ class SentPartition implements TailWatcher {
       const { brokerId, brokerEpoch } = this.#session
       if (leader.inSync?.isUnconfirmed(brokerId, brokerEpoch, fetchOffset < highWatermark)) return 'OFFSET_OUT_OF_RANGE'
     }
-    if (!leader.fetched(this.#session, fetchOffset, requested.logStartOffset)) return 'UNKNOWN_TOPIC_OR_PARTITION'
-    if (this.#grownMs >= 0 && fetchOffset >= this.#grownOffset) {
-      this.#session.replicated(this.#grownMs)
-      this.#grownMs = -1
+    if (!leader.onFollowerFetch(this.#session, fetchOffset, requested.logStartOffset))
+      return 'UNKNOWN_TOPIC_OR_PARTITION'
+    if (this.#appendedMs >= 0 && fetchOffset >= this.#appendedOffset) {
+      this.#session.replicated(this.#appendedMs)
+      this.#appendedMs = -1
     }
     return 'NONE'
   }

@@ -19,24 +19,25 @@ export class FollowerSessions {
 
   fetch(request: FetchRequest, context: ResponseContext): Input<FetchResponse> | Promise<Input<FetchResponse>> {
     const { replicaId: brokerId, replicaEpoch: brokerEpoch } = request.replicaState
-    const present = this.#byBroker.get(brokerId)
-    if (present !== undefined && brokerEpoch < present.brokerEpoch) return refused('STALE_BROKER_EPOCH')
+    const existing = this.#byBroker.get(brokerId)
+    if (existing !== undefined && brokerEpoch < existing.brokerEpoch) return errorResponse('STALE_BROKER_EPOCH')
     const connectionId = context.session?.connectionId ?? 0
     // A delayed request on a connection that the follower has abandoned may report records that it no longer has.
-    if (brokerEpoch === present?.brokerEpoch && connectionId < present.connectionId) {
+    if (brokerEpoch === existing?.brokerEpoch && connectionId < existing.connectionId) {
       mark('a fetch arrives on an abandoned connection')
       // If the follower still uses this connection, it opens a newer one.
       context.endConnection?.('the follower has a fetch session on a newer connection')
-      return refused('FETCH_SESSION_ID_NOT_FOUND')
+      return errorResponse('FETCH_SESSION_ID_NOT_FOUND')
     }
-    if (request.sessionId === 0) return this.#begin(brokerId, brokerEpoch, connectionId).request(request, context)
-    if (present?.id !== request.sessionId) return refused('FETCH_SESSION_ID_NOT_FOUND')
-    if (isFaultAt('a follower loses its fetch session')) return refused('FETCH_SESSION_ID_NOT_FOUND')
+    if (request.sessionId === 0)
+      return this.#createSession(brokerId, brokerEpoch, connectionId).request(request, context)
+    if (existing?.id !== request.sessionId) return errorResponse('FETCH_SESSION_ID_NOT_FOUND')
+    if (isFaultAt('a follower loses its fetch session')) return errorResponse('FETCH_SESSION_ID_NOT_FOUND')
     // The follower has registered again, and needs a session with its new broker epoch.
-    if (brokerEpoch !== present.brokerEpoch) return refused('FETCH_SESSION_ID_NOT_FOUND')
-    if (present.nextEpoch !== request.sessionEpoch) return refused('INVALID_FETCH_SESSION_EPOCH')
-    present.nextEpoch = present.nextEpoch === SESSION_ID_MAX ? 1 : present.nextEpoch + 1
-    return present.request(request, context)
+    if (brokerEpoch !== existing.brokerEpoch) return errorResponse('FETCH_SESSION_ID_NOT_FOUND')
+    if (existing.nextEpoch !== request.sessionEpoch) return errorResponse('INVALID_FETCH_SESSION_EPOCH')
+    existing.nextEpoch = existing.nextEpoch === SESSION_ID_MAX ? 1 : existing.nextEpoch + 1
+    return existing.request(request, context)
   }
 
   /** Whether the broker has sent a request since `sinceMs`, or may still have been receiving a response then. */
@@ -51,7 +52,7 @@ export class FollowerSessions {
     this.#byBroker.clear()
   }
 
-  #begin(brokerId: number, brokerEpoch: number, connectionId: number): FollowerSession {
+  #createSession(brokerId: number, brokerEpoch: number, connectionId: number): FollowerSession {
     this.#byBroker.get(brokerId)?.close()
     const id = this.#nextId
     this.#nextId = (id % SESSION_ID_MAX) + 1
@@ -61,6 +62,6 @@ export class FollowerSessions {
   }
 }
 
-function refused(error: 'STALE_BROKER_EPOCH' | 'FETCH_SESSION_ID_NOT_FOUND' | 'INVALID_FETCH_SESSION_EPOCH') {
+function errorResponse(error: 'STALE_BROKER_EPOCH' | 'FETCH_SESSION_ID_NOT_FOUND' | 'INVALID_FETCH_SESSION_EPOCH') {
   return { errorCode: Errors[error].code, sessionId: 0, responses: [] }
 }

@@ -2,7 +2,7 @@
 import { type Clock, mark } from '@streambus/base'
 import type { IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
-import type { DamagedPartition, PartitionSet } from '../replica-manager.ts'
+import type { CorruptPartition, PartitionSet } from '../replica-manager.ts'
 
 /** The retry interval of a corrupt replica's request to leave the ISR. */
 const RETRY_MS = 1_000
@@ -10,18 +10,18 @@ const RETRY_MS = 1_000
 export interface ReplicaRepairOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly nodeId: number
-  readonly partitions: Pick<PartitionSet, 'damaged' | 'replaceDamaged'>
+  readonly partitions: Pick<PartitionSet, 'damaged' | 'resetCorruptReplicas'>
   /** Proposes an ISR without `nodeId`, which also ends its leadership. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
   /** False: elections do not compare logs, so a leader that yields would be elected again. Default: true. */
   readonly comparesLogs?: () => boolean
   /** Restarts the replica's fetching. */
   readonly follow: (replica: Replica, leader: number, leaderEpoch: number) => void
-  /** Called once per replica. `isBackedUp`: another ISR member has its records. */
-  readonly onFound: (replica: Replica, isBackedUp: boolean) => void
+  /** Called once per replica. `hasOtherIsrMember`: another ISR member has its records. */
+  readonly onFound: (replica: Replica, hasOtherIsrMember: boolean) => void
 }
 
-/** Executes the steps that `damageStep` decides. */
+/** Executes the steps that `nextRepairStep` decides. */
 export class ReplicaRepair {
   readonly #options: ReplicaRepairOptions
   readonly #found = new WeakSet<Replica>()
@@ -33,7 +33,7 @@ export class ReplicaRepair {
   }
 
   /** Called a few times a second. */
-  review(): void {
+  tick(): void {
     const { partitions, follow, comparesLogs } = this.#options
     for (const damaged of partitions.damaged()) {
       const { replica, image, step } = damaged
@@ -44,16 +44,16 @@ export class ReplicaRepair {
       replica.beginWithdrawal()
       follow(replica, image.leader, image.leaderEpoch)
     }
-    partitions.replaceDamaged()
+    partitions.resetCorruptReplicas()
   }
 
   #report(replica: Replica): void {
     if (replica.damage === null || this.#found.has(replica)) return
     this.#found.add(replica)
-    this.#options.onFound(replica, replica.isBackedUp)
+    this.#options.onFound(replica, replica.hasOtherIsrMember)
   }
 
-  #resign({ topicId, image, replica, step }: DamagedPartition): void {
+  #resign({ topicId, image, replica, step }: CorruptPartition): void {
     const { clock, nodeId, alterIsr } = this.#options
     const { index, leaderEpoch, partitionEpoch, isr } = image
     const key = `${topicId}/${index}`
@@ -63,7 +63,7 @@ export class ReplicaRepair {
     const isYielding = step === 'yield'
     const members = isr.filter(id => isYielding || id !== nodeId).map(brokerId => ({ brokerId, brokerEpoch: -1 }))
     // A request to leave the ISR that was sent before the withdrawal does not fence the leader's proposals in between.
-    const wasWithdrawn = replica?.standing === 'withdrawn'
+    const wasWithdrawn = replica?.repairState === 'withdrawn'
     alterIsr({ topicId, index, leaderEpoch, partitionEpoch, isr: members, ...(isYielding && { isYielding }) }).then(
       ({ kind }) => {
         // An older controller accepts a request for another leader without any change.

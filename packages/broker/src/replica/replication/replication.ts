@@ -11,9 +11,9 @@ import type { PartitionSet, ReplicationHost } from '../replica-manager.ts'
 import type { PeerState, ReplicationProbe } from '../replication-probe.ts'
 import { type ClusterDisks, DiskFullReporter } from './disk-full-reporter.ts'
 import { Fetcher, type LeaderLink } from './fetcher.ts'
+import { type FollowerEvents, Following } from './follower-fetch-state.ts'
 import type { ResponseContext } from './follower-session.ts'
 import { FollowerSessions } from './follower-sessions.ts'
-import { Following, type FollowingEvents } from './following.ts'
 import { ReassignmentThrottle } from './reassignment-throttle.ts'
 import { ReplicaRepair } from './replica-repair.ts'
 import { Scrub } from './scrub.ts'
@@ -26,7 +26,7 @@ const TICK_MS = 250
 const FULL_LAG_MS_MAX = 500
 
 /** What replication needs of the cluster. */
-export interface ClusterPort extends Pick<IsrHost, 'isEligible' | 'alterIsr' | 'isUpToDate'> {
+export interface ReplicationCluster extends Pick<IsrHost, 'isEligible' | 'alterIsr' | 'isUpToDate'> {
   /** This broker's epoch; −1 before it has registered. */
   brokerEpoch(): number
   /** A connection for fetching from broker `brokerId`. It connects on the first fetch. */
@@ -36,14 +36,14 @@ export interface ClusterPort extends Pick<IsrHost, 'isEligible' | 'alterIsr' | '
   /** The cluster's inter-broker protocol version. Default: 0. */
   protocolVersion?(): number
   /** The brokers' disk-full flags. Default: no disk is ever full. */
-  readonly room?: ClusterDisks
+  readonly disks?: ClusterDisks
 }
 
-export interface ReplicationEvents extends FollowingEvents {
+export interface ReplicationEvents extends FollowerEvents {
   /** A leader cannot read its log, so another replica should take over. */
   unreadable(replica: Replica, error: Error): void
-  /** The replica is corrupt. `isBackedUp`: it resyncs automatically from another replica. */
-  damaged(replica: Replica, isBackedUp: boolean): void
+  /** The replica is corrupt. `hasOtherIsrMember`: it resyncs automatically from another replica. */
+  damaged(replica: Replica, hasOtherIsrMember: boolean): void
   /** A leader has asked the controller for a successor. */
   yielded?(replica: Replica, reason: string): void
 }
@@ -51,7 +51,7 @@ export interface ReplicationEvents extends FollowingEvents {
 export interface ReplicationOptions {
   readonly nodeId: number
   readonly clock: Clock
-  readonly cluster: ClusterPort
+  readonly cluster: ReplicationCluster
   readonly probe: ReplicationProbe
   readonly events: ReplicationEvents
   /** The first fetch session id, which must differ after each start. */
@@ -116,7 +116,7 @@ export class Replication implements ReplicationHost {
     const onStorageError = (replica: Replica, error: Error): void => this.#events.unreadable(replica, error)
     this.#partitions = partitions
     this.#sessions = new FollowerSessions({ clock, partitions, probe, onStorageError }, firstSessionId)
-    const damage = new ReplicaRepair({
+    const repair = new ReplicaRepair({
       clock,
       nodeId,
       partitions,
@@ -127,8 +127,8 @@ export class Replication implements ReplicationHost {
     })
     const passMs = (): number | undefined => this.#options.limits().scrubPassMs
     this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })
-    const room =
-      cluster.room === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.room })
+    const diskFull =
+      cluster.disks === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.disks })
     // Computed once per tick, because it looks at each partition of a follower that has stopped fetching.
     const fetching = new Map<number, boolean>()
     const stuck = new StuckLeaders({
@@ -140,19 +140,19 @@ export class Replication implements ReplicationHost {
       },
       onYield: ({ replica }, reason) => this.#events.yielded?.(replica, reason)
     })
-    const review = (): void => {
+    const tick = (): void => {
       this.#pauses.tick()
       fetching.clear()
       for (const leadership of partitions.leaderships()) {
-        leadership.reviewFollowers()
-        stuck.review(leadership)
+        leadership.checkFollowers()
+        stuck.check(leadership)
       }
-      damage.review()
-      room?.review()
+      repair.tick()
+      diskFull?.tick()
       this.#scrub?.tick()
-      this.#timer = clock.after(TICK_MS, review)
+      this.#timer = clock.after(TICK_MS, tick)
     }
-    this.#timer = clock.after(TICK_MS, review)
+    this.#timer = clock.after(TICK_MS, tick)
   }
 
   #isFetching(brokerId: number): boolean {
@@ -168,18 +168,27 @@ export class Replication implements ReplicationHost {
     this.#sessions = null
     for (const fetcher of this.#fetchers.values()) fetcher.close()
     this.#fetchers.clear()
-    for (const following of this.#followed.values()) following.end()
+    for (const fetchState of this.#followed.values()) fetchState.end()
     this.#followed.clear()
   }
 
   /** Serves a follower whose identity the caller has verified. Null: this broker is shutting down. */
-  answer(request: FetchRequest, room: ResponseContext): Input<FetchResponse> | Promise<Input<FetchResponse>> | null {
-    return this.#sessions?.fetch(request, room) ?? null
+  handleFetch(
+    request: FetchRequest,
+    context: ResponseContext
+  ): Input<FetchResponse> | Promise<Input<FetchResponse>> | null {
+    return this.#sessions?.fetch(request, context) ?? null
   }
 
-  /** Like `answer`, but null unless the request's replica id is `peerId`, the broker that opened the connection. */
-  serveFetch(request: FetchRequest, room: ResponseContext, peerId?: number | null): ReturnType<Replication['answer']> {
-    return peerId === request.replicaState.replicaId ? this.answer(request, room) : null
+  /**
+   * Like `handleFetch`, but null unless the request's replica id is `peerId`, the broker that opened the connection.
+   */
+  serveFetch(
+    request: FetchRequest,
+    context: ResponseContext,
+    peerId?: number | null
+  ): ReturnType<Replication['handleFetch']> {
+    return peerId === request.replicaState.replicaId ? this.handleFetch(request, context) : null
   }
 
   /** See PartitionSet.describeLog. */
@@ -208,7 +217,7 @@ export class Replication implements ReplicationHost {
   lagMsMax = (brokerId: number): number => {
     const { cluster, nodeId, limits } = this.#options
     const { lagMsMax } = limits()
-    const isStuck = cluster.room?.isFull(brokerId) === true && !cluster.room.isFull(nodeId)
+    const isStuck = cluster.disks?.isFull(brokerId) === true && !cluster.disks.isFull(nodeId)
     return isStuck ? Math.min(FULL_LAG_MS_MAX, lagMsMax) : lagMsMax
   }
 
@@ -230,31 +239,31 @@ export class Replication implements ReplicationHost {
   isUpToDate = (): Promise<boolean> => this.#options.cluster.isUpToDate()
 
   follow(replica: Replica, leader: number, leaderEpoch: number): void {
-    const present = this.#followed.get(replica)
-    const isSame = present?.leader === leader && present.leaderEpoch === leaderEpoch
-    if (isSame && present.isWithdrawn === (replica.standing !== 'counted')) return
+    const existing = this.#followed.get(replica)
+    const isSame = existing?.leader === leader && existing.leaderEpoch === leaderEpoch
+    if (isSame && existing.isWithdrawn === (replica.repairState !== 'fetching')) return
     // Before the old Following ends, so that a connection to the same leader stays open.
     const fetcher = this.#fetcherOf(leader)
-    this.#end(present)
+    this.#end(existing)
     const onDurable = (durable: Following): void => fetcher.durable(durable)
-    const following = new Following(replica, { leader, leaderEpoch, events: this.#events, onDurable })
-    this.#followed.set(replica, following)
-    fetcher.add(following)
-    if (present !== undefined) this.#closeIdle(present.leader)
+    const fetchState = new Following(replica, { leader, leaderEpoch, events: this.#events, onDurable })
+    this.#followed.set(replica, fetchState)
+    fetcher.add(fetchState)
+    if (existing !== undefined) this.#closeIdle(existing.leader)
   }
 
   unfollow(replica: Replica): void {
-    const following = this.#followed.get(replica)
-    if (following === undefined) return
-    this.#end(following)
-    this.#closeIdle(following.leader)
+    const fetchState = this.#followed.get(replica)
+    if (fetchState === undefined) return
+    this.#end(fetchState)
+    this.#closeIdle(fetchState.leader)
   }
 
-  #end(following: Following | undefined): void {
-    if (following === undefined) return
-    following.end()
-    this.#followed.delete(following.replica)
-    this.#fetchers.get(following.leader)?.remove(following)
+  #end(fetchState: Following | undefined): void {
+    if (fetchState === undefined) return
+    fetchState.end()
+    this.#followed.delete(fetchState.replica)
+    this.#fetchers.get(fetchState.leader)?.remove(fetchState)
   }
 
   #closeIdle(leader: number): void {
@@ -265,8 +274,8 @@ export class Replication implements ReplicationHost {
   }
 
   #fetcherOf(leader: number): Fetcher {
-    const present = this.#fetchers.get(leader)
-    if (present !== undefined) return present
+    const existing = this.#fetchers.get(leader)
+    if (existing !== undefined) return existing
     const { nodeId, clock, cluster, probe, limits } = this.#options
     const fetcher = new Fetcher({
       clock,
@@ -277,7 +286,7 @@ export class Replication implements ReplicationHost {
       partitionBytesMax: () => limits().partitionBytesMax,
       throttle: this.#throttle,
       onFailed: error => probe.fetchFailed(leader, error),
-      onRecords: ({ replica }, byteCount) => probe.bytesIn(byteCount, replica.isMoving)
+      onRecords: ({ replica }, byteCount) => probe.bytesIn(byteCount, replica.isAdding)
     })
     this.#fetchers.set(leader, fetcher)
     return fetcher

@@ -6,13 +6,13 @@ import type { ScrubProbe } from '../replication-probe.ts'
 /** A step reads this much, or one larger batch, and has a turn of the event loop to itself. */
 const STEP_BYTES = 256 * 1024
 /** Reads block the event loop. On a slow disk the pass becomes overdue instead of taking more of its time. */
-const BUSY_SHARE_MAX = 0.1
+const BUSY_FRACTION_MAX = 0.1
 /** How often the remaining work is measured again, because logs grow and shrink. */
 const ESTIMATE_MS = 60_000
 /** A pass is planned to end a little early, because its estimate is not exact. */
-const PLANNED_SHARE = 0.95
+const PLANNED_FRACTION = 0.95
 
-export type ScrubbedReplica = Pick<Replica, 'isGone' | 'isAlone'> & {
+export type ScrubbedReplica = Pick<Replica, 'isClosed' | 'isAlone'> & {
   readonly log: Pick<Replica['log'], 'sizeBytes' | 'segmentCount' | 'checkAll'>
   readonly directory: Pick<Replica['directory'], 'isStalled'>
 }
@@ -47,9 +47,9 @@ export class Scrub {
     const lengthMs = passMs() ?? Number.POSITIVE_INFINITY
     const elapsedMs = nowMs - pass.startedMs
     const stepsLeft = pass.stepsLeft(nowMs)
-    const ticksLeft = Math.max(1, (lengthMs * PLANNED_SHARE - elapsedMs) / tickMs)
+    const ticksLeft = Math.max(1, (lengthMs * PLANNED_FRACTION - elapsedMs) / tickMs)
     probe.progressed(pass.stepCount / (pass.stepCount + stepsLeft), Math.max(0, elapsedMs - lengthMs))
-    this.#creditMs = Math.min(this.#creditMs, 0) + tickMs * BUSY_SHARE_MAX
+    this.#creditMs = Math.min(this.#creditMs, 0) + tickMs * BUSY_FRACTION_MAX
     this.#run(pass, Math.ceil(stepsLeft / ticksLeft))
   }
 
@@ -110,8 +110,8 @@ class Pass {
   stepsLeft(nowMs: number): number {
     if (nowMs - this.#estimate.atMs >= ESTIMATE_MS) {
       let { stepCount } = this.#current
-      for (const { isGone, log } of this.#replicas.slice(this.#current.index)) {
-        if (!isGone) stepCount += Math.floor(log.sizeBytes / STEP_BYTES) + log.segmentCount + 1
+      for (const { isClosed, log } of this.#replicas.slice(this.#current.index)) {
+        if (!isClosed) stepCount += Math.floor(log.sizeBytes / STEP_BYTES) + log.segmentCount + 1
       }
       this.#estimate = { stepCount, atMs: nowMs }
     }
@@ -123,7 +123,7 @@ class Pass {
       this.#current = { index, stepCount: this.stepCount }
       const { log } = replica
       const checks = log.checkAll(STEP_BYTES)
-      for (let isDone = false; !isDone && !replica.isGone && !replica.isAlone && replica.log === log; ) {
+      for (let isDone = false; !isDone && !replica.isClosed && !replica.isAlone && replica.log === log; ) {
         // A read from a stalled disk would block the event loop.
         if (replica.directory.isStalled) {
           yield 0

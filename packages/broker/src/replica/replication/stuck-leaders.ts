@@ -26,7 +26,7 @@ export class StuckLeaders {
   }
 
   /** Called a few times a second for each leadership. */
-  review(leadership: Leadership): void {
+  check(leadership: Leadership): void {
     const { inSync, replica } = leadership
     const reason = inSync === null ? null : this.#reason(leadership, inSync)
     if (inSync === null || reason === null) return void this.#sinceMs.delete(leadership)

@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { ErrorName } from '@streambus/protocol'
 import { describe } from 'vitest'
-import { alterInSync, type IsrChangeRequest } from '../../../src/controller/alter-partition.ts'
+import { alterPartition, type IsrChangeRequest } from '../../../src/controller/alter-partition.ts'
 import {
   type Cluster,
   complete,
   EPOCHS,
   EVERY_TRANSITION,
-  electorateOf,
+  electionContextOf,
   isUnclean,
   MIN_ISRS,
   minIsr,
@@ -29,10 +29,10 @@ interface Case extends Transition {
 
 function* cases(requests: readonly IsrChangeRequest[], clusters: readonly Cluster[]): Generator<Case> {
   for (const cluster of clusters) {
-    const electorate = electorateOf(cluster)
+    const context = electionContextOf(cluster)
     for (const before of statesOf(REPLICAS)) {
       for (const request of requests) {
-        const result = alterInSync(before, request, electorate)
+        const result = alterPartition(before, request, context)
         const isError = typeof result === 'string'
         yield { before, request, cluster, error: isError ? result : null, after: isError ? before : result }
       }
@@ -48,7 +48,7 @@ const isResignation = ({ request }: Case): boolean => !request.isr.includes(requ
 const isAcceptedProposal = (each: Case): boolean => each.error === null && !isResignation(each)
 const isAcceptedResignation = (each: Case): boolean => each.error === null && isResignation(each)
 
-describe('alterInSync with the current epochs', () => {
+describe('alterPartition with the current epochs', () => {
   const available = subsets(REPLICAS).map(ids => [...ids, 4])
   const clusters = product<Cluster>({ available, full: [[], [1]], minInSync: MIN_ISRS, comparesLogs: BOOLEANS })
   testAll<Case>(() => cases(requestsWith([EPOCHS.leaderEpoch], [EPOCHS.partitionEpoch]), clusters), {
@@ -130,7 +130,7 @@ const ONLY_FROM_LEADER = {
   "exactly the leader's request is accepted": { holds: (each: Case) => (each.error === null) === isFromLeader(each) }
 }
 
-describe('alterInSync for a retry', () => {
+describe('alterPartition for a retry', () => {
   const hasIneligible = ({ request, cluster }: Case): boolean => !isSubset(request.isr, cluster.available)
   testAll<Case>(() => cases(proposalsWith([{ isRetry: true }]), CLUSTERS), {
     ...EVERY_TRANSITION,
@@ -138,7 +138,7 @@ describe('alterInSync for a retry', () => {
     'without an ineligible member, it has the effect of a first attempt': {
       when: each => isFromLeader(each) && !hasIneligible(each),
       holds: ({ before, after, request, cluster }) =>
-        isDeepStrictEqual(after, alterInSync(before, { ...request, isRetry: false }, electorateOf(cluster)))
+        isDeepStrictEqual(after, alterPartition(before, { ...request, isRetry: false }, electionContextOf(cluster)))
     },
     'with an ineligible member, it changes only the partition epoch': {
       when: each => isFromLeader(each) && hasIneligible(each),
@@ -147,13 +147,16 @@ describe('alterInSync for a retry', () => {
     'the first attempt is then stale, even if the member has become available': {
       when: each => isFromLeader(each) && hasIneligible(each),
       holds: ({ after, request, cluster }) =>
-        alterInSync(after, { ...request, isRetry: false }, electorateOf({ ...cluster, available: REPLICAS })) ===
-        'INVALID_UPDATE_VERSION'
+        alterPartition(
+          after,
+          { ...request, isRetry: false },
+          electionContextOf({ ...cluster, available: REPLICAS })
+        ) === 'INVALID_UPDATE_VERSION'
     }
   })
 })
 
-describe('alterInSync for a leader that yields', () => {
+describe('alterPartition for a leader that yields', () => {
   const clusters = CLUSTERS.map(cluster => ({ ...cluster, isUncleanAllowed: true }))
   const successorsOf = ({ before, cluster }: Case): number[] => among(except(before.isr, [1]), cluster.available)
   testAll<Case>(() => cases(proposalsWith([{ isYielding: true }]), clusters), {
@@ -175,7 +178,7 @@ describe('alterInSync for a leader that yields', () => {
   })
 })
 
-describe("alterInSync with the leader's minimum ISR", () => {
+describe("alterPartition with the leader's minimum ISR", () => {
   testAll<Case>(() => cases(proposalsWith([1, 2, 3].map(minInSync => ({ minInSync }))), CLUSTERS), {
     ...EVERY_TRANSITION,
     "that minimum, not the controller's, decides whether other replicas stay eligible": {
@@ -186,7 +189,7 @@ describe("alterInSync with the leader's minimum ISR", () => {
   })
 })
 
-describe('alterInSync with other epochs', () => {
+describe('alterPartition with other epochs', () => {
   const around = (epoch: number): number[] => [epoch - 1, epoch, epoch + 1]
   const plain = requestsWith(around(EPOCHS.leaderEpoch), around(EPOCHS.partitionEpoch))
   const requests = plain.flatMap(each => [each, { ...each, isRetry: true }, { ...each, isYielding: true }])

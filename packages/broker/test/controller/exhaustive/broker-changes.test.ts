@@ -1,5 +1,9 @@
 import { describe } from 'vitest'
-import { changeBroker, type ElectionRules, registerBroker } from '../../../src/controller/broker-changes.ts'
+import {
+  applyBrokerRegistrationChange,
+  type ElectionRules,
+  registerBroker
+} from '../../../src/controller/broker-changes.ts'
 import { MetadataState, type PartitionImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { LOG_COMPARISON_VERSION } from '../../../src/rpc/table.ts'
@@ -86,7 +90,7 @@ function* cases(): Generator<Case> {
     image.applyAll(
       isRegistration(setup.event)
         ? registerBroker(image, { nodeId: NODE, ...ADDRESS, ...REGISTRATIONS[setup.event] }, rules)
-        : changeBroker(image, { nodeId: NODE, ...STATES[setup.event] }, rules)
+        : applyBrokerRegistrationChange(image, { nodeId: NODE, ...STATES[setup.event] }, rules)
     )
     const live = [...image.brokers.values()].filter(each => !each.isFenced && !each.isStopping).map(each => each.nodeId)
     for (const before of earlier) yield { ...setup, live, before, after: partitions()[before.index] as PartitionImage }
@@ -96,7 +100,7 @@ function* cases(): Generator<Case> {
 const hasCrashed = ({ event }: Case): boolean => event === 'crashed' || event === 'disk replaced'
 const othersComplete = ({ before }: Case): readonly number[] => except(complete(before), [NODE])
 
-describe('changeBroker and registerBroker', () => {
+describe('applyBrokerRegistrationChange and registerBroker', () => {
   testAll<Case>(cases, {
     ...EVERY_TRANSITION,
     ...NO_NEW_COMPLETE_REPLICA,

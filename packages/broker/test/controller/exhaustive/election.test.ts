@@ -4,7 +4,7 @@ import {
   type Cluster,
   complete,
   EVERY_TRANSITION,
-  electorateOf,
+  electionContextOf,
   isUnclean,
   MIN_ISRS,
   minIsr,
@@ -35,7 +35,7 @@ function* cases(): Generator<Case> {
     for (const cluster of clusters) {
       const needsLogs = cluster.comparesLogs && before.replicas.length > 1
       const survivors = among(before.isr, cluster.available)
-      yield { before, cluster, survivors, needsLogs, after: elect(before, electorateOf(cluster)) }
+      yield { before, cluster, survivors, needsLogs, after: elect(before, electionContextOf(cluster)) }
     }
   }
 }
@@ -86,7 +86,7 @@ describe('elect', () => {
       holds: ({ after }) => after.leader !== -1
     },
     'a second election changes nothing': {
-      holds: ({ after, cluster }) => elect(after, electorateOf(cluster)) === after
+      holds: ({ after, cluster }) => elect(after, electionContextOf(cluster)) === after
     }
   })
 })

@@ -1,5 +1,5 @@
 // Enumerates the states of a partition, and states the rules for every change of one without using the product's code.
-import type { Electorate } from '../../../src/controller/election.ts'
+import type { ElectionContext } from '../../../src/controller/election.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
 import { among, except, isSameSet, isSubset, type Property, subsets } from './properties.ts'
 
@@ -19,7 +19,7 @@ export function statesOf(replicas: readonly number[]): PartitionImage[] {
   )
 }
 
-/** An Electorate as plain data, which a counterexample can show. */
+/** An ElectionContext as plain data, which a counterexample can show. */
 export interface Cluster {
   readonly available: readonly number[]
   /** The brokers with a full disk. */
@@ -29,7 +29,7 @@ export interface Cluster {
   readonly isUncleanAllowed?: boolean
 }
 
-export function electorateOf(cluster: Cluster): Electorate {
+export function electionContextOf(cluster: Cluster): ElectionContext {
   const { available, full = [], minInSync, comparesLogs, isUncleanAllowed = false } = cluster
   const isAvailable = (id: number): boolean => available.includes(id)
   return { minInSync, comparesLogs, isUncleanAllowed, isAvailable, hasSpace: id => !full.includes(id) }

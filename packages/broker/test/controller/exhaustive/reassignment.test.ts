@@ -10,7 +10,7 @@ import {
   type Cluster,
   complete,
   EVERY_TRANSITION,
-  electorateOf,
+  electionContextOf,
   minIsr,
   NO_NEW_COMPLETE_REPLICA,
   statesOf,
@@ -107,7 +107,7 @@ describe('reassign', () => {
   testAll<Case>(function* () {
     for (const { before, cluster } of situations()) {
       for (const target of targets)
-        yield { before, cluster, target, after: reassign(before, target, electorateOf(cluster)) }
+        yield { before, cluster, target, after: reassign(before, target, electionContextOf(cluster)) }
     }
   }, TOWARDS_TARGET)
 })
@@ -115,7 +115,7 @@ describe('reassign', () => {
 describe('finishReassignment', () => {
   testAll<Case>(function* () {
     for (const { before, cluster } of situations()) {
-      yield { before, cluster, target: targetOf(before), after: finishReassignment(before, electorateOf(cluster)) }
+      yield { before, cluster, target: targetOf(before), after: finishReassignment(before, electionContextOf(cluster)) }
     }
   }, TOWARDS_TARGET)
 })
@@ -123,7 +123,7 @@ describe('finishReassignment', () => {
 describe('cancelReassignment', () => {
   function* cases(): Generator<Case> {
     for (const { before, cluster } of situations()) {
-      const result = cancelReassignment(before, electorateOf(cluster))
+      const result = cancelReassignment(before, electionContextOf(cluster))
       const outcome = typeof result === 'string' ? { error: result, after: before } : { after: result }
       yield { before, cluster, target: originalOf(before), ...outcome }
     }
@@ -145,12 +145,12 @@ describe('cancelReassignment', () => {
 
 describe('fenceRemovedReplicas', () => {
   function* cases(): Generator<Transition & { readonly unfenced: PartitionImage }> {
-    const electorate = electorateOf({ available: BROKERS, minInSync: 1, comparesLogs: true })
+    const context = electionContextOf({ available: BROKERS, minInSync: 1, comparesLogs: true })
     for (const state of states()) {
       const logStarts = [0, 1].map(age => ({ logStart: { leaderEpoch: state.leaderEpoch - age, offset: 7 } }))
       for (const before of [state, ...logStarts.map(logStart => ({ ...state, ...logStart }))]) {
         for (const target of subsets(BROKERS).slice(1)) {
-          const unfenced = reassign(before, target, electorate)
+          const unfenced = reassign(before, target, context)
           yield { before, unfenced, after: fenceRemovedReplicas(before, unfenced) }
         }
       }

@@ -5,7 +5,7 @@ import { type LostVotersOptions, removedVoters, withoutLostVoters } from '../../
 const member = (id: string) => ({ id, address: `${id}:1` })
 const snapshot = { index: 4, term: 2, membership: { voters: [member('1-a')], learners: [member('2-b')] } }
 
-async function goOn(lost: string[], voters = ['1-a']) {
+async function recoverAlone(lost: string[], voters = ['1-a']) {
   const membership = { voters: voters.map(member), learners: [member('2-b')] }
   const entries = [{ kind: 'membership', membership, index: 5, term: 3 } as const]
   const stored: LostVotersOptions['stored'] = { vote: { term: 6, vote: '1-a' }, snapshot, entries, recoverTo: null }
@@ -32,7 +32,7 @@ async function goOn(lost: string[], voters = ['1-a']) {
 }
 
 test('a broker goes on alone, in a term that nobody has had, when all other voters are lost', async () => {
-  const { next, written } = await goOn(['a', 'x'])
+  const { next, written } = await recoverAlone(['a', 'x'])
   const entry = { index: 6, term: 7, membership: { voters: [member('2-b')], learners: [] } }
   expect(next.entries).toMatchObject([{ index: 5 }, entry])
   expect(next.vote).toEqual({ term: 7, vote: null })
@@ -44,7 +44,7 @@ test.each([
   ['one may come back', ['a'], ['1-a', '3-c']],
   ['it is alone already', ['a'], ['2-b']]
 ])('nothing changes when %s', async (_, lost, voters) => {
-  const { next, stored, written } = await goOn(lost, voters)
+  const { next, stored, written } = await recoverAlone(lost, voters)
   expect([next, written]).toEqual([stored, []])
 })
 

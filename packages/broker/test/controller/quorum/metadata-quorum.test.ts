@@ -3,14 +3,14 @@ import { LogCorrupt, LogDirectory, SILENT_LOG_PROBE } from '@streambus/storage-l
 import { crashChoices, ManualClock, MemoryDisk, SeededPrng, TraceReplay } from '@streambus/testkit'
 import { Packr } from 'msgpackr/pack'
 import { describe, expect, test, vi } from 'vitest'
-import { metadataHome } from '../../../src/controller/quorum/metadata-home.ts'
+import { metadataHome } from '../../../src/controller/quorum/metadata-location.ts'
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
 import { ProposalRefused } from '../../../src/controller/quorum/metadata-stream.ts'
 import { type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
 import { completed, letRun } from '../../completed.ts'
-import { writeFormerLog } from '../former-log.ts'
 import { dump } from '../harness.ts'
+import { writeLegacyLog } from '../legacy-log.ts'
 
 const FORMER = '/data/__cluster_metadata-0'
 const FORMER_SEGMENT = `${FORMER}/00000000000000000000.log`
@@ -213,7 +213,7 @@ test('from the first start on, no single file that rots or is cut takes anything
 })
 
 /** Starts on `disk` and proposes a topic; then again after a kill or a power cut at each step of that. */
-async function cutEverywhere(disk: MemoryDisk): Promise<void> {
+async function crashAtEveryStep(disk: MemoryDisk): Promise<void> {
   const trace = disk.record<string>()
   const { quorum, store } = await open(disk)
   const before = JSON.stringify(dump(store.image))
@@ -240,7 +240,7 @@ async function cutEverywhere(disk: MemoryDisk): Promise<void> {
 }
 
 test('a first start can end anywhere', async () => {
-  await cutEverywhere(new MemoryDisk())
+  await crashAtEveryStep(new MemoryDisk())
 })
 
 describe('metadata of format 1', () => {
@@ -251,7 +251,7 @@ describe('metadata of format 1', () => {
     disk.makeDirectory(FORMER)
     disk.syncDirectory('/')
     disk.syncDirectory('/data')
-    return { disk, positions: writeFormerLog(disk, new ManualClock(), { directory: FORMER, batches }) }
+    return { disk, positions: writeLegacyLog(disk, new ManualClock(), { directory: FORMER, batches }) }
   }
 
   test('goes on in a log of its own, with higher indexes and terms', async () => {
@@ -267,7 +267,7 @@ describe('metadata of format 1', () => {
   test('is there whole, wherever a kill or a power cut ends the change of formats', async () => {
     const { disk } = former()
     disk.crash({ choice: { kind: 'all' } })
-    await cutEverywhere(disk)
+    await crashAtEveryStep(disk)
   })
 
   test('planted: metadata is believed without its CRC after a clean stop', async () => {

@@ -1,36 +1,36 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { nextVoter, spareVoter, wantedVoterCount } from '../../../src/controller/quorum/quorum-size.ts'
+import { nextVoter, voterToDemote, wantedVoterCount } from '../../../src/controller/quorum/quorum-size.ts'
 
 test('the first brokers vote, always an odd number of them', () => {
   expect([1, 2, 3, 4, 5, 6, 9].map(wantedVoterCount)).toEqual([1, 1, 3, 3, 5, 5, 5])
 })
 
-interface Some {
+interface QuorumShape {
   readonly voters: string
   readonly learners?: string
   /** Those that are away, and those that do not belong to the cluster any more. */
-  readonly away?: string
+  readonly down?: string
   readonly left?: string
 }
 
 /** One letter each. */
-function membersOf({ voters, learners = '', away = '', left = '' }: Some) {
+function membersOf({ voters, learners = '', down = '', left = '' }: QuorumShape) {
   const isIn = (ids: string) => (id: string) => !ids.includes(id)
   return {
     voters: Array.from(voters),
     learners: Array.from(learners),
-    isAlive: isIn(away),
+    isAlive: isIn(down),
     isRegistered: isIn(left),
     rackOf: () => null
   }
 }
 
 test('the next voter is one that is there, and has not left', () => {
-  const next = (some: Some) => nextVoter(membersOf(some))
+  const next = (some: QuorumShape) => nextVoter(membersOf(some))
   expect(next({ voters: 'a', learners: 'b' })).toBeNull()
-  expect(next({ voters: 'a', learners: 'bcd', away: 'b' })).toBe('c')
-  expect(next({ voters: 'a', learners: 'bc', away: 'bc' })).toBeNull()
+  expect(next({ voters: 'a', learners: 'bcd', down: 'b' })).toBe('c')
+  expect(next({ voters: 'a', learners: 'bc', down: 'bc' })).toBeNull()
   // On the way from one to three there are two for a moment.
   expect(next({ voters: 'ac', learners: 'b' })).toBe('b')
   expect(next({ voters: 'a', learners: 'bc', left: 'b' })).toBeNull()
@@ -38,7 +38,7 @@ test('the next voter is one that is there, and has not left', () => {
 })
 
 test('when brokers have left, as many votes go as are too many, never that of the leader', () => {
-  const spare = (some: Some, leader: string) => spareVoter(membersOf(some), id => id === leader)
+  const spare = (some: QuorumShape, leader: string) => voterToDemote(membersOf(some), id => id === leader)
   expect(spare({ voters: 'abc' }, 'a')).toBeNull()
   expect(spare({ voters: 'ab' }, 'b')).toBe('a')
   expect(spare({ voters: 'ab' }, 'a')).toBe('b')
@@ -46,9 +46,9 @@ test('when brokers have left, as many votes go as are too many, never that of th
   expect(spare({ voters: 'a', learners: 'b' }, 'a')).toBeNull()
   // Whoever has left goes first, unless somebody is away: the rest would have to wait for it.
   expect(spare({ voters: 'abc', left: 'b' }, 'a')).toBe('b')
-  expect(spare({ voters: 'abc', left: 'b', away: 'c' }, 'a')).toBe('c')
+  expect(spare({ voters: 'abc', left: 'b', down: 'c' }, 'a')).toBe('c')
   expect(spare({ voters: 'ab', left: 'a' }, 'a')).toBeNull()
-  expect(spare({ voters: 'abc', learners: 'd', left: 'b', away: 'c' }, 'a')).toBeNull()
+  expect(spare({ voters: 'abc', learners: 'd', left: 'b', down: 'c' }, 'a')).toBeNull()
 })
 
 test('whoever leaves one after the other, those that stay can always decide, and have all votes in the end', () => {
@@ -65,7 +65,7 @@ test('whoever leaves one after the other, those that stay can always decide, and
           isRegistered: (id: string) => !left.includes(id),
           rackOf: () => null
         }
-        const out = spareVoter(members, id => id === leader)
+        const out = voterToDemote(members, id => id === leader)
         const next = nextVoter(members)
         if (out !== null) [voters, learners] = [voters.filter(id => id !== out), [...learners, out]]
         else if (left.includes(leader) && voters.some(members.isRegistered))
@@ -94,7 +94,7 @@ test('in whatever order brokers join, voters settle, and with three racks the qu
       const rackOf = (id: number): string | null => racks[id] ?? null
       const step = (): boolean => {
         const members = { voters, learners, isAlive: () => true, isRegistered: () => true, rackOf }
-        const out = spareVoter(members, id => id === voters[leaderChoice % voters.length])
+        const out = voterToDemote(members, id => id === voters[leaderChoice % voters.length])
         const next = nextVoter(members)
         if (out !== null) [voters, learners] = [voters.filter(id => id !== out), [...learners, out]]
         else if (next !== null) [voters, learners] = [[...voters, next], learners.filter(id => id !== next)]
@@ -117,13 +117,13 @@ test('in whatever order brokers join, voters settle, and with three racks the qu
 test('voters are not swapped between racks while one is down', () => {
   const rackOf = (id: string): string => (id === 'b' ? 'a' : id)
   expect(nextVoter({ ...membersOf({ voters: 'abc', learners: 'd' }), rackOf })).toBe('d')
-  expect(nextVoter({ ...membersOf({ voters: 'abc', learners: 'd', away: 'c' }), rackOf })).toBeNull()
+  expect(nextVoter({ ...membersOf({ voters: 'abc', learners: 'd', down: 'c' }), rackOf })).toBeNull()
 })
 
 test('an odd number of voters grows only if two learners can be promoted', () => {
-  expect(nextVoter(membersOf({ voters: 'a', learners: 'bc', away: 'c' }))).toBeNull()
-  expect(nextVoter(membersOf({ voters: 'abc', learners: 'de', away: 'e' }))).toBeNull()
+  expect(nextVoter(membersOf({ voters: 'a', learners: 'bc', down: 'c' }))).toBeNull()
+  expect(nextVoter(membersOf({ voters: 'abc', learners: 'de', down: 'e' }))).toBeNull()
   expect(nextVoter(membersOf({ voters: 'abc', learners: 'de' }))).toBe('d')
   // A decommissioned voter is still replaced.
-  expect(nextVoter(membersOf({ voters: 'a', learners: 'bcd', left: 'a', away: 'cd' }))).toBe('b')
+  expect(nextVoter(membersOf({ voters: 'a', learners: 'bcd', left: 'a', down: 'cd' }))).toBe('b')
 })

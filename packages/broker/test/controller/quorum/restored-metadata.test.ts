@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { planRestore, type RestorePlan } from '../../../src/controller/quorum/restored-metadata.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
-import { type MetadataRecord, piecesOf, RecordCodec } from '../../../src/metadata/records.ts'
+import { chunksOf, type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
 import { mayHaveDiverged, type RemoteLog } from '../../../src/metadata/remote-table.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]
@@ -98,7 +98,7 @@ test('a backup with all records is restored without tiering, so that retention d
 
 test('many remote segments do not make a Raft entry large', () => {
   const plan = planRestore({ records: tieredBackup(10_000), brokerIds: [1], seed: 'a', origin: 's3://second' })
-  const pieces = [...piecesOf(plan.records)]
+  const pieces = [...chunksOf(plan.records)]
   expect(Math.max(...pieces.map(piece => new RecordCodec().encodeAll(piece).length))).toBeLessThan(256 * 1024)
   expect(stateOf({ ...plan, records: pieces.flat() }).remote.logOf('id', 0)?.segments).toHaveLength(10_000)
 })

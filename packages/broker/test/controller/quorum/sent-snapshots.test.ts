@@ -56,7 +56,7 @@ test('pieces that are sent twice count once, and each member for itself', () => 
     clock.advance(10)
     const bytes = new Uint8Array(100)
     const message: SnapshotPiece = { kind: 'snapshot-piece', snapshot: { index, term: 1 }, piece, pieceCount: 3, bytes }
-    sent.noticed(to, message)
+    sent.onChunkSent(to, message)
   }
   for (const piece of [0, 1, 1]) send('2-a', piece)
   send('3-b', 2)

@@ -16,9 +16,9 @@ import type { CompactionRunner } from '../../../src/replica/log-dirs/cleaner/run
 import { DirectoryState } from '../../../src/replica/log-dirs/directory-state.ts'
 import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
 import { Replica } from '../../../src/replica/replica.ts'
-import { Following, type FollowingEvents } from '../../../src/replica/replication/following.ts'
+import { type FollowerEvents, Following } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
-import { answerIn, ask, hostOf, Leadership, ManualClock, served, settle, TOPIC_ID } from './replicas.ts'
+import { hostOf, Leadership, ManualClock, responseIn, sendFetch, served, settle, TOPIC_ID } from './replicas.ts'
 
 export const DIRECTORY = '/data/t-0'
 export const BROKERS = [1, 2, 3] as const
@@ -74,7 +74,7 @@ export class CompactedPartition {
   /** [log.cleaner.replica.wait.max.ms] */
   purgeWaitMsMax = Number.POSITIVE_INFINITY
   /** Called before a follower's log is dropped. */
-  onResync: NonNullable<FollowingEvents['resynced']> = () => {}
+  onResync: NonNullable<FollowerEvents['resynced']> = () => {}
   readonly #nodes = BROKERS.map(() => new Node(this.clock))
   #partitionEpoch = 0
   #uncleanEpoch = -1
@@ -120,7 +120,7 @@ export class CompactedPartition {
   async fetch(id: number, responses = RESPONSES_MAX): Promise<void> {
     if (id === this.leaderId || !this.replicas.includes(id)) return
     const node = this.node(id)
-    const events: FollowingEvents = {
+    const events: FollowerEvents = {
       truncated: () => void this.events.push(`truncated ${id}`),
       resynced: (...of) => {
         this.events.push(`resynced ${id}`)
@@ -134,7 +134,7 @@ export class CompactedPartition {
     const sessions = served(this.clock, this.leadership)
     for (let count = 0; count < responses; count++) {
       await settle()
-      const response = answerIn(await ask(sessions, [node.following.request(1)], { brokerId: id }))
+      const response = responseIn(await sendFetch(sessions, [node.following.request(1)], { brokerId: id }))
       if (response === undefined || ['stop', 'later'].includes(node.following.accept(response))) break
     }
     await settle()
@@ -190,7 +190,7 @@ export class CompactedPartition {
   /** Lets time pass without a fetch. */
   wait(ms: number): void {
     this.clock.advance(ms)
-    this.leadership.reviewFollowers()
+    this.leadership.checkFollowers()
   }
 
   /** The caller makes sure that `id` has every committed record, unless the election is unclean. */

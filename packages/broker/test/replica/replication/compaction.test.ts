@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { CompactionRunner } from '../../../src/replica/log-dirs/cleaner/runner.ts'
 import { BROKERS, CompactedPartition, DIRECTORY } from './compacted-partition.ts'
-import { NO_NEWS, rolesOf } from './replicas.ts'
+import { EMPTY_RESPONSE, rolesOf } from './replicas.ts'
 
 const PRODUCER = 7
 
@@ -96,9 +96,9 @@ describe('a follower whose log is reset during a compaction round', () => {
     const resetting = (inner: CompactionRunner): CompactionRunner => ({
       ...inner,
       async run(job) {
-        if (when === 'before') node.replica.restartAt(0)
+        if (when === 'before') node.replica.truncateFullyAndStartAt(0)
         const result = await inner.run(job)
-        node.replica.restartAt(0)
+        node.replica.truncateFullyAndStartAt(0)
         return result
       }
     })
@@ -221,7 +221,7 @@ describe('a replica that loses its log start file', () => {
     await partition.pad()
     await partition.fetch(2)
     partition.leadership.deleteRecordsBefore(1)
-    partition.node(2).following?.accept({ ...NO_NEWS, highWatermark: 3, logStartOffset: 1 })
+    partition.node(2).following?.accept({ ...EMPTY_RESPONSE, highWatermark: 3, logStartOffset: 1 })
     expect([lose(partition, 1), lose(partition, 2)]).toEqual([1, 1])
   })
 
@@ -229,7 +229,7 @@ describe('a replica that loses its log start file', () => {
     const partition = new CompactedPartition()
     await partition.pad()
     partition.leadership.deleteRecordsBefore(1)
-    partition.node(1).replica.restartAt(0)
+    partition.node(1).replica.truncateFullyAndStartAt(0)
     await partition.pad()
     expect(lose(partition, 1)).toBe(0)
   })

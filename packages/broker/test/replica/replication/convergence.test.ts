@@ -1,16 +1,16 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Replica } from '../../../src/replica/replica.ts'
-import { Following } from '../../../src/replica/replication/following.ts'
+import { Following } from '../../../src/replica/replication/follower-fetch-state.ts'
 import {
-  answerIn,
-  ask,
   batchOf,
   hostOf,
   Leadership,
   ManualClock,
   NO_EVENTS,
   newReplica,
+  responseIn,
+  sendFetch,
   served,
   settle
 } from './replicas.ts'
@@ -56,7 +56,7 @@ async function lead(replicas: readonly Replica[], { leader, writes, answers }: T
     const following = new Following(replica, { leader: 1, leaderEpoch: epoch, events: NO_EVENTS, onDurable() {} })
     for (let count = 0; count < (answers[i] as number); count++) {
       await settle()
-      const answer = answerIn(await ask(sessions, [following.request(1)]))
+      const answer = responseIn(await sendFetch(sessions, [following.request(1)]))
       if (answer === undefined) break
       following.accept(answer)
     }
@@ -67,7 +67,7 @@ async function lead(replicas: readonly Replica[], { leader, writes, answers }: T
   leadership.end('NOT_LEADER_OR_FOLLOWER')
 }
 
-async function endsAlike(terms: readonly Term[]): Promise<void> {
+async function expectConvergence(terms: readonly Term[]): Promise<void> {
   const replicas = [0, 1, 2].map(() => newReplica().replica)
   for (const [i, term] of terms.entries()) await lead(replicas, term, i + 1)
   await lead(replicas, { leader: 0, writes: 1, answers: [ENOUGH, ENOUGH, ENOUGH] }, terms.length + 1)
@@ -77,19 +77,19 @@ async function endsAlike(terms: readonly Term[]): Promise<void> {
 
 test('planted: a leader looks at the end of an epoch, and not whether it is the same one', async () => {
   // The second leader's batch lies where the third one has an older batch.
-  await endsAlike([
+  await expectConvergence([
     { leader: 0, writes: 2, answers: [0, 0, 0] },
     { leader: 1, writes: 1, answers: [0, 0, 0] }
   ])
 })
 
 test('planted: a former leader keeps an epoch in which it wrote nothing', async () => {
-  await endsAlike([
+  await expectConvergence([
     { leader: 0, writes: 2, answers: [0, 0, 0] },
     { leader: 1, writes: 0, answers: [0, 0, 0] }
   ])
 })
 
 test('whoever led before, all logs become that of the leader', async () => {
-  await fc.assert(fc.asyncProperty(TERMS, endsAlike))
+  await fc.assert(fc.asyncProperty(TERMS, expectConvergence))
 })

@@ -4,15 +4,15 @@ import { expect, test } from 'vitest'
 import { deleteRecordsHandler } from '../../../src/handlers/21-delete-records.ts'
 import type { IsrHost, IsrProposal } from '../../../src/replica/isr-tracker.ts'
 import {
-  answerIn,
-  ask,
   batchOf,
   fetchFrom,
   hostOf,
   Leadership,
   ManualClock,
   newReplica,
+  responseIn,
   rolesOf,
+  sendFetch,
   served,
   settle
 } from './replicas.ts'
@@ -29,7 +29,7 @@ async function leading(isr: readonly number[], overrides: Partial<IsrHost> = {})
   leader.update(rolesOf(isr), host)
   await settle()
   const report = async (brokerId: number, logStartOffset: number): Promise<void> => {
-    leader.fetched({ brokerId, brokerEpoch: 1, lastContactMs: clock.monotonicMs() }, END, logStartOffset)
+    leader.onFollowerFetch({ brokerId, brokerEpoch: 1, lastContactMs: clock.monotonicMs() }, END, logStartOffset)
     await settle()
   }
   for (const id of isr.slice(1)) await report(id, 0)
@@ -100,21 +100,21 @@ test('a follower that does not report the new log start by itself is made to sen
   const sessions = served(clock, leader)
   const position = { partition: 0, currentLeaderEpoch: 1, fetchOffset: END, lastFetchedEpoch: 1, logStartOffset: 0 }
   const rest = { partitionMaxBytes: 100, replicaDirectoryId: ZERO_UUID, highWatermark: END }
-  const { sessionId = 0 } = await ask(sessions, [{ ...position, ...rest }])
+  const { sessionId = 0 } = await sendFetch(sessions, [{ ...position, ...rest }])
   leader.deleteRecordsBefore(2)
   clock.advance(10)
-  expect(answerIn(await ask(sessions, [], { sessionId, sessionEpoch: 1 }))?.logStartOffset).toBe(2)
-  leader.reviewFollowers()
-  const response = answerIn(await ask(sessions, [], { sessionId, sessionEpoch: 2 }))
+  expect(responseIn(await sendFetch(sessions, [], { sessionId, sessionEpoch: 1 }))?.logStartOffset).toBe(2)
+  leader.checkFollowers()
+  const response = responseIn(await sendFetch(sessions, [], { sessionId, sessionEpoch: 2 }))
   expect(response?.errorCode).toBe(Errors.OFFSET_NOT_AVAILABLE.code)
 })
 
 test('a leadership is checked for timeouts as long as a deletion waits', async () => {
   const { leader, report, deleteRecords } = await leading([1, 2])
   await deleteRecords()
-  expect(leader.isAwaited).toBe(true)
+  expect(leader.hasWaiters).toBe(true)
   await report(2, 2)
-  expect(leader.isAwaited).toBe(false)
+  expect(leader.hasWaiters).toBe(false)
 })
 
 test('a follower that got the new log start with records gets no other response before it fetches again', async () => {
@@ -122,7 +122,7 @@ test('a follower that got the new log start with records gets no other response 
   const sessions = served(clock, leader)
   leader.deleteRecordsBefore(2)
   leader.appendOwn(batchOf('d'))
-  const { sessionId = 0 } = await ask(sessions, [fetchFrom(END)])
-  leader.reviewFollowers()
-  expect((await ask(sessions, [], { sessionId, sessionEpoch: 1 })).responses).toEqual([])
+  const { sessionId = 0 } = await sendFetch(sessions, [fetchFrom(END)])
+  leader.checkFollowers()
+  expect((await sendFetch(sessions, [], { sessionId, sessionEpoch: 1 })).responses).toEqual([])
 })

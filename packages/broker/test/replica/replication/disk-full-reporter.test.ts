@@ -8,20 +8,20 @@ test('the cluster is told of a full disk until it knows, and of room again', asy
   const partitions = { isOutOfSpace: false }
   let known = false
   let isHeard = false
-  const told: boolean[] = []
+  const reported: boolean[] = []
   const cluster = {
     isFull: () => known,
-    async tell(isFull: boolean) {
-      told.push(isFull)
+    async report(isFull: boolean) {
+      reported.push(isFull)
       if (isHeard) known = isFull
     }
   }
   const news = new DiskFullReporter({ clock, nodeId: 1, partitions, cluster })
   const review = async (): Promise<boolean[]> => {
-    news.review()
-    news.review()
+    news.tick()
+    news.tick()
     await letRun()
-    return told.splice(0)
+    return reported.splice(0)
   }
   expect(await review()).toEqual([])
   partitions.isOutOfSpace = true

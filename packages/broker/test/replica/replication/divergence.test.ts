@@ -9,8 +9,12 @@ import type { Log } from '../../../src/observability/log.ts'
 import type { RepeatedLines } from '../../../src/observability/repeated-lines.ts'
 import { replicationLines } from '../../../src/observability/replication-lines.ts'
 import type { Replica } from '../../../src/replica/replica.ts'
-import { Following, type FollowingEvents, type LeaderResponse } from '../../../src/replica/replication/following.ts'
-import { batchOf, NO_EVENTS, NO_NEWS, newReplica, segmentPath, withRoles } from './replicas.ts'
+import {
+  type FollowerEvents,
+  Following,
+  type LeaderResponse
+} from '../../../src/replica/replication/follower-fetch-state.ts'
+import { batchOf, EMPTY_RESPONSE, NO_EVENTS, newReplica, segmentPath, withRoles } from './replicas.ts'
 
 const LEADER_EPOCH = 2
 
@@ -19,13 +23,13 @@ function at(offset: number, batch: Buffer, epoch = 1): Buffer {
   return batch
 }
 
-function follow(replica: Replica, election: 'clean' | 'unclean', events: FollowingEvents = NO_EVENTS): Following {
+function follow(replica: Replica, election: 'clean' | 'unclean', events: FollowerEvents = NO_EVENTS): Following {
   withRoles(replica, { isInIsr: false, uncleanEpoch: election === 'clean' ? -1 : LEADER_EPOCH })
   return new Following(replica, { leader: 1, leaderEpoch: LEADER_EPOCH, events, onDurable() {} })
 }
 
 function divergingAt(endOffset: number, logStartOffset = 0): LeaderResponse {
-  return { ...NO_NEWS, logStartOffset, divergingEpoch: { epoch: 1, endOffset } }
+  return { ...EMPTY_RESPONSE, logStartOffset, divergingEpoch: { epoch: 1, endOffset } }
 }
 
 describe("a transaction that only the follower has, below the leader's log start, does not hold back its LSO", () => {
@@ -34,7 +38,7 @@ describe("a transaction that only the follower has, below the leader's log start
     const { replica } = newReplica()
     const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true }
     const batch = new RecordBatchBuilder().append({ value: Buffer.from('a'), timestamp: 1_000 }).build(producer)
-    replica.appendFollowed(at(0, batch), 1)
+    replica.appendAsFollower(at(0, batch), 1)
     return replica
   }
 
@@ -42,7 +46,7 @@ describe("a transaction that only the follower has, below the leader's log start
     const { replica } = following
     const records = at(1, batchOf('b'), LEADER_EPOCH)
     for (let count = 0; count < 2 && replica.highWatermark < 2; count++)
-      following.accept({ ...NO_NEWS, records, logStartOffset: 1, highWatermark: 2 })
+      following.accept({ ...EMPTY_RESPONSE, records, logStartOffset: 1, highWatermark: 2 })
     return [replica.highWatermark, replica.lastStableOffset]
   }
 
@@ -52,7 +56,7 @@ describe("a transaction that only the follower has, below the leader's log start
 
   test('if it is told to truncate to that offset after an unclean election', () => {
     const replica = withOpenTransaction()
-    replica.appendFollowed(at(1, batchOf('lost')), 1)
+    replica.appendAsFollower(at(1, batchOf('lost')), 1)
     const following = follow(replica, 'unclean')
     following.accept(divergingAt(1, 1))
     expect(replica.log.firstUndecidedOffset).toBe(-1)
@@ -71,7 +75,7 @@ describe('the records that a follower truncates', () => {
   function withBatches(count: number, valueBytes = 10) {
     const { disk, replica } = newReplica()
     const batches = Array.from({ length: count }, (_, offset) => at(offset, batchOf(`${offset}`.repeat(valueBytes))))
-    for (const batch of batches) replica.appendFollowed(batch, 1)
+    for (const batch of batches) replica.appendAsFollower(batch, 1)
     return { disk, replica, batches }
   }
 
@@ -106,7 +110,11 @@ describe('the records that a follower truncates', () => {
 
   test("are all saved if the leader's log starts beyond them after an unclean election", () => {
     const { disk, replica, batches } = withBatches(3)
-    follow(replica, 'unclean').accept({ ...NO_NEWS, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 9 })
+    follow(replica, 'unclean').accept({
+      ...EMPTY_RESPONSE,
+      errorCode: Errors.OFFSET_OUT_OF_RANGE.code,
+      logStartOffset: 9
+    })
     expect(replica.log.logStartOffset).toBe(9)
     expect(savedOn(disk, batches)).toEqual([[0], true])
   })
@@ -119,7 +127,7 @@ describe('the records that a follower truncates', () => {
   ])('are %s', (_, ...[isCompacted, epoch, leaderStart, savedOffset]) => {
     const { disk, replica } = newReplica(undefined, { isCompacted })
     const batches = [0, 1, 2].map(offset => at(offset, batchOf('a'), epoch))
-    for (const batch of batches) replica.appendFollowed(batch, epoch)
+    for (const batch of batches) replica.appendAsFollower(batch, epoch)
     follow(replica, 'unclean').accept(divergingAt(1, leaderStart))
     expect(savedOn(disk, batches.slice(savedOffset))).toEqual([[savedOffset], true])
   })
@@ -128,7 +136,7 @@ describe('the records that a follower truncates', () => {
     const { disk, replica, batches } = withBatches(2)
     replica.commitFollowed(1)
     withRoles(replica, { isAlone: false })
-    replica.watchDamage()
+    replica.watchCorruption()
     disk.flipBit(segmentPath(0), Buffer.concat(batches).length - 2, 0)
     follow(replica, 'clean').accept(divergingAt(1))
     expect([replica.log.logEndOffset, replica.isDamaged]).toEqual([1, false])
@@ -158,7 +166,7 @@ test.each([
   const { replica } = newReplica()
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
   const batch = new RecordBatchBuilder().append({ value: Buffer.from('a'), timestamp: 1_000 }).build(producer)
-  replica.appendFollowed(at(0, batch, each.epoch), each.epoch)
+  replica.appendAsFollower(at(0, batch, each.epoch), each.epoch)
   replica.moveLogStart(1)
   follow(replica, each.election)
   expect(Array.from(replica.log.activeProducers(), ({ producerId }) => producerId)).toEqual(each.producers)
@@ -168,7 +176,7 @@ test('a log that a truncation empties after an unclean election forgets the prod
   const { replica } = newReplica()
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
   const batch = new RecordBatchBuilder().append({ value: Buffer.from('a'), timestamp: 1_000 }).build(producer)
-  replica.appendFollowed(Buffer.concat([at(0, batch), at(1, batchOf('b', 'c'))]), 1)
+  replica.appendAsFollower(Buffer.concat([at(0, batch), at(1, batchOf('b', 'c'))]), 1)
   replica.moveLogStart(2)
   follow(replica, 'unclean').accept(divergingAt(2, 1))
   expect([replica.log.logEndOffset, [...replica.log.activeProducers()]]).toEqual([1, []])
@@ -178,7 +186,7 @@ test('without an unclean election, an emptied log keeps its open transaction', (
   const { replica } = newReplica()
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true }
   const batch = new RecordBatchBuilder().append({ value: Buffer.from('a'), timestamp: 1_000 }).build(producer)
-  replica.appendFollowed(at(0, batch), 1)
+  replica.appendAsFollower(at(0, batch), 1)
   replica.commitFollowed(1)
   replica.moveLogStart(1)
   follow(replica, 'clean')
@@ -187,7 +195,7 @@ test('without an unclean election, an emptied log keeps its open transaction', (
 
 test("after an unclean election, a follower that diverged below its own log start restarts at the leader's", () => {
   const { replica } = newReplica()
-  for (const offset of [0, 1, 2]) replica.appendFollowed(at(offset, batchOf('a')), 1)
+  for (const offset of [0, 1, 2]) replica.appendAsFollower(at(offset, batchOf('a')), 1)
   replica.commitFollowed(2)
   replica.moveLogStart(2)
   follow(replica, 'unclean').accept(divergingAt(1))

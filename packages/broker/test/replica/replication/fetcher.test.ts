@@ -2,14 +2,14 @@ import { Errors, type FetchRequest, type Input } from '@streambus/protocol'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Fetcher, type LeaderLink } from '../../../src/replica/replication/fetcher.ts'
-import { Following, type LeaderResponse } from '../../../src/replica/replication/following.ts'
+import { Following, type LeaderResponse } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { ReassignmentThrottle } from '../../../src/replica/replication/reassignment-throttle.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 import {
   batchOf,
+  EMPTY_RESPONSE,
   ManualClock,
   NO_EVENTS,
-  NO_NEWS,
   newReplica,
   reopened,
   settle,
@@ -105,7 +105,7 @@ test('a partition whose turn comes again while its answer is on the way waits fo
   const fetcher = fetcherOver(link, clock, () => {})
   const { replica } = newReplica(clock)
   fetcher.add(new Following(replica, LEADER))
-  answers[0]?.([{ ...NO_NEWS, errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code }])
+  answers[0]?.([{ ...EMPTY_RESPONSE, errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code }])
   await settle()
   // Its pause is not over when the connection ends, and everything is asked for anew.
   failures[1]?.()
@@ -113,7 +113,7 @@ test('a partition whose turn comes again while its answer is on the way waits fo
   clock.advance(0)
   expect(answers).toHaveLength(3)
   clock.advance(20)
-  answers[2]?.([{ ...NO_NEWS, records: batchOf('a') }])
+  answers[2]?.([{ ...EMPTY_RESPONSE, records: batchOf('a') }])
   await settle()
   expect(replica.log.logEndOffset).toBe(1)
   fetcher.close()
@@ -140,7 +140,7 @@ test('one request reports all partitions that the same fsync has made durable', 
   for (const index of indexes) fetcher.add(new Following(reopened(disk, clock, 0, { index }), { ...LEADER, onDurable }))
   respond[0]?.([])
   await settle()
-  respond[1]?.(indexes.map(partitionIndex => ({ ...NO_NEWS, partitionIndex, records: batchOf('a') })))
+  respond[1]?.(indexes.map(partitionIndex => ({ ...EMPTY_RESPONSE, partitionIndex, records: batchOf('a') })))
   await settle()
   disk.completeSyncs()
   await settle()
@@ -200,8 +200,8 @@ test.each([
   const { link, offsets, respond } = manualLink()
   const fetcher = fetcherOver(link, clock, undefined, 1)
   const { replica } = newReplica(clock, { flushPolicy: 'os' })
-  fetcher.add(new Following(withRoles(replica, { isMoving: true, isInIsr }), LEADER))
-  await respond({ ...NO_NEWS, records: batchOf('a') })
+  fetcher.add(new Following(withRoles(replica, { isAdding: true, isInIsr }), LEADER))
+  await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   expect(offsets.flat()).toEqual(fetched)
   fetcher.close()
 })
@@ -213,7 +213,7 @@ test('a partition that is due when flush.policy changes from os to synced is fet
   const disk = new MemoryDisk({ syncs: 'manual' })
   const replica = reopened(disk, clock, 0, { settings: { flushPolicy: 'os' } })
   fetcher.add(new Following(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
-  await respond({ ...NO_NEWS, records: batchOf('a') })
+  await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   // The partition stays due during the reconnect backoff.
   await disconnect()
   offsets.length = 0
@@ -234,7 +234,7 @@ test('after a disconnect, the next session begins only when a partition has fini
   const disk = new MemoryDisk({ syncs: 'manual' })
   const replica = reopened(disk, clock, 0, { settings: { flushPolicy: 'os' } })
   fetcher.add(new Following(replica, { ...LEADER, onDurable: following => fetcher.durable(following) }))
-  await respond({ ...NO_NEWS, records: batchOf('a') })
+  await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   replica.updateSettings(TOPIC_DEFAULTS)
   await disconnect()
   offsets.length = 0
@@ -254,8 +254,8 @@ test('the reassignment throttle does not delay other replicas that catch up', as
   const clock = new ManualClock()
   const { link, requests, respond } = manualLink()
   const fetcher = fetcherOver(link, clock, undefined, 1)
-  fetcher.add(followingOf(clock, 0, { isInIsr: false, isMoving: true }))
-  await respond({ ...NO_NEWS, records: batchOf('a') })
+  fetcher.add(followingOf(clock, 0, { isInIsr: false, isAdding: true }))
+  await respond({ ...EMPTY_RESPONSE, records: batchOf('a') })
   fetcher.add(followingOf(clock, 1, { isInIsr: false }))
   expect(requests.at(-1)?.topics).toMatchObject([{ partitions: [{ partition: 1 }] }])
   fetcher.close()
@@ -285,9 +285,9 @@ test.each([
   const clock = new ManualClock()
   const { link, requests, respond } = manualLink()
   const fetcher = fetcherOver(link, clock)
-  fetcher.add(followingOf(clock, 0, { isInIsr: false, isMoving: true }))
+  fetcher.add(followingOf(clock, 0, { isInIsr: false, isAdding: true }))
   fetcher.add(followingOf(clock, 1))
-  await respond({ ...NO_NEWS, records: batchOf('a'.repeat(1_000)), highWatermark })
+  await respond({ ...EMPTY_RESPONSE, records: batchOf('a'.repeat(1_000)), highWatermark })
   expect(requests.at(-1)?.topics?.[0]?.partitions.at(-1)).toMatchObject({ partition: 0, partitionMaxBytes })
   fetcher.close()
 })

@@ -3,20 +3,20 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { LogCorrupt } from '@streambus/storage-log'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { Following } from '../../../src/replica/replication/following.ts'
+import { Following } from '../../../src/replica/replication/follower-fetch-state.ts'
 import {
-  answerIn,
-  ask,
   batchOf,
+  EMPTY_RESPONSE,
   fetchFrom,
   hostOf,
   Leadership,
   ManualClock,
   NO_EVENTS,
-  NO_NEWS,
   newReplica,
   reopened,
+  responseIn,
   rolesOf,
+  sendFetch,
   served,
   settle,
   withRoles
@@ -39,11 +39,11 @@ test('a batch is committed when the follower asks for what comes behind it', asy
   const heard: string[] = []
   const appended = leadership.appendOwn(batchOf('a'))
   leadership.whenCommitted(appended, 1_000, { committed: () => heard.push('committed'), failed: e => heard.push(e) })
-  const first = answerIn(await ask(sessions, [following.request(1 << 20)]))
+  const first = responseIn(await sendFetch(sessions, [following.request(1 << 20)]))
   expect(first && following.accept(first)).toBe('sync')
   await settle()
   expect(heard).toEqual([])
-  await ask(sessions, [following.request(1 << 20)])
+  await sendFetch(sessions, [following.request(1 << 20)])
   expect([heard, leadership.replica.highWatermark, follower.log.logEndOffset]).toEqual([['committed'], 1, 1])
 })
 
@@ -61,11 +61,11 @@ test('who waits hears at once that there are too few replicas left', () => {
 test('a parked follower is answered when there is more, with everything of that turn', async () => {
   const { leadership, sessions, following } = setup()
   let goesOn = 0
-  const waiting = ask(sessions, [following.request(1 << 20)], { maxWaitMs: 500, unpark: () => void goesOn++ })
+  const waiting = sendFetch(sessions, [following.request(1 << 20)], { maxWaitMs: 500, unpark: () => void goesOn++ })
   expect(goesOn).toBe(0)
   leadership.appendOwn(batchOf('a'))
   leadership.appendOwn(batchOf('b'))
-  const answer = answerIn(await waiting)
+  const answer = responseIn(await waiting)
   expect(goesOn).toBe(1)
   expect(answer && following.accept(answer)).toBe('sync')
   expect(following.replica.log.logEndOffset).toBe(2)
@@ -74,27 +74,27 @@ test('a parked follower is answered when there is more, with everything of that 
 test('a second request answers the first, and a new high watermark alone is told soon', async () => {
   const { clock, leadership, sessions, following, follower } = setup()
   leadership.commitLater(leadership.appendOwn(batchOf('a')))
-  const response = await ask(sessions, [following.request(1 << 20)])
-  const answer = answerIn(response)
+  const response = await sendFetch(sessions, [following.request(1 << 20)])
+  const answer = responseIn(response)
   if (answer !== undefined) following.accept(answer)
   await settle()
   const { sessionId = 0 } = response
-  const idle = ask(sessions, [], { sessionId, sessionEpoch: 1, maxWaitMs: 500 })
-  const waiting = ask(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 2, maxWaitMs: 500 })
+  const idle = sendFetch(sessions, [], { sessionId, sessionEpoch: 1, maxWaitMs: 500 })
+  const waiting = sendFetch(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 2, maxWaitMs: 500 })
   expect((await idle).responses).toEqual([])
   clock.advance(20)
-  const told = answerIn(await waiting)
-  expect(told && following.accept(told)).toBe('wait')
+  const reported = responseIn(await waiting)
+  expect(reported && following.accept(reported)).toBe('wait')
   expect(follower.highWatermark).toBe(1)
 })
 
 test('appends of separate callbacks in one event loop turn share a response', async () => {
   const { leadership, sessions, following } = setup()
-  const waiting = ask(sessions, [following.request(1 << 20)], { maxWaitMs: 500 })
+  const waiting = sendFetch(sessions, [following.request(1 << 20)], { maxWaitMs: 500 })
   leadership.appendOwn(batchOf('a'))
   for (let i = 0; i < 10; i++) await Promise.resolve()
   leadership.appendOwn(batchOf('b'))
-  following.accept(answerIn(await waiting) ?? NO_NEWS)
+  following.accept(responseIn(await waiting) ?? EMPTY_RESPONSE)
   expect(following.replica.log.logEndOffset).toBe(2)
 })
 
@@ -105,11 +105,11 @@ test('a new high watermark travels with the records of another partition, and ne
   const sessions = served(clock, leadership, other)
   const otherRequest = { ...following.request(1 << 20), partition: 1 }
   leadership.commitLater(leadership.appendOwn(batchOf('a')))
-  const first = await ask(sessions, [following.request(1 << 20), otherRequest])
-  following.accept(answerIn(first) ?? NO_NEWS)
+  const first = await sendFetch(sessions, [following.request(1 << 20), otherRequest])
+  following.accept(responseIn(first) ?? EMPTY_RESPONSE)
   await settle()
   const { sessionId = 0 } = first
-  const waiting = ask(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1, maxWaitMs: 500 })
+  const waiting = sendFetch(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1, maxWaitMs: 500 })
   other.appendOwn(batchOf('b'))
   const partitions = (await waiting).responses[0]?.partitions
   expect(partitions?.map(each => [each.partitionIndex, each.highWatermark])).toEqual([
@@ -122,21 +122,21 @@ test('a new high watermark travels with the records of another partition, and ne
 test('planted: what a broker had before its restart counts for it afterwards', async () => {
   const { sessions, following } = setup()
   const request = [following.request(1 << 20)]
-  const codeFor = async (brokerEpoch: number) => (await ask(sessions, request, { brokerEpoch })).errorCode
+  const codeFor = async (brokerEpoch: number) => (await sendFetch(sessions, request, { brokerEpoch })).errorCode
   expect([await codeFor(2), await codeFor(1)]).toEqual([Errors.NONE.code, Errors.STALE_BROKER_EPOCH.code])
 })
 
 test('a session that is not the latest one is refused', async () => {
   const { sessions, following } = setup()
   const request = [following.request(1 << 20)]
-  const { sessionId = 0 } = await ask(sessions, request)
+  const { sessionId = 0 } = await sendFetch(sessions, request)
   const codes: (number | undefined)[] = []
   for (const [id, sessionEpoch] of [
     [sessionId, 2],
     [sessionId + 1, 1],
     [sessionId, 1]
   ] as const) {
-    codes.push((await ask(sessions, [], { sessionId: id, sessionEpoch })).errorCode)
+    codes.push((await sendFetch(sessions, [], { sessionId: id, sessionEpoch })).errorCode)
   }
   expect(codes).toEqual([
     Errors.INVALID_FETCH_SESSION_EPOCH.code,
@@ -147,8 +147,8 @@ test('a session that is not the latest one is refused', async () => {
 
 test('a broker that was registered again begins another session: it would count as who it was', async () => {
   const { sessions, following } = setup()
-  const { sessionId = 0 } = await ask(sessions, [following.request(1 << 20)], { brokerEpoch: 2 })
-  const { errorCode } = await ask(sessions, [], { sessionId, sessionEpoch: 1, brokerEpoch: 3 })
+  const { sessionId = 0 } = await sendFetch(sessions, [following.request(1 << 20)], { brokerEpoch: 2 })
+  const { errorCode } = await sendFetch(sessions, [], { sessionId, sessionEpoch: 1, brokerEpoch: 3 })
   expect(errorCode).toBe(Errors.FETCH_SESSION_ID_NOT_FOUND.code)
 })
 
@@ -159,7 +159,7 @@ test('a follower that its leader has left behind begins at the log start', async
   // Nobody else counts any more, so that these are committed, and may be deleted.
   leadership.update(rolesOf([1], 1, 2), hostOf(clock))
   leadership.deleteRecordsBefore(2)
-  const answer = answerIn(await ask(sessions, [following.request(1 << 20)]))
+  const answer = responseIn(await sendFetch(sessions, [following.request(1 << 20)]))
   expect(answer?.errorCode).toBe(Errors.OFFSET_OUT_OF_RANGE.code)
   expect(answer && following.accept(answer)).toBe('fetch')
   expect([follower.log.logStartOffset, follower.log.logEndOffset, follower.highWatermark]).toEqual([2, 2, 2])
@@ -179,12 +179,12 @@ test('a cut below what is committed does not happen, unless compaction or an unc
     for (const value of ['a', 'b']) before.appendOwn(batchOf(value))
     before.end('NOT_LEADER_OR_FOLLOWER')
     replica.commitFollowed(2)
-    const told: number[] = []
-    const events = { ...NO_EVENTS, contradicted: (_replica: unknown, offset: number) => void told.push(offset) }
+    const reported: number[] = []
+    const events = { ...NO_EVENTS, contradicted: (_replica: unknown, offset: number) => void reported.push(offset) }
     const following = new Following(replica, { leader: 2, leaderEpoch: 2, events, onDurable() {} })
-    const answer = { ...NO_NEWS, highWatermark: 2, divergingEpoch: { epoch: 1, endOffset: 1 } }
+    const answer = { ...EMPTY_RESPONSE, highWatermark: 2, divergingEpoch: { epoch: 1, endOffset: 1 } }
     const step = following.accept(answer)
-    expect([step, told, replica.log.logEndOffset]).toEqual(
+    expect([step, reported, replica.log.logEndOffset]).toEqual(
       isCompacted || uncleanEpoch === 2 ? ['fetch', [], 1] : ['stop', [1], 2]
     )
   }
@@ -202,10 +202,10 @@ test('records that were deleted before there was room for them in an answer are 
   const sessions = served(clock, ...leaderships)
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
   const asked = new Following(newReplica(clock).replica, options).request(1 << 20)
-  const first = await ask(sessions, [asked, { ...asked, partition: 1 }], { maxBytes: 1 })
+  const first = await sendFetch(sessions, [asked, { ...asked, partition: 1 }], { maxBytes: 1 })
   expect(first.responses[0]?.partitions.map(({ partitionIndex }) => partitionIndex)).toEqual([0])
   leaderships[1]?.deleteRecordsBefore(2)
-  const second = answerIn(await ask(sessions, [], { sessionId: first.sessionId ?? 0, sessionEpoch: 1 }))
+  const second = responseIn(await sendFetch(sessions, [], { sessionId: first.sessionId ?? 0, sessionEpoch: 1 }))
   expect([second?.errorCode, second?.logStartOffset]).toEqual([Errors.OFFSET_OUT_OF_RANGE.code, 2])
 })
 
@@ -217,14 +217,14 @@ test('a batch that a producer sends again is no news for followers', async () =>
     return leadership.appendFromClient(builder.build({ producerId: 1, producerEpoch: 0, baseSequence: 0 }), 9)
   }
   produce()
-  const first = await ask(sessions, [following.request(1 << 20)])
-  const answer = answerIn(first)
+  const first = await sendFetch(sessions, [following.request(1 << 20)])
+  const answer = responseIn(first)
   if (answer !== undefined) following.accept(answer)
   await settle()
   let isAnswered = false
   const { sessionId = 0 } = first
   const asking = { sessionId, sessionEpoch: 1, maxWaitMs: 500 }
-  void ask(sessions, [following.request(1 << 20)], asking).then(() => (isAnswered = true))
+  void sendFetch(sessions, [following.request(1 << 20)], asking).then(() => (isAnswered = true))
   expect(produce().isDuplicate).toBe(true)
   await settle()
   expect(isAnswered).toBe(false)
@@ -241,14 +241,14 @@ test('who comes when a leadership is over hears it at once, and nothing of it wa
   leadership.whenAllCommitted(1_000, waiter)
   leadership.commitLater(appended)
   expect(heard).toEqual(Array(3).fill('NOT_LEADER_OR_FOLLOWER'))
-  expect(leadership.isAwaited).toBe(false)
+  expect(leadership.hasWaiters).toBe(false)
 })
 
 test('the leader verifies a batch that it has just written as soon as a follower rejects it', async () => {
   const clock = new ManualClock()
   const { disk, replica } = newReplica(clock)
   withRoles(replica, { isAlone: false })
-  replica.watchDamage()
+  replica.watchCorruption()
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
   const sessions = served(clock, leadership)
@@ -257,24 +257,26 @@ test('the leader verifies a batch that it has just written as soon as a follower
   leadership.commitLater(leadership.appendOwn(batchOf('a'.repeat(100))))
   await settle()
   disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, 100, 0)
-  const response = await ask(sessions, [following.request(1 << 20)])
-  expect([following.accept(answerIn(response) ?? NO_NEWS), replica.isDamaged]).toEqual(['later', false])
+  const response = await sendFetch(sessions, [following.request(1 << 20)])
+  expect([following.accept(responseIn(response) ?? EMPTY_RESPONSE), replica.isDamaged]).toEqual(['later', false])
   const { sessionId = 0 } = response
-  await expect(ask(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1 })).rejects.toThrow(LogCorrupt)
+  await expect(sendFetch(sessions, [following.request(1 << 20)], { sessionId, sessionEpoch: 1 })).rejects.toThrow(
+    LogCorrupt
+  )
 })
 
 test('a response omits a partition whose follower knows its high watermark and log start', async () => {
-  expect((await ask(setup().sessions, [fetchFrom(0)])).responses).toEqual([])
+  expect((await sendFetch(setup().sessions, [fetchFrom(0)])).responses).toEqual([])
 })
 
 test('a follower is active until its last request, plus the time to receive the records of the response', async () => {
   const { clock, leadership, sessions } = setup()
   const activity = () => [0, 100, 1_000].map(ms => sessions.isActiveSince(2, clock.monotonicMs() + ms))
   expect(activity()).toEqual([false, false, false])
-  await ask(sessions, [fetchFrom(0)])
+  await sendFetch(sessions, [fetchFrom(0)])
   expect(activity()).toEqual([true, false, false])
   leadership.appendOwn(batchOf('a'.repeat(2_000)))
-  await ask(sessions, [fetchFrom(0)])
+  await sendFetch(sessions, [fetchFrom(0)])
   expect(activity()).toEqual([true, true, false])
 })
 
@@ -293,19 +295,19 @@ test.each([
   leadership.replica.log.requestSync()
   await settle()
   const sessions = served(clock, leadership)
-  const { sessionId = 0 } = await ask(sessions, [fetchFrom(0)])
+  const { sessionId = 0 } = await sendFetch(sessions, [fetchFrom(0)])
   for (const sessionEpoch of [1, 2, 3]) {
     clock.advance(1_000)
-    await ask(sessions, [], { sessionId, sessionEpoch })
-    leadership.fetched({ brokerId: 3, brokerEpoch: 1, lastContactMs: clock.monotonicMs() }, otherOffset)
-    leadership.reviewFollowers()
+    await sendFetch(sessions, [], { sessionId, sessionEpoch })
+    leadership.onFollowerFetch({ brokerId: 3, brokerEpoch: 1, lastContactMs: clock.monotonicMs() }, otherOffset)
+    leadership.checkFollowers()
   }
   expect(proposed).toEqual(expected)
 })
 
 test('a session that closes reports no partition as a success', async () => {
   const { leadership, sessions, following } = setup()
-  const parked = ask(sessions, [following.request(1_000)], { maxWaitMs: 500 })
+  const parked = sendFetch(sessions, [following.request(1_000)], { maxWaitMs: 500 })
   leadership.appendOwn(batchOf('a'))
   sessions.close()
   expect((await parked).responses).toEqual([])
@@ -318,7 +320,7 @@ test.each([
   const clock = new ManualClock()
   const { disk, replica } = newReplica(clock)
   withRoles(replica, { isAlone: false })
-  replica.watchDamage()
+  replica.watchCorruption()
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
   for (const value of 'abcde') leadership.appendOwn(batchOf(value))
@@ -326,10 +328,13 @@ test.each([
   disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, each.index * batchOf('a').length + 7, 1)
   const { following, follower } = setup()
   const sessions = served(clock, leadership)
-  const response = await ask(sessions, [following.request(each.bytesMax)])
-  following.accept(answerIn(response)!)
+  const response = await sendFetch(sessions, [following.request(each.bytesMax)])
+  following.accept(responseIn(response)!)
   expect(follower.log.logEndOffset).toBe(0)
-  const retry = ask(sessions, [following.request(each.bytesMax)], { sessionId: response.sessionId!, sessionEpoch: 1 })
+  const retry = sendFetch(sessions, [following.request(each.bytesMax)], {
+    sessionId: response.sessionId!,
+    sessionEpoch: 1
+  })
   await expect(retry).rejects.toThrow(LogCorrupt)
   expect(replica.isDamaged).toBe(true)
 })

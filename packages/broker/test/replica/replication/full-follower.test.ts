@@ -17,7 +17,7 @@ test('producers do not wait long for a follower whose disk is full, unless the d
       isEligible: unused,
       alterIsr: unused,
       isUpToDate: unused,
-      room: { isFull: brokerId => full.has(brokerId), tell: unused }
+      disks: { isFull: brokerId => full.has(brokerId), report: unused }
     },
     probe: SILENT_REPLICATION_PROBE,
     events: { truncated() {}, contradicted() {}, refused() {}, unreadable() {}, damaged() {} }

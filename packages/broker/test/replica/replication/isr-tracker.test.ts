@@ -8,7 +8,7 @@ import {
 } from '../../../src/replica/isr-tracker.ts'
 import { hostOf, ManualClock, rolesOf, settle, TOPIC_ID } from './replicas.ts'
 
-interface Asked {
+interface SentProposal {
   readonly proposal: IsrProposal
   readonly answer: (answer: IsrResponse) => void
   readonly fail: () => void
@@ -17,10 +17,10 @@ interface Asked {
 /** Broker 1 leads, and the test is the controller. */
 function setup(isr: readonly number[] = [1, 2, 3], lastPauseEndMs = () => 0) {
   const clock = new ManualClock()
-  const asked: Asked[] = []
+  const proposals: SentProposal[] = []
   const alterIsr = (proposal: IsrProposal): Promise<IsrResponse> =>
     new Promise((resolve, reject) => {
-      asked.push({ proposal, answer: resolve, fail: () => reject(new Error('no answer')) })
+      proposals.push({ proposal, answer: resolve, fail: () => reject(new Error('no answer')) })
     })
   const host = hostOf(clock, { alterIsr, lastPauseEndMs })
   const inSync = new IsrTracker(rolesOf(isr), { host, topicId: TOPIC_ID, index: 0, startOffset: 0, onChange() {} })
@@ -29,88 +29,88 @@ function setup(isr: readonly number[] = [1, 2, 3], lastPauseEndMs = () => 0) {
     const contact = contacts.get(brokerId) ?? { brokerId, brokerEpoch: 1, lastContactMs: 0 }
     contacts.set(brokerId, contact)
     contact.lastContactMs = clock.monotonicMs()
-    inSync.heard(contact, offset, leader)
+    inSync.updateFollowerFetchState(contact, offset, leader)
   }
-  const membersOf = ({ proposal }: Asked): number[] => proposal.isr.map(({ brokerId }) => brokerId)
-  return { clock, asked, inSync, heard, membersOf }
+  const membersOf = ({ proposal }: SentProposal): number[] => proposal.isr.map(({ brokerId }) => brokerId)
+  return { clock, proposals, inSync, heard, membersOf }
 }
 
 test('planted: a change of the in-sync set without an answer counts as refused', async () => {
-  const { clock, asked, inSync, heard, membersOf } = setup([1, 2])
+  const { clock, proposals, inSync, heard, membersOf } = setup([1, 2])
   const leader = { logEndOffset: 10, highWatermark: 10 }
   heard(2, 10, leader)
   heard(3, 10, leader)
-  expect(asked.map(membersOf)).toEqual([[1, 2, 3]])
-  asked[0]?.fail()
+  expect(proposals.map(membersOf)).toEqual([[1, 2, 3]])
+  proposals[0]?.fail()
   await settle()
   // Broker 3 stops: it may be in sync for the controller, and lead next.
   for (let ms = 0; ms < 40_000; ms += 1_000) {
     clock.advance(1_000)
     heard(2, 20, { logEndOffset: 20, highWatermark: 10 })
-    inSync.review({ logEndOffset: 20, highWatermark: 10 })
+    inSync.tick({ logEndOffset: 20, highWatermark: 10 })
   }
   expect(inSync.ackedOffset(20, 1)).toBe(10)
   // The same question again: it may have been answered already.
-  expect(asked.slice(1).map(({ proposal }) => proposal)).toEqual([{ ...asked[0]?.proposal, isRetry: true }])
+  expect(proposals.slice(1).map(({ proposal }) => proposal)).toEqual([{ ...proposals[0]?.proposal, isRetry: true }])
 })
 
 test('planted: a follower that has less than what is committed stays in sync', () => {
-  const { asked, heard, membersOf } = setup()
+  const { proposals, heard, membersOf } = setup()
   heard(2, 10, { logEndOffset: 10, highWatermark: 10 })
   heard(3, 4, { logEndOffset: 10, highWatermark: 10 })
-  expect(asked.map(membersOf)).toEqual([[1, 2]])
+  expect(proposals.map(membersOf)).toEqual([[1, 2]])
 })
 
 test('after this broker has stood still itself, nobody counts as silent', () => {
   let lastPauseEndMs = 0
-  const { clock, asked, inSync, heard } = setup([1, 2, 3], () => lastPauseEndMs)
+  const { clock, proposals, inSync, heard } = setup([1, 2, 3], () => lastPauseEndMs)
   const leader = { logEndOffset: 10, highWatermark: 10 }
   for (const brokerId of [2, 3]) heard(brokerId, 10, leader)
   clock.advance(5_000)
   lastPauseEndMs = clock.monotonicMs()
-  inSync.review(leader)
-  expect(asked).toEqual([])
+  inSync.tick(leader)
+  expect(proposals).toEqual([])
   clock.advance(1_501)
-  inSync.review(leader)
-  expect(asked).toHaveLength(1)
+  inSync.tick(leader)
+  expect(proposals).toHaveLength(1)
 })
 
 test('a silent follower leaves soon, one that is only behind after its time', () => {
-  const { clock, asked, inSync, heard, membersOf } = setup()
+  const { clock, proposals, inSync, heard, membersOf } = setup()
   const leader = { logEndOffset: 10, highWatermark: 5 }
   heard(2, 5, leader)
   heard(3, 5, leader)
   clock.advance(1_400)
   heard(2, 6, leader)
-  inSync.review(leader)
-  expect(asked).toEqual([])
+  inSync.tick(leader)
+  expect(proposals).toEqual([])
   clock.advance(200)
-  inSync.review(leader)
-  expect(asked.map(membersOf)).toEqual([[1, 2]])
+  inSync.tick(leader)
+  expect(proposals.map(membersOf)).toEqual([[1, 2]])
   inSync.update({ ...rolesOf([1, 2]), partitionEpoch: 2 })
   for (let ms = 0; ms < 31_000; ms += 1_000) {
     clock.advance(1_000)
     heard(2, 7, { ...leader, logEndOffset: 10 + ms })
-    inSync.review({ ...leader, logEndOffset: 10 + ms })
+    inSync.tick({ ...leader, logEndOffset: 10 + ms })
   }
-  expect(asked.slice(1).map(membersOf)).toEqual([[1]])
+  expect(proposals.slice(1).map(membersOf)).toEqual([[1]])
 })
 
 test('an idle partition keeps its replicas, however long nobody speaks of it', () => {
-  const { clock, asked, inSync, heard } = setup([1, 2])
+  const { clock, proposals, inSync, heard } = setup([1, 2])
   const leader = { logEndOffset: 10, highWatermark: 10 }
   const contact = { brokerId: 2, brokerEpoch: 1, lastContactMs: 0 }
-  inSync.heard(contact, 10, leader)
+  inSync.updateFollowerFetchState(contact, 10, leader)
   heard(3, 0, leader)
   for (let ms = 0; ms < 100_000; ms += 500) {
     clock.advance(500)
     // Its session speaks of other partitions.
     contact.lastContactMs = clock.monotonicMs()
-    inSync.review(leader)
+    inSync.tick(leader)
   }
   // Then there is a record, and it has not been heard yet.
-  inSync.review({ logEndOffset: 11, highWatermark: 10 })
-  expect(asked).toEqual([])
+  inSync.tick({ logEndOffset: 11, highWatermark: 10 })
+  expect(proposals).toEqual([])
 })
 
 type Step =
@@ -130,7 +130,7 @@ const STEPS: fc.Arbitrary<Step[]> = fc.array(
 test('nothing is acknowledged that a member of the in-sync set does not have, whatever becomes of the answers', async () => {
   await fc.assert(
     fc.asyncProperty(STEPS, async steps => {
-      const { clock, asked, inSync, heard, membersOf } = setup()
+      const { clock, proposals, inSync, heard, membersOf } = setup()
       // What the controller has decided, and what each broker has.
       let decided = rolesOf([1, 2, 3])
       const ends = new Map([
@@ -143,14 +143,14 @@ test('nothing is acknowledged that a member of the in-sync set does not have, wh
         const logEndOffset = ends.get(1) as number
         if (step.kind === 'append') ends.set(1, logEndOffset + 1)
         else if (step.kind === 'wait') clock.advance(step.ms)
-        else if (step.kind === 'review') inSync.review({ logEndOffset, highWatermark })
+        else if (step.kind === 'review') inSync.tick({ logEndOffset, highWatermark })
         else if (step.kind === 'heard') {
           const end = Math.min(logEndOffset, (ends.get(step.broker) as number) + step.more)
           ends.set(step.broker, end)
           heard(step.broker, end, { logEndOffset, highWatermark })
         } else {
           // The controller decides; its answer is lost, or the metadata brings it.
-          const next = asked.shift()
+          const next = proposals.shift()
           if (next === undefined) continue
           const isCurrent = next.proposal.partitionEpoch === decided.partitionEpoch
           if (isCurrent) decided = { ...rolesOf(membersOf(next)), partitionEpoch: decided.partitionEpoch + 1 }
@@ -170,21 +170,21 @@ test('nothing is acknowledged that a member of the in-sync set does not have, wh
 })
 
 test('planted: a leader commits while a fenced replica is still eligible', async () => {
-  const { clock, asked, inSync, heard, membersOf } = setup()
+  const { clock, proposals, inSync, heard, membersOf } = setup()
   heard(2, 10, { logEndOffset: 10, highWatermark: 5 })
   inSync.update({ ...rolesOf([1, 2]), partitionEpoch: 2, eligible: [3] })
   expect(inSync.ackedOffset(10, 2)).toBe(-1)
   inSync.releaseEligible(3)
-  expect(asked).toEqual([])
+  expect(proposals).toEqual([])
   inSync.releaseEligible(2)
   // The controller's minimum is higher: nothing changes, and the proposal is not repeated at once.
-  asked[0]?.answer({ kind: 'accepted', partitionEpoch: 2, isr: [1, 2], eligible: [3] })
+  proposals[0]?.answer({ kind: 'accepted', partitionEpoch: 2, isr: [1, 2], eligible: [3] })
   await settle()
   inSync.releaseEligible(2)
-  expect([asked.map(membersOf), inSync.ackedOffset(10, 2)]).toEqual([[[1, 2]], -1])
+  expect([proposals.map(membersOf), inSync.ackedOffset(10, 2)]).toEqual([[[1, 2]], -1])
   clock.advance(200)
   inSync.releaseEligible(2)
-  asked[1]?.answer({ kind: 'accepted', partitionEpoch: 3, isr: [1, 2] })
+  proposals[1]?.answer({ kind: 'accepted', partitionEpoch: 3, isr: [1, 2] })
   await settle()
   expect(inSync.ackedOffset(10, 2)).toBe(10)
 })
@@ -204,7 +204,7 @@ test.each([
 })
 
 test('a follower that is always one quick fetch behind joins the ISR under continuous writes', () => {
-  const { clock, asked, inSync, heard, membersOf } = setup([1, 2])
+  const { clock, proposals, inSync, heard, membersOf } = setup([1, 2])
   const leader = { logEndOffset: 100, highWatermark: 100 }
   for (let round = 0; round < 3; round++) {
     const sentOffset = leader.logEndOffset
@@ -214,13 +214,13 @@ test('a follower that is always one quick fetch behind joins the ISR under conti
     leader.highWatermark = Math.max(leader.highWatermark, inSync.ackedOffset(leader.logEndOffset, 1))
     heard(3, sentOffset, leader)
   }
-  expect(asked.map(membersOf)).toEqual([[1, 2, 3]])
+  expect(proposals.map(membersOf)).toEqual([[1, 2, 3]])
 })
 
 test('a follower that returns with an empty log leaves the ISR, and one that has not fetched yet stays', () => {
-  const { asked, heard, membersOf } = setup()
+  const { proposals, heard, membersOf } = setup()
   heard(3, 0, { logEndOffset: 10, highWatermark: 10 })
-  expect(asked.map(membersOf)).toEqual([[1, 2]])
+  expect(proposals.map(membersOf)).toEqual([[1, 2]])
 })
 
 test('the high watermark still waits for a joining follower after a metadata change', () => {
@@ -244,11 +244,11 @@ test.each([
   ['stays in the ISR if its fetch offset advances', 5, 6, []],
   ['stays in the ISR if it fetches from the log end again', 10, 10, []]
 ])('a stuck follower %s', (_, firstOffset, nextOffset, proposed) => {
-  const { clock, asked, inSync, heard, membersOf } = setup([1, 2])
+  const { clock, proposals, inSync, heard, membersOf } = setup([1, 2])
   const leader = { logEndOffset: 10, highWatermark: 5 }
   heard(2, firstOffset, leader)
-  inSync.stuck(2)
+  inSync.markStuck(2)
   clock.advance(1_501)
   heard(2, nextOffset, leader)
-  expect(asked.map(membersOf)).toEqual(proposed)
+  expect(proposals.map(membersOf)).toEqual(proposed)
 })

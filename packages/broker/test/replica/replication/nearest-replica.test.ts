@@ -72,8 +72,8 @@ test('a consumer is sent to the in-sync replica of its rack that has the most', 
   const leader = new Leadership(newReplica(clock).replica, 1)
   leader.update(rolesOf([1, 2, 3]), hostOf(clock))
   for (let i = 0; i < 3; i++) leader.commitLater(leader.appendOwn(batchOf('a')))
-  leader.fetched({ brokerId: 2, brokerEpoch: 1, lastContactMs: 0 }, 1)
-  leader.fetched({ brokerId: 3, brokerEpoch: 1, lastContactMs: 0 }, 2)
+  leader.onFollowerFetch({ brokerId: 2, brokerEpoch: 1, lastContactMs: 0 }, 1)
+  leader.onFollowerFetch({ brokerId: 3, brokerEpoch: 1, lastContactMs: 0 }, 2)
   const asked = async (rack: string) => (await fetched({ leader: () => leader }, rack))?.preferredReadReplica ?? -1
   expect([await asked('b'), await asked('a'), await asked('c'), await asked('')]).toEqual([3, -1, -1, -1])
 })

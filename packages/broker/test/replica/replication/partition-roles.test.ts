@@ -15,11 +15,11 @@ const LOG = '/data/t-0/00000000000000000000.log'
 /** The partitions of broker 1, on a disk that may have a past, and what replication is told. */
 function openSet(disk = new MemoryDisk()) {
   const clock = new ManualClock()
-  const told: string[] = []
+  const reported: string[] = []
   const replication: ReplicationHost = {
     ...hostOf(clock),
-    follow: (_replica, leader, leaderEpoch) => void told.push(`follow ${leader} in ${leaderEpoch}`),
-    unfollow: () => void told.push('unfollow')
+    follow: (_replica, leader, leaderEpoch) => void reported.push(`follow ${leader} in ${leaderEpoch}`),
+    unfollow: () => void reported.push('unfollow')
   }
   const directory = LogDirectory.open(disk, '/data')
   const state = new DirectoryState(directory.path, directory.ballast)
@@ -40,13 +40,13 @@ function openSet(disk = new MemoryDisk()) {
       throw error
     },
     jitterShare: () => 0,
-    onOffline: () => void told.push('offline'),
-    onStray: path => void told.push(`set aside ${path.slice(0, 9)}`),
+    onOffline: () => void reported.push('offline'),
+    onStray: path => void reported.push(`set aside ${path.slice(0, 9)}`),
     replication
   })
   let partitionEpoch = 0
   const become = (roles: Partial<PartitionImage>): string[] => {
-    told.length = 0
+    reported.length = 0
     partitionEpoch++
     const image = {
       index: 0,
@@ -62,7 +62,7 @@ function openSet(disk = new MemoryDisk()) {
     const topicByName = (name: string) => (name === 't' ? topic : undefined)
     const wasDeleted = (_id: string): boolean => false
     partitions.apply({ topicByName, wasDeleted, remote: new RemoteTable() } as MetadataImage, ['t'])
-    return [...told]
+    return [...reported]
   }
   const leader = () => {
     const found = partitions.leader('t', 0)

@@ -97,7 +97,7 @@ test.each<[string, ReplicaRoles, boolean, number]>([
   const host = hostOf(clock, { purgeWaitMsMax: () => WAIT_MS })
   const tracker = new IsrTracker(roles, { host, topicId: TOPIC_ID, index: 0, startOffset: 0, onChange() {} })
   clock.advance(2 * WAIT_MS)
-  tracker.review({ logEndOffset: 10, highWatermark: 10, isDamaged })
+  tracker.tick({ logEndOffset: 10, highWatermark: 10, isDamaged })
   expect(tracker.replicatedOffset(10)).toBe(limit)
 })
 

@@ -9,13 +9,17 @@ import { Leadership } from '../../../src/replica/leadership.ts'
 import { DirectoryState } from '../../../src/replica/log-dirs/directory-state.ts'
 import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
 import { Replica } from '../../../src/replica/replica.ts'
+import type {
+  FollowedPartition,
+  FollowerEvents,
+  LeaderResponse
+} from '../../../src/replica/replication/follower-fetch-state.ts'
 import { FollowerSessions } from '../../../src/replica/replication/follower-sessions.ts'
-import type { FollowedPartition, FollowingEvents, LeaderResponse } from '../../../src/replica/replication/following.ts'
 import { SILENT_REPLICATION_PROBE } from '../../../src/replica/replication-probe.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 
 export const TOPIC_ID = 'topicAAAAAAAAAAAAAAAAA'
-export const NO_EVENTS: FollowingEvents = { truncated() {}, contradicted() {}, refused() {} }
+export const NO_EVENTS: FollowerEvents = { truncated() {}, contradicted() {}, refused() {} }
 
 export function newReplica(clock = new ManualClock(), settings: Partial<typeof TOPIC_DEFAULTS> = {}) {
   const disk = new MemoryDisk()
@@ -57,11 +61,11 @@ export function reopened(
 /** Applies metadata that changes the given properties of `replica`, as the leader on broker 1. */
 export function withRoles(
   replica: Replica,
-  roles: Partial<Pick<Replica, 'isAlone' | 'isInIsr' | 'isMoving' | 'uncleanEpoch'>>
+  roles: Partial<Pick<Replica, 'isAlone' | 'isInIsr' | 'isAdding' | 'uncleanEpoch'>>
 ): Replica {
   const replicas = (roles.isAlone ?? replica.isAlone) ? [1] : [1, 2]
   const isr = (roles.isInIsr ?? replica.isInIsr) ? [1] : []
-  const adding = (roles.isMoving ?? replica.isMoving) ? [1] : []
+  const adding = (roles.isAdding ?? replica.isAdding) ? [1] : []
   const { uncleanEpoch = replica.uncleanEpoch } = roles
   replica.updateRoles({ ...rolesOf(isr), index: replica.index, replicas, adding, uncleanEpoch }, 1)
   return replica
@@ -132,7 +136,7 @@ export function served(clock: ManualClock, ...leaderships: readonly Leadership[]
   return new FollowerSessions({ clock, partitions, probe: SILENT_REPLICATION_PROBE, onStorageError }, 1)
 }
 
-export interface Asking {
+export interface FetchOptions {
   readonly brokerId?: number
   readonly brokerEpoch?: number
   readonly connectionId?: number
@@ -145,15 +149,15 @@ export interface Asking {
 }
 
 /** One request that names `partitions`. The buffers of its answer are copies. */
-export async function ask(
+export async function sendFetch(
   sessions: FollowerSessions,
   partitions: Parameters<FollowerSessions['fetch']>[0]['topics'][number]['partitions'],
-  asking: Asking = {}
+  options: FetchOptions = {}
 ): Promise<Input<FetchResponse>> {
-  const { brokerId = 2, brokerEpoch = 1, sessionId = 0, sessionEpoch = 0, maxWaitMs = 0, maxBytes = 1 << 20 } = asking
-  const { unpark = () => {}, endConnection = () => {}, connectionId = 1 } = asking
+  const { brokerId = 2, brokerEpoch = 1, sessionId = 0, sessionEpoch = 0, maxWaitMs = 0, maxBytes = 1 << 20 } = options
+  const { unpark = () => {}, endConnection = () => {}, connectionId = 1 } = options
   const released: (() => void)[] = []
-  const answer = await sessions.fetch(
+  const result = await sessions.fetch(
     {
       clusterId: null,
       replicaId: -1,
@@ -177,11 +181,11 @@ export async function ask(
     }
   )
   for (const run of released) run()
-  return answer
+  return result
 }
 
 /** Nothing new. */
-export const NO_NEWS: LeaderResponse = {
+export const EMPTY_RESPONSE: LeaderResponse = {
   partitionIndex: 0,
   errorCode: 0,
   highWatermark: 0,
@@ -197,11 +201,11 @@ export const NO_NEWS: LeaderResponse = {
 }
 
 /** What the leader says of the partition, as its follower decodes it. */
-export function answerIn(response: Input<FetchResponse>): LeaderResponse | undefined {
-  const answer = response.responses[0]?.partitions[0]
-  if (answer === undefined) return undefined
-  const compaction = { ...NO_NEWS.compaction, ...answer.compaction }
-  return { ...NO_NEWS, ...answer, compaction, records: answer.records as Buffer } as LeaderResponse
+export function responseIn(response: Input<FetchResponse>): LeaderResponse | undefined {
+  const result = response.responses[0]?.partitions[0]
+  if (result === undefined) return undefined
+  const compaction = { ...EMPTY_RESPONSE.compaction, ...result.compaction }
+  return { ...EMPTY_RESPONSE, ...result, compaction, records: result.records as Buffer } as LeaderResponse
 }
 
 export async function settle(): Promise<void> {

@@ -20,7 +20,7 @@ function setUp(sizes: readonly number[], { readMs = 0, startMs = 0 } = {}) {
   clock.advance(PASS_MS - (clock.wallMs() % PASS_MS) + startMs)
   const seen = { finished: [] as number[], bytes: 0, share: 0, overdueMs: 0 }
   const replicas = sizes.map((sizeBytes, index) => ({
-    isGone: false,
+    isClosed: false,
     isAlone: false,
     directory: { isStalled: false },
     log: {
@@ -91,7 +91,7 @@ test('it does not read from a stalled disk, a removed replica or a sole one', ()
   for (const { directory } of replicas) directory.isStalled = true
   run(5_000)
   expect(seen.bytes).toBe(0)
-  Object.assign(replicas[1] ?? {}, { isGone: true })
+  Object.assign(replicas[1] ?? {}, { isClosed: true })
   for (const { directory } of replicas) directory.isStalled = false
   run(1_500)
   expect(seen.finished).toEqual([2])

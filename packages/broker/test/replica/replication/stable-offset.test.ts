@@ -16,7 +16,7 @@ function transaction(): Buffer {
 
 test('how a transaction ended is known once its marker is committed, whoever leads by then', () => {
   const { disk, replica } = newReplica()
-  replica.appendFollowed(transaction(), 1)
+  replica.appendAsFollower(transaction(), 1)
   replica.commitFollowed(1)
   expect([replica.highWatermark, replica.lastStableOffset]).toEqual([1, 0])
   replica.log.closeClean()
@@ -28,7 +28,7 @@ test('how a transaction ended is known once its marker is committed, whoever lea
 
 test('a transaction whose marker is cut off is open again', () => {
   const { replica } = newReplica()
-  replica.appendFollowed(transaction(), 1)
+  replica.appendAsFollower(transaction(), 1)
   replica.commitFollowed(1)
   replica.truncateTo(1)
   expect([replica.log.firstUndecidedOffset, replica.lastStableOffset]).toEqual([0, 0])
@@ -41,7 +41,7 @@ test.each([
   const { disk, replica } = newReplica()
   const tail = batchOf('b')
   stampOffsetAndEpoch(tail, 0, 2, 1)
-  replica.appendFollowed(Buffer.concat([transaction(), tail]), 1)
+  replica.appendAsFollower(Buffer.concat([transaction(), tail]), 1)
   replica.log.closeClean()
   const again = reopened(disk, new ManualClock(), each.checkpointed)
   again.truncateTo(each.endOffset)

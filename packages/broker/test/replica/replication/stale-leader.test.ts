@@ -19,7 +19,7 @@ import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
 import { hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
 
 /** What the cluster says when a leader asks whether it still is one. */
-const SAYS = {
+const CONFIRMATIONS = {
   nothing: { isUpToDate: false, errorName: 'NOT_LEADER_OR_FOLLOWER' },
   'that another broker leads': { isUpToDate: true, errorName: 'FENCED_LEADER_EPOCH' },
   'that nobody else does': { isUpToDate: true, errorName: null }
@@ -44,7 +44,7 @@ function lastOf(response: unknown) {
   return (response as Input<FetchResponse>).responses[0]?.partitions.at(-1)
 }
 
-describe.each(Object.entries(SAYS))('when the cluster says %s', (word, { isUpToDate, errorName }) => {
+describe.each(Object.entries(CONFIRMATIONS))('when the cluster says %s', (word, { isUpToDate, errorName }) => {
   function stale(clock: ManualClock, isEmpty = false): Record<string, unknown> {
     const leadership = new Leadership(newReplica(clock).replica, 1)
     const host = hostOf(clock, {
@@ -113,7 +113,7 @@ test('a follower sends a consumer to the leader unless its offset was deleted', 
   const handler = fetchHandler({ partitions, clock, probe: SILENT_PARTITION_PROBE, bytesMax: () => 1_000 } as never)
   const response = await handler.handle({ ...fetchOf([AHEAD]), rackId: 'a' }, context as never)
   expect(lastOf(response)?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)
-  copy.replica.restartAt(AHEAD.fetchOffset + 1)
+  copy.replica.truncateFullyAndStartAt(AHEAD.fetchOffset + 1)
   const deleted = await handler.handle({ ...fetchOf([AHEAD]), rackId: 'a' }, context as never)
   expect(lastOf(deleted)?.errorCode).toBe(Errors.OFFSET_OUT_OF_RANGE.code)
 })

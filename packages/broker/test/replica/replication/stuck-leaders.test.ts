@@ -30,7 +30,7 @@ function setup({ isr, eligible, live, fetching }: Situation) {
     const leadership = new Leadership(replica, ++epoch)
     leadership.update({ ...rolesOf(isr, epoch), eligible }, host)
     for (let ms = 0; ms <= LONG_MS; ms += TICK_MS, clock.advance(TICK_MS)) {
-      stuck.review(leadership)
+      stuck.check(leadership)
       if (proposals.splice(0).some(({ isYielding }) => isYielding)) return ms
     }
     return null
@@ -53,7 +53,7 @@ test('the wait before a leader yields doubles up to a minute until a record is c
   expect(Array.from({ length: 7 }, lead)).toEqual([2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000])
   const batch = batchOf('a')
   stampOffsetAndEpoch(batch, 0, 0, 7)
-  replica.appendFollowed(batch, 7)
+  replica.appendAsFollower(batch, 7)
   replica.commitFollowed(1)
   expect(lead()).toBe(2_000)
 })

@@ -5,19 +5,19 @@ import { stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
 import type { IsrProposal, IsrResponse, ReplicaRoles } from '../../../src/replica/isr-tracker.ts'
 import type { Replica } from '../../../src/replica/replica.ts'
-import { Following } from '../../../src/replica/replication/following.ts'
+import { Following } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { ReplicaRepair } from '../../../src/replica/replication/replica-repair.ts'
 import {
-  answerIn,
-  ask,
   batchOf,
+  EMPTY_RESPONSE,
   hostOf,
   Leadership,
   ManualClock,
   NO_EVENTS,
-  NO_NEWS,
   newReplica,
+  responseIn,
   rolesOf,
+  sendFetch,
   served,
   settle,
   withRoles
@@ -29,7 +29,7 @@ function replicaWith(startOffset: number, highWatermark: number, endOffset: numb
   for (let offset = 0; offset < endOffset; offset++) {
     const records = batchOf('a')
     stampOffsetAndEpoch(records, 0, offset, 1)
-    replica.appendFollowed(records, 1)
+    replica.appendAsFollower(records, 1)
   }
   replica.commitFollowed(highWatermark)
   replica.moveLogStart(startOffset)
@@ -54,7 +54,7 @@ async function follow(leader: Replica, follower: Replica, roles?: ReplicaRoles) 
   const led = lead(leader, roles)
   const following = followingOf(follower)
   for (let count = 0; count < 3; count++) {
-    const response = answerIn(await ask(led.sessions, [following.request(1000)]))
+    const response = responseIn(await sendFetch(led.sessions, [following.request(1000)]))
     if (response !== undefined) following.accept(response)
   }
   return led
@@ -79,7 +79,7 @@ test('planted: a corrupt follower joins the ISR while its log is reset', async (
       const follower = withdraw(replicaWith(...followerLog))
       const { proposals } = await follow(replicaWith(...leaderLog), follower)
       const { logStartOffset, logEndOffset } = follower.log
-      const found = [follower.standing, proposals, logStartOffset, logEndOffset]
+      const found = [follower.repairState, proposals, logStartOffset, logEndOffset]
       expect(found, JSON.stringify({ leaderLog, followerLog })).toEqual([
         'withdrawn',
         [],
@@ -99,12 +99,12 @@ test('a delayed fetch from an abandoned connection does not undo a withdrawal', 
   const { proposals, sessions } = lead(replicaWith(0, 3, 3))
   const follower = replicaWith(0, 3, 3)
   const delayed = followingOf(follower).request(1000)
-  await ask(sessions, [followingOf(withdraw(follower)).request(1000)], { connectionId: 8 })
+  await sendFetch(sessions, [followingOf(withdraw(follower)).request(1000)], { connectionId: 8 })
   const endConnection = vi.fn()
-  expect((await ask(sessions, [delayed], { connectionId: 7, endConnection })).responses).toEqual([])
+  expect((await sendFetch(sessions, [delayed], { connectionId: 7, endConnection })).responses).toEqual([])
   expect(proposals).toEqual([])
   expect(endConnection).toHaveBeenCalledOnce()
-  await ask(sessions, [delayed], { connectionId: 7, brokerEpoch: 2 })
+  await sendFetch(sessions, [delayed], { connectionId: 7, brokerEpoch: 2 })
   expect(proposals).toHaveLength(1)
 })
 
@@ -115,7 +115,7 @@ test('a follower whose unfinished copy will be dropped joins the ISR only after 
   const following = followingOf(follower)
   const seen: number[][] = []
   for (let count = 0; count < 3; count++) {
-    const response = answerIn(await ask(sessions, [following.request(1000)]))
+    const response = responseIn(await sendFetch(sessions, [following.request(1000)]))
     if (response !== undefined) following.accept(response)
     seen.push([follower.log.logEndOffset, proposals.length])
   }
@@ -129,27 +129,27 @@ test('a withdrawal is final, even if the corrupt records are deleted', () => {
 })
 
 test.each([
-  ['silent', 'withdrawn'],
+  ['not-fetched', 'withdrawn'],
   ['withdrawn', 'resigned']
-] as const)('a resignation that a %s replica has sent leaves a withdrawn one %s', async (standing, expected) => {
+] as const)('a resignation that a %s replica has sent leaves a withdrawn one %s', async (repairState, expected) => {
   const replica = replicaWith(0, 2, 2)
   const image = { ...rolesOf([1, 2]), index: 0, directories: [] }
   const { promise, resolve } = Promise.withResolvers<IsrResponse>()
   const partitions = {
     damaged: () => [{ topicId: 't', image, replica, step: 'resign' as const }].values(),
-    replaceDamaged() {}
+    resetCorruptReplicas() {}
   }
   const options = { clock: new ManualClock(), nodeId: 2, partitions, alterIsr: () => promise }
   const completeWithdrawal = () => {
     replica.beginWithdrawal()
     replica.confirmWithdrawal()
   }
-  if (standing === 'withdrawn') completeWithdrawal()
-  new ReplicaRepair({ ...options, follow() {}, onFound() {} }).review()
+  if (repairState === 'withdrawn') completeWithdrawal()
+  new ReplicaRepair({ ...options, follow() {}, onFound() {} }).tick()
   completeWithdrawal()
   resolve({ kind: 'accepted', partitionEpoch: 2, isr: [1] })
   await settle()
-  expect(replica.standing).toBe(expected)
+  expect(replica.repairState).toBe(expected)
 })
 
 test.each([
@@ -172,9 +172,9 @@ test.each([
   ['OFFSET_OUT_OF_RANGE', 5, 'withdrawing', 5]
 ] as const)(
   'after %s with log start %i, a corrupt follower is %s and fetches from %i',
-  (error, start, standing, offset) => {
+  (error, start, repairState, offset) => {
     const following = followingOf(withdraw(replicaWith(1, 2, 2)))
-    following.accept({ ...NO_NEWS, errorCode: Errors[error].code, logStartOffset: start })
-    expect([following.replica.standing, following.request(1000).fetchOffset]).toEqual([standing, offset])
+    following.accept({ ...EMPTY_RESPONSE, errorCode: Errors[error].code, logStartOffset: start })
+    expect([following.replica.repairState, following.request(1000).fetchOffset]).toEqual([repairState, offset])
   }
 )

@@ -19,9 +19,9 @@ export function watchController(broker: WatchedBroker): void {
     return result
   }
   intercept(local.cluster, 'register', (run, registration) => as({ registration }, () => run(registration)))
-  intercept(local.cluster, 'changeBroker', (run, state) => as({ state }, () => run(state)))
-  intercept(local.cluster, 'noteRoom', (run, space) => as({ space }, () => run(space)))
-  intercept(local.cluster, 'alterInSync', (run, proposals) => as({ proposals }, () => run(proposals)))
+  intercept(local.cluster, 'changeBrokerState', (run, state) => as({ state }, () => run(state)))
+  intercept(local.cluster, 'reportDiskFull', (run, space) => as({ space }, () => run(space)))
+  intercept(local.cluster, 'alterPartition', (run, proposals) => as({ proposals }, () => run(proposals)))
   intercept(local.cluster, 'reassign', (run, reassignments) => as({ reassignments }, () => run(reassignments)))
   watchDuties(broker)
   const surveyed = new Map<string, ReadonlyMap<number, LogReport>>()

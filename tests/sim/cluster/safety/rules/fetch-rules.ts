@@ -39,7 +39,7 @@ export class FetchRules {
     const { replication, plan, cluster, check } = broker
     const random = cluster.random.fork(`forgeries ${broker.machine.id} ${cluster.nowMs}`)
     this.#broker = broker
-    intercept(replication, 'answer', (respond, sent, context) => {
+    intercept(replication, 'handleFetch', (respond, sent, context) => {
       // The broker's own limit is far above what a seed writes.
       const request = { ...sent, maxBytes: plan.fetchBytesMax ?? sent.maxBytes }
       const { replicaId } = request.replicaState
@@ -151,8 +151,8 @@ export class FetchRules {
         if (known === undefined || known.requestNumber > number) continue
         const hasRecords = (rest.records?.length ?? 0) > 0
         const hasMoved = highWatermark > known.highWatermark || logStartOffset > known.logStartOffset
-        const hasNews = hasRecords || hasMoved || rest.errorCode !== 0 || rest.divergingEpoch !== undefined
-        this.#rule(hasNews && !known.hasRecords, 'FETCH', followerId, 'responds for a partition without news')
+        const hasUpdates = hasRecords || hasMoved || rest.errorCode !== 0 || rest.divergingEpoch !== undefined
+        this.#rule(hasUpdates && !known.hasRecords, 'FETCH', followerId, 'responds for a partition without news')
         Object.assign(known, { hasRecords, highWatermark, logStartOffset })
       }
     }

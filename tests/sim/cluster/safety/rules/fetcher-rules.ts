@@ -56,14 +56,14 @@ export class FetcherRules {
 
   sent(link: LeaderLink, request: Input<FetchRequest>, response: Promise<FetchResponse>): void {
     const state = this.#links.get(link) ?? this.#watch(link)
-    const noteContact = (): void => {
+    const recordContact = (): void => {
       state.receivedBytes = link.receivedBytes
       state.ticksLeft = SILENT_TICKS_MAX.afterResponse
     }
-    if (state.inFlight++ === 0 || request.sessionId === 0) noteContact()
+    if (state.inFlight++ === 0 || request.sessionId === 0) recordContact()
     const settled = (): void => {
       state.inFlight--
-      noteContact()
+      recordContact()
     }
     response.then(settled, settled)
     this.#broker.check(() => this.#checkRequest(state.session, request))
@@ -128,5 +128,5 @@ export class FetcherRules {
 }
 
 function isNew({ replica }: Following): boolean {
-  return replica.isMoving && !replica.isInIsr
+  return replica.isAdding && !replica.isInIsr
 }

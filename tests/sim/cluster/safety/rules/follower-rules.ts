@@ -91,8 +91,8 @@ export class FollowerRules {
       const needsSync = settings.flushPolicy !== 'os' && durableEndOffset < logEndOffset
       this.#rule(step === (needsSync ? 'sync' : 'fetch'), `takes the step "${step}" after an append`)
     } else if ((response.records?.length ?? 0) === 0 && !isSaving) {
-      const hasNews = logStartOffset > before.startOffset
-      this.#rule(step === (hasNews ? 'fetch' : 'wait'), `takes the step "${step}" after a response without records`)
+      const hasUpdates = logStartOffset > before.startOffset
+      this.#rule(step === (hasUpdates ? 'fetch' : 'wait'), `takes the step "${step}" after a response without records`)
     }
   }
 

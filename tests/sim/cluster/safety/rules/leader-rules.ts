@@ -22,7 +22,7 @@ interface Report {
   /** The leader's log end at that fetch. */
   readonly leaderEnd: number
   /** Until when it is one fetch behind, so that commits may wait for it although it is outside the ISR. */
-  readonly closeUntilMs: number
+  readonly almostCaughtUpUntilMs: number
 }
 
 export class LeaderRules {
@@ -47,11 +47,11 @@ export class LeaderRules {
     this.#startOffset = leadership.replica.log.logEndOffset
     this.#startMs = this.#nowMs
     this.#stuck = new StuckRules(broker, leadership, fetches)
-    intercept(leadership, 'fetched', (fetched, contact, offset, logStartOffset = 0) => {
+    intercept(leadership, 'onFollowerFetch', (fetched, contact, offset, logStartOffset = 0) => {
       const [known, nowMs] = [this.#reports.get(contact.brokerId), this.#nowMs]
       const advancedMs = known?.offset === offset ? known.advancedMs : nowMs
       const leaderEnd = leadership.replica.log.logEndOffset
-      const closeUntilMs = offset >= (known?.leaderEnd ?? leaderEnd) ? nowMs + JOIN_WAIT_MS + SLACK_MS : 0
+      const almostCaughtUpUntilMs = offset >= (known?.leaderEnd ?? leaderEnd) ? nowMs + JOIN_WAIT_MS + SLACK_MS : 0
       const caughtUpMs = offset >= leaderEnd ? nowMs : (known?.caughtUpMs ?? this.#startMs)
       this.#reports.set(contact.brokerId, {
         offset,
@@ -60,7 +60,7 @@ export class LeaderRules {
         advancedMs,
         caughtUpMs,
         leaderEnd,
-        closeUntilMs
+        almostCaughtUpUntilMs
       })
       if (offset >= (this.#behind.get(contact.brokerId)?.offset ?? 0)) this.#behind.delete(contact.brokerId)
       this.#wasLive.set(contact.brokerId, isLive(broker, contact.brokerId))
@@ -72,7 +72,7 @@ export class LeaderRules {
       broker.check(() => this.#rule(isCounted === isReplica, 'FETCH', 'counts exactly the fetches of its replicas'))
       return isCounted
     })
-    intercept(leadership, 'reviewFollowers', review => {
+    intercept(leadership, 'checkFollowers', review => {
       for (const id of this.#wasLive.keys()) this.#wasLive.set(id, isLive(broker, id))
       this.#stuck.review(review, id => this.#reports.get(id)?.offset ?? -1)
       broker.check(() => this.#checkFollowers())
@@ -130,8 +130,8 @@ export class LeaderRules {
   #isWithdrawn(id: number): boolean {
     const { replica, epoch } = this.leadership
     const history = this.#broker.oracle.find(replica.topicId, replica.index)
-    const standing = history?.image.leaderEpoch === epoch ? history.stateOf(id).replica?.standing : undefined
-    return standing === 'withdrawn' || standing === 'resigned'
+    const repairState = history?.image.leaderEpoch === epoch ? history.stateOf(id).replica?.repairState : undefined
+    return repairState === 'withdrawn' || repairState === 'resigned'
   }
 
   /** Without a pending proposal, only the ISR and the followers that are about to join it may delay a commit. */
@@ -139,7 +139,7 @@ export class LeaderRules {
     const { replica, minInSync } = this.leadership
     if (members.length < minInSync || electableFollowers.length >= members.length) return
     const joining = [...this.#reports.values()].filter(
-      ({ offset, closeUntilMs }) => offset >= replica.highWatermark || this.#nowMs < closeUntilMs
+      ({ offset, almostCaughtUpUntilMs }) => offset >= replica.highWatermark || this.#nowMs < almostCaughtUpUntilMs
     )
     const awaited = [...joining, ...electableFollowers.map(id => this.#reports.get(id))]
     const offset = Math.min(replica.log.durableEndOffset, ...awaited.map(report => report?.offset ?? -1))
@@ -178,8 +178,8 @@ export class LeaderRules {
       const isLate = lagMs > replication.lagMsMax(id) + SLACK_MS || this.#stuck.isOverdue(id)
       const isOut = isLate || (offset >= 0 && offset < replica.highWatermark)
       this.#rule(!isFree || !isOut || !inSync.members.includes(id), 'PROPOSAL', `keeps ${nameOf(id)} in the ISR`)
-      const isLongGone = nowMs + SLACK_MS - advancedMs > replication.purgeWaitMsMax() && !replica.isDamaged
-      const isAwaited = !isLongGone || inSync.electableFollowers.includes(id)
+      const hasPurgeWaitExpired = nowMs + SLACK_MS - advancedMs > replication.purgeWaitMsMax() && !replica.isDamaged
+      const isAwaited = !hasPurgeWaitExpired || inSync.electableFollowers.includes(id)
       const isHeld = !isAwaited || replica.replicatedOffset <= Math.max(0, offset)
       this.#rule(isHeld, 'PURGE_LIMIT', `may remove tombstones that ${nameOf(id)} lacks`)
     }

@@ -9,8 +9,8 @@ type Commands = LocalMetadata['cluster']
 export interface Command {
   readonly event?: ControllerEvent
   readonly registration?: Parameters<Commands['register']>[0]
-  readonly state?: Parameters<Commands['changeBroker']>[0]
-  readonly space?: Parameters<Commands['noteRoom']>[0]
+  readonly state?: Parameters<Commands['changeBrokerState']>[0]
+  readonly space?: Parameters<Commands['reportDiskFull']>[0]
   readonly proposals?: readonly IsrChange[]
   readonly reassignments?: readonly Reassignment[]
 }

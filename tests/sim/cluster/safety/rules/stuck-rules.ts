@@ -45,7 +45,7 @@ export class StuckRules {
   review(review: () => void, offsetOf: (id: number) => number): void {
     const { inSync } = this.#leadership
     if (inSync === null) return review()
-    if (!this.#isWatching) intercept(inSync, 'stuck', (stuck, id) => this.#blamed.add(id) && stuck(id))
+    if (!this.#isWatching) intercept(inSync, 'markStuck', (stuck, id) => this.#blamed.add(id) && stuck(id))
     this.#isWatching = true
     this.#blamed.clear()
     review()

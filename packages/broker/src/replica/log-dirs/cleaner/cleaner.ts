@@ -32,7 +32,7 @@ export interface CleanerSettings {
 export interface CleanableReplica extends CleanedPartition {
   readonly log: Log
   readonly settings: { readonly isCompacted: boolean }
-  readonly isGone: boolean
+  readonly isClosed: boolean
   readonly highWatermark: number
   readonly lastStableOffset: number
   readonly pin?: Pick<CleanableReplica, 'highWatermark' | 'lastStableOffset'> | null
@@ -62,7 +62,7 @@ export interface LogCleanerOptions {
 
 interface Candidate {
   readonly partition: CleanableReplica
-  readonly home: LogDirectory
+  readonly logDir: LogDirectory
   readonly round: CompactionRound
 }
 
@@ -110,8 +110,9 @@ export class LogCleaner {
    */
   catchUp(): Promise<void> {
     this.#running = this.#running.then(async () => {
-      for (const home of this.#options.directories) {
-        for (const partition of Array.from(this.#options.partitions.in(home))) await this.#cleanFully(partition, home)
+      for (const logDir of this.#options.directories) {
+        for (const partition of Array.from(this.#options.partitions.in(logDir)))
+          await this.#cleanFully(partition, logDir)
       }
     })
     return this.#running
@@ -126,7 +127,7 @@ export class LogCleaner {
   }
 
   async #cleanAll(): Promise<void> {
-    this.#uncleanable.forgetGone()
+    this.#uncleanable.removeClosed()
     this.#blocked.clear()
     for (;;) {
       const candidate = this.#isStopped ? null : this.#dirtiest()
@@ -134,16 +135,16 @@ export class LogCleaner {
     }
   }
 
-  async #cleanFully(partition: CleanableReplica, home: LogDirectory): Promise<void> {
+  async #cleanFully(partition: CleanableReplica, logDir: LogDirectory): Promise<void> {
     const { clock, ageNowMs, isStalled } = this.#options
     this.#blocked.delete(partition)
     const horizonMs = this.#nextHorizons.get(partition)
     const time = { nowMs: ageNowMs(), skips: clock.skips, deleteRetentionMs: partition.log.config.deleteRetentionMs }
     // A round needs a dirty segment, so to remove tombstones the whole log counts as dirty.
     let isAllDirty = horizonMs === undefined || hasHorizonPassed(horizonMs, time)
-    while (!this.#isStopped && !partition.isGone && !this.#blocked.has(partition) && !isStalled(home)) {
-      const round = this.#roundOf(partition, home, isAllDirty)
-      if (round === null || round.plan.dirtyBytes === 0 || !(await this.#clean({ partition, home, round }))) return
+    while (!this.#isStopped && !partition.isClosed && !this.#blocked.has(partition) && !isStalled(logDir)) {
+      const round = this.#planRound(partition, logDir, isAllDirty)
+      if (round === null || round.plan.dirtyBytes === 0 || !(await this.#clean({ partition, logDir, round }))) return
       isAllDirty = false
     }
   }
@@ -152,12 +153,12 @@ export class LogCleaner {
     let best: Candidate | null = null
     let maxDirtyRatio = 0
     let backlogBytes = 0
-    for (const home of this.#options.directories) {
-      if (this.#options.isStalled(home)) continue
-      const isOutOfSpace = this.#options.isOutOfSpace(home)
-      for (const partition of this.#options.partitions.in(home)) {
+    for (const logDir of this.#options.directories) {
+      if (this.#options.isStalled(logDir)) continue
+      const isOutOfSpace = this.#options.isOutOfSpace(logDir)
+      for (const partition of this.#options.partitions.in(logDir)) {
         if (this.#blocked.has(partition)) continue
-        const round = this.#roundOf(partition, home)
+        const round = this.#planRound(partition, logDir)
         const isDue = round !== null && (round.plan.isDue || (isOutOfSpace && round.plan.dirtyBytes > 0))
         // The part of the log that failed is gone, or the topic is no longer compacted.
         if (!isDue && !this.#uncleanable.isWaiting(partition)) this.#uncleanable.delete(partition)
@@ -165,7 +166,7 @@ export class LogCleaner {
         maxDirtyRatio = Math.max(maxDirtyRatio, round.plan.dirtyRatio)
         if (isDue) backlogBytes += round.plan.dirtyBytes
         const isBetter = best === null || round.plan.dirtyRatio > best.round.plan.dirtyRatio
-        if (isDue && isBetter) best = { partition, home, round }
+        if (isDue && isBetter) best = { partition, logDir, round }
       }
     }
     this.#options.probe.looked({ maxDirtyRatio, backlogBytes })
@@ -173,72 +174,73 @@ export class LogCleaner {
   }
 
   /** Plans the partition's next compaction round. Returns null if there is nothing to compact. */
-  #roundOf(partition: CleanableReplica, home: LogDirectory, isAllDirty = false): CompactionRound | null {
+  #planRound(partition: CleanableReplica, logDir: LogDirectory, isAllDirty = false): CompactionRound | null {
     const { log } = partition
     if (!partition.settings.isCompacted || log.isFailed || this.#uncleanable.isWaiting(partition)) return null
-    const checkpointed = isAllDirty ? -1 : home.firstDirtyOffsetOf(partition.topic, partition.index)
+    const checkpointed = isAllDirty ? -1 : logDir.firstDirtyOffsetOf(partition.topic, partition.index)
     // Only the active segment is dirty, and that one is never compacted.
     if (checkpointed >= log.activeSegment.baseOffset || log.segmentCount === 1) return null
     const pinned = partition.pin ?? partition
     const lastStableOffset = Math.min(partition.lastStableOffset, pinned.lastStableOffset)
     const highWatermark = Math.min(partition.highWatermark, pinned.highWatermark)
     const nowMs = this.#options.ageNowMs()
-    return this.#whereReadable(partition, () => log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs }))
+    return this.#tryRead(partition, () => log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs }))
   }
 
   /** Runs `plan`, which reads segment timestamps. If a read fails, returns null and retries the log after a backoff. */
-  #whereReadable<T>(partition: CleanableReplica, plan: () => T): T | null {
+  #tryRead<T>(partition: CleanableReplica, plan: () => T): T | null {
     try {
       return plan()
     } catch (error) {
       if (!isUnreadable(error)) throw error
-      this.#giveUp(partition, error)
+      this.#markUncleanable(partition, error)
       return null
     }
   }
 
   /** Runs one compaction round. Returns false if the cleaner should back off before the next round. */
-  async #clean({ partition, home, round }: Candidate): Promise<boolean> {
+  async #clean({ partition, logDir, round }: Candidate): Promise<boolean> {
     const { runner, probe, settings } = this.#options
     const { log } = partition
     const before = log.sizeBytes
     const { truncationCount } = partition
-    const isShort = this.#shortOfSpace.has(partition) || this.#options.isOutOfSpace(home)
-    const spareBytes = isShort ? this.#options.spareBytes(home) : undefined
-    const planned = this.#whereReadable(partition, () => this.#inputOf(round))
+    const isShort = this.#shortOfSpace.has(partition) || this.#options.isOutOfSpace(logDir)
+    const spareBytes = isShort ? this.#options.spareBytes(logDir) : undefined
+    const planned = this.#tryRead(partition, () => this.#inputOf(round))
     if (planned === null) return true
     const input = { ...planned, purgeLimit: partition.purgeLimit, spareBytes }
     const isTruncated = (): boolean => partition.truncationCount !== truncationCount
-    let isWhole = true
+    let isComplete = true
     const onGroup = (group: CleanedGroup): void => {
       try {
-        const isWanted = !this.#isStopped && !partition.isGone && !this.#options.isStalled(home)
+        const isWanted = !this.#isStopped && !partition.isClosed && !this.#options.isStalled(logDir)
         // After a skipped group, all later ones are skipped: they may lack the tombstone or marker of a record that
         // remains.
-        isWhole &&= isWanted && !isTruncated() && partition.admitPurge(group.purgedOffset)
-        isWhole = isWanted && log.swapIn(group, isWhole ? round.generation : NO_GENERATION)
+        isComplete &&= isWanted && !isTruncated() && partition.admitPurge(group.purgedOffset)
+        isComplete = isWanted && log.swapIn(group, isComplete ? round.generation : NO_GENERATION)
       } catch (error) {
         // The log has reported the error, and has called onFatal unless the disk was merely full.
         if (!(error instanceof DiskError)) throw error
-        isWhole = false
+        isComplete = false
       }
     }
     probe.started()
     try {
       const { bytesPerSecond } = settings()
       const result = await runner.run({ input, bytesPerSecond, onGroup })
-      if (result.outcome !== 'done' || !isWhole || isTruncated() || partition.isGone || this.#isStopped) return false
+      if (result.outcome !== 'done' || !isComplete || isTruncated() || partition.isClosed || this.#isStopped)
+        return false
       if (result.stats.segmentsSkipped > 0) {
         // The space that this round has freed lets the next one fit more.
         if (log.sizeBytes < before) probe.compacted(partition, result.stats, before - log.sizeBytes)
-        else this.#giveUp(partition, noSpaceError(home, spareBytes ?? 0), true)
+        else this.#markUncleanable(partition, noSpaceError(logDir, spareBytes ?? 0), true)
         return true
       }
       if (result.endOffset <= round.plan.firstDirtyOffset) {
         this.#blocked.add(partition)
         return true
       }
-      home.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
+      logDir.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
       this.#uncleanable.delete(partition)
       this.#shortOfSpace.delete(partition)
       this.#nextHorizons.set(partition, result.stats.nextHorizonMs)
@@ -270,9 +272,9 @@ export class LogCleaner {
 
   /** A round only writes new files, so a full disk fails only that round. A failed fsync is fatal. */
   #failed(partition: CleanableReplica, error: Error): void {
-    if (partition.isGone || this.#isStopped) return
-    if (!(error instanceof DiskError)) this.#giveUp(partition, error)
-    else if (error.operation === 'read' || error.code === 'ENOENT') this.#giveUp(partition, error)
+    if (partition.isClosed || this.#isStopped) return
+    if (!(error instanceof DiskError)) this.#markUncleanable(partition, error)
+    else if (error.operation === 'read' || error.code === 'ENOENT') this.#markUncleanable(partition, error)
     else if (!isShortage(error)) this.#options.onFatal(error)
     else {
       this.#shortOfSpace.add(partition)
@@ -280,7 +282,7 @@ export class LogCleaner {
     }
   }
 
-  #giveUp(partition: CleanableReplica, error: Error, isUrgent = false): void {
+  #markUncleanable(partition: CleanableReplica, error: Error, isUrgent = false): void {
     this.#options.probe.failed(partition, error, this.#uncleanable.add(partition, isUrgent))
   }
 }
@@ -320,7 +322,7 @@ const RETRY_MS_MIN = 60_000
 const RETRY_MS_MAX = 3_600_000
 
 /** Tracks the logs whose compaction keeps failing, and when each is retried. */
-class UncleanableLogs<Replica extends { readonly isGone: boolean }> {
+class UncleanableLogs<Replica extends { readonly isClosed: boolean }> {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #onCount: (count: number) => void
   readonly #retries = new Map<Replica, { readonly waitMs: number; readonly atMs: number }>()
@@ -352,7 +354,7 @@ class UncleanableLogs<Replica extends { readonly isGone: boolean }> {
     if (this.#retries.delete(replica)) this.#onCount(this.size)
   }
 
-  forgetGone(): void {
-    for (const replica of this.#retries.keys()) if (replica.isGone) this.delete(replica)
+  removeClosed(): void {
+    for (const replica of this.#retries.keys()) if (replica.isClosed) this.delete(replica)
   }
 }

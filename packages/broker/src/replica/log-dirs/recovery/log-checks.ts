@@ -38,9 +38,9 @@ export interface CheckProgress {
 
 type Progress = { -readonly [Name in keyof CheckProgress]: CheckProgress[Name] }
 
-interface Planned {
+interface PlannedCheck {
   readonly directory: string
-  readonly home: LogDirectory
+  readonly logDir: LogDirectory
   readonly topic: TopicImage
   readonly index: number
   /** The bytes to check. */
@@ -70,7 +70,7 @@ export class LogChecks {
     if (checker === null) return
     const planned = await slicedResult(clock, this.#plan(image))
     if (cancelled?.aborted === true || totalOf(planned) < BYTES_MIN) return
-    for (const log of planned) this.#expect(log)
+    for (const log of planned) this.#addToProgress(log)
     // Largest first, so that the longest check does not start last.
     planned.sort((a, b) => b.bytes - a.bytes)
     const stop = (): void => checker.stop()
@@ -79,21 +79,21 @@ export class LogChecks {
     cancelled?.removeEventListener('abort', stop)
   }
 
-  async #check(checker: LogChecker, planned: readonly Planned[]): Promise<void> {
+  async #check(checker: LogChecker, planned: readonly PlannedCheck[]): Promise<void> {
     const { configOf, probe } = this.#options
     const byDirectory = new Map(planned.map(log => [log.directory, log]))
-    const plannedOf = ({ directory }: LogToCheck): Planned => byDirectory.get(directory) as Planned
+    const plannedOf = ({ directory }: LogToCheck): PlannedCheck => byDirectory.get(directory) as PlannedCheck
     await checker.check(
-      planned.map(({ directory, home, topic, index }) => ({
+      planned.map(({ directory, logDir, topic, index }) => ({
         directory,
         config: configOf(topic),
-        ...home.checkpointOf(topic.name, index)
+        ...logDir.checkpointOf(topic.name, index)
       })),
       {
         probe,
         lowerRecoveryPoint: (log, offset) => {
-          const { home, topic, index } = plannedOf(log)
-          home.lowerCheckpoints(topic.name, index, offset)
+          const { logDir, topic, index } = plannedOf(log)
+          logDir.lowerCheckpoints(topic.name, index, offset)
         },
         onChecked: (log, bytes) => this.#advance(plannedOf(log), bytes),
         onOutcome: (log, outcome) => {
@@ -111,27 +111,27 @@ export class LogChecks {
     return outcome === undefined ? null : checkedOrThrow(outcome)
   }
 
-  *#plan(image: MetadataImage): Generator<void, Planned[]> {
+  *#plan(image: MetadataImage): Generator<void, PlannedCheck[]> {
     const { directories } = this.#options
-    const planned: Planned[] = []
-    for (const home of directories.filter(({ cleanStart }) => !cleanStart)) {
-      for (const { topic: name, partition: index, path: directory } of home.partitions()) {
+    const planned: PlannedCheck[] = []
+    for (const logDir of directories.filter(({ cleanStart }) => !cleanStart)) {
+      for (const { topic: name, partition: index, path: directory } of logDir.partitions()) {
         yield
         const topic = image.topicByName(name)
         if (topic?.partitions[index] === undefined) continue
         const bytes = this.#activeBytes(directory)
-        if (bytes > 0) planned.push({ directory, home, topic, index, bytes, checkedBytes: 0 })
+        if (bytes > 0) planned.push({ directory, logDir, topic, index, bytes, checkedBytes: 0 })
       }
     }
     return totalOf(planned) < BYTES_MIN ? [] : yield* this.#withoutChecked(planned)
   }
 
   /** Subtracts what lies below each log's recovery point, which is usually most of a large log. */
-  *#withoutChecked(planned: readonly Planned[]): Generator<void, Planned[]> {
-    const left: Planned[] = []
+  *#withoutChecked(planned: readonly PlannedCheck[]): Generator<void, PlannedCheck[]> {
+    const left: PlannedCheck[] = []
     for (const log of planned) {
       yield
-      const { recoveryPoint = 0 } = log.home.checkpointOf(log.topic.name, log.index)
+      const { recoveryPoint = 0 } = log.logDir.checkpointOf(log.topic.name, log.index)
       const bytes = tryDisk(() => bytesToRecover(this.#options.disk, log.directory, recoveryPoint)) ?? 0
       if (bytes > 0) left.push({ ...log, bytes })
     }
@@ -148,7 +148,7 @@ export class LogChecks {
     return bytes ?? 0
   }
 
-  #expect({ home: { path }, bytes }: Planned): void {
+  #addToProgress({ logDir: { path }, bytes }: PlannedCheck): void {
     const progress = this.#progress.get(path) ?? { path, segments: 0, bytes: 0, checkedSegments: 0, checkedBytes: 0 }
     progress.segments++
     progress.bytes += bytes
@@ -156,8 +156,8 @@ export class LogChecks {
   }
 
   /** Progress never exceeds the planned bytes. */
-  #advance(log: Planned, bytes: number): Progress {
-    const progress = this.#progress.get(log.home.path) as Progress
+  #advance(log: PlannedCheck, bytes: number): Progress {
+    const progress = this.#progress.get(log.logDir.path) as Progress
     const more = Math.min(bytes, log.bytes - log.checkedBytes)
     log.checkedBytes += more
     progress.checkedBytes += more
@@ -165,6 +165,6 @@ export class LogChecks {
   }
 }
 
-function totalOf(planned: readonly Planned[]): number {
+function totalOf(planned: readonly PlannedCheck[]): number {
   return planned.reduce((sum, { bytes }) => sum + bytes, 0)
 }

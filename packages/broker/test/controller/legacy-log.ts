@@ -8,7 +8,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 const packr = new Packr({ useRecords: false, moreTypes: false })
 
 /** One batch for each command, of one start. Returns where they begin in the file. */
-export function writeFormerLog(
+export function writeLegacyLog(
   disk: Disk,
   clock: Clock,
   { directory, batches }: { directory: string; batches: readonly (readonly MetadataRecord[])[] }

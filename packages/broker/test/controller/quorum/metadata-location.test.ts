@@ -7,7 +7,7 @@ import {
   readMetaProperties,
   writeMetaProperties
 } from '../../../src/controller/quorum/meta-properties.ts'
-import { metadataHome, refuseKafkaData } from '../../../src/controller/quorum/metadata-home.ts'
+import { metadataHome, refuseKafkaData } from '../../../src/controller/quorum/metadata-location.ts'
 
 function directories(disk: MemoryDisk, ...paths: string[]): LogDirectory[] {
   return paths.map(path => LogDirectory.open(disk, path))
@@ -94,8 +94,8 @@ test('a broker that was to join a cluster, and was not taken in, does not begin 
   disk.makeDirectory('/a')
   const claim = { disk, directories: ['/a'], nodeId: 2, clusterId: 'THEIRS', newId: () => 'id' }
   const home = metadataHome(disk, directories(disk, '/a'))
-  home.refuseIfJoining()
+  home.throwIfJoining()
   claimDirectories({ ...claim, joins: 'one:9093' })
   expect(readMetaProperties(disk, '/a')).toMatchObject({ clusterId: 'THEIRS', joins: 'one:9093' })
-  expect(() => home.refuseIfJoining()).toThrow('start it again with cluster.join=one:9093, or on an empty log.dirs')
+  expect(() => home.throwIfJoining()).toThrow('start it again with cluster.join=one:9093, or on an empty log.dirs')
 })

@@ -9,8 +9,8 @@ import {
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
-import { Following } from '../../../src/replica/replication/following.ts'
-import { batchAt, batchOf, NO_EVENTS, NO_NEWS, newReplica, settle } from './replicas.ts'
+import { Following } from '../../../src/replica/replication/follower-fetch-state.ts'
+import { batchAt, batchOf, EMPTY_RESPONSE, NO_EVENTS, newReplica, settle } from './replicas.ts'
 
 function newFollower() {
   const { replica } = newReplica()
@@ -20,20 +20,20 @@ function newFollower() {
 
 test('a new replica begins where the log of its leader starts, also inside a batch', () => {
   const { log, following } = newFollower()
-  const isGone = { ...NO_NEWS, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 3 }
-  expect(following.accept(isGone)).toBe('fetch')
+  const isClosed = { ...EMPTY_RESPONSE, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 3 }
+  expect(following.accept(isClosed)).toBe('fetch')
   expect(following.request(1000).fetchOffset).toBe(3)
   const records = batchOf('a', 'b', 'c', 'd', 'e')
   stampOffsetAndEpoch(records, 0, 0, 1)
-  following.accept({ ...NO_NEWS, records, highWatermark: 5, logStartOffset: 3 })
+  following.accept({ ...EMPTY_RESPONSE, records, highWatermark: 5, logStartOffset: 3 })
   expect([log.logStartOffset, log.logEndOffset]).toEqual([3, 5])
 })
 
 test("a log that ends with a gap inside the leader's batch is truncated to the batch and takes it whole", () => {
   const { log, following } = newFollower()
-  following.replica.appendFollowed(Buffer.concat([batchAt(0, 'a'), batchAt(3, 'd')]), 1)
+  following.replica.appendAsFollower(Buffer.concat([batchAt(0, 'a'), batchAt(3, 'd')]), 1)
   following.replica.truncateTo(3)
-  const response = { ...NO_NEWS, records: batchAt(1, 'b', 'c', 'd', 'e') }
+  const response = { ...EMPTY_RESPONSE, records: batchAt(1, 'b', 'c', 'd', 'e') }
   expect([following.accept(response), log.logEndOffset]).toEqual(['fetch', 1])
   following.accept(response)
   expect(log.logEndOffset).toBe(5)
@@ -41,45 +41,48 @@ test("a log that ends with a gap inside the leader's batch is truncated to the b
 
 test('a batch that overlaps records of the log replaces none of them', () => {
   const { log, following } = newFollower()
-  following.accept({ ...NO_NEWS, records: batchAt(0, 'a', 'b') })
-  expect([following.accept({ ...NO_NEWS, records: batchAt(1, 'x', 'y') }), log.logEndOffset]).toEqual(['later', 2])
+  following.accept({ ...EMPTY_RESPONSE, records: batchAt(0, 'a', 'b') })
+  expect([following.accept({ ...EMPTY_RESPONSE, records: batchAt(1, 'x', 'y') }), log.logEndOffset]).toEqual([
+    'later',
+    2
+  ])
 })
 
 test('a leader that does not report its gaps truncates a compacted log only once it has committed as much', () => {
   const { replica } = newReplica(undefined, { isCompacted: true })
   const following = new Following(replica, { leader: 1, leaderEpoch: 2, events: NO_EVENTS, onDurable() {} })
-  following.accept({ ...NO_NEWS, records: batchAt(0, 'a', 'b'), highWatermark: 2 })
-  const diverging = { ...NO_NEWS, divergingEpoch: { epoch: 1, endOffset: 0 } }
+  following.accept({ ...EMPTY_RESPONSE, records: batchAt(0, 'a', 'b'), highWatermark: 2 })
+  const diverging = { ...EMPTY_RESPONSE, divergingEpoch: { epoch: 1, endOffset: 0 } }
   expect([following.accept(diverging), replica.log.logEndOffset]).toEqual(['later', 2])
   expect([following.accept({ ...diverging, highWatermark: 2 }), replica.log.logEndOffset]).toEqual(['fetch', 0])
 })
 
 test('a follower reports a new log start at once', () => {
   const { following } = newFollower()
-  following.accept({ ...NO_NEWS, records: batchAt(0, 'a', 'b'), highWatermark: 2 })
-  const response = { ...NO_NEWS, highWatermark: 2, logStartOffset: 1 }
+  following.accept({ ...EMPTY_RESPONSE, records: batchAt(0, 'a', 'b'), highWatermark: 2 })
+  const response = { ...EMPTY_RESPONSE, highWatermark: 2, logStartOffset: 1 }
   expect([following.accept(response), following.accept(response)]).toEqual(['fetch', 'wait'])
 })
 
 test('what lies below the log is refused', () => {
   const { log, following } = newFollower()
-  following.accept({ ...NO_NEWS, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 3 })
+  following.accept({ ...EMPTY_RESPONSE, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 3 })
   const records = batchOf('a', 'b')
   stampOffsetAndEpoch(records, 0, 0, 1)
-  expect(following.accept({ ...NO_NEWS, records, highWatermark: 5, logStartOffset: 3 })).toBe('later')
+  expect(following.accept({ ...EMPTY_RESPONSE, records, highWatermark: 5, logStartOffset: 3 })).toBe('later')
   expect([log.logStartOffset, log.logEndOffset]).toEqual([3, 3])
 })
 
 test("a new replica appends a batch whose last record is the leader's log start", () => {
   const { log, following } = newFollower()
-  following.accept({ ...NO_NEWS, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 1 })
-  following.accept({ ...NO_NEWS, records: batchAt(0, 'a', 'b'), highWatermark: 2, logStartOffset: 1 })
+  following.accept({ ...EMPTY_RESPONSE, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 1 })
+  following.accept({ ...EMPTY_RESPONSE, records: batchAt(0, 'a', 'b'), highWatermark: 2, logStartOffset: 1 })
   expect([log.logStartOffset, log.logEndOffset]).toEqual([1, 2])
 })
 
 test("a log that ends with a gap inside a producer's batch appends it even if compaction has emptied it", () => {
   const { log, following } = newFollower()
-  following.replica.appendFollowed(Buffer.concat([batchAt(0, 'a'), batchAt(2, 'c')]), 1)
+  following.replica.appendAsFollower(Buffer.concat([batchAt(0, 'a'), batchAt(2, 'c')]), 1)
   following.replica.truncateTo(2)
   const record = { value: Buffer.from('b'), timestamp: 1_000 }
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
@@ -88,14 +91,14 @@ test("a log that ends with a gap inside a producer's batch appends it even if co
   records.writeInt32BE(0, RECORD_COUNT_AT)
   recomputeCrc(records, 0, HEADER_BYTES)
   stampOffsetAndEpoch(records, 0, 1, 1)
-  expect([following.accept({ ...NO_NEWS, records }), log.logEndOffset]).toEqual(['fetch', 1])
-  expect([following.accept({ ...NO_NEWS, records }), log.logEndOffset]).toEqual(['sync', 3])
+  expect([following.accept({ ...EMPTY_RESPONSE, records }), log.logEndOffset]).toEqual(['fetch', 1])
+  expect([following.accept({ ...EMPTY_RESPONSE, records }), log.logEndOffset]).toEqual(['sync', 3])
 })
 
 test.each([false, true])('a follower reports its fsync unless it has ended meanwhile (%s)', async hasEnded => {
   const onDurable = vi.fn()
   const following = new Following(newReplica().replica, { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable })
-  following.accept({ ...NO_NEWS, records: batchAt(0, 'a') })
+  following.accept({ ...EMPTY_RESPONSE, records: batchAt(0, 'a') })
   if (hasEnded) following.end()
   await settle()
   expect(onDurable).toHaveBeenCalledTimes(hasEnded ? 0 : 1)

@@ -1,11 +1,11 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { LateSyncs } from '../../src/replica/replica-opener.ts'
+import { RecoverySyncs } from '../../src/replica/replica-opener.ts'
 import { letRun } from '../completed.ts'
 
 test('the syncs of all logs begin at once, and are over when the last one is', async () => {
   const clock = new ManualClock()
-  const late = new LateSyncs(clock)
+  const late = new RecoverySyncs(clock)
   let requested = 0
   const logs = [5, 2, 3].map(durableEndOffset => ({
     durableEndOffset,

@@ -5,8 +5,6 @@ import { LogCorrupt } from '@streambus/storage-log'
 import { describe, expect, test } from 'vitest'
 import type { Replica } from '../../../src/replica/replica.ts'
 import {
-  answerIn,
-  ask,
   batchAt,
   batchOf,
   fetchFrom,
@@ -15,8 +13,10 @@ import {
   ManualClock,
   newReplica,
   reopened,
+  responseIn,
   rolesOf,
   segmentPath,
+  sendFetch,
   served,
   withRoles
 } from './replicas.ts'
@@ -40,7 +40,7 @@ describe('a lost range between two compaction gaps', () => {
     ] as const) {
       const batch = batchOf('a')
       stampOffsetAndEpoch(batch, 0, offset, epoch)
-      before.appendFollowed(batch, epoch)
+      before.appendAsFollower(batch, epoch)
     }
     before.log.closeClean()
     disk.unlink(segmentPath(2))
@@ -72,14 +72,14 @@ describe('a lost range between two compaction gaps', () => {
     const leadership = new Leadership(replica, 4)
     leadership.update(rolesOf([1], 4), hostOf(clock))
     const request = { ...fetchFrom(5), currentLeaderEpoch: 4, lastFetchedEpoch }
-    expect(answerIn(await ask(served(clock, leadership), [request]))?.compaction.divergingGapEnd).toBe(gapEnd)
+    expect(responseIn(await sendFetch(served(clock, leadership), [request]))?.compaction.divergingGapEnd).toBe(gapEnd)
   })
 })
 
 test.each([false, true])('a moved log verifies checksums unless it is the only replica (%s)', isAlone => {
   const { disk, replica } = newReplica()
   withRoles(replica, { isAlone })
-  replica.appendFollowed(batchAt(0, 'a'), 1)
+  replica.appendAsFollower(batchAt(0, 'a'), 1)
   replica.log.closeClean()
   const { log, directory } = reopened(disk, new ManualClock(), 1)
   replica.continueIn(log, directory)

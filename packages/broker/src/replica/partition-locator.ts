@@ -16,7 +16,7 @@ export class ReplicaLost extends PartitionMissing {}
  * Called when a partition directory does not exist. An empty log is harmless, unless the controller could elect it: a
  * replica that was in the ISR before a restart is eligible afterwards, never in the ISR. Throws ReplicaLost.
  */
-export function refuseIfLost(path: string, partition: PartitionImage, nodeId: number): void {
+export function throwIfLost(path: string, partition: PartitionImage, nodeId: number): void {
   const { replicas, eligible = [], directories = [] } = partition
   const wasCreated = (directories[replicas.indexOf(nodeId)] ?? '') !== ''
   if (replicas.length === 1 || !eligible.includes(nodeId) || !wasCreated) return
@@ -24,7 +24,7 @@ export function refuseIfLost(path: string, partition: PartitionImage, nodeId: nu
 }
 
 /** Throws PartitionMissing if the partition was moved to another log directory, which the metadata may not show yet. */
-export function refuseIfMoved(disk: Disk, path: string, topicId: string): void {
+export function throwIfMoved(disk: Disk, path: string, topicId: string): void {
   const marker = markerPath(path, topicId, 'moved')
   if (!disk.exists(marker)) return
   const remedy = `mount it again and restart, or delete ${marker} to recreate the partition empty`
@@ -38,7 +38,7 @@ export function isSameTopic(storedId: string, topicId: string): boolean {
   return Array.from(topicId).filter((each, at) => each !== storedId[at]).length <= CORRUPT_CHARACTERS_MAX
 }
 
-export interface PartitionHome {
+export interface PartitionLocation {
   readonly directory: LogDirectory
   /** False: the partition has to be created there. */
   readonly exists: boolean
@@ -46,7 +46,7 @@ export interface PartitionHome {
   readonly hasTopicId: boolean
 }
 
-export interface PartitionHomesOptions {
+export interface PartitionLocatorOptions {
   readonly disk: Disk
   readonly directories: readonly LogDirectory[]
   /** Returns the `directory.id` in a log directory's meta.properties. */
@@ -64,11 +64,11 @@ export interface Deletions {
 }
 
 /** The metadata's directory assignment takes precedence (KIP-858). */
-export class PartitionHomes {
-  readonly #options: PartitionHomesOptions
+export class PartitionLocator {
+  readonly #options: PartitionLocatorOptions
   readonly #deletions: Deletions | null
 
-  constructor(options: PartitionHomesOptions, deletions: Deletions | null = null) {
+  constructor(options: PartitionLocatorOptions, deletions: Deletions | null = null) {
     this.#deletions = deletions
     this.#options = options
   }
@@ -77,16 +77,16 @@ export class PartitionHomes {
    * `directoryId`: the assigned directory; '' if there is none yet, undefined in metadata from before assignments.
    * Null: the partition may be created in any directory. Throws PartitionMissing or DiskError.
    */
-  find(topic: TopicImage, index: number, directoryId: string | undefined): PartitionHome | null {
+  find(topic: TopicImage, index: number, directoryId: string | undefined): PartitionLocation | null {
     const { directories, idOf, lostIds } = this.#options
     const holders = this.#holders(topic, index)
     const named = directories.find(directory => idOf(directory) === directoryId)
-    const home = holders.find(({ directory }) => directory === named)
-    if (home !== undefined) {
+    const logDir = holders.find(({ directory }) => directory === named)
+    if (logDir !== undefined) {
       for (const { directory } of holders) {
         if (directory !== named) this.#setAside(directory.partitionPath(topic.name, index), topic.id)
       }
-      return home
+      return logDir
     }
     const isOpen = directoryId === undefined || directoryId === '' || lostIds.has(directoryId)
     if (named === undefined && !isOpen) throw this.#missing(topic, index, directoryId)
@@ -102,25 +102,25 @@ export class PartitionHomes {
       const nowhere = `no log directory holds ${topic.name}-${index}`
       throw new PartitionMissing(`${nowhere}: restore that log directory and restart, or delete the topic`)
     }
-    if (named !== undefined || !lostIds.has(directoryId)) this.#refuseIfDeleted(topic, index, named)
+    if (named !== undefined || !lostIds.has(directoryId)) this.#throwIfDeleted(topic, index, named)
     // The partition is new, or the broker crashed before creating it.
     return named === undefined ? null : { directory: named, exists: false, hasTopicId: false }
   }
 
   /** A sole replica has no peer to resync from, so an empty log would reuse its offsets and hide the loss. */
-  #refuseIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, named?: LogDirectory): void {
+  #throwIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, named?: LogDirectory): void {
     if (partitions[index]?.replicas.length !== 1) return
     const listing = this.#options.directories.filter(({ soleReplicas }) => soleReplicas.has({ topicId, index }))
-    const home = listing.find(directory => directory === named) ?? listing[0]
-    if (home === undefined) return
-    const path = home.partitionPath(name, index)
+    const logDir = listing.find(directory => directory === named) ?? listing[0]
+    if (logDir === undefined) return
+    const path = logDir.partitionPath(name, index)
     // A move between log directories has its own message and remedy.
     if (this.#options.disk.exists(markerPath(path, topicId, 'moved'))) return
     const remedy = "to accept the loss of its records, create it as an empty directory of the broker's user and restart"
     throw new PartitionMissing(`${path} is missing, and there is no other replica: restore it and restart; ${remedy}`)
   }
 
-  #holders(topic: TopicImage, index: number): PartitionHome[] {
+  #holders(topic: TopicImage, index: number): PartitionLocation[] {
     const { disk, directories } = this.#options
     return directories.flatMap(directory => {
       const path = directory.partitionPath(topic.name, index)
@@ -130,7 +130,7 @@ export class PartitionHomes {
       if (interrupted === 'deleted') return this.#delete(path, id ?? topic.id)
       if (interrupted === 'stray') return this.#setAside(path, id ?? topic.id)
       if (id !== topic.id && this.#deletions?.wasDeleted(id ?? '') === true) return this.#delete(path, id ?? '')
-      if (id !== topic.id) refuseOtherCase(disk, path)
+      if (id !== topic.id) throwIfCaseDiffers(disk, path)
       if (id === null || isSameTopic(id, topic.id)) return [{ directory, exists: true, hasTopicId: id === topic.id }]
       // A corrupt id, or a topic that the metadata does not know: quarantined.
       return this.#setAside(path, id)
@@ -155,8 +155,8 @@ export class PartitionHomes {
 
   #missing(topic: TopicImage, index: number, directoryId: string): PartitionMissing {
     const { directories, idOf } = this.#options
-    const present = directories.map(directory => `${directory.path} (${idOf(directory)})`).join(', ')
-    const what = `${topic.name}-${index} is in the log directory with id ${directoryId}, log.dirs has ${present}`
+    const existing = directories.map(directory => `${directory.path} (${idOf(directory)})`).join(', ')
+    const what = `${topic.name}-${index} is in the log directory with id ${directoryId}, log.dirs has ${existing}`
     const remedy = `if it is permanently lost, set log.dirs.lost=${directoryId} to recreate its partitions empty`
     return new PartitionMissing(`${what}: mount it again or add it to log.dirs, and restart; ${remedy}`)
   }
@@ -166,7 +166,7 @@ export class PartitionHomes {
  * On a case-insensitive file system, `path` may lead to the directory of a topic whose name differs only in case.
  * Throws DiskError, so that the partition is opened once the other topic is gone.
  */
-function refuseOtherCase(disk: Disk, path: string): void {
+function throwIfCaseDiffers(disk: Disk, path: string): void {
   const name = path.slice(path.lastIndexOf('/') + 1)
   const names = disk.list(parentOf(path)).map(entry => entry.name)
   if (names.includes(name)) return

@@ -15,9 +15,10 @@ async function open(replicationFactor: number, partitionCount = 1) {
       const isr = replicas.map(brokerId => ({ brokerId, brokerEpoch: -1 }))
       return { topicId: topic().id, index, nodeId, leaderEpoch, partitionEpoch, isr }
     })
-    expect(new Set(await cluster.alterInSync(proposals))).toEqual(new Set(['NONE']))
+    expect(new Set(await cluster.alterPartition(proposals))).toEqual(new Set(['NONE']))
   }
-  const change = (nodeId: number, isFenced: boolean) => cluster.changeBroker({ nodeId, isFenced, isStopping: false })
+  const change = (nodeId: number, isFenced: boolean) =>
+    cluster.changeBrokerState({ nodeId, isFenced, isStopping: false })
   return { ...opened, image, topic, catchUp, change }
 }
 

@@ -1,21 +1,21 @@
 import { describe } from 'vitest'
-import { alterInSync } from '../../../src/controller/alter-partition.ts'
+import { alterPartition } from '../../../src/controller/alter-partition.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
-import { type DamagedReplica, type DamageStep, damageStep } from '../../../src/replica/corruption.ts'
-import { complete, EPOCHS, electorateOf, MIN_ISRS, minIsr, REPLICAS, statesOf } from './partitions.ts'
+import { type CorruptReplica, nextRepairStep, type RepairStep } from '../../../src/replica/corruption.ts'
+import { complete, EPOCHS, electionContextOf, MIN_ISRS, minIsr, REPLICAS, statesOf } from './partitions.ts'
 import { BOOLEANS, except, product, testAll } from './properties.ts'
 
-interface Case extends Required<DamagedReplica> {
+interface Case extends Required<CorruptReplica> {
   readonly partition: PartitionImage
   /** The ISR without this replica. */
   readonly others: readonly number[]
-  readonly step: DamageStep
+  readonly step: RepairStep
 }
 
 function* cases(): Generator<Case> {
-  const replicas = product<Required<DamagedReplica>>({
+  const replicas = product<Required<CorruptReplica>>({
     nodeId: [1, 2],
-    standing: ['silent', 'counted', 'withdrawing', 'withdrawn', 'resigned'],
+    repairState: ['not-fetched', 'fetching', 'withdrawing', 'withdrawn', 'resigned'],
     isUnreadable: BOOLEANS,
     unreadableEpoch: [EPOCHS.leaderEpoch - 1, EPOCHS.leaderEpoch - 2],
     minInSync: MIN_ISRS
@@ -27,7 +27,7 @@ function* cases(): Generator<Case> {
           ...replica,
           partition,
           others: except(partition.isr, [replica.nodeId]),
-          step: damageStep(partition, replica)
+          step: nextRepairStep(partition, replica)
         }
       }
     }
@@ -40,11 +40,11 @@ const isGivenUp = ({ partition, nodeId, isUnreadable, unreadableEpoch = -1, othe
 const isElectable = ({ partition, nodeId }: Case): boolean => complete(partition).includes(nodeId)
 const isFollower = ({ partition, nodeId }: Case): boolean => partition.leader !== nodeId && partition.leader !== -1
 
-describe('damageStep', () => {
+describe('nextRepairStep', () => {
   testAll<Case>(cases, {
     'a replica is reset only if it is not electable, the leader does not count on it, and there is a leader to copy': {
       when: each => each.step === 'replace' && !isGivenUp(each),
-      holds: each => !isElectable(each) && ['silent', 'resigned'].includes(each.standing) && isFollower(each)
+      holds: each => !isElectable(each) && ['not-fetched', 'resigned'].includes(each.repairState) && isFollower(each)
     },
     'a replica whose records were given up is reset': { when: isGivenUp, holds: ({ step }) => step === 'replace' },
     'the last complete replica keeps its log, and yields only if it leads and is unreadable': {
@@ -64,25 +64,28 @@ describe('damageStep', () => {
       holds: ({ step }) => step === 'resign'
     },
     'a follower that the leader counts on does not resign before the leader knows of its withdrawal': {
-      when: each => isFollower(each) && ['counted', 'withdrawing'].includes(each.standing),
-      holds: ({ step, standing }) => step === 'keep' || (step === 'withdraw' && standing === 'counted')
+      when: each => isFollower(each) && ['fetching', 'withdrawing'].includes(each.repairState),
+      holds: ({ step, repairState }) => step === 'keep' || (step === 'withdraw' && repairState === 'fetching')
     },
     'a counted follower waits exactly if the ISR needs it to commit, and a replica outside the ISR may return': {
-      when: each => isFollower(each) && each.standing === 'counted',
+      when: each => isFollower(each) && each.repairState === 'fetching',
       holds: ({ step, partition, nodeId, others, minInSync }) => {
         const isNeeded = partition.isr.includes(nodeId) && others.length < minIsr(minInSync, partition)
         return (step === 'keep') === (isNeeded && except(partition.replicas, partition.isr).length > 0)
       }
     },
     'a follower that has withdrawn, or has never fetched, is reset after at most one resignation': {
-      when: each => isFollower(each) && ['silent', 'withdrawn', 'resigned'].includes(each.standing),
+      when: each => isFollower(each) && ['not-fetched', 'withdrawn', 'resigned'].includes(each.repairState),
       holds: each => {
-        const { step, partition, nodeId, others, minInSync, standing } = each
+        const { step, partition, nodeId, others, minInSync, repairState } = each
         if (step !== 'resign') return step === 'replace'
-        const electorate = electorateOf({ available: REPLICAS, minInSync, comparesLogs: true })
-        const next = alterInSync(partition, { nodeId, ...EPOCHS, isr: others }, electorate)
-        const resigned: DamagedReplica = { ...each, standing: standing === 'silent' ? standing : 'resigned' }
-        return typeof next !== 'string' && damageStep(next, resigned) === 'replace'
+        const context = electionContextOf({ available: REPLICAS, minInSync, comparesLogs: true })
+        const next = alterPartition(partition, { nodeId, ...EPOCHS, isr: others }, context)
+        const resigned: CorruptReplica = {
+          ...each,
+          repairState: repairState === 'not-fetched' ? repairState : 'resigned'
+        }
+        return typeof next !== 'string' && nextRepairStep(next, resigned) === 'replace'
       }
     }
   })

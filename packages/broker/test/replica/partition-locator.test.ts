@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { TopicImage } from '../../src/metadata/image.ts'
 import { writeTopicId } from '../../src/replica/partition-files.ts'
-import { PartitionHomes, PartitionMissing } from '../../src/replica/partition-home.ts'
+import { PartitionLocator, PartitionMissing } from '../../src/replica/partition-locator.ts'
 
 const ID = 'AAAAAAAAAAAAAAAAAAAAAA'
 const OLDER = 'BBBBBBBBBBBBBBBBBBBBBB'
@@ -22,7 +22,7 @@ function setUp(
     if (id !== null) writeTopicId(disk, `/${name}/t-0`, id)
   }
   const strays: string[] = []
-  const homes = new PartitionHomes({
+  const homes = new PartitionLocator({
     disk,
     directories,
     idOf: ({ path }) => path.slice(1),

@@ -24,7 +24,7 @@ const CONFIG: LogConfig = {
 }
 
 /** The log's directory and checkpoints. */
-export interface FormerMetadataPlace {
+export interface LegacyMetadataLocation {
   readonly directory: string
   readonly cleanStart: boolean
   readonly recoveryPoint?: number
@@ -32,7 +32,7 @@ export interface FormerMetadataPlace {
   readonly lowerRecoveryPoint: (offset: number) => void
 }
 
-export interface FormerMetadata {
+export interface LegacyMetadata {
   /** The records of the complete state. */
   readonly records: readonly MetadataRecord[]
   /** `index` and `term` are above every index and term of the old log, so that neither decreases for an observer. */
@@ -41,15 +41,15 @@ export interface FormerMetadata {
 }
 
 /** Changes nothing except truncating a torn tail. Throws LogCorrupt with a remedy, or DiskError. */
-export function readFormerMetadata(
-  place: FormerMetadataPlace,
+export function readLegacyMetadata(
+  place: LegacyMetadataLocation,
   options: {
     readonly disk: Disk
     readonly clock: Clock
     readonly probe: LogProbe
     readonly onFatal: (error: DiskError) => void
   }
-): FormerMetadata {
+): LegacyMetadata {
   let log: Log | null = null
   try {
     log = Log.open({ ...options, ...place, config: CONFIG })
@@ -76,7 +76,7 @@ function replayMetadata(log: Log, visit: (value: Buffer) => void): void {
   const expected = { offset: log.logStartOffset, leaderEpoch: -1 }
   while (expected.offset < untilOffset) {
     const fromOffset = expected.offset
-    const at = placeOf(log, fromOffset)
+    const at = filePositionOf(log, fromOffset)
     const read = log.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
     try {
       replayBatches(read.buffer ?? Buffer.alloc(0), { at, expected, visit })
@@ -99,19 +99,19 @@ export function withRemedy(directory: string, error: unknown): unknown {
   return new LogCorrupt({ path, position, reason, quarantined, way })
 }
 
-interface Place {
+interface FilePosition {
   readonly path: string
   readonly position: number
 }
 
 interface Replay {
   /** The position of the first batch. */
-  readonly at: Place
+  readonly at: FilePosition
   readonly expected: { offset: number; leaderEpoch: number }
   readonly visit: (value: Buffer) => void
 }
 
-function placeOf(log: Log, offset: number): Place {
+function filePositionOf(log: Log, offset: number): FilePosition {
   return log.lookUp(segments => {
     const segment = segments.use(segments.floorIndex(offset))
     return { path: segment.path, position: Math.max(0, segment.positionOf(offset)) }

@@ -19,14 +19,14 @@ export interface ReplicationHost extends IsrHost {
   unfollow(replica: Replica): void
 }
 
-export interface Held {
+export interface HostedPartition {
   readonly replica: Replica
   /** Null: this broker is not the leader. */
   leadership: Leadership | null
   /** The epoch of the leader that the replica follows; −1: none. */
   followedEpoch: number
   /** Serves consumers that fetch from a follower; null until one does. */
-  copy: FollowerReader | null
+  followerReader: FollowerReader | null
 }
 
 export interface RoleHost {
@@ -40,33 +40,38 @@ export interface RoleHost {
 }
 
 /**
- * Makes the replica leader or follower, as the metadata says. `awaited`: see Leadership. Throws DiskError or
+ * Makes the replica leader or follower, as the metadata says. `withWaiters`: see Leadership. Throws DiskError or
  * LogCorrupt if a leader cannot continue its remote log; the replica must be closed then.
  */
-export function applyRole(held: Held, roles: PartitionImage, host: RoleHost, awaited: Set<Leadership>): void {
+export function applyRole(
+  hosted: HostedPartition,
+  roles: PartitionImage,
+  host: RoleHost,
+  withWaiters: Set<Leadership>
+): void {
   const { nodeId, replication } = host
-  const { replica } = held
+  const { replica } = hosted
   const { leader, leaderEpoch } = roles
-  const isLed = leader === nodeId
+  const isLeader = leader === nodeId
   replica.updateRoles(roles, nodeId)
-  if (isLed) replica.resetRepairState()
-  if (!isLed || held.leadership?.epoch !== leaderEpoch) {
-    const previous = held.leadership
+  if (isLeader) replica.resetRepairState()
+  if (!isLeader || hosted.leadership?.epoch !== leaderEpoch) {
+    const previous = hosted.leadership
     previous?.end('NOT_LEADER_OR_FOLLOWER')
-    if (isLed || leader < 0) replication?.unfollow(replica)
-    if (isLed && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
-    if (isLed) catchUpRemoteEnd(replica, host)
-    if (isLed) dropUploadedLoss(replica)
-    held.leadership = isLed ? new Leadership(replica, leaderEpoch, awaited) : null
-    if (previous !== null) held.leadership?.continueFrom(previous)
+    if (isLeader || leader < 0) replication?.unfollow(replica)
+    if (isLeader && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
+    if (isLeader) catchUpRemoteEnd(replica, host)
+    if (isLeader) dropUploadedLoss(replica)
+    hosted.leadership = isLeader ? new Leadership(replica, leaderEpoch, withWaiters) : null
+    if (previous !== null) hosted.leadership?.continueFrom(previous)
   }
-  // A fetch would put a damaged replica into the ISR. It waits for its resync instead.
-  const isFollower = !isLed && leader >= 0 && !(replica.isDamaged && replica.standing === 'silent')
+  // A fetch would put a corrupt replica into the ISR. It waits for its resync instead.
+  const isFollower = !isLeader && leader >= 0 && !(replica.isDamaged && replica.repairState === 'not-fetched')
   const followedEpoch = isFollower ? leaderEpoch : -1
-  if (followedEpoch !== held.followedEpoch) endCopy(held, 'NOT_LEADER_OR_FOLLOWER')
-  held.followedEpoch = followedEpoch
+  if (followedEpoch !== hosted.followedEpoch) endFollowerReader(hosted, 'NOT_LEADER_OR_FOLLOWER')
+  hosted.followedEpoch = followedEpoch
   if (replication === undefined) assert(replica.isAlone, 'replicas on other brokers need replication')
-  else if (isLed) held.leadership?.update(roles, replication)
+  else if (isLeader) hosted.leadership?.update(roles, replication)
   else if (isFollower) replication.follow(replica, leader, leaderEpoch)
 }
 
@@ -93,16 +98,16 @@ function catchUpRemoteEnd(replica: Replica, host: RoleHost): void {
   if (remote === null || (remote.endOffset <= logEndOffset && !hasDiverged(replica, remote))) return
   mark('a new leader continues after the remote segments')
   // Two copies, so that a retry after the truncation does not overwrite the copy of the truncated records.
-  saveGivenUp(replica, remote.endOffset, host)
+  saveDiscarded(replica, remote.endOffset, host)
   // Otherwise a crash during the restart could keep the diverged records after the remote end.
   replica.truncateTo(remote.endOffset)
-  saveGivenUp(replica, agreedOffset(replica, remote), host)
-  replica.restartAt(remote.endOffset)
+  saveDiscarded(replica, commonEndOffset(replica, remote), host)
+  replica.truncateFullyAndStartAt(remote.endOffset)
   host.onRemoteRestart?.(replica, logEndOffset)
 }
 
 /** Saves the records from `offset` on if an unclean election may have discarded them. Throws DiskError. */
-function saveGivenUp(replica: Replica, offset: number, host: RoleHost): void {
+function saveDiscarded(replica: Replica, offset: number, host: RoleHost): void {
   const { log, uncleanEpoch } = replica
   const fromOffset = Math.max(offset, log.logStartOffset)
   if (fromOffset >= log.logEndOffset || log.epochOf(log.logEndOffset - 1) >= uncleanEpoch) return
@@ -118,7 +123,7 @@ function saveGivenUp(replica: Replica, offset: number, host: RoleHost): void {
 }
 
 /** The offset up to which a common leader epoch proves that the log equals the remote one. */
-function agreedOffset({ log }: Replica, remote: RemoteLog): number {
+function commonEndOffset({ log }: Replica, remote: RemoteLog): number {
   for (const { lastEpoch, endOffset } of remote.segments.toReversed()) {
     const offset = Math.min(endOffset, log.endOffsetForEpoch(lastEpoch).endOffset)
     if (offset > log.logStartOffset && log.epochOf(offset - 1) === lastEpoch) return offset
@@ -148,9 +153,9 @@ function hasDiverged({ log, uncleanEpoch }: Replica, remote: RemoteLog): boolean
   return log.epochOf(remote.endOffset - 1) !== last.lastEpoch
 }
 
-export function endCopy(held: Held, error: NotLed): void {
-  held.copy?.end(error)
-  held.copy = null
+export function endFollowerReader(hosted: HostedPartition, error: NotLed): void {
+  hosted.followerReader?.end(error)
+  hosted.followerReader = null
 }
 
 /** This broker's replicas of one topic. */
@@ -161,7 +166,7 @@ export interface TopicEntry {
   image: TopicImage
   readonly probe: TopicProbe
   /** By partition index. Null: offline, because the log is corrupt or missing. Undefined: no replica on this broker. */
-  readonly partitions: (Held | null | undefined)[]
+  readonly partitions: (HostedPartition | null | undefined)[]
   /** All partitions of the topic, on any broker. */
   partitionCount: number
 }

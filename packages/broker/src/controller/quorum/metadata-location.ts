@@ -1,0 +1,168 @@
+// Finds or chooses the log directory that holds the metadata log, and repairs a lost Raft vote in it.
+
+import type { Disk } from '@streambus/base'
+import { becomeNewMember, hasVote, type LostVoteOptions, voteStatus } from '@streambus/raft/embedded'
+import { type LogDirectory, METADATA_DIRECTORY } from '@streambus/storage-log'
+import type { LegacyMetadataLocation } from './legacy-metadata.ts'
+import {
+  hasChecksum,
+  hasMetaProperties,
+  META_PROPERTIES_COPY,
+  type MetaProperties,
+  readMetaProperties,
+  writeMetaProperties
+} from './meta-properties.ts'
+
+/** The metadata directory of data format 1, named like a partition. An older release does not start without it. */
+const LEGACY_DIRECTORY = `${METADATA_DIRECTORY}-0`
+const FROM_CLUSTER = 'If other brokers have the metadata, name them in cluster.join: this broker then fetches it'
+
+export interface MetadataHome {
+  readonly directory: string
+  /** The path of the log directory that contains `directory`. */
+  readonly logDirectory: string
+  /** Metadata of format 1, which is migrated if `directory` has none. */
+  readonly former: LegacyMetadataLocation | null
+  /** Called when the migrated state is durable in `directory`. */
+  removeLegacy(): void
+  /** Throws if there are partitions: a broker without metadata would quarantine them all as unknown. */
+  throwIfHasPartitions(): void
+  /** Throws if this broker was joining a cluster: it would create a second cluster with the same id. */
+  throwIfJoining(): void
+}
+
+export function holdsMetadata(disk: Disk, { path }: LogDirectory): boolean {
+  return disk.exists(`${path}/${METADATA_DIRECTORY}`) || disk.exists(`${path}/${LEGACY_DIRECTORY}`)
+}
+
+/** Whether the stored metadata shows if this broker is alone or one of several members. Writes nothing. */
+export function knowsItsQuorum(disk: Disk, paths: readonly string[]): boolean {
+  try {
+    return paths.some(
+      path => hasVote(disk, `${path}/${METADATA_DIRECTORY}`) || disk.exists(`${path}/${LEGACY_DIRECTORY}`)
+    )
+  } catch {
+    // Startup reports the disk error.
+    return true
+  }
+}
+
+/**
+ * Finds the metadata log in any entry of `log.dirs`; a new broker puts it in the first. Throws if partitions or an
+ * identity exist without metadata: starting would quarantine all partitions as unknown, or forget the topics of an
+ * unmounted directory. A broker that `isJoining` fetches the metadata from its cluster instead.
+ */
+export function metadataHome(disk: Disk, directories: readonly LogDirectory[], isJoining = false): MetadataHome {
+  const holders = directories.filter(directory => holdsMetadata(disk, directory))
+  const [holder, second] = holders
+  if (holder !== undefined && second !== undefined) {
+    throw new Error(`both ${holder.path} and ${second.path} hold a metadata log: they belong to different brokers`)
+  }
+  if (holder !== undefined) return locationIn(disk, holder, directories)
+  const used = directories.find(isUsed) ?? directories.find(({ path }) => readMetaProperties(disk, path) !== null)
+  if (used !== undefined && !isJoining) {
+    const what = isUsed(used) ? 'holds partitions' : 'belongs to a broker that has run (meta.properties)'
+    const missing = `${used.path} ${what}, but no entry of log.dirs holds ${METADATA_DIRECTORY}`
+    throw new Error(`${missing}: add the log directory that does, or start on an empty one. ${FROM_CLUSTER}`)
+  }
+  const [first] = directories as [LogDirectory]
+  // Before meta.properties is written, so that a crash in between does not look like lost metadata.
+  disk.makeDirectory(`${first.path}/${METADATA_DIRECTORY}`)
+  disk.syncDirectory(first.path)
+  return locationIn(disk, first, directories)
+}
+
+/** Files that Kafka writes in its log directories and StreamBus does not. */
+const KAFKA_FILES = ['bootstrap.checkpoint', 'replication-offset-checkpoint']
+
+/**
+ * Throws for Apache Kafka's log directories, before anything is written. Because file names and formats overlap,
+ * Kafka's metadata would look like a corrupt log and be truncated.
+ */
+export function refuseKafkaData(disk: Disk, paths: readonly string[]): void {
+  const holdsMetadataOfKafka = (path: string): boolean => disk.exists(`${path}/${LEGACY_DIRECTORY}/quorum-state`)
+  // Next to StreamBus metadata, Kafka's files are only leftovers.
+  const names = [METADATA_DIRECTORY, LEGACY_DIRECTORY, META_PROPERTIES_COPY]
+  const isOurs = paths.some(path => names.some(name => disk.exists(`${path}/${name}`)) || hasChecksum(disk, path))
+  const holdsFilesOfKafka = (path: string): boolean =>
+    !isOurs && hasMetaProperties(disk, path) && KAFKA_FILES.some(name => disk.exists(`${path}/${name}`))
+  const found = paths.find(path => holdsMetadataOfKafka(path) || holdsFilesOfKafka(path))
+  if (found === undefined) return
+  const remedy = 'name another one in log.dirs, and copy topics from the running Kafka, for instance with MirrorMaker'
+  throw new Error(`${found} holds Apache Kafka data and was not modified: ${remedy}`)
+}
+
+function isUsed(directory: LogDirectory): boolean {
+  return directory.partitions().some(({ topic }) => topic !== METADATA_DIRECTORY)
+}
+
+function locationIn(disk: Disk, directory: LogDirectory, all: readonly LogDirectory[]): MetadataHome {
+  const former = `${directory.path}/${LEGACY_DIRECTORY}`
+  const place = {
+    directory: former,
+    cleanStart: directory.cleanStart,
+    ...directory.checkpointOf(METADATA_DIRECTORY, 0),
+    lowerRecoveryPoint: (offset: number) => directory.lowerCheckpoints(METADATA_DIRECTORY, 0, offset)
+  }
+  return {
+    directory: `${directory.path}/${METADATA_DIRECTORY}`,
+    logDirectory: directory.path,
+    former: disk.exists(former) ? place : null,
+    removeLegacy() {
+      if (!disk.exists(former)) return
+      disk.removeDirectory(former)
+      disk.syncDirectory(directory.path)
+    },
+    throwIfHasPartitions() {
+      const used = all.find(isUsed)
+      if (used === undefined) return
+      const missing = `${used.path} holds partitions, but the metadata in ${directory.path}/${METADATA_DIRECTORY} is gone`
+      throw new Error(
+        `${missing}: restore it from a copy of this log directory, or start on an empty one. ${FROM_CLUSTER}`
+      )
+    },
+    throwIfJoining() {
+      const { joins } = readMetaProperties(disk, directory.path) ?? {}
+      if (joins === undefined) return
+      const awaited = `this broker was about to join the cluster at ${joins}, which has not admitted it yet`
+      throw new Error(`${awaited}: start it again with cluster.join=${joins}, or on an empty log.dirs`)
+    }
+  }
+}
+
+interface MetadataRepairOptions extends Pick<LostVoteOptions, 'disk' | 'clock' | 'onFatal'> {
+  readonly home: MetadataHome
+  /** The broker has seed addresses and is not the one that creates the cluster. */
+  readonly isJoining: boolean
+  /** The log directory that holds the metadata had no identity before this start. */
+  readonly isNewDirectory: boolean
+  readonly newId: () => string
+  readonly onDamage: (what: string) => void
+}
+
+/**
+ * Lets a broker that has lost its Raft vote rejoin the metadata quorum as a new member, with all of its partitions. A
+ * member of the quorum is identified by its directory id (KIP-853), so the directory gets a new one. The former id is
+ * kept, because the metadata still assigns partitions to it. Returns the directory's properties. Throws DiskError.
+ */
+export async function repairLostVote(options: MetadataRepairOptions): Promise<MetaProperties> {
+  const { disk, home, isJoining, isNewDirectory, newId, onDamage } = options
+  const { directory, logDirectory } = home
+  const before = readMetaProperties(disk, logDirectory) as MetaProperties
+  if (home.former !== null) return before
+  const status = await voteStatus({ ...options, directory, identity: identityOf(before) })
+  if (status === 'kept' || (status === 'empty' && (isNewDirectory || !isJoining))) return before
+  const after = { ...before, directoryId: newId(), formerIds: [...(before.formerIds ?? []), before.directoryId] }
+  // With this order of writes, the start after a crash in between detects the lost vote again.
+  writeMetaProperties(disk, logDirectory, after)
+  becomeNewMember({ disk, directory, identity: identityOf(after) })
+  onDamage(
+    `${directory} has lost its vote or its log. This broker keeps its partitions and rejoins the metadata quorum as a ` +
+      `new member: the directory.id of ${logDirectory} changes from ${before.directoryId} to ${after.directoryId}`
+  )
+  return after
+}
+
+function identityOf({ clusterId, nodeId, directoryId }: MetaProperties): LostVoteOptions['identity'] {
+  return { cluster: clusterId, id: `${nodeId}-${directoryId}` }
+}

@@ -1,0 +1,371 @@
+// The follower state of one replica: builds its fetch requests and applies the responses.
+import { assert, DiskError, isFaultAt, mark } from '@streambus/base'
+import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
+import { AppendRefused, isUnreadable } from '@streambus/storage-log'
+import type { DiscardedRecords } from '../discarded-records.ts'
+import { WITHDRAWN_LOG_START } from '../isr-tracker.ts'
+import { gapEnd, lastGapEnd } from '../log-gaps.ts'
+import type { Replica } from '../replica.ts'
+
+export type FollowedPartition = FetchRequest['topics'][number]['partitions'][number]
+export type LeaderResponse = FetchResponse['responses'][number]['partitions'][number]
+
+/**
+ * The next step: `fetch` from a new offset; `sync` first; `wait` for the leader to send more for the same request;
+ * retry `later`; or `stop` until the leader changes.
+ */
+export type FollowStep = 'fetch' | 'sync' | 'wait' | 'later' | 'stop'
+
+/** Events for the operator's log. */
+export interface FollowerEvents {
+  /** The log was truncated to the point where it diverged from the leader's. */
+  truncated(replica: Replica, fromOffset: number, toOffset: number): void
+  /** The log was dropped and is copied again, because compaction made it impossible to continue. Default: ignored. */
+  resynced?(replica: Replica, logEndOffset: number): void
+  /** The records from `fromOffset` on, which an unclean election has discarded, were saved in `path`. */
+  saved?(replica: Replica, fromOffset: number, path: string): void
+  /** The records that an unclean election has discarded cannot be saved now, so the follower does not truncate them. */
+  notSaved?(replica: Replica, error: Error): void
+  /** The leader's log contradicts committed records. The follower keeps them and stops fetching. */
+  contradicted(replica: Replica, offset: number): void
+  /** The leader has sent an invalid record batch, so its disk may be corrupt. */
+  refused(replica: Replica, error: AppendRefused): void
+}
+
+/**
+ * Follows `leader` in one epoch. A fetch offset confirms that all records below it are durable, so the follower fetches
+ * again only after the fsync of the last response.
+ */
+export class Following {
+  readonly replica: Replica
+  readonly leader: number
+  readonly leaderEpoch: number
+  /** The number of the last request that listed this partition. Responses to earlier requests are ignored. */
+  lastRequestNumber = Number.POSITIVE_INFINITY
+  /** The backoff after the last error. */
+  backoffMs = 0
+  /** The log is corrupt, so the follower reports an empty log until it is reset. */
+  readonly isWithdrawn: boolean
+  readonly #events: FollowerEvents
+  readonly #onDurable: () => void
+  /** The log was empty in this leader epoch, so the leader has kept every tombstone and marker that it needs. */
+  #isCopiedFromStart = false
+  /** The fetch offset of a withdrawn follower whose own log start is out of the leader's range. */
+  #withdrawnOffset: number | null = null
+  /** No leader epoch has shown yet that this log is a prefix of the leader's. An ISR member's committed part is one. */
+  #isUnmatched: boolean
+  /** The log end offset at which the follower last dropped a response because of an unexplained offset gap. */
+  #refetchedGapOffset = -1
+  #discarded: DiscardedRecords | null = null
+
+  /** `onDurable` is called when a `sync` step has finished. */
+  constructor(
+    replica: Replica,
+    options: {
+      readonly leader: number
+      readonly leaderEpoch: number
+      readonly events: FollowerEvents
+      readonly onDurable: (fetchState: Following) => void
+    }
+  ) {
+    this.replica = replica
+    replica.startFetching()
+    this.isWithdrawn = replica.repairState !== 'fetching'
+    this.leader = options.leader
+    this.leaderEpoch = options.leaderEpoch
+    this.#events = options.events
+    this.#onDurable = () => {
+      if (this.isDurable) options.onDurable(this)
+    }
+    this.#isUnmatched = !replica.isInIsr
+    if (this.#hasStaleProducers) replica.truncateFullyAndStartAt(replica.log.logEndOffset)
+    replica.log.retractEpoch()
+    replica.attachFollower(this.#onDurable)
+    if (!this.isDurable) replica.log.requestSync()
+  }
+
+  /** An empty log can join the ISR with its first fetch, and its producer state may be that of lost records. */
+  get #hasStaleProducers(): boolean {
+    const { log, uncleanEpoch } = this.replica
+    if (!this.#isUnmatched || uncleanEpoch < 0 || log.logStartOffset < log.logEndOffset) return false
+    const [producer] = log.activeProducers()
+    return log.firstUndecidedOffset >= 0 || (producer !== undefined && log.latestEpoch < uncleanEpoch)
+  }
+
+  /** All fetched records are fsynced, or the topic has `flush.policy=os`. */
+  get isDurable(): boolean {
+    const { log, settings } = this.replica
+    return settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset
+  }
+
+  /** The leader recognizes a repeated request only within one fetch session. */
+  onSessionLost(): void {
+    this.#refetchedGapOffset = -1
+  }
+
+  /** Stops following. No response may be appended after this. */
+  end(): void {
+    this.replica.detachFollower(this.#onDurable)
+  }
+
+  request(partitionMaxBytes: number): FollowedPartition {
+    assert(this.isDurable, 'a follower fetches only after its log is fsynced')
+    const { log, index, highWatermark } = this.replica
+    const { logEndOffset, logStartOffset } = log
+    if (this.isWithdrawn) return this.#withdrawalRequest()
+    const lastEpoch = logEndOffset > logStartOffset ? log.epochOf(logEndOffset - 1) : -1
+    // The leader could not resolve an epoch above its own.
+    if (lastEpoch > this.leaderEpoch) {
+      this.replica.damaged(new Error(`its log ends in future leader epoch ${lastEpoch}`), logEndOffset)
+    }
+    // See `#canContinue`. After an unclean election such a log may be caught up, and must not join the ISR.
+    const willResync = lastEpoch >= 0 && !this.#isCopiedFromStart && this.replica.isBelowPurgedOffset
+    return {
+      partition: index,
+      currentLeaderEpoch: this.leaderEpoch,
+      fetchOffset: logEndOffset,
+      lastFetchedEpoch: lastEpoch,
+      logStartOffset: willResync ? WITHDRAWN_LOG_START : logStartOffset,
+      partitionMaxBytes,
+      replicaDirectoryId: ZERO_UUID,
+      highWatermark
+    }
+  }
+
+  #withdrawalRequest(): FollowedPartition {
+    const { log, index, highWatermark } = this.replica
+    return {
+      partition: index,
+      currentLeaderEpoch: this.leaderEpoch,
+      fetchOffset: this.#withdrawnOffset ?? log.logStartOffset,
+      lastFetchedEpoch: -1,
+      logStartOffset: WITHDRAWN_LOG_START,
+      partitionMaxBytes: 1,
+      replicaDirectoryId: ZERO_UUID,
+      highWatermark
+    }
+  }
+
+  /** Applies the leader's response, and returns the next step. Throws DiskError if the log cannot be truncated. */
+  accept(response: LeaderResponse): FollowStep {
+    const { replica } = this
+    if (this.isWithdrawn) return this.#onWithdrawalResponse(response)
+    if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#outOfRange(response)
+    if (response.errorCode !== Errors.NONE.code) return 'later'
+    if (response.divergingEpoch.epoch >= 0) return this.#truncateDiverged(response)
+    if (this.#isUnmatched && this.#endsAtLeaderStart(response)) return this.#restart(response.logStartOffset)
+    this.#isUnmatched = false
+    if (!this.#canContinue(response.compaction.purgedOffset)) return this.#resync(response)
+    const { records } = response
+    if (records !== null && this.#shouldRefetchGap(records, response.highWatermark)) return 'fetch'
+    if (records !== null && replica.truncateInsideBatch(records)) return 'fetch'
+    if (isFaultAt('a follower cannot apply a response')) return 'later'
+    const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
+    replica.commitFollowed(response.highWatermark)
+    replica.recordReplicatedOffset(response.compaction.purgeLimit)
+    // DeleteRecords waits for the next request, which reports the new log start.
+    return this.#moveLogStart(response.logStartOffset) && step === 'wait' ? 'fetch' : step
+  }
+
+  /**
+   * No checksum covers a batch's base offset, so bit rot there looks like a gap. Unless compaction explains it, the
+   * follower requests the same offset once more, which makes the leader verify its batches.
+   */
+  #shouldRefetchGap(records: Buffer, leaderHighWatermark: number): boolean {
+    const { log, settings } = this.replica
+    const explainedEnd = settings.isCompacted ? leaderHighWatermark : -1
+    if (this.#refetchedGapOffset === log.logEndOffset || lastGapEnd(records, log.logEndOffset) <= explainedEnd)
+      return false
+    this.#refetchedGapOffset = log.logEndOffset
+    return true
+  }
+
+  /**
+   * The leader has deleted everything that this log holds; or this log is empty and begins at an offset that the
+   * leader lacks or has reused. Neither reset discards a record that is still valid.
+   */
+  #outOfRange({ logStartOffset: leaderStart, highWatermark }: LeaderResponse): FollowStep {
+    const { logStartOffset, logEndOffset } = this.replica.log
+    const isEmpty = logStartOffset === logEndOffset
+    if (leaderStart < 0 || leaderStart === logEndOffset || (leaderStart < logEndOffset && !isEmpty)) return 'later'
+    mark('a follower is out of range')
+    // Retention may have emptied a complete log. A reset would shorten it, so the replica first leaves the ELR.
+    if (this.replica.isUnverified && leaderStart < logEndOffset && logEndOffset >= highWatermark) {
+      if (!this.replica.isDamaged) this.#events.resynced?.(this.replica, logEndOffset)
+      this.replica.markForResync(logEndOffset + 1)
+      return 'later'
+    }
+    return this.#restart(leaderStart)
+  }
+
+  /**
+   * The leader has deleted the records that could show a divergence. This log may hold other ones at those offsets, and
+   * its producer state would keep a transaction open whose marker it never gets.
+   */
+  #endsAtLeaderStart({ logStartOffset: leaderStart }: LeaderResponse): boolean {
+    const { logStartOffset, logEndOffset } = this.replica.log
+    if (logEndOffset !== leaderStart || logStartOffset === logEndOffset) return false
+    mark('a follower ends at the log start of its leader')
+    return true
+  }
+
+  #restart(offset: number): FollowStep {
+    const { logStartOffset, logEndOffset } = this.replica.log
+    const unfinished = this.#saveDiscarded(logStartOffset)
+    if (unfinished !== null) return unfinished
+    if (logStartOffset < logEndOffset) this.#events.truncated(this.replica, logEndOffset, logStartOffset)
+    this.replica.truncateFullyAndStartAt(offset)
+    return 'fetch'
+  }
+
+  /**
+   * Whether the log ends before the last unclean election. A later log has already truncated what that election lost.
+   */
+  get #predatesUncleanElection(): boolean {
+    const { log, uncleanEpoch } = this.replica
+    return log.epochOf(log.logEndOffset - 1) < uncleanEpoch
+  }
+
+  /**
+   * Saves the records from `offset` on if an unclean election may have discarded them, one part for each response.
+   * Null: they may be discarded now.
+   */
+  #saveDiscarded(offset: number): FollowStep | null {
+    const { replica } = this
+    if (!this.#predatesUncleanElection || offset >= replica.log.logEndOffset) return null
+    if (this.#discarded?.fromOffset !== offset) this.#discarded = replica.discardFrom(offset)
+    const discarded = this.#discarded
+    try {
+      if (discarded === null) return null
+      if (!discarded.step()) return 'fetch'
+    } catch (error) {
+      if (!isUnreadable(error) && !(error instanceof DiskError)) throw error
+      this.#events.notSaved?.(replica, error)
+      return 'later'
+    }
+    mark('a follower saves records that an unclean election has given up')
+    this.#events.saved?.(replica, offset, discarded.path)
+    this.#discarded = null
+    return null
+  }
+
+  /**
+   * False when this log may hold a value or an open transaction whose tombstone or marker the leader no longer has. An
+   * empty log holds neither, and inherits the leader's purged offset with its records.
+   */
+  #canContinue(leaderPurgedOffset: number): boolean {
+    const { log, purgedOffset } = this.replica
+    if (log.logStartOffset === log.logEndOffset && log.firstUndecidedOffset < 0) {
+      log.setPurgedOffset(leaderPurgedOffset)
+      this.#isCopiedFromStart = true
+    } else if (log.logEndOffset < Math.max(leaderPurgedOffset, purgedOffset)) {
+      return this.#isCopiedFromStart && leaderPurgedOffset <= purgedOffset
+    }
+    return true
+  }
+
+  #resync({ logStartOffset }: LeaderResponse): FollowStep {
+    mark('a follower resyncs')
+    this.#events.resynced?.(this.replica, this.replica.log.logEndOffset)
+    this.replica.truncateFullyAndStartAt(logStartOffset)
+    return 'fetch'
+  }
+
+  /** A response without an error shows that the leader has registered the withdrawal. */
+  #onWithdrawalResponse({ errorCode, logStartOffset }: LeaderResponse): FollowStep {
+    const { replica } = this
+    if (errorCode === Errors.NONE.code) replica.confirmWithdrawal()
+    if (errorCode === Errors.OFFSET_OUT_OF_RANGE.code && logStartOffset >= 0) {
+      mark('a withdrawn follower is out of range')
+      this.#withdrawnOffset = logStartOffset
+    }
+    return 'later'
+  }
+
+  #append(records: Buffer): FollowStep {
+    const { replica, leaderEpoch } = this
+    let isAppended = true
+    try {
+      replica.appendAsFollower(records, leaderEpoch)
+    } catch (error) {
+      if (!(error instanceof AppendRefused)) throw error
+      if (error.errorName === 'CORRUPT_MESSAGE') this.#events.refused(replica, error)
+      isAppended = false
+    }
+    replica.log.requestSync()
+    if (!isAppended) return 'later'
+    return this.isDurable ? 'fetch' : 'sync'
+  }
+
+  /**
+   * The leader's last epoch at or before the follower's ended at `endOffset`, so later local records were never
+   * committed. That is final only if both logs have that epoch; otherwise the next fetch repeats the step (KIP-279).
+   */
+  #truncateDiverged(response: LeaderResponse): FollowStep {
+    const { replica } = this
+    const { log, settings } = replica
+    const { epoch, endOffset } = response.divergingEpoch
+    const own = log.endOffsetForEpoch(epoch)
+    const commonEndOffset = Math.min(endOffset, own.endOffset < 0 ? log.logEndOffset : own.endOffset)
+    const target = Math.max(commonEndOffset, log.logStartOffset)
+    const predatesUncleanElection = this.#predatesUncleanElection
+    // The logs may have diverged anywhere below the leader's log start. If this log lacks `epoch`, they may also have
+    // diverged below `target`, and a compacted log is reset before a further fetch could show where.
+    const isUnknown = target <= response.logStartOffset || (settings.isCompacted && log.epochOf(target - 1) !== epoch)
+    const unfinished = this.#saveDiscarded(isUnknown ? log.logStartOffset : target)
+    if (unfinished !== null) return unfinished
+    // The discarded records may have superseded or deleted earlier ones here, which the leader still has.
+    if (
+      predatesUncleanElection &&
+      (settings.isCompacted || commonEndOffset < target || target <= response.logStartOffset)
+    )
+      return this.#resync(response)
+    if (!predatesUncleanElection && target < replica.highWatermark) {
+      const isHarmless = this.#isExplainedByGaps(target, response)
+      if (isHarmless === null) return 'later'
+      if (!isHarmless) {
+        this.#events.contradicted(replica, target)
+        return 'stop'
+      }
+    }
+    mark('a follower truncates')
+    this.#events.truncated(replica, log.logEndOffset, target)
+    replica.truncateTo(target)
+    // No record is left to show that the deleted ones, and with them the producer state, are the leader's.
+    return predatesUncleanElection && log.logStartOffset === log.logEndOffset
+      ? this.#restart(response.logStartOffset)
+      : 'fetch'
+  }
+
+  /**
+   * A filler (an empty batch that spans a compaction gap) has the epoch of the batch after it, so a replica that copied
+   * a compaction gap starts that epoch early. Truncating to `target` is harmless if each committed record from there on
+   * lies in such a gap of the leader: it was superseded. Null: not known yet.
+   */
+  #isExplainedByGaps(target: number, response: LeaderResponse): boolean | null {
+    const { log, highWatermark, settings } = this.replica
+    const firstDiscarded = gapEnd(log, target)
+    if (firstDiscarded >= highWatermark) return true
+    if (firstDiscarded < response.divergingEpoch.endOffset) return false
+    const { divergingGapEnd } = response.compaction
+    if (divergingGapEnd >= 0) return divergingGapEnd >= highWatermark
+    // A leader of an older release does not report its gap. It must at least have committed as much.
+    if (!settings.isCompacted) return false
+    return response.highWatermark >= highWatermark ? true : null
+  }
+
+  /** Adopts the leader's log start offset. Returns true if the local one has moved. */
+  #moveLogStart(offset: number): boolean {
+    const { log, highWatermark } = this.replica
+    if (offset <= log.logStartOffset || offset > highWatermark) return false
+    if (isFaultAt('a follower cannot move its log start')) return false
+    try {
+      this.replica.moveLogStart(offset)
+      return true
+    } catch (error) {
+      // The disk is stalled or full. The leader repeats its log start until a request reports it.
+      if (!(error instanceof DiskError)) throw error
+      return false
+    }
+  }
+}
