@@ -17,7 +17,7 @@ function openBatcher() {
   return { clock, requests, wishes, asked }
 }
 
-test('the first goes at once, and those that come until it is answered go together', async () => {
+test('the first change is sent at once, and those that arrive before its response are batched', async () => {
   const { requests, wishes, asked } = openBatcher()
   const answers = [0, 1, 2].map(index => wishes.submit(change(index)))
   expect(asked()).toEqual(['0'])
@@ -30,7 +30,7 @@ test('the first goes at once, and those that come until it is answered go togeth
   expect(asked()).toEqual(['0', '1,2', '3'])
 })
 
-test('an answer that is lost holds up nobody, and its failure is told to those who asked', async () => {
+test('a lost response does not block the next batch, and its callers get the error', async () => {
   const { clock, requests, wishes, asked } = openBatcher()
   const lost = wishes.submit(change(0))
   const next = wishes.submit(change(1))

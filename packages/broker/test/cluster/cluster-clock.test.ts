@@ -4,7 +4,7 @@ import { ClusterClock } from '../../src/cluster/cluster-clock.ts'
 
 const HOUR_MS = 3_600_000
 
-/** A broker among others whose clocks are ahead of the right time by so much; null: it does not answer. */
+/** A broker whose peers' clocks are ahead of the true time by the given amounts; null: the peer does not respond. */
 async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
   const machine = new ManualClock()
   const rightMs = (): number => machine.wallMs()
@@ -31,12 +31,12 @@ async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
       for (let i = 0; i < 10; i++) await Promise.resolve()
     }
   }
-  /** By how much it is ahead of the right time: for all, and for what is deleted. */
+  /** How far the cluster clock is ahead of the true time: for timestamps, and for retention. */
   const aheadMs = (): number[] => [clock.wallMs() - rightMs(), clock.retentionTimeMs(rightMs() + own.ahead) - rightMs()]
   return { clock, rightMs, aheads, own, apart, pass, aheadMs }
 }
 
-describe('the time of records', () => {
+describe('the cluster time', () => {
   test.each([
     ['alone: its own', [], HOUR_MS, [HOUR_MS, HOUR_MS]],
     ['of two the earlier one, for what is deleted', [0], HOUR_MS, [HOUR_MS, 0]],
@@ -62,7 +62,7 @@ describe('the time of records', () => {
     expect(clock.logClock.wallMs() - rightMs()).toBe(expected)
   })
 
-  test('goes on while the others are away, and follows them when they are back', async () => {
+  test('keeps running while the peers are down, and follows them when they return', async () => {
     const { aheads, own, pass, aheadMs, apart } = await withPeerClocks([0, 0], HOUR_MS)
     for (const id of aheads.keys()) aheads.set(id, null)
     await pass(2 * HOUR_MS)
@@ -74,7 +74,7 @@ describe('the time of records', () => {
     expect(apart).toEqual([HOUR_MS, 0])
   })
 
-  test('forgets who has left, and hears at once of a new one', async () => {
+  test('forgets a removed broker, and polls a new one at once', async () => {
     const { aheads, pass, aheadMs } = await withPeerClocks([0], HOUR_MS)
     aheads.clear()
     await pass(10_000)

@@ -4,7 +4,7 @@ import { CommandRoute } from '../../src/cluster/command-route.ts'
 import { PeerCallFailed } from '../../src/rpc/peer-calls.ts'
 import { letRun } from '../completed.ts'
 
-test('when the broker that decides ends, only what may happen twice is asked of the next one', async () => {
+test('when the active controller exits, only idempotent commands are retried on the next one', async () => {
   const clock = new ManualClock()
   const asked: string[] = []
   const route = new CommandRoute({

@@ -1,11 +1,11 @@
-// What becomes of a copy of a broker's data that somebody starts while the broker runs.
+// A copy of a broker's data is started while the original broker runs.
 import fs from 'node:fs'
 import { freePort, SpawnedBroker, startCluster } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { tempDir } from '../../../testkit/src/temp-dir.ts'
 
 test.each([2, 3])(
-  'one of %i brokers keeps its place when somebody starts a copy of it',
+  'one of %i brokers stays a member when a copy of it is started',
   async count => {
     const temporary = tempDir('copies')
     const dataDir = `${temporary.path}/cluster`

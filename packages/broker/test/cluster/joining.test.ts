@@ -1,4 +1,4 @@
-// How brokers find together: with nothing but an address, with Kafka's list of voters, and what is refused.
+// How brokers form a cluster: with a seed address or with Kafka's voter list, and which settings are rejected.
 import { nodeClock, nodePrng } from '@streambus/base/node'
 import { describeQuorumApi } from '@streambus/protocol'
 import { freePort, MemoryDisk, startBroker, type TestBroker } from '@streambus/testkit'
@@ -42,7 +42,7 @@ async function votersOf({ bootstrap }: TestBroker): Promise<readonly { readonly 
   return described[0]?.partitions[0]?.currentVoters ?? []
 }
 
-test('two that come at once get ids of their own, and nobody gets one that is taken', {
+test('two brokers that join concurrently get distinct ids, and an id in use is rejected', {
   timeout: LIMIT_MS
 }, async () => {
   const [seed, second, third] = [await place(), await place(), await place()]
@@ -56,7 +56,7 @@ test('two that come at once get ids of their own, and nobody gets one that is ta
   )
 })
 
-test('a broker without a port for the others that it knows says so', { timeout: LIMIT_MS }, async () => {
+test('a cluster member without an inter-broker listener reports the error', { timeout: LIMIT_MS }, async () => {
   const [seed, disk] = [await place(), new MemoryDisk()]
   await start({ 'cluster.listener': seed })
   const second = await start({ 'cluster.listener': await place(), 'cluster.join': seed }, disk)
@@ -68,7 +68,9 @@ test('a broker without a port for the others that it knows says so', { timeout: 
   )
 })
 
-test("Kafka's settings begin one cluster, and bring back who has lost its disk", { timeout: LIMIT_MS }, async () => {
+test("Kafka's settings bootstrap one cluster, and let a broker that has lost its disk rejoin", {
+  timeout: LIMIT_MS
+}, async () => {
   const places = [await place(), await place(), await place()]
   const voters = places.map((address, i) => `${i + 1}@${address}`).join(',')
   const config = (id: number) => ({
@@ -84,14 +86,14 @@ test("Kafka's settings begin one cluster, and bring back who has lost its disk",
   await vi.waitFor(async () => expect((await clusterOf(second as TestBroker)).brokers).toEqual([1, 2, 3]), {
     timeout: 20_000
   })
-  // With two that vote, neither may end.
+  // A quorum of two voters tolerates no failure.
   await vi.waitFor(async () => expect((await votersOf(second as TestBroker)).length).toBe(3), { timeout: 20_000 })
-  // The one that would begin a cluster, if there were none.
+  // This broker would bootstrap a cluster if there were none.
   await (first as TestBroker).kill()
   expect((await clusterOf(await start(config(1)))).id).toBe(id)
 })
 
-test('a broker with data of another cluster says so', { timeout: LIMIT_MS }, async () => {
+test('a broker with data of another cluster reports the error', { timeout: LIMIT_MS }, async () => {
   const [seed, other] = [await place(), await place()]
   await start({ 'cluster.listener': seed })
   const disk = new MemoryDisk()
@@ -103,7 +105,7 @@ test('a broker with data of another cluster says so', { timeout: LIMIT_MS }, asy
   )
 })
 
-test('the port for clients is not the one for brokers', { timeout: LIMIT_MS }, async () => {
+test('joining through the client port is rejected', { timeout: LIMIT_MS }, async () => {
   const { bootstrap } = await start({})
   const joined = start({ 'cluster.listener': await place(), 'cluster.join': bootstrap })
   await expect(joined).rejects.toThrow(
@@ -111,7 +113,7 @@ test('the port for clients is not the one for brokers', { timeout: LIMIT_MS }, a
   )
 })
 
-test('a broker that is told to join itself begins nothing', { timeout: LIMIT_MS }, async () => {
+test('a broker that is configured to join itself creates no cluster', { timeout: LIMIT_MS }, async () => {
   const own = await place()
   const joined = start({ 'cluster.listener': own, 'cluster.join': own })
   await expect(joined).rejects.toThrow(`cluster.join names ${own}, which is this broker itself: remove it`)
@@ -132,7 +134,9 @@ test('brokers that all have other addresses after a stop find each other again',
   expect((await clusterOf(first as TestBroker)).id).toBe(id)
 })
 
-test('a port that nobody has asked for is given to a broker whose clients need it', { timeout: LIMIT_MS }, async () => {
+test('an unused default inter-broker port is released to a broker that needs it for clients', {
+  timeout: LIMIT_MS
+}, async () => {
   const port = await freePort([1])
   const lone = { 'cluster.listener': 'auto' }
   await start({ listeners: `PLAINTEXT://127.0.0.1:${port}`, ...lone })

@@ -28,7 +28,7 @@ function sockets(brokerId: number, ca: KeyAndCertificate = authority): Promise<S
   })
 }
 
-/** What comes back, or '' when the other end does not talk. */
+/** The response, or '' if the peer rejects the connection. */
 function exchange(socket: net.Socket): Promise<string> {
   return new Promise(resolve => {
     socket.on('data', chunk => {
@@ -41,7 +41,7 @@ function exchange(socket: net.Socket): Promise<string> {
   })
 }
 
-test('brokers with the same authority talk, and nobody else does', async () => {
+test('only brokers with the same CA can connect to each other', async () => {
   const one = await sockets(1)
   const heard: string[] = []
   const { address, close } = await one.listen('127.0.0.1:0', socket => {

@@ -26,7 +26,7 @@ afterAll(async () => {
   await Promise.all(brokers.map(broker => broker.stop()))
 })
 
-test('what three brokers have acknowledged survives the one that led, which then comes back as a follower', async () => {
+test('acknowledged records survive the failure of the leader, which then returns as a follower', async () => {
   const admin = kafka.admin()
   await admin.connect()
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 1, replicationFactor: 3 }] })
@@ -58,7 +58,7 @@ test('what three brokers have acknowledged survives the one that led, which then
   await consumer.disconnect()
 })
 
-test('a topic that comes while one of three brokers is away has its third copy when that is back', async () => {
+test('a topic that is created while one of three brokers is down gets its third replica when it returns', async () => {
   const admin = kafka.admin()
   await admin.connect()
   const [, , third] = brokers as [SpawnedBroker, SpawnedBroker, SpawnedBroker]

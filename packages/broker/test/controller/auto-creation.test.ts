@@ -2,7 +2,7 @@ import { Errors } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { AutoCreation } from '../../src/controller/auto-creation.ts'
 
-/** Creations that end when the test says so. */
+/** Topic creations that the test completes explicitly. */
 function openCreation(options: { readonly exists?: (name: string) => boolean } = {}) {
   const commands: { readonly names: readonly string[]; readonly end: (errorCode: number) => void }[] = []
   const creation = new AutoCreation({
@@ -33,7 +33,7 @@ test('a name that is being created is waited for, not created again', async () =
   expect([...(await second)]).toEqual([['b', 37]])
 })
 
-test('once it has ended, the next wish is a new creation', async () => {
+test('after a creation has completed, the next request starts a new one', async () => {
   const { creation, commands } = openCreation()
   const first = creation.ensure(['a'])
   commands[0]?.end(37)
@@ -41,11 +41,11 @@ test('once it has ended, the next wish is a new creation', async () => {
   const second = creation.ensure(['a'])
   expect(commands).toHaveLength(2)
   commands[1]?.end(36)
-  // Somebody else was faster: it exists, which is all that was wished for.
+  // Another client has created the topic first, which counts as success.
   expect((await second).size).toBe(0)
 })
 
-test('nothing is created for names that exist or that no topic can have', async () => {
+test('nothing is created for existing or invalid names', async () => {
   const { creation, commands } = openCreation({ exists: name => name === 'here' })
   expect([...(await creation.ensure(['here', 'a/b', '', '__cluster_metadata']))]).toEqual([
     ['a/b', 17],
@@ -55,7 +55,7 @@ test('nothing is created for names that exist or that no topic can have', async 
   expect(commands).toEqual([])
 })
 
-test('a creation that fails fails everybody who waits for it, and nobody else', async () => {
+test('a failed creation fails only the requests that wait for it', async () => {
   let isBroken = true
   const creation = new AutoCreation({
     exists: () => false,

@@ -20,7 +20,7 @@ async function openCluster(minInSync = 1) {
   return { ...opened, image, commands, topicId, partitions, change, members }
 }
 
-test('a broker that goes leads nothing and counts nowhere, in one batch; it comes back as a follower', async () => {
+test("fencing removes a broker's leaderships and ISR memberships in one batch; it returns as a follower", async () => {
   const { partitions, change, image, log } = await openCluster()
   expect(partitions().map(({ leader }) => leader)).toEqual([1, 2, 3])
   const before = log.status.commitIndex
@@ -38,7 +38,7 @@ test('a broker that goes leads nothing and counts nowhere, in one batch; it come
   expect(partitions().map(({ leader }) => leader)).toEqual([1, 3, 3])
 })
 
-test('a leader may change its in-sync set, and hears why when it may not', async () => {
+test('a leader may change its ISR, and gets an error for an invalid change', async () => {
   const { partitions, commands, topicId, change, members } = await openCluster()
   const ask = (nodeId: number, isr: number[], epochs = {}) => {
     const { leaderEpoch = 0, partitionEpoch = 0 } = { ...partitions()[0], ...epochs }
@@ -56,7 +56,7 @@ test('a leader may change its in-sync set, and hears why when it may not', async
   expect(await ask(1, [1], { leaderEpoch: 0 })).toEqual(['FENCED_LEADER_EPOCH'])
 })
 
-test('partitions move when their new replicas have caught up, or go back', async () => {
+test('a reassignment completes when the new replicas have caught up, or can be cancelled', async () => {
   const { partitions, commands, topicId } = await openCluster()
   const all = [0, 1, 2].map(index => ({ topicId, index, replicas: [3] }))
   expect(await commands.reassign(all)).toEqual(['NONE', 'NONE', 'NONE'])
@@ -72,7 +72,7 @@ test('partitions move when their new replicas have caught up, or go back', async
   expect(await commands.reassign([{ topicId, index: 0, replicas: null }])).toEqual(['NO_REASSIGNMENT_IN_PROGRESS'])
 })
 
-test('leaders are elected when somebody asks: the preferred ones, or whoever is left', async () => {
+test('preferred and unclean leader elections run on request', async () => {
   const { partitions, commands, topicId, change, members } = await openCluster()
   const first = [{ topicId, index: 0 }]
   await change(1, true)
@@ -87,7 +87,7 @@ test('leaders are elected when somebody asks: the preferred ones, or whoever is 
   expect(await commands.electLeaders([{ topicId: 'x', index: 0 }], true)).toEqual(['UNKNOWN_TOPIC_ID'])
 })
 
-test('a broker leaves for good when it has nothing, or is gone; its epoch is never given again', async () => {
+test('a broker can be unregistered if it has no replicas or is fenced; its epoch is never reused', async () => {
   const { commands, image, topicId, change } = await openCluster()
   expect(await commands.unregister(9)).toMatchObject({ errorCode: 102 })
   expect(await commands.unregister(3)).toMatchObject({
@@ -111,7 +111,7 @@ test('a broker leaves for good when it has nothing, or is gone; its epoch is nev
 })
 
 describe('a broker whose disk is full', () => {
-  test('leads nothing that another one in sync can, stays in sync, and is not preferred until it has room', async () => {
+  test('loses its leaderships to other ISR members, stays in the ISR, and is not preferred until it has space', async () => {
     const { partitions, commands, topicId, change, image, log } = await openCluster()
     await commands.reportDiskFull({ nodeId: 1, isFull: true })
     expect(partitions()[0]).toMatchObject({ leader: 2, leaderEpoch: 1, isr: [1, 2, 3] })
@@ -129,7 +129,7 @@ describe('a broker whose disk is full', () => {
     expect(await commands.electLeaders([{ topicId, index: 0 }], false)).toEqual(['NONE'])
   })
 
-  test('goes on when all are full, or nobody else is in sync, and gives way as soon as somebody is', async () => {
+  test('stays the leader only until another ISR member has space', async () => {
     const { partitions, commands, topicId, change, members } = await openCluster()
     for (const nodeId of [3, 2, 1]) await commands.reportDiskFull({ nodeId, isFull: true })
     const led = partitions().map(({ leader, leaderEpoch }) => [leader, leaderEpoch])
@@ -148,7 +148,7 @@ describe('a broker whose disk is full', () => {
     expect(partitions()[0]).toMatchObject({ leader: 2, isr: [1, 2], leaderEpoch: leaderEpoch + 1 })
   })
 
-  test('does not begin as the leader of a new topic', async () => {
+  test('is not the initial leader of a new topic', async () => {
     const { controller, commands, image } = await openCluster()
     await commands.reportDiskFull({ nodeId: 1, isFull: true })
     await controller.createTopics([wish('new', { assignments: [[1, 3], [1]] })], { validateOnly: false })

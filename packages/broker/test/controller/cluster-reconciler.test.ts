@@ -5,7 +5,7 @@ import { openController, wish } from './harness.ts'
 
 const member = (nodeId: number): QuorumMember => ({ nodeId, directoryId: 'd' })
 
-/** Brokers 1 to 3, of which 1 leads; the quorum is what `state` says. */
+/** Brokers 1 to 3, with broker 1 as the quorum leader. `state` sets the quorum's status. */
 async function open() {
   const { clock, store, controller, cluster } = await openController({ brokerIds: [1, 2, 3] })
   const state = { voters: [1, 2, 3].map(member), learners: [] as QuorumMember[], away: [] as number[], wanted: 1 }
@@ -48,13 +48,13 @@ async function open() {
   return { store, controller, cluster, state, looked }
 }
 
-test('a broker that has left loses its vote at once, and its place when it has been away for a while', async () => {
+test('a decommissioned broker is demoted at once, and removed after it has been down for a while', async () => {
   const { cluster, state, looked } = await open()
   await cluster.unregister(3)
   expect(await looked(0)).toEqual([{ kind: 'demote', id: '3-d' }])
   state.voters = [member(1)]
   state.learners = [member(2), member(3), member(4)]
-  // Broker 4 is a newcomer.
+  // Broker 4 is joining.
   expect(await looked(10_000)).toEqual([])
   state.away = [3, 4]
   expect(await looked(0)).toEqual([])
@@ -63,7 +63,7 @@ test('a broker that has left loses its vote at once, and its place when it has b
   expect(await looked(2_000)).toEqual([{ kind: 'remove', id: '3-d' }])
 })
 
-test('a leader that has left lets another one lead, as soon as one votes that stays', async () => {
+test('a decommissioned quorum leader transfers its leadership as soon as a registered voter exists', async () => {
   const { cluster, state, looked } = await open()
   await cluster.unregister(1)
   state.voters = [member(1)]
@@ -74,14 +74,14 @@ test('a leader that has left lets another one lead, as soon as one votes that st
   expect(await looked(0)).toEqual(['hand over'])
 })
 
-test('when fewer brokers are left, fewer vote, and the leader keeps its vote', async () => {
+test('the number of voters shrinks with the cluster, and the leader stays a voter', async () => {
   const { state, looked } = await open()
   expect(await looked(0)).toEqual([])
   state.voters = [member(2), member(1)]
   expect(await looked(0)).toEqual([{ kind: 'demote', id: '2-d' }])
 })
 
-test('topics of the broker are looked at when the metadata have changed', async () => {
+test('internal topics are checked when the metadata has changed', async () => {
   const { store, controller, state, looked } = await open()
   const replicas = () => store.image.topicByName('t')?.partitions[0]?.replicas.length
   await controller.createTopics([wish('t', { partitionCount: 1 })], { validateOnly: false })

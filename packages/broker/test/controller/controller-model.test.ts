@@ -50,7 +50,7 @@ function isRestart(step: Command): step is Restart {
 
 type OpenBroker = Awaited<ReturnType<typeof openController>>
 
-/** A broker whose every answer is checked against the model, through any number of lives. */
+/** A broker whose responses are checked against the model, across any number of restarts. */
 class World {
   readonly #model = new Model()
   readonly #disk = new MemoryDisk()
@@ -69,8 +69,8 @@ class World {
   /** Commands are sent without waiting for those before them, except where `waits` says so. */
   async send(step: Command, waits: boolean): Promise<void> {
     if (isRestart(step)) return this.#restart(step.type)
-    // A topic is deleted by its id, which the commands before it decide; and whether it has to be made again, when the
-    // wish for it comes while it is being deleted, is up to which of the two is first.
+    // A topic is deleted by its id, which depends on the earlier commands. If an auto-creation arrives during the
+    // deletion, their order decides whether the topic is created again.
     if (waits || step.type === 'delete' || (step.type === 'ensure' && this.#isDeleting)) await this.settle()
     if (step.type === 'delete') this.#isDeleting = true
     this.#underWay.push(this.#command(step))
@@ -105,7 +105,7 @@ class World {
     await this.settle()
   }
 
-  /** The model decides now, in the order of the commands; the broker's answer is compared when it comes. */
+  /** The model decides now, in the order of the commands; the broker's response is compared when it comes. */
   async #command(step: Exclude<Command, Restart>): Promise<void> {
     const model = this.#model
     const controller = this.#controller
@@ -113,9 +113,9 @@ class World {
       case 'create': {
         const expected = model.create(step.name, step.count, step.configs)
         const topic = wish(step.name, { partitionCount: step.count, configs: new Map(step.configs) })
-        const [answer] = await controller.createTopics([topic], { validateOnly: false })
-        expect(answer?.errorCode).toBe(expected)
-        if (answer !== undefined && 'topic' in answer) this.#isNew(this.#topicIds, answer.topic.id)
+        const [response] = await controller.createTopics([topic], { validateOnly: false })
+        expect(response?.errorCode).toBe(expected)
+        if (response !== undefined && 'topic' in response) this.#isNew(this.#topicIds, response.topic.id)
         return
       }
       case 'ensure': {
@@ -157,9 +157,9 @@ class World {
     target: string,
     { key: configKey, value: configValue }: { readonly key: string; readonly value: string | null }
   ): Promise<number> {
-    const asked = change(configKey, configValue)
-    const answer = await this.#controller.alterConfigs({ resource, name: target, validateOnly: false, ...asked })
-    return answer.errorCode
+    const requested = change(configKey, configValue)
+    const response = await this.#controller.alterConfigs({ resource, name: target, validateOnly: false, ...requested })
+    return response.errorCode
   }
 
   #isNew<T>(known: Set<T>, item: T): void {
@@ -168,7 +168,7 @@ class World {
   }
 }
 
-test('any commands, one by one or at once, through any restarts, leave what a simple model says', async () => {
+test('sequential and concurrent commands, across restarts, produce the state of a simple model', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.tuple(command, fc.boolean()), { maxLength: 40 }), async steps => {
       const world = new World()

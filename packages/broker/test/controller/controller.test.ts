@@ -7,24 +7,24 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import { completed, letRun } from '../completed.ts'
 import { change, dump, openController, wish } from './harness.ts'
 
-function codes(answers: readonly CreatedTopic[]): readonly number[] {
-  return answers.map(({ errorCode }) => errorCode)
+function codes(responses: readonly CreatedTopic[]): readonly number[] {
+  return responses.map(({ errorCode }) => errorCode)
 }
 
-describe('what is reported', () => {
-  test('each command waits, begins and ends; what is committed is behind until listeners have it', async () => {
-    const heard: string[] = []
+describe('the probe', () => {
+  test('reports each command as queued, begun and ended; records are unapplied until the listeners finish', async () => {
+    const notified: string[] = []
     const clock = new ManualClock()
     const { controller, store } = await openController({
       clock,
       probe: {
         ...SILENT_CONTROLLER_PROBE,
-        queued: () => void heard.push('queued'),
-        began: (event, queuedMs) => void heard.push(`began ${event} ${queuedMs}`),
-        ended: (event, durationMs) => void heard.push(`ended ${event} ${durationMs}`)
+        queued: () => void notified.push('queued'),
+        began: (event, queuedMs) => void notified.push(`began ${event} ${queuedMs}`),
+        ended: (event, durationMs) => void notified.push(`ended ${event} ${durationMs}`)
       }
     })
-    heard.length = 0
+    notified.length = 0
     const gate = Promise.withResolvers<void>()
     const reached = Promise.withResolvers<void>()
     controller.onImage(() => {
@@ -40,7 +40,7 @@ describe('what is reported', () => {
     gate.resolve()
     await Promise.all([creating, deleting])
     expect(store.unappliedSinceMs).toBeNull()
-    expect(heard).toEqual([
+    expect(notified).toEqual([
       'queued',
       'queued',
       'began create_topics 0',
@@ -52,22 +52,24 @@ describe('what is reported', () => {
 })
 
 describe('creating topics', () => {
-  test('the answer describes what was created, with an id that is safe to type', async () => {
+  test('the response describes what was created, with an id that is safe to type', async () => {
     const { controller } = await openController()
     const configs = new Map([['k', 'v']])
-    const [answer] = await controller.createTopics([wish('t', { partitionCount: 3, configs })], { validateOnly: false })
-    expect(answer).toEqual({ errorCode: 0, topic: controller.image.topicByName('t') })
+    const [response] = await controller.createTopics([wish('t', { partitionCount: 3, configs })], {
+      validateOnly: false
+    })
+    expect(response).toEqual({ errorCode: 0, topic: controller.image.topicByName('t') })
     const topic = controller.image.topicByName('t')
     expect(topic?.partitions).toHaveLength(3)
     expect(topic?.configs).toEqual(configs)
     expect(topic?.id).toMatch(/^[A-Za-z0-9_][A-Za-z0-9_-]{21}$/)
   })
 
-  test('validate only describes the same and leaves nothing', async () => {
+  test('validateOnly returns the same result and creates nothing', async () => {
     const { controller, log } = await openController()
     const before = log.status.commitIndex
-    const [answer] = await controller.createTopics([wish('t')], { validateOnly: true })
-    expect(answer).toMatchObject({ errorCode: 0, topic: { name: 't' } })
+    const [response] = await controller.createTopics([wish('t')], { validateOnly: true })
+    expect(response).toMatchObject({ errorCode: 0, topic: { name: 't' } })
     expect(controller.image.topicCount).toBe(0)
     expect(log.status.commitIndex).toBe(before)
   })
@@ -82,15 +84,15 @@ describe('creating topics', () => {
     }
   )
 
-  test.each(['a', 'A.b_c-9', 'a'.repeat(249), '...', '__consumer_offsets'])('the name %j is good', async name => {
+  test.each(['a', 'A.b_c-9', 'a'.repeat(249), '...', '__consumer_offsets'])('the name %j is valid', async name => {
     const { controller } = await openController()
     expect(codes(await controller.createTopics([wish(name)], { validateOnly: false }))).toEqual([0])
   })
 
   test('names that differ in dots and underscores collide, in a request and later, until deleted', async () => {
     const { controller } = await openController()
-    const answers = await controller.createTopics([wish('a.b'), wish('a_b'), wish('a.b')], { validateOnly: false })
-    expect(codes(answers)).toEqual([0, 17, 17])
+    const responses = await controller.createTopics([wish('a.b'), wish('a_b'), wish('a.b')], { validateOnly: false })
+    expect(codes(responses)).toEqual([0, 17, 17])
     expect(codes(await controller.createTopics([wish('a_b'), wish('a.b')], { validateOnly: false }))).toEqual([17, 36])
     await controller.deleteTopic(controller.image.topicByName('a.b')?.id ?? '')
     expect(codes(await controller.createTopics([wish('a_b')], { validateOnly: false }))).toEqual([0])
@@ -108,8 +110,8 @@ describe('creating topics', () => {
     ['a partition without a broker', { assignments: [[1], []] }, 39]
   ])('%s', async (_, more, errorCode) => {
     const { controller } = await openController()
-    const answers = await controller.createTopics([wish('t', more), wish('good')], { validateOnly: false })
-    expect(codes(answers)).toEqual([errorCode, 0])
+    const responses = await controller.createTopics([wish('t', more), wish('good')], { validateOnly: false })
+    expect(codes(responses)).toEqual([errorCode, 0])
     expect([...controller.image.topics()].map(({ name }) => name)).toEqual(['good'])
   })
 
@@ -163,7 +165,7 @@ describe('creating topics', () => {
     })
   })
 
-  test('new partitions of a topic that has more replicas than there are brokers by now are refused', async () => {
+  test('new partitions of a topic that has more replicas than there are brokers by now are rejected', async () => {
     const { controller, cluster } = await openController({ brokerIds: [1, 2, 3] })
     await controller.createTopics([wish('t', { replicationFactor: 3 })], { validateOnly: false })
     await cluster.changeBrokerState({ nodeId: 3, isFenced: true, isStopping: false })
@@ -172,10 +174,10 @@ describe('creating topics', () => {
     expect((await controller.createPartitions(more)).errorCode).toBe(38)
   })
 
-  test('new partitions of a topic that moves have as many replicas as it will have', async () => {
+  test('new partitions of a topic that is being reassigned get its target replication factor', async () => {
     const { controller, cluster } = await openController({ brokerIds: [1, 2, 3] })
-    const [answer] = await controller.createTopics([wish('t', { replicationFactor: 2 })], { validateOnly: false })
-    const { id: topicId } = (answer as { topic: { id: string } }).topic
+    const [response] = await controller.createTopics([wish('t', { replicationFactor: 2 })], { validateOnly: false })
+    const { id: topicId } = (response as { topic: { id: string } }).topic
     expect(await cluster.reassign([{ topicId, index: 0, replicas: [3, 2] }])).toEqual(['NONE'])
     const more = { name: 't', partitionCount: 3, assignments: null, validateOnly: false }
     expect((await controller.createPartitions(more)).errorCode).toBe(0)
@@ -191,7 +193,7 @@ describe('creating topics', () => {
 })
 
 describe('order', () => {
-  test('nothing is visible or answered before it is durable', async () => {
+  test('a change is neither visible nor acknowledged before it is durable', async () => {
     const disk = new MemoryDisk({ syncs: 'manual' })
     const { controller } = await completed(disk, openController({ disk }))
     let isAnswered = false
@@ -205,7 +207,7 @@ describe('order', () => {
     expect(controller.image.topicCount).toBe(1)
   })
 
-  test('a command is answered, and the next one begins, when the listeners have done what it takes', async () => {
+  test('a command completes, and the next one begins, after the listeners have applied it', async () => {
     const { controller } = await openController()
     const events: string[] = []
     let finish = (): void => {}
@@ -226,18 +228,20 @@ describe('order', () => {
     await second
   })
 
-  test('listeners hear of a change before its command is answered, with the topics it touched', async () => {
+  test('listeners receive the changed topics before the command completes', async () => {
     const { controller } = await openController()
-    const heard: (readonly [readonly string[], number])[] = []
+    const notified: (readonly [readonly string[], number])[] = []
     controller.onImage((changed: ReadonlySet<string>, image: MetadataImage) => {
-      heard.push([[...changed], image.topicCount])
+      notified.push([[...changed], image.topicCount])
       return null
     })
-    const creation = controller.createTopics([wish('a'), wish('b')], { validateOnly: false }).then(() => heard.length)
+    const creation = controller
+      .createTopics([wish('a'), wish('b')], { validateOnly: false })
+      .then(() => notified.length)
     expect(await creation).toBe(1)
     await controller.allocateProducerIds()
     await controller.deleteTopic(controller.image.topicByName('a')?.id ?? '')
-    expect(heard).toEqual([
+    expect(notified).toEqual([
       [['a', 'b'], 2],
       [[], 2],
       [['a'], 1]
@@ -247,16 +251,16 @@ describe('order', () => {
   test('a change of broker settings concerns every topic, for topics inherit them', async () => {
     const { controller } = await openController()
     await controller.createTopics([wish('a'), wish('b')], { validateOnly: false })
-    const heard: string[][] = []
+    const notified: string[][] = []
     controller.onImage(changed => {
-      heard.push([...changed])
+      notified.push([...changed])
       return null
     })
     await controller.alterConfigs({ resource: 'broker', name: '', validateOnly: false, ...change('k', 'v') })
-    expect(heard).toEqual([['a', 'b']])
+    expect(notified).toEqual([['a', 'b']])
   })
 
-  test('whoever holds a topic holds it as it was', async () => {
+  test('a TopicImage does not change after it is returned', async () => {
     const { controller } = await openController()
     await controller.createTopics([wish('t', { partitionCount: 1 })], { validateOnly: false })
     const held = controller.image.topicByName('t')
@@ -267,7 +271,7 @@ describe('order', () => {
     expect(controller.image.topicByName('t')).toMatchObject({ partitions: [{}, {}] })
   })
 
-  test('a topic deleted while its change waited its turn is unknown, and the log can still be replayed', async () => {
+  test('a topic that is deleted while its change is queued is unknown, and the log can still be replayed', async () => {
     const { controller, disk, log } = await openController()
     await controller.createTopics([wish('t')], { validateOnly: false })
     const id = controller.image.topicByName('t')?.id ?? ''
@@ -281,7 +285,7 @@ describe('order', () => {
     expect((await openController({ disk })).controller.image.topicCount).toBe(0)
   })
 
-  test('settings that change nothing leave no record, and validate only none either', async () => {
+  test('neither unchanged settings nor validateOnly write a record', async () => {
     const { controller, log } = await openController()
     await controller.createTopics([wish('t', { configs: new Map([['k', '1']]) })], { validateOnly: false })
     const before = log.status.commitIndex
@@ -295,7 +299,7 @@ describe('order', () => {
     expect(controller.image.topicByName('t')?.configs.size).toBe(0)
   })
 
-  test('a command that is refused by its own check leaves nothing and does not stop the next', async () => {
+  test('a command that is rejected by its own check leaves nothing and does not stop the next', async () => {
     const { controller } = await openController({
       configChanges: ({ operations }) => {
         if (operations[0]?.name === 'bug') throw new Error('bug')
@@ -313,20 +317,20 @@ describe('order', () => {
   })
 })
 
-describe('topics that clients ask for', () => {
-  test('concurrent wishes for one name become one topic, and wishes of one request one command', async () => {
+describe('topic auto-creation', () => {
+  test('concurrent requests for one name create one topic, and the names of one request share a command', async () => {
     const { controller, log } = await openController()
     const changes: number[] = []
     controller.onImage(changed => {
       changes.push(changed.size)
       return null
     })
-    const answers = await Promise.all([
+    const responses = await Promise.all([
       controller.ensureTopics(['a', 'b', 'a']),
       controller.ensureTopics(['b', 'c']),
       controller.ensureTopics(['a'])
     ])
-    expect(answers.map(errors => errors.size)).toEqual([0, 0, 0])
+    expect(responses.map(errors => errors.size)).toEqual([0, 0, 0])
     expect(changes).toEqual([2, 1])
     expect(controller.image.topicByName('a')?.partitions).toHaveLength(2)
     expect((await controller.ensureTopics(['a'])).size).toBe(0)
@@ -361,7 +365,7 @@ describe('start', () => {
     expect(again.image.clusterId).toBe('cluster')
   })
 
-  test('a stop in mid-append leaves the command whole or not at all', async () => {
+  test('a command is atomic if the broker crashes during its append', async () => {
     for (let keep = 0; keep < 400; keep += 7) {
       const disk = new MemoryDisk({ syncs: 'manual' })
       const { controller } = await completed(disk, openController({ disk }))
@@ -387,7 +391,7 @@ describe('log directories of partitions', () => {
     expect(dump(again.image).topics).toEqual(dump(controller.image).topics)
   })
 
-  test('are adopted for records from before they were written, and nothing else changes', async () => {
+  test('are added to records that predate directory ids, and nothing else changes', async () => {
     const { log, disk } = await openController({ brokerIds: [1] })
     const id = 'AAAAAAAAAAAAAAAAAAAAAA'
     const old = { leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1], isr: [1] }
@@ -413,7 +417,7 @@ describe('log directories of partitions', () => {
   })
 })
 
-test('only the controller of the broker that leads the metadata decides', async () => {
+test('only the active controller executes commands', async () => {
   const { controller, queue } = await openController()
   queue.onDeposed()
   const create = () => controller.createTopics([wish('t')], { validateOnly: false })

@@ -31,7 +31,7 @@ async function open(minInSync = 1) {
   return { clock, lastContact, change, elect, unclean, partition, seen: () => elected.splice(0) }
 }
 
-test('a leader that is gone leaves a gap; one that hands over, or gives back, does not', async () => {
+test('a failover reports a leaderless time; a controlled shutdown or a preferred election does not', async () => {
   const { clock, lastContact, change, elect, seen } = await open()
   expect(seen()).toEqual([])
   lastContact.set(1, clock.monotonicMs())
@@ -47,7 +47,7 @@ test('a leader that is gone leaves a gap; one that hands over, or gives back, do
   expect(seen()).toEqual([])
 })
 
-test('a partition that nobody could lead has had no leader since the last one was heard of', async () => {
+test('an offline partition counts as leaderless since the last contact with its leader', async () => {
   const { clock, lastContact, change, elect, unclean, partition, seen } = await open()
   await change(2, true)
   await change(3, true)

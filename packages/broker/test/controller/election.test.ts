@@ -72,9 +72,9 @@ class World {
     const { leader: nodeId, leaderEpoch, partitionEpoch } = this.partition
     if (nodeId === -1) return
     const proposal = { nodeId, leaderEpoch, partitionEpoch, isr: [...new Set(isr)] }
-    const answer = alterPartition(this.partition, proposal, this.context)
-    if (typeof answer !== 'string') for (const id of isr) this.has.set(id, this.committed)
-    this.#become(answer, 'alter_in_sync')
+    const response = alterPartition(this.partition, proposal, this.context)
+    if (typeof response !== 'string') for (const id of isr) this.has.set(id, this.committed)
+    this.#become(response, 'alter_in_sync')
   }
 
   #commit(): void {
@@ -105,12 +105,12 @@ class World {
   }
 }
 
-test('whoever comes and goes, a leader is in sync, available and has all that was committed', () => {
+test('whichever brokers fail and return, the leader is in the ISR, available and has all committed records', () => {
   fc.assert(
     fc.property(nodes(1), minimum, fc.array(step, { maxLength: 60, size: 'max' }), (replicas, min, steps) => {
       const world = new World(replicas, min)
       for (const action of steps) world.take(action)
-      // When all are back, somebody leads again and a move comes to its end.
+      // When all brokers are back, the partition has a leader and a reassignment completes.
       for (const who of BROKERS) world.take({ do: 'return', who })
       expect(world.partition.leader).not.toBe(-1)
       for (const who of world.partition.replicas) world.take({ do: 'catch-up', who })

@@ -14,7 +14,7 @@ import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller
 import { MetadataStore } from '../../src/controller/quorum/metadata-store.ts'
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 
-/** Each start draws other ids, as a real one does. */
+/** Each start generates different ids, as a real broker does. */
 let starts = 0
 
 const HOME: MetadataHome = {
@@ -26,7 +26,7 @@ const HOME: MetadataHome = {
   throwIfJoining() {}
 }
 
-/** The only member, on a disk that may have a past. */
+/** Opens a quorum of one member, on a disk that may already have data. */
 export function openQuorum(
   disk: MemoryDisk,
   clock: ManualClock,
@@ -64,16 +64,16 @@ export interface HarnessOptions {
   readonly replicationFactor?: number
   /** Default: only the setting `bad` is wrong. */
   readonly configProblem?: ControllerOptions['configProblem']
-  /** Default: what is asked for, whatever it is. */
+  /** Default: every alteration is accepted. */
   readonly configChanges?: ControllerOptions['configChanges']
 }
 
-/** Without any judgement. */
+/** Applies the operations without validation. */
 export function plainChanges({ operations }: ConfigAlteration): ReadonlyMap<string, string | null> {
   return new Map(operations.map(each => [each.name, each.do === 'delete' ? null : each.value]))
 }
 
-/** Of an alteration that sets one value, or takes it back. */
+/** The fields of an alteration that sets or deletes one value. */
 export function change(name: string, value: string | null): Pick<ConfigAlteration, 'operations' | 'isReplacement'> {
   return { isReplacement: false, operations: [value === null ? { name, do: 'delete' } : { name, do: 'set', value }] }
 }
@@ -81,7 +81,7 @@ export function change(name: string, value: string | null): Pick<ConfigAlteratio
 /** A controller over a real log on a disk in memory. Opening it again on the same disk is a restart. */
 export async function openController(options: HarnessOptions = {}) {
   const { disk = new MemoryDisk(), clock = new ManualClock(), brokerIds = [1], isClean = true } = options
-  // The data directory is old; the log makes its own directory in it.
+  // The data directory already exists; the log creates its own directory in it.
   disk.makeDirectory('/data')
   disk.syncDirectory('/')
   const log = openQuorum(disk, clock)
@@ -136,7 +136,7 @@ export function wish(name: string, more: Partial<Parameters<Controller['createTo
   }
 }
 
-/** Everything that an image says, as plain data to compare. */
+/** The content of an image, as plain data to compare. */
 export function dump(image: MetadataImage) {
   const plain = ({ name, id, partitions, configs }: TopicImage) => ({
     name,

@@ -1,4 +1,4 @@
-// Writes a metadata log as format 1 had it, for tests that go on from one.
+// Writes a metadata log of data format 1, for migration tests.
 import type { Clock, Disk } from '@streambus/base'
 import { RecordBatchBuilder, summaryOfBuilt } from '@streambus/protocol/records'
 import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
@@ -7,7 +7,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 
 const packr = new Packr({ useRecords: false, moreTypes: false })
 
-/** One batch for each command, of one start. Returns where they begin in the file. */
+/** Writes one batch per command, all in one leader epoch. Returns their file positions. */
 export function writeLegacyLog(
   disk: Disk,
   clock: Clock,

@@ -45,7 +45,7 @@ describe('after a full stop', () => {
     expect(run({ ...ALL, unverified: [3] }, reports).leader).toBe(-1)
   })
 
-  test('a damaged replica shows which disk is the bad one, and stops being eligible', () => {
+  test('a corrupt replica shows which disk is the bad one, and stops being eligible', () => {
     const elected = run(ALL, { 1: reportOf([0, 0, 1, 1], 'damaged'), 2: FULL })
     expect(elected).toMatchObject({ leader: 2, eligible: [3] })
     expect(elected.uncleanEpoch).toBeUndefined()
@@ -88,7 +88,7 @@ describe('with one eligible replica', () => {
     expect(run(ALL, { 1: lost, 2: lost, 3: lost }).leader).toBe(1)
   })
 
-  test('if it is damaged, the uncommitted tail of a deposed leader does not win over it', () => {
+  test('if it is corrupt, the uncommitted tail of a deposed leader does not win over it', () => {
     expect(run(ONE, { 1: reportOf([0, 0, 0], 'damaged'), 2: reportOf([0, 1]), 3: SHORT }).leader).toBe(1)
     expect(run(ONE, { 1: reportOf([0], 'damaged'), 2: reportOf([0, 1]), 3: SHORT }).leader).toBe(2)
   })

@@ -22,7 +22,7 @@ export interface ModelTopic {
 
 const PARTITIONS_BY_DEFAULT = 2
 
-/** The dumbest thing that behaves like the metadata of one broker. Verbs return error codes. */
+/** A minimal model of one broker's metadata. Its methods return error codes. */
 export class Model {
   readonly topics = new Map<string, ModelTopic>()
   readonly broker = new Map<string, string>()

@@ -9,7 +9,7 @@ async function open(replicationFactor: number, partitionCount = 1) {
   const { image } = controller
   await controller.createTopics([wish('t', { partitionCount, replicationFactor })], { validateOnly: false })
   const topic = () => image.topicByName('t') as NonNullable<ReturnType<typeof image.topicByName>>
-  /** The leader of each partition says that all replicas have caught up. */
+  /** The leader of each partition reports that all replicas have caught up. */
   const catchUp = async () => {
     const proposals = topic().partitions.map(({ index, leader: nodeId, leaderEpoch, partitionEpoch, replicas }) => {
       const isr = replicas.map(brokerId => ({ brokerId, brokerEpoch: -1 }))
@@ -22,7 +22,7 @@ async function open(replicationFactor: number, partitionCount = 1) {
   return { ...opened, image, topic, catchUp, change }
 }
 
-test('the first replica leads again when it was in sync at two looks in a row, and not while that is turned off', async () => {
+test('the preferred replica is elected after two consecutive checks in the ISR, unless that is disabled', async () => {
   const { image, cluster, topic, catchUp, change } = await open(3)
   let isEnabled = false
   let awaitedMsOfOne = 0
@@ -57,7 +57,7 @@ test('the first replica leads again when it was in sync at two looks in a row, a
   expect(await leaderAfter(7_000)).toBe(1)
 })
 
-test('a topic of the broker gets as many replicas as a new one would, and keeps one that is away', async () => {
+test('an internal topic grows to the default replication factor, and keeps a replica that is down', async () => {
   const { image, cluster, topic, catchUp, change } = await open(1, 3)
   let wanted = 1
   const growth = new ReplicaGrowth({
@@ -88,7 +88,7 @@ test('a topic of the broker gets as many replicas as a new one would, and keeps 
   }
 })
 
-test('a topic of the broker that somebody has shrunk, as for a broker that leaves, stays so until another one joins', async () => {
+test('an internal topic that an operator has shrunk stays so until another broker joins', async () => {
   const { image, cluster, topic, catchUp } = await open(1)
   const growth = new ReplicaGrowth({ image, cluster, wanted: () => new Map([['t', 2]]) })
   const replicas = async () => {

@@ -3,7 +3,7 @@ import { elect } from '../../src/controller/election.ts'
 import { RecentlyUnfencedBrokers } from '../../src/controller/recently-unfenced.ts'
 import { openController } from './harness.ts'
 
-test('clients wait for a broker that has come back, and another one leads rather than it', async () => {
+test('elections avoid a recently unfenced broker while clients are in reconnect backoff', async () => {
   const { cluster, store, clock } = await openController({ brokerIds: [1, 2, 3] })
   const { clientBackoffMs } = new RecentlyUnfencedBrokers(store, clock)
   const change = (nodeId: number, isFenced: boolean) =>
@@ -13,7 +13,7 @@ test('clients wait for a broker that has come back, and another one leads rather
   expect([1, 2, 3].map(clientBackoffMs)).toEqual([0, 0, 12_000])
   await change(3, false)
   clock.advance(5_000)
-  // As another process, so quickly that nobody has seen it gone.
+  // The broker restarts so quickly that it is never fenced.
   await cluster.register({ nodeId: 2, host: 'h', port: 1, rack: null, isClean: true, clusterId: 'cluster' })
   await change(2, false)
   expect([1, 2, 3].map(clientBackoffMs)).toEqual([0, 12_000, 7_000])

@@ -55,7 +55,7 @@ test('numbers beyond 32 bits were stored as doubles, and maps with a long header
   expect(new RecordCodec().decode(stored)).toEqual({ type: 'producer-ids', next: 2 ** 40 })
 })
 
-test('a piece of a snapshot is an array of the same maps', () => {
+test('a snapshot chunk is an array of the same maps', () => {
   const stored = Buffer.from('91de0003a17600a474797065ac70726f64756365722d696473a46e65787405', 'hex')
   expect(new RecordCodec().decodeAll(stored)).toEqual([{ type: 'producer-ids', next: 5 }])
 })
@@ -67,13 +67,13 @@ test.each([
   ['no type', { v: 0 }, 'is not a map with a version and a type'],
   ['no map', 5, 'is not a map with a version and a type'],
   ['nothing', null, 'is not a map with a version and a type']
-])('%s is refused, not guessed', (_, value, message) => {
+])('%s is rejected, not guessed', (_, value, message) => {
   const bytes = new Packr({ useRecords: false }).pack(value)
   expect(() => new RecordCodec().decode(bytes)).toThrow(UnknownMetadataRecord)
   expect(() => new RecordCodec().decode(bytes)).toThrow(message)
 })
 
-test('what is no list of records is refused, too', () => {
+test('a value that is not a list of records is rejected', () => {
   expect(() => new RecordCodec().decodeAll(new Packr().pack({ v: 0 }))).toThrow('metadata records are not an array')
 })
 
@@ -88,7 +88,7 @@ test('ids are never zero, never begin with a dash, and do not repeat', () => {
   expect(randomUuid({ u32: () => 0, bytes })).toBe(Buffer.alloc(16, 1).toString('base64url'))
 })
 
-test('replicas are in different racks as far as there are any, and what one broker leads falls to all others', () => {
+test("replicas are spread over the racks, and one broker's leaderships fail over to all others", () => {
   const brokers = [1, 2, 3, 4, 5, 6].map(nodeId => ({ nodeId, rack: nodeId <= 3 ? 'a' : 'b' }))
   const placed = placeReplicas({ brokers, start: 0, count: 60, replicationFactor: 3 })
   const racksOf = (replicas: number[]) => new Set(replicas.map(id => (id <= 3 ? 'a' : 'b')))
@@ -97,7 +97,7 @@ test('replicas are in different racks as far as there are any, and what one brok
   expect(heirs).toEqual(new Set([4, 5, 6]))
 })
 
-test('brokers that are away follow where there is nobody else, or nobody else in another rack', () => {
+test('a broker that is down gets a follower only if no other broker, or none in another rack, is left', () => {
   const at = (nodeId: number, rack: string | null = null) => ({ nodeId, rack })
   const place = (brokers: Candidate[], away: Candidate[]) =>
     placeReplicas({ brokers, away, start: 0, count: 4, replicationFactor: 3 }).map(replicas =>

@@ -21,11 +21,11 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { maxLength: 300 }
 )
 
-test('each waiter hears exactly once: committed when the watermark passed it, timed out when its time came first', () => {
+test('each waiter is notified once: when the high watermark passes it, or when it times out first', () => {
   fc.assert(
     fc.property(steps, script => {
       const queue = new CommitQueue()
-      const heard: string[] = []
+      const notified: string[] = []
       const expected: string[] = []
       const open: { id: number; last: number; deadline: number; waits: boolean }[] = []
       let [end, watermark, now, id] = [0, 0, 0, 0]
@@ -35,8 +35,8 @@ test('each waiter hears exactly once: committed when the watermark passed it, ti
           const mine = id++
           end += step.records
           const waiter = {
-            committed: () => heard.push(`${mine} committed`),
-            failed: (error: string) => heard.push(`${mine} ${error}`)
+            committed: () => notified.push(`${mine} committed`),
+            failed: (error: string) => notified.push(`${mine} ${error}`)
           }
           queue.push(end - 1, now, now + step.timeoutMs, step.waits ? waiter : null)
           open.push({ id: mine, last: end - 1, deadline: now + step.timeoutMs, waits: step.waits })
@@ -56,7 +56,7 @@ test('each waiter hears exactly once: committed when the watermark passed it, ti
             expected.push(`${entry.id} REQUEST_TIMED_OUT`)
           }
         }
-        expect(heard).toEqual(expected)
+        expect(notified).toEqual(expected)
         expect(queue.waiterCount).toBe(open.filter(({ waits }) => waits).length)
         expect(queue.isEmpty).toBe(open.length === 0)
         expect(latencies).toBe(id - open.length)

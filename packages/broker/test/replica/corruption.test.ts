@@ -19,14 +19,14 @@ function steps(roles: Partial<PartitionImage>): Record<ReplicaRepairState, strin
   }
 }
 
-test('a damaged replica begins anew only when nobody can elect it any more', () => {
+test('a corrupt replica is reset only when it can no longer be elected', () => {
   const left = { 'not-fetched': 'resign', fetching: 'withdraw', withdrawing: 'keep', withdrawn: 'resign' }
   expect(steps({})).toEqual({ ...left, resigned: 'resign' })
   expect(steps({ isr: [2], eligible: [1] })).toEqual({ ...left, resigned: 'resign' })
   expect(steps({ isr: [2, 3] })).toEqual({ ...left, 'not-fetched': 'replace', resigned: 'replace' })
 })
 
-test('the last one in sync stays, and so does one that producers need', () => {
+test('a corrupt replica stays in the ISR if it is the last member or min.insync.replicas needs it', () => {
   const all = (step: string) => ({
     'not-fetched': step,
     fetching: step,
@@ -47,7 +47,7 @@ const proposeIsr = (partition: PartitionImage, nodeId: number, partitionEpoch = 
   return alterPartition(partition, { nodeId, leaderEpoch: 5, partitionEpoch, isr }, context)
 }
 
-test('whoever resigns does not lead, and is not eligible, however few are left', () => {
+test('a replica that resigns is neither leader nor eligible, however small the ISR is', () => {
   expect(proposeIsr(partitionOf({}), 2)).toMatchObject({ leader: 1, leaderEpoch: 6, isr: [1, 3], partitionEpoch: 10 })
   expect(proposeIsr(partitionOf({ isr: [1, 2] }), 2)).toMatchObject({ leader: 1, isr: [1], eligible: [] })
   expect(proposeIsr(partitionOf({}), 1)).toMatchObject({ leader: 2, leaderEpoch: 5, isr: [2, 3], partitionEpoch: 10 })
@@ -55,7 +55,7 @@ test('whoever resigns does not lead, and is not eligible, however few are left',
   expect(proposeIsr(partitionOf({ leader: 2, replicas: [4, 2, 1], isr: [4, 2, 1] }), 2)).toMatchObject({ leader: 1 })
 })
 
-test('what a leader has asked for before somebody resigned is void', () => {
+test('a resignation fences the earlier ISR proposals of the leader', () => {
   const partition = partitionOf({ isr: [2, 3] })
   const resigned = proposeIsr(partition, 1) as PartitionImage
   const earlier = { nodeId: 2, leaderEpoch: 5, partitionEpoch: 9, isr: [1, 2, 3] }
@@ -63,13 +63,13 @@ test('what a leader has asked for before somebody resigned is void', () => {
   expect(alterPartition(resigned, earlier, context)).toBe('INVALID_UPDATE_VERSION')
 })
 
-test('the last one in sync cannot resign, nor can a stranger', () => {
+test('neither the last ISR member nor a broker without a replica can resign', () => {
   expect(proposeIsr(partitionOf({ isr: [2] }), 2)).toBe('INELIGIBLE_REPLICA')
   expect(proposeIsr(partitionOf({}), 7)).toBe('INVALID_REQUEST')
   expect(proposeIsr(partitionOf({}), 1, 8)).toBe('INVALID_UPDATE_VERSION')
 })
 
-test('a move goes on from a sound replica', () => {
+test('a reassignment continues from an intact replica', () => {
   const moving = partitionOf({ replicas: [2, 1, 3], isr: [1, 2], adding: [3], removing: [2] })
   expect(proposeIsr(moving, 2)).toMatchObject({ leader: 1, isr: [1], adding: [3], removing: [2] })
 })

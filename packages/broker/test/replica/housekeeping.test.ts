@@ -16,7 +16,7 @@ async function setup(options: DataPlaneOptions & { partitionCount?: number; read
   await plane.createTopic('t', options.partitionCount ?? 1)
   const { clock: time, disk, partitions, directory } = plane
   let busyMs = 0
-  // Looking at the clock is what every step does once, so it stands for the time that the step takes.
+  // Each step reads the clock once, so a reading stands for the duration of a step.
   const clock: Clock = {
     monotonicMs: () => time.monotonicMs() + (busyMs += options.readingCostsMs ?? 0),
     wallMs: () => time.wallMs(),
@@ -60,7 +60,7 @@ async function produce(plane: DataPlane, values: readonly string[], index = 0): 
   await plane.settle()
 }
 
-test('the recovery point is written down every minute, and so is the trusted time', async () => {
+test('the recovery point and the trusted time are checkpointed every minute', async () => {
   const { checkpoint, ...plane } = await setup()
   await produce(plane, ['a', 'b'])
   plane.clock.advance(MINUTE_MS - 1)
@@ -73,7 +73,7 @@ test('the recovery point is written down every minute, and so is the trusted tim
   expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 3\n'))
 })
 
-test('so it is soon after a start that had to check the log, and not after any other', async () => {
+test('a checkpoint follows a startup only if that had to recover the log', async () => {
   const { checkpoint, housekeeping, clock, directory, ...plane } = await setup()
   await produce({ ...plane, clock, directory }, ['a', 'b'])
   Object.defineProperty(directory, 'cleanStart', { value: true, configurable: true })
@@ -86,7 +86,7 @@ test('so it is soon after a start that had to check the log, and not after any o
   expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 2\n'))
 })
 
-test('many partitions are checkpointed in turns of 5 ms, with the rest of the broker in between', async () => {
+test('many partitions are checkpointed in time slices of 5 ms', async () => {
   const plane = await setup({ partitionCount: 300, readingCostsMs: 0.1 })
   const { clock, seen, checkpoint } = plane
   clock.advance(MINUTE_MS - 1)
@@ -103,7 +103,7 @@ test('many partitions are checkpointed in turns of 5 ms, with the rest of the br
   expect(checkpoint().split('\n')[1]).toBe('300')
 })
 
-test('an idle partition is not looked at while others are', async () => {
+test('periodic tasks skip an idle partition', async () => {
   const expired = vi.spyOn(Leadership.prototype, 'expireWaits')
   const flushed = vi.spyOn(Log.prototype, 'flushIfDue')
   onTestFinished(() => void vi.restoreAllMocks())
@@ -121,7 +121,7 @@ test('an idle partition is not looked at while others are', async () => {
   expect(flushed).not.toHaveBeenCalled()
 })
 
-test('what nobody waits for is synced when flush.ms is over', async () => {
+test('records without a waiter are fsynced after flush.ms', async () => {
   const log = { ...LOG_CONFIG_DEFAULTS, flushMs: 5_000 }
   const plane = await setup({ settings: { log, flushPolicy: 'os' } })
   const leader = plane.partitions.leader('t', 0) as Leadership
@@ -134,7 +134,7 @@ test('what nobody waits for is synced when flush.ms is over', async () => {
   expect(leader.replica.log.durableEndOffset).toBe(1)
 })
 
-test('a topic that is deleted between two turns is left alone', async () => {
+test('a topic that is deleted between two time slices is skipped', async () => {
   const plane = await setup({ partitionCount: 100, readingCostsMs: 0.5 })
   plane.clock.advance(MINUTE_MS)
   const deletion = plane.controller.deleteTopic(plane.controller.image.topicByName('t')?.id ?? '')
@@ -144,7 +144,7 @@ test('a topic that is deleted between two turns is left alone', async () => {
   expect(plane.checkpoint()).toBe(withChecksumLine('0\n0\n'))
 })
 
-test('nothing that syncs is done on a stalled disk, and all of it once the disk answers', async () => {
+test('tasks that fsync are skipped on a stalled disk, and run once it recovers', async () => {
   const plane = await setup()
   await produce(plane, ['a'])
   plane.seen.isStalled = true
@@ -186,7 +186,7 @@ test('a wall clock that jumps a year ahead deletes nothing for an hour, and one 
   expect(partition?.log.logStartOffset).toBeGreaterThan(0)
 })
 
-test('one partition without room does not keep the others from theirs, nor the checkpoint from being written', async () => {
+test('ENOSPC in one partition stops neither the other partitions nor the checkpoint', async () => {
   const log = { ...LOG_CONFIG_DEFAULTS, segmentBytes: 1024, retentionBytes: 1024 }
   const plane = await setup({ settings: { log }, partitionCount: 3 })
   for (let index = 0; index < 3; index++) {
@@ -203,7 +203,7 @@ test('one partition without room does not keep the others from theirs, nor the c
 
 const SMALL_SEGMENTS = { ...LOG_CONFIG_DEFAULTS, segmentBytes: 200, retentionMs: -1 }
 
-test('a shorter retention, and deleted records, make room at once and not at the next check', async () => {
+test('a shorter retention and DeleteRecords free disk space without waiting for the next check', async () => {
   const plane = await setup({ settings: { log: SMALL_SEGMENTS } })
   for (let i = 0; i < 20; i++) await produce(plane, ['a'.repeat(50)])
   const partition = plane.partitions.find('t', 0)
@@ -228,7 +228,7 @@ test('a shorter retention, and deleted records, make room at once and not at the
   expect([log.logStartOffset, log.logEndOffset]).toEqual([20, 20])
 })
 
-test('thousands of segments go in turns of 5 ms, and each costs the same', async () => {
+test('thousands of segments are deleted in time slices of 5 ms, at a constant cost each', async () => {
   const plane = await setup({ settings: { log: SMALL_SEGMENTS }, readingCostsMs: 0.2 })
   for (let i = 0; i < 600; i++) await produce(plane, ['a'.repeat(100)])
   const partition = plane.partitions.find('t', 0)

@@ -2,7 +2,7 @@ import { produceApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { batchOf, openDataPlane } from '../data-plane.ts'
 
-/** What the metadata says when node `leader` leads t-0 in `leaderEpoch`. */
+/** The metadata in which node `leader` leads t-0 in `leaderEpoch`. */
 async function elect(
   plane: Awaited<ReturnType<typeof openDataPlane>>,
   { leader, leaderEpoch }: { readonly leader: number; readonly leaderEpoch: number }
@@ -16,27 +16,27 @@ async function elect(
   await plane.settle()
 }
 
-test('a partition has a leader for whoever knows its epoch, or an error that says why not', async () => {
+test('a leader lookup succeeds with the current epoch, and returns the matching error otherwise', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const { partitions } = plane
   const first = partitions.leader('t', 0)
-  const asked = (epoch?: number) => {
+  const requested = (epoch?: number) => {
     const leader = partitions.leader('t', 0, epoch)
     return typeof leader === 'string' ? leader : leader.epoch
   }
-  expect([asked(), asked(0), asked(1)]).toEqual([0, 0, 'UNKNOWN_LEADER_EPOCH'])
+  expect([requested(), requested(0), requested(1)]).toEqual([0, 0, 'UNKNOWN_LEADER_EPOCH'])
   expect(partitions.leader('t', 1)).toBe('UNKNOWN_TOPIC_OR_PARTITION')
   expect(partitions.leaderById('AAAAAAAAAAAAAAAAAAAAAA', 0)).toBe('UNKNOWN_TOPIC_ID')
   await elect(plane, { leader: 1, leaderEpoch: 0 })
   expect(partitions.leader('t', 0)).toBe(first)
   await elect(plane, { leader: 1, leaderEpoch: 3 })
-  expect([asked(), asked(0), asked(3)]).toEqual([3, 'FENCED_LEADER_EPOCH', 3])
+  expect([requested(), requested(0), requested(3)]).toEqual([3, 'FENCED_LEADER_EPOCH', 3])
   await elect(plane, { leader: 2, leaderEpoch: 4 })
-  expect([asked(), asked(4)]).toEqual(['NOT_LEADER_OR_FOLLOWER', 'NOT_LEADER_OR_FOLLOWER'])
+  expect([requested(), requested(4)]).toEqual(['NOT_LEADER_OR_FOLLOWER', 'NOT_LEADER_OR_FOLLOWER'])
 })
 
-test('who waits for a leader that is none any more hears it at once', async () => {
+test('waiters fail at once when the leadership ends', async () => {
   const plane = await openDataPlane({ syncs: 'manual' })
   const created = plane.createTopic('t')
   for (let turn = 0; turn < 5; turn++) {

@@ -36,7 +36,7 @@ test('a topic that is created again has nothing of the old one, also after a cra
   expect([log?.logStartOffset, log?.logEndOffset]).toEqual([0, 3])
 })
 
-test('thousands of new partitions wait for the disk side by side, off the event loop', async () => {
+test('thousands of new partitions are fsynced concurrently, off the event loop', async () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const plane = await openDataPlane({ disk })
   const { sync, syncDirectory } = { ...disk.counts }
@@ -47,7 +47,7 @@ test('thousands of new partitions wait for the disk side by side, off the event 
   while (!isCreated) {
     await new Promise(setImmediate)
     pending.push(disk.pendingSyncs)
-    // Nothing has been synced but what ended here.
+    // Only the fsyncs that were completed here have run.
     disk.completeSyncs()
   }
   expect(Math.max(...pending)).toBe(8)
@@ -62,7 +62,7 @@ test('thousands of new partitions wait for the disk side by side, off the event 
 })
 
 test.each(['sync', 'syncDirectory', 'rename', 'write', 'open'] as const)(
-  'a partition whose files cannot be made (%s) is created all the same, if the disk takes it the next time',
+  'a partition whose files cannot be created (%s) is created if the next attempt succeeds',
   async operation => {
     const disk = new MemoryDisk()
     const plane = await openDataPlane({ disk })

@@ -32,7 +32,7 @@ function setUp(
   return { disk, strays, find: (id: string | undefined) => homes.find(TOPIC, 0, id)?.directory.path ?? null }
 }
 
-test('the directory that the metadata names is the one, and a second copy is set aside', () => {
+test('the directory that the metadata assigns is used, and a second copy is quarantined', () => {
   const { find, strays, disk } = setUp({ a: ID, b: ID, c: null })
   expect(find('b')).toBe('/b')
   expect(strays).toEqual([`/a/t-0.${ID}-stray`, `/c/t-0.${ID}-stray`])
@@ -40,7 +40,7 @@ test('the directory that the metadata names is the one, and a second copy is set
   expect(find('b')).toBe('/b')
 })
 
-test('of a directory that is missing nothing begins anew, whatever copies others have', () => {
+test('a partition of a missing log directory is not recreated, even if another directory has a copy', () => {
   for (const copies of [{}, { a: ID }]) {
     const { find, strays } = setUp(copies, { present: ['a', 'c'] })
     expect(() => find('b')).toThrow(PartitionMissing)
@@ -51,24 +51,24 @@ test('of a directory that is missing nothing begins anew, whatever copies others
   }
 })
 
-test('a loss that is accepted lets it begin anew, or in the copy that is left', () => {
+test('after an accepted loss, the partition is recreated or uses the remaining copy', () => {
   expect(setUp({}, { present: ['a'], lost: ['b'] }).find('b')).toBeNull()
   expect(setUp({ a: ID }, { present: ['a'], lost: ['b'] }).find('b')).toBe('/a')
   expect(() => setUp({}, { present: ['a'], lost: ['c'] }).find('b')).toThrow(PartitionMissing)
-  // Accepted, and then found again: it is not lost.
+  // A directory that was declared lost and is present again is used.
   expect(setUp({ b: ID }, { lost: ['b'] }).find('b')).toBe('/b')
 })
 
-test('what was moved by hand while the named directory is there is found', () => {
+test('a manually moved partition is found if its assigned log directory is present', () => {
   expect(setUp({ a: ID }).find('b')).toBe('/a')
 })
 
-test('created, and then a crash before its first file: it begins where it was to', () => {
+test('after a crash before its first file, a partition is created in its assigned directory', () => {
   expect(setUp({}).find('b')).toBe('/b')
   expect(setUp({}).find('')).toBeNull()
 })
 
-test('data from before directories were recorded is adopted where it is, and never begun anew', () => {
+test('a partition without a recorded directory is used where it is, and never recreated', () => {
   expect(setUp({ c: ID }).find(undefined)).toBe('/c')
   expect(() => setUp({}).find(undefined)).toThrow('no log directory holds t-0')
 })
@@ -81,13 +81,13 @@ test('two copies of which the metadata names neither are left alone', () => {
   }
 })
 
-test('an older topic of the same name is set aside, not served', () => {
+test('an older topic of the same name is quarantined, not served', () => {
   const { find, strays } = setUp({ a: OLDER, b: OLDER })
   expect(find('b')).toBe('/b')
   expect(strays).toEqual([`/a/t-0.${OLDER}-stray`, `/b/t-0.${OLDER}-stray`])
 })
 
-test('it is never found where it is not while somebody has it, and never begun anew beside a copy', () => {
+test('a partition that has a copy is never located elsewhere or recreated empty', () => {
   const place = fc.constantFrom<string[]>('a', 'b', 'c')
   const picture = fc.record({
     present: fc.uniqueArray(place, { minLength: 1 }),

@@ -39,7 +39,7 @@ test('files that are still in use keep their directory until they are closed', a
   expect([partitions.pendingDeletion, left()]).toEqual([{ topics: 0, replicas: 0 }, 0])
 })
 
-test('a start goes on with a deletion that was cut short', async () => {
+test('startup resumes an interrupted deletion', async () => {
   const disk = new MemoryDisk({ hidesOpenFiles: true })
   const plane = await openDataPlane({ disk })
   await plane.createTopic('t')

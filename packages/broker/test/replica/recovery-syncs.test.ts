@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { RecoverySyncs } from '../../src/replica/replica-opener.ts'
 import { letRun } from '../completed.ts'
 
-test('the syncs of all logs begin at once, and are over when the last one is', async () => {
+test('the fsyncs of all logs start at once, and the wait ends with the last one', async () => {
   const clock = new ManualClock()
   const late = new RecoverySyncs(clock)
   let requested = 0

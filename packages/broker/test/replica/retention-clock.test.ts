@@ -7,7 +7,7 @@ const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 const DAY_MS = 24 * HOUR_MS
 const LIMITS = { jumpMs: 10 * MINUTE_MS, patienceMs: HOUR_MS }
-/** A step may be believed so much later than its patience says. */
+/** A clock jump may be accepted this much later than its configured wait. */
 const LATE_MS = HOUR_MS / 64 + 2 * MINUTE_MS
 
 interface Given {
@@ -46,7 +46,7 @@ function setup(options: Given = {}) {
   return { clock, retention, events, steps, pass, behind: () => behindMs }
 }
 
-test('what brokers agree on is known at the first reading: only a later step is one', () => {
+test('the first reading of the cluster time is not a jump', () => {
   const clock = new ManualClock()
   const agreed = { aheadMs: 0 }
   const { retention, events, behind } = setup({ clock, agreedMs: wallMs => wallMs + agreed.aheadMs })
@@ -58,8 +58,8 @@ test('what brokers agree on is known at the first reading: only a later step is 
   expect(events).toEqual(['forward'])
 })
 
-describe('a step of the wall clock', () => {
-  test('forward is believed when it has lasted, and reported once with both times', () => {
+describe('a jump of the wall clock', () => {
+  test('forward is accepted when it has lasted, and reported once with both times', () => {
     const { clock, retention, events, steps, pass, behind } = setup()
     pass(5 * MINUTE_MS)
     const before = clock.wallMs()
@@ -73,7 +73,7 @@ describe('a step of the wall clock', () => {
     expect([events, behind()]).toEqual([['forward', 'believed'], 0])
   })
 
-  test('forward that is taken back never was', () => {
+  test('forward is ignored if it is reverted', () => {
     const { clock, retention, events, pass } = setup()
     const start = clock.wallMs()
     clock.jumpWall(DAY_MS)
@@ -86,7 +86,7 @@ describe('a step of the wall clock', () => {
     expect(events).toEqual(['forward', 'believed', 'forward'])
   })
 
-  test('backward is believed at once, and the way back up takes its hour', () => {
+  test('backward is accepted at once, and the jump back takes an hour', () => {
     const { clock, retention, events, steps, pass } = setup()
     pass(MINUTE_MS)
     const before = clock.wallMs()
@@ -110,13 +110,13 @@ describe('a step of the wall clock', () => {
     expect(events).toEqual(['forward'])
   })
 
-  test('is always believed with a patience of 0', () => {
+  test('is always accepted if the wait is 0', () => {
     const { clock, retention } = setup({ limits: { patienceMs: 0 } })
     clock.jumpWall(DAY_MS)
     expect(retention.nowMs()).toBe(clock.wallMs())
   })
 
-  test('lasts from its first reading on, however long nobody looked', () => {
+  test('counts from its first reading, however late that is', () => {
     const { clock, retention } = setup()
     retention.nowMs()
     clock.advance(3 * HOUR_MS)
@@ -126,7 +126,7 @@ describe('a step of the wall clock', () => {
 })
 
 describe('at a start', () => {
-  test('a machine that was off for a month is believed after an hour', () => {
+  test('a machine that was off for a month is accepted after an hour', () => {
     const clock = new ManualClock()
     const off = clock.wallMs() - 30 * DAY_MS
     const { retention, events, steps, pass } = setup({ clock, lastTrustedMs: off })
@@ -138,7 +138,7 @@ describe('at a start', () => {
     expect(retention.nowMs()).toBe(clock.wallMs())
   })
 
-  test('a jump is told from the time that the machine was off, also when it follows that', () => {
+  test('a jump is distinguished from downtime, also when it follows downtime', () => {
     const clock = new ManualClock()
     const { retention, events, steps, pass } = setup({ clock, lastTrustedMs: clock.wallMs() - DAY_MS })
     pass(10 * MINUTE_MS)
@@ -153,7 +153,7 @@ describe('at a start', () => {
     expect(events).toEqual(['off', 'forward', 'believed', 'forward'])
   })
 
-  test('a short stop and an unknown last time are believed at once, an earlier clock too', () => {
+  test('a short stop and an unknown last time are accepted at once, an earlier clock too', () => {
     const clock = new ManualClock()
     for (const lastTrustedMs of [clock.wallMs() - 9 * MINUTE_MS, clock.wallMs() + 1, undefined]) {
       const { retention, events } = setup({ clock, ...(lastTrustedMs === undefined ? {} : { lastTrustedMs }) })
@@ -164,7 +164,7 @@ describe('at a start', () => {
   })
 })
 
-test('for any course of the wall clock: never ahead of it, never ahead of what has lasted, and never late for ever', () => {
+test('the retention time is never ahead of the wall clock or of a lasting jump, and eventually catches up', () => {
   const step = fc.record({
     jumpMs: fc.constantFrom(0, 0, 0, -DAY_MS, DAY_MS, 9 * MINUTE_MS, -9 * MINUTE_MS, 11 * MINUTE_MS),
     passMs: fc.integer({ min: 1, max: 40 }).map(minutes => minutes * MINUTE_MS)

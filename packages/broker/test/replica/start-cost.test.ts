@@ -1,4 +1,4 @@
-/** What thousands of partitions cost a start: no syncs of their own. */
+/** Thousands of partitions need no fsyncs of their own at startup. */
 import { produceApi } from '@streambus/protocol'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
@@ -12,7 +12,7 @@ async function produce(plane: DataPlane, index: number): Promise<void> {
   await plane.settle()
 }
 
-test('a start after a crash begins new leader epochs without a sync for each partition', async () => {
+test('a start after a crash begins new leader epochs without an fsync for each partition', async () => {
   const disk = new MemoryDisk()
   const plane = await openDataPlane({ disk })
   await plane.createTopic('t', COUNT)
@@ -36,7 +36,7 @@ test('a start after a crash begins new leader epochs without a sync for each par
   expect([log?.endOffsetForEpoch(1), log?.latestEpoch]).toEqual([{ epoch: 1, endOffset: 2 }, 2])
 })
 
-test('the first records of thousands of partitions hold nobody up: no sync on the event loop', async () => {
+test('the first records of thousands of partitions cause no fsync on the event loop', async () => {
   const disk = new MemoryDisk()
   const plane = await openDataPlane({ disk })
   await plane.createTopic('t', COUNT)
@@ -45,7 +45,7 @@ test('the first records of thousands of partitions hold nobody up: no sync on th
     for (let index = 0; index < COUNT; index++) await produce(to, index)
     return disk.counts.syncDirectory - before
   }
-  // For the names of the journal's files, beside the event loop.
+  // The directory entries of the journal files are fsynced off the event loop.
   expect(await produceAll(plane)).toBe(2)
   for (const { log } of plane.partitions.all()) log.saveCaches()
   disk.kill()

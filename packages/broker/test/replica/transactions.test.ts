@@ -40,14 +40,14 @@ test('records of a transaction are stable once its marker is committed, not when
   expect([replica.highWatermark, replica.lastStableOffset]).toEqual([2, 2])
 })
 
-test('a transaction begins only with an admission that no marker has voided', async () => {
+test('a transaction begins only with a verification that no marker has invalidated', async () => {
   const { leader, end, begin } = await setup()
   expect(() => leader.appendFromClient(batch(0), 11)).toThrow('no transaction open')
   const { admission } = leader.replica.log.transactionOf(7)
   end(false)
   expect(() => begin(0, admission)).toThrow('no transaction open')
   begin()
-  // It is open now: what follows needs none.
+  // The transaction is open now, so later batches need no verification.
   leader.appendFromClient(batch(1), 11)
   expect(leader.replica.log.logEndOffset).toBe(3)
 })

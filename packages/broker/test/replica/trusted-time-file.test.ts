@@ -9,7 +9,7 @@ function newDisk(): MemoryDisk {
   return disk
 }
 
-test('the latest of all directories survives a power cut; none is null', () => {
+test('the latest of all directories survives a power loss; none is null', () => {
   const disk = newDisk()
   expect(readTrustedTime(disk, ['/a', '/b'])).toBe(null)
   writeTrustedTime(disk, '/a', 1_700_000_000_001)
@@ -20,7 +20,7 @@ test('the latest of all directories survives a power cut; none is null', () => {
 })
 
 test.each(['', '0\n', '0\n-5\n', '0\n12', '1\n12\n', '0\n1e9\n', '0\n9999999999999999\n'])(
-  'a damaged file counts as none: %j',
+  'a corrupt file counts as none: %j',
   text => {
     const disk = newDisk()
     const file = disk.open('/a/retention-clock-checkpoint', { create: true })

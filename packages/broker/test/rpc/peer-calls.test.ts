@@ -34,7 +34,7 @@ beforeEach(() => {
 
 const ask = (name: string, ...args: readonly unknown[]) => (peers['a'] as PeerCalls).call('b', name, args, 1_000)
 
-test('questions and answers are data of any shape', async () => {
+test('requests and responses can be any plain data', async () => {
   const args = [{ configs: new Map([['k', 'v']]), list: [null, 1, -1, true] }, 2 ** 50]
   expect(await ask('echo', ...args)).toEqual({ question: 'echo', args, from: 'a' })
 })
@@ -43,7 +43,7 @@ test('an error comes back with its name', async () => {
   await expect(ask('refuse')).rejects.toMatchObject({ reason: 'NOT_CONTROLLER', message: 'not me' })
 })
 
-test('what did not leave is told apart from what nobody knows', async () => {
+test('a request that was not sent is distinguished from one with an unknown outcome', async () => {
   const late = expect(ask('wait')).rejects.toMatchObject({ reason: 'unknown' })
   clock.advance(1_000)
   await late
@@ -54,12 +54,12 @@ test('what did not leave is told apart from what nobody knows', async () => {
   await expect(ask('echo')).rejects.toMatchObject({ reason: 'unreachable' })
 })
 
-test('what is neither a question nor an answer is passed over', async () => {
+test('a message that is neither a request nor a response is ignored', async () => {
   for (const bytes of [[5], [0xc0], [0xc1], []]) peers['b']?.receive('a', Buffer.from(bytes))
   expect(await ask('echo')).toMatchObject({ question: 'echo' })
 })
 
-test('an answer to the process before is not taken for another one', async () => {
+test('a response to the previous process is ignored', async () => {
   void ask('hold', 'before').catch(() => {})
   await Promise.resolve()
   peers['a'] = create('a', 1_000)

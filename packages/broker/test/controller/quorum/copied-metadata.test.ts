@@ -16,14 +16,14 @@ async function copyOf(topics: Record<string, { partitions: number }>): Promise<M
 
 async function partitionsOn(disk: MemoryDisk): Promise<unknown> {
   const broker = await startBroker({ disk, config })
-  const answer = await fetch(`${broker.adminUrl}/api/v1/topics`)
+  const response = await fetch(`${broker.adminUrl}/api/v1/topics`)
   expect(await (await fetch(`${broker.adminUrl}/health`)).text()).not.toContain('offline')
   await broker.kill()
-  const { topics } = (await answer.json()) as { topics: { name: string; partitions: number }[] }
+  const { topics } = (await response.json()) as { topics: { name: string; partitions: number }[] }
   return topics.map(({ name, partitions }) => [name, partitions])
 }
 
-test('the copy of a broker that was alone is the same cluster on other directories, also when copied again', async () => {
+test('the copy of a single broker keeps its cluster id and gets new directory ids, also when copied again', async () => {
   const disk = await copyOf({ orders: { partitions: 4 } })
   const idsOf = () => DIRECTORIES.map(path => readMetaProperties(disk, path)?.directoryId)
   const known = new Set(idsOf())

@@ -31,7 +31,7 @@ async function recoverAlone(lost: string[], voters = ['1-a']) {
   return { next, stored, written }
 }
 
-test('a broker goes on alone, in a term that nobody has had, when all other voters are lost', async () => {
+test('a broker continues alone, in an unused term, when all other voters are lost', async () => {
   const { next, written } = await recoverAlone(['a', 'x'])
   const entry = { index: 6, term: 7, membership: { voters: [member('2-b')], learners: [] } }
   expect(next.entries).toMatchObject([{ index: 5 }, entry])

@@ -19,7 +19,7 @@ function claim(
 }
 
 describe('claiming directories', () => {
-  test('new ones get an identity each and survive a power cut', () => {
+  test('new ones get an identity each and survive a power loss', () => {
     const disk = new MemoryDisk()
     for (const directory of ['/a', '/b']) {
       disk.makeDirectory(directory)
@@ -41,7 +41,7 @@ describe('claiming directories', () => {
     expect(readMetaProperties(disk, '/a')?.clusterId).toBe('mine')
   })
 
-  test("another node's or another cluster's data is left alone, with the way out", () => {
+  test("another node's or another cluster's data is rejected unchanged, with a remedy", () => {
     const disk = new MemoryDisk()
     claim(disk, { clusterId: 'mine' })
     expect(() => claim(disk, { nodeId: 2 })).toThrow('/a belongs to node 1, node.id is 2: change node.id or log.dirs')
@@ -57,14 +57,14 @@ test.each([
   ['no node', 'version=1\ncluster.id=c\nnode.id=\ndirectory.id=d\n'],
   ['a node that is no number', 'version=1\ncluster.id=c\nnode.id=1x\ndirectory.id=d\n'],
   ['cut off', 'version=1\ncluster.id=c\nnode.i']
-])('a file that cannot be believed stops the start: %s', (_, text) => {
+])('an invalid file fails the startup: %s', (_, text) => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/a')
   replaceWhole(disk, '/a/meta.properties', Buffer.from(text))
   expect(() => readMetaProperties(disk, '/a')).toThrow('/a/meta.properties is corrupt or has an unknown version')
 })
 
-test('the file of Kafka itself is read, comments and all', () => {
+test('a file that Kafka wrote is read, including its comments', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/a')
   const text =
@@ -76,7 +76,7 @@ test('the file of Kafka itself is read, comments and all', () => {
   expect(readMetaProperties(disk, '/a')).toEqual(properties)
 })
 
-test('a directory with a journal is not for releases that know of none, until a clean stop', () => {
+test('a directory with a journal is marked against older releases until a clean shutdown', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/a')
   writeMetaProperties(disk, '/a', { clusterId: 'c', nodeId: 1, directoryId: 'd' })
@@ -87,10 +87,10 @@ test('a directory with a journal is not for releases that know of none, until a 
   expect(line()).toBe('version=1')
 })
 
-describe('damage to the file of a claimed directory', () => {
+describe('a corrupt meta.properties in a claimed directory', () => {
   const path = '/a/meta.properties'
 
-  test('no flipped bit, cut or deletion changes the identity, and the next claim restores the file', () => {
+  test('no flipped bit, truncation or deletion changes the identity, and the next claim restores the file', () => {
     const disk = new MemoryDisk()
     claim(disk)
     disk.syncDirectory('/')

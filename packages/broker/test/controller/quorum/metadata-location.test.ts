@@ -18,7 +18,7 @@ test('a new broker keeps its metadata in the first directory', () => {
   expect(metadataHome(disk, directories(disk, '/a', '/b')).directory).toBe('/a/__cluster_metadata')
 })
 
-test('metadata is found wherever its directory stands in log.dirs', () => {
+test('metadata is found in any entry of log.dirs', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/old/__cluster_metadata')
   disk.makeDirectory('/older/__cluster_metadata-0')
@@ -32,7 +32,7 @@ test('metadata is found wherever its directory stands in log.dirs', () => {
   })
 })
 
-test('a broker that has run does not begin anew when the directory with its metadata is not there', () => {
+test('a broker that has run does not start empty when its metadata directory is missing', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/b')
   writeMetaProperties(disk, '/b', { clusterId: 'OURS', nodeId: 1, directoryId: 'd' })
@@ -42,7 +42,7 @@ test('a broker that has run does not begin anew when the directory with its meta
   expect(disk.exists('/a/__cluster_metadata')).toBe(false)
 })
 
-test('a first start that a crash cuts short is a first start again', () => {
+test('a first start that crashes can be repeated', () => {
   const disk = new MemoryDisk()
   const [a] = directories(disk, '/a') as [LogDirectory]
   disk.syncDirectory('/')
@@ -52,7 +52,7 @@ test('a first start that a crash cuts short is a first start again', () => {
   expect(metadataHome(disk, directories(disk, '/a')).directory).toBe('/a/__cluster_metadata')
 })
 
-test('two metadata logs, or partitions without one, end the start', () => {
+test('two metadata logs, or partitions without one, fail the startup', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/a/__cluster_metadata-0')
   disk.makeDirectory('/b/__cluster_metadata-0')
@@ -63,7 +63,7 @@ test('two metadata logs, or partitions without one, end the start', () => {
   expect(metadataHome(disk, [c, a]).directory).toBe('/a/__cluster_metadata')
 })
 
-test('a log directory of Apache Kafka is refused by name, one of ours never', () => {
+test('a log directory of Apache Kafka is rejected, and one of StreamBus is not', () => {
   const disk = new MemoryDisk()
   const put = (path: string): void => replaceWhole(disk, path, Buffer.from('x'))
   for (const path of ['/kraft', '/kraft/__cluster_metadata-0', '/zookeeper', '/ours', '/ours/__cluster_metadata-0']) {
@@ -79,7 +79,7 @@ test('a log directory of Apache Kafka is refused by name, one of ours never', ()
   refuseKafkaData(disk, ['/new', '/ours'])
 })
 
-test('a refused claim leaves the new directories unclaimed', () => {
+test('a rejected claim leaves the new directories unclaimed', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/new')
   disk.makeDirectory('/foreign')
@@ -89,7 +89,7 @@ test('a refused claim leaves the new directories unclaimed', () => {
   expect(readMetaProperties(disk, '/new')).toBeNull()
 })
 
-test('a broker that was to join a cluster, and was not taken in, does not begin a second one', () => {
+test('a joining broker that was not admitted yet does not create a second cluster', () => {
   const disk = new MemoryDisk()
   disk.makeDirectory('/a')
   const claim = { disk, directories: ['/a'], nodeId: 2, clusterId: 'THEIRS', newId: () => 'id' }

@@ -26,7 +26,7 @@ interface Opened {
   readonly terms: number[]
 }
 
-/** As a broker starts on `/data`. */
+/** Opens the quorum as a broker with the log directory `/data` does. */
 async function open(disk: MemoryDisk, options: Partial<MetadataQuorumOptions> = {}): Promise<Opened> {
   const clock = new ManualClock()
   const directory = LogDirectory.open(disk, '/data')
@@ -51,7 +51,7 @@ async function open(disk: MemoryDisk, options: Partial<MetadataQuorumOptions> = 
   return { directory, quorum, store, terms }
 }
 
-test('records come back over stops, kills and power cuts, under rising terms', async () => {
+test('records survive shutdowns, kills and power losses, and the term increases', async () => {
   const disk = new MemoryDisk()
   let term = 0
   for (const [life, end] of (['stop', 'kill', 'crash', 'stop'] as const).entries()) {
@@ -73,7 +73,7 @@ test('records come back over stops, kills and power cuts, under rising terms', a
   }
 })
 
-test('a proposal is committed by a sync that began after it, not by one under way', async () => {
+test('a proposal is committed by an fsync that began after it, not by one in flight', async () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const { quorum, store } = await open(disk)
   const committed: string[] = []
@@ -91,7 +91,7 @@ test('a proposal is committed by a sync that began after it, not by one under wa
   expect(committed).toEqual(['a', 'b'])
 })
 
-test('the log ends in snapshots, and a start reads the last one and what came after it', async () => {
+test('the log is snapshotted, and startup reads the last snapshot and the entries after it', async () => {
   const disk = new MemoryDisk()
   const sizes: number[] = []
   const quorumProbe = {
@@ -118,7 +118,7 @@ test('the log ends in snapshots, and a start reads the last one and what came af
 })
 
 describe('a disk that is full', () => {
-  test('refuses records, keeps what is there, and takes them when there is room', async () => {
+  test('rejects new records, keeps the existing ones, and recovers when there is space', async () => {
     const disk = new MemoryDisk()
     const { quorum, store } = await open(disk)
     const value = 'x'.repeat(200_000)
@@ -131,7 +131,7 @@ describe('a disk that is full', () => {
     expect(store.image.configsOf('group', 'g').size).toBe(1)
   })
 
-  test('gives the room that was kept for the metadata', async () => {
+  test('releases the ballast for the metadata', async () => {
     const disk = new MemoryDisk()
     let isFull = true
     const makeRoom = (): boolean => {
@@ -147,7 +147,7 @@ describe('a disk that is full', () => {
   })
 })
 
-test('records that this program does not know stop the start, with the way out', async () => {
+test('unknown records fail the startup, with a remedy', async () => {
   const disk = new MemoryDisk()
   const { quorum } = await open(disk, { onFatal() {} })
   vi.spyOn(RecordCodec.prototype, 'encodeAll').mockReturnValueOnce(new Packr().pack([{ v: 0, type: 'later' }]))
@@ -156,7 +156,7 @@ test('records that this program does not know stop the start, with the way out',
   await expect(open(disk)).rejects.toThrow(/^metadata record later v0.* Start this broker with the newer release/)
 })
 
-test('partitions whose metadata is gone are not set aside as unknown', async () => {
+test('partitions whose metadata is missing are not quarantined', async () => {
   const disk = new MemoryDisk()
   disk.makeDirectory(METADATA)
   disk.makeDirectory('/data/orders-0')
@@ -165,7 +165,7 @@ test('partitions whose metadata is gone are not set aside as unknown', async () 
   )
 })
 
-test('nor those whose metadata has lost its log', async () => {
+test('partitions whose metadata has lost its log are not quarantined', async () => {
   const disk = new MemoryDisk()
   const { quorum } = await open(disk)
   await completed(disk, quorum.propose([topic('orders')]))
@@ -179,7 +179,7 @@ test('nor those whose metadata has lost its log', async () => {
   }
 })
 
-test('from the first start on, no single file that rots or is cut takes anything', async () => {
+test('from the first start on, corrupting or truncating any one file loses nothing', async () => {
   const live = async (isClean: boolean): Promise<MemoryDisk> => {
     const disk = new MemoryDisk()
     const { quorum } = await open(disk)
@@ -212,7 +212,7 @@ test('from the first start on, no single file that rots or is cut takes anything
   }
 })
 
-/** Starts on `disk` and proposes a topic; then again after a kill or a power cut at each step of that. */
+/** Starts on `disk` and proposes a topic; then again after a kill or a power loss at each step of that. */
 async function crashAtEveryStep(disk: MemoryDisk): Promise<void> {
   const trace = disk.record<string>()
   const { quorum, store } = await open(disk)
@@ -225,13 +225,13 @@ async function crashAtEveryStep(disk: MemoryDisk): Promise<void> {
   for (let at = 0; at <= trace.operations.length; at++) {
     replay.advanceTo(at)
     const promised = trace.markAt(at)?.mark ?? before
-    // A kill leaves everything, a power cut nothing that was not synced, or some of it.
+    // A kill leaves everything, a power loss nothing that was not fsynced, or some of it.
     for (const choice of crashChoices(replay.pending.length, 3, at)) {
       if (choice.kind === 'only' || choice.kind === 'without' || choice.kind === 'first') continue
       images++
       const again = await open(replay.image(choice))
       const found = JSON.stringify(dump(again.store.image))
-      // What was not answered yet may be there.
+      // An unacknowledged proposal may have survived.
       const more = JSON.parse(before).topicCount + 1
       if (found !== promised) expect([at, choice, JSON.parse(found).topicCount]).toEqual([at, choice, more])
     }
@@ -239,7 +239,7 @@ async function crashAtEveryStep(disk: MemoryDisk): Promise<void> {
   expect(images).toBeGreaterThan(100)
 }
 
-test('a first start can end anywhere', async () => {
+test('a first start can crash at any step', async () => {
   await crashAtEveryStep(new MemoryDisk())
 })
 
@@ -254,7 +254,7 @@ describe('metadata of format 1', () => {
     return { disk, positions: writeLegacyLog(disk, new ManualClock(), { directory: FORMER, batches }) }
   }
 
-  test('goes on in a log of its own, with higher indexes and terms', async () => {
+  test('is migrated to a new log, with higher indexes and terms', async () => {
     const { disk } = former()
     const { quorum, store } = await open(disk)
     expect([...store.image.topics()].map(({ name }) => name)).toEqual(['b'])
@@ -264,7 +264,7 @@ describe('metadata of format 1', () => {
     expect(disk.exists(FORMER)).toBe(false)
   })
 
-  test('is there whole, wherever a kill or a power cut ends the change of formats', async () => {
+  test('is complete after a kill or a power loss at any step of the migration', async () => {
     const { disk } = former()
     disk.crash({ choice: { kind: 'all' } })
     await crashAtEveryStep(disk)
@@ -283,12 +283,12 @@ describe('metadata of format 1', () => {
     expect(disk.exists(FORMER_SEGMENT)).toBe(true)
   })
 
-  test('one flipped bit stops the start, with the file and the way out', async () => {
+  test('one flipped bit fails the startup, naming the file and a remedy', async () => {
     const { disk, positions } = former()
     const sizeBytes = readWhole(disk, FORMER_SEGMENT).length
     for (let at = 0; at < sizeBytes; at++) {
       const inBatch = at - (positions.findLast(position => position <= at) ?? 0)
-      // The leader epoch is not under the CRC, and only one that falls is wrong.
+      // The CRC does not cover the leader epoch, and only a decrease is detected.
       if (inBatch >= 12 && inBatch < 16) continue
       const rotten = former().disk
       const directory = LogDirectory.open(rotten, '/data')

@@ -22,7 +22,7 @@ const RULE = {
   permission: 'ALLOW'
 } as const
 
-/** Of each type of record one that leaves a trace in the image; a new type does not compile without one. */
+/** One record of each type that changes the image. A new type does not compile without a sample. */
 const SAMPLES: Record<Exclude<MetadataRecord['type'], 'topic-removed' | 'acl-removed'>, MetadataRecord> = {
   cluster: { type: 'cluster', clusterId: 'c' },
   'protocol-version': { type: 'protocol-version', version: 1 },
@@ -54,7 +54,7 @@ function storeOf(records: readonly MetadataRecord[]): MetadataStore {
 const topic = (name: string): MetadataRecord => ({ type: 'topic', name, id: `id of ${name}` })
 
 describe('a snapshot', () => {
-  test('has something of every type of record, and gives the same image', () => {
+  test('covers every record type, and restores the same image', () => {
     const store = storeOf([
       ...Object.values(SAMPLES),
       { type: 'broker', nodeId: 2, host: 'i', port: 9092, rack: null, isClean: true },
@@ -83,42 +83,42 @@ describe('a snapshot', () => {
     expect([...other.records()]).toEqual(records)
   })
 
-  test('tells listeners of every topic that was there, and of every one that is', async () => {
+  test('notifies listeners of all old and new topics', async () => {
     const store = storeOf([topic('gone'), topic('kept')])
-    const heard: string[][] = []
+    const notified: string[][] = []
     store.onImage(changed => {
-      heard.push([...changed].sort())
+      notified.push([...changed].sort())
       return null
     })
     store.onSnapshot({ index: 9, records: [topic('kept'), topic('new')] })
     await store.applied()
-    expect(heard).toEqual([['gone', 'kept', 'new']])
+    expect(notified).toEqual([['gone', 'kept', 'new']])
     expect(store.appliedIndex).toBe(9)
   })
 })
 
-test('a listener that has looked before hears what has changed since, though nobody listened', async () => {
+test('a new listener is notified of the changes since the image that it knows', async () => {
   const store = storeOf([topic('same'), topic('changed'), topic('gone')])
   const known = [...store.image.topics()]
   store.onCommitted({ index: 7, records: [{ type: 'topic-removed', topicId: 'id of gone' }, topic('new')] })
   const config = { type: 'config', resource: 'topic', name: 'changed', key: 'k', value: 'v' } as const
   store.onCommitted({ index: 8, records: [config] })
-  const heard: string[][] = []
+  const notified: string[][] = []
   store.onImage(changed => {
-    heard.push([...changed].sort())
+    notified.push([...changed].sort())
     return null
   }, known)
   await store.applied()
-  expect(heard).toEqual([['changed', 'gone', 'new']])
+  expect(notified).toEqual([['changed', 'gone', 'new']])
   expect([store.appliedIndex, store.unappliedSinceMs]).toEqual([8, null])
 })
 
-test('what is committed while listeners are busy is known at once, and carried out together', async () => {
+test('records that commit while listeners are busy update the image at once, and are applied together', async () => {
   const store = new MetadataStore(new ManualClock())
-  const heard: string[][] = []
+  const notified: string[][] = []
   const gate = Promise.withResolvers<void>()
   store.onImage((changed: ReadonlySet<string>, image: MetadataImage) => {
-    heard.push([...changed, `of ${image.topicCount}`])
+    notified.push([...changed, `of ${image.topicCount}`])
     return gate.promise
   })
   for (const [index, name] of ['a', 'b', 'c'].entries()) store.onCommitted({ index, records: [topic(name)] })
@@ -127,14 +127,14 @@ test('what is committed while listeners are busy is known at once, and carried o
   expect([store.appliedIndex, store.unappliedSinceMs]).toEqual([-1, 0])
   gate.resolve()
   await store.applied()
-  expect(heard).toEqual([
+  expect(notified).toEqual([
     ['a', 'of 1'],
     ['b', 'c', 'of 3']
   ])
   expect([store.appliedIndex, store.unappliedSinceMs]).toEqual([2, null])
 })
 
-test('a listener that fails fails whoever waits for it, and not the next change', async () => {
+test('a failing listener rejects the waiting callers, and not the next change', async () => {
   const store = new MetadataStore(new ManualClock())
   let isBroken = true
   store.onImage(async () => {

@@ -5,7 +5,7 @@ import { QuorumLossDetector } from '../../../src/controller/quorum/quorum-loss-d
 
 function watched() {
   const clock = new ManualClock()
-  const heard = { lastContactMs: 0 as number | null, mayHaveOthers: true }
+  const notified = { lastContactMs: 0 as number | null, mayHaveOthers: true }
   const cutOffMs: number[] = []
   const beganMs = clock.monotonicMs()
   const pauses = new PauseDetector(clock)
@@ -13,22 +13,22 @@ function watched() {
     clock,
     pauses,
     sessionTimeoutMs: () => 1_500,
-    lastContactMs: () => heard.lastContactMs,
-    mayHaveOthers: () => heard.mayHaveOthers,
+    lastContactMs: () => notified.lastContactMs,
+    mayHaveOthers: () => notified.mayHaveOthers,
     onQuorumLost: () => void cutOffMs.push(clock.monotonicMs() - beganMs)
   })
   const pass = (ms: number, isHeard: boolean) => {
     for (let i = 0; i < ms; i += 100) {
       clock.advance(100)
-      heard.lastContactMs = isHeard ? clock.monotonicMs() : null
+      notified.lastContactMs = isHeard ? clock.monotonicMs() : null
       pauses.tick()
       watch.tick()
     }
   }
-  return { clock, heard, cutOffMs, pass }
+  return { clock, notified, cutOffMs, pass }
 }
 
-test('clients are sent away when others lead in its place, and now and then while that lasts', () => {
+test('clients are disconnected after the failover, and repeatedly while the quorum is lost', () => {
   const { cutOffMs, pass } = watched()
   pass(5_000, true)
   pass(1_700, false)
@@ -40,14 +40,14 @@ test('clients are sent away when others lead in its place, and now and then whil
   expect(cutOffMs.at(-1)).toBe(29_500)
 })
 
-test('the only one that is left keeps its clients', () => {
-  const { heard, cutOffMs, pass } = watched()
-  heard.mayHaveOthers = false
+test('the last running broker keeps its clients', () => {
+  const { notified, cutOffMs, pass } = watched()
+  notified.mayHaveOthers = false
   pass(60_000, false)
   expect(cutOffMs).toEqual([])
 })
 
-test('a broker that has stood still itself hears the others first', () => {
+test('after a process pause, a broker first waits for messages from its peers', () => {
   const { clock, cutOffMs, pass } = watched()
   pass(5_000, true)
   clock.advance(60_000)

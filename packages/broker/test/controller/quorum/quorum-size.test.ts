@@ -9,12 +9,12 @@ test('the first brokers vote, always an odd number of them', () => {
 interface QuorumShape {
   readonly voters: string
   readonly learners?: string
-  /** Those that are away, and those that do not belong to the cluster any more. */
+  /** The members that are down, and those that were decommissioned. */
   readonly down?: string
   readonly left?: string
 }
 
-/** One letter each. */
+/** The racks, one letter per member. */
 function membersOf({ voters, learners = '', down = '', left = '' }: QuorumShape) {
   const isIn = (ids: string) => (id: string) => !ids.includes(id)
   return {
@@ -26,7 +26,7 @@ function membersOf({ voters, learners = '', down = '', left = '' }: QuorumShape)
   }
 }
 
-test('the next voter is one that is there, and has not left', () => {
+test('the next voter is a live, registered learner', () => {
   const next = (some: QuorumShape) => nextVoter(membersOf(some))
   expect(next({ voters: 'a', learners: 'b' })).toBeNull()
   expect(next({ voters: 'a', learners: 'bcd', down: 'b' })).toBe('c')
@@ -37,21 +37,21 @@ test('the next voter is one that is there, and has not left', () => {
   expect(next({ voters: 'a', learners: 'b', left: 'a' })).toBe('b')
 })
 
-test('when brokers have left, as many votes go as are too many, never that of the leader', () => {
+test('after decommissioning, surplus voters are demoted, but never the leader', () => {
   const spare = (some: QuorumShape, leader: string) => voterToDemote(membersOf(some), id => id === leader)
   expect(spare({ voters: 'abc' }, 'a')).toBeNull()
   expect(spare({ voters: 'ab' }, 'b')).toBe('a')
   expect(spare({ voters: 'ab' }, 'a')).toBe('b')
   expect(spare({ voters: 'abcde' }, 'a')).toBeNull()
   expect(spare({ voters: 'a', learners: 'b' }, 'a')).toBeNull()
-  // Whoever has left goes first, unless somebody is away: the rest would have to wait for it.
+  // A decommissioned voter is demoted first, unless another one is down and counts against the majority.
   expect(spare({ voters: 'abc', left: 'b' }, 'a')).toBe('b')
   expect(spare({ voters: 'abc', left: 'b', down: 'c' }, 'a')).toBe('c')
   expect(spare({ voters: 'ab', left: 'a' }, 'a')).toBeNull()
   expect(spare({ voters: 'abc', learners: 'd', left: 'b', down: 'c' }, 'a')).toBeNull()
 })
 
-test('whoever leaves one after the other, those that stay can always decide, and have all votes in the end', () => {
+test('in any order of decommissioning, the remaining brokers keep a majority and end up as the only voters', () => {
   for (const leavers of ['bc', 'ab', 'ac', 'bcde', 'abcd', 'abce']) {
     const all = leavers.length > 2 ? 'abcde' : 'abc'
     let [voters, learners, leader, left] = [Array.from(all), [] as string[], 'a', '']

@@ -3,13 +3,13 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { QuorumTraffic } from '../../../src/controller/quorum/quorum-network.ts'
 
-test('each heartbeat is answered after a time, or not before the next one', () => {
+test('each heartbeat reports its round-trip time, or a missing response at the next heartbeat', () => {
   const clock = new ManualClock()
-  const said: string[] = []
+  const messages: string[] = []
   const traffic = new QuorumTraffic(clock, {
-    message: (type, direction) => void said.push(`${type} ${direction}`),
-    peerResponded: (peer, ms) => void said.push(`${peer} after ${ms}`),
-    peerSilent: peer => void said.push(`${peer} silent`)
+    message: (type, direction) => void messages.push(`${type} ${direction}`),
+    peerResponded: (peer, ms) => void messages.push(`${peer} after ${ms}`),
+    peerSilent: peer => void messages.push(`${peer} silent`)
   })
   const beat = (to: string) =>
     traffic.sent({ from: '1-a', to, term: 1, body: { kind: 'heartbeat', commitIndex: 1, round: 0 } })
@@ -18,16 +18,16 @@ test('each heartbeat is answered after a time, or not before the next one', () =
   beat('2-b')
   clock.advance(7)
   hear('2-b', { kind: 'heartbeat-result', round: 0 })
-  expect(said.splice(0)).toEqual(['heartbeat out', 'heartbeat-result in', '2 after 7'])
+  expect(messages.splice(0)).toEqual(['heartbeat out', 'heartbeat-result in', '2 after 7'])
   beat('2-b')
   beat('2-b')
-  expect(said.splice(0)).toEqual(['heartbeat out', 'heartbeat out', '2 silent'])
-  // What was asked over the old connection has no answer any more, and says nothing of the new one.
+  expect(messages.splice(0)).toEqual(['heartbeat out', 'heartbeat out', '2 silent'])
+  // A heartbeat on the old connection gets no response, and does not count for the new one.
   traffic.connected('2-b')
   beat('2-b')
-  expect(said.splice(0)).toEqual(['heartbeat out'])
-  // It follows somebody else, and leads again later.
+  expect(messages.splice(0)).toEqual(['heartbeat out'])
+  // The broker becomes a follower, and later the leader again.
   hear('2-b', { kind: 'heartbeat', commitIndex: 1, round: 0 })
   beat('2-b')
-  expect(said).toEqual(['heartbeat in', 'heartbeat out'])
+  expect(messages).toEqual(['heartbeat in', 'heartbeat out'])
 })

@@ -7,19 +7,19 @@ import { SentSnapshots } from '../../../src/controller/quorum/quorum-watch.ts'
 import { letRun } from '../../completed.ts'
 import { openQuorum } from '../harness.ts'
 
-test('a snapshot counts when another member was sent the last piece, with its time and its size', async () => {
+test('a snapshot transfer is reported after its last chunk, with its duration and size', async () => {
   const disk = new MemoryDisk()
   const clock = new ManualClock()
   disk.makeDirectory('/data')
   disk.syncDirectory('/')
   const seen: unknown[][] = []
-  const answers: NodeMessage[] = []
+  const responses: NodeMessage[] = []
   let listener: Parameters<MemberNetwork['attach']>[0] | null = null
   const quorum = openQuorum(disk, clock, {
     network: {
       address: 'h:1',
       attach: attached => void (listener = attached),
-      send: message => void answers.push(message),
+      send: message => void responses.push(message),
       follow() {}
     },
     quorumProbe: {
@@ -44,11 +44,11 @@ test('a snapshot counts when another member was sent the last piece, with its ti
   const request = { kind: 'snapshot-request', snapshot: { index, term }, piece: 0 } as const
   ;(listener as unknown as Parameters<MemberNetwork['attach']>[0]).receive({ from: '2-d', to: '1-d', body: request })
   await letRun()
-  expect(answers).toMatchObject([{ to: '2-d', body: { kind: 'snapshot-piece', piece: 0, pieceCount: 1 } }])
+  expect(responses).toMatchObject([{ to: '2-d', body: { kind: 'snapshot-piece', piece: 0, pieceCount: 1 } }])
   expect(seen).toEqual([['send', 0, written.at(-1)?.[2]]])
 })
 
-test('pieces that are sent twice count once, and each member for itself', () => {
+test('retransmitted chunks count once, and each member is counted separately', () => {
   const clock = new ManualClock()
   const seen: unknown[] = []
   const sent = new SentSnapshots(clock, (...of) => void seen.push(of))

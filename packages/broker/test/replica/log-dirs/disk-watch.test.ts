@@ -42,7 +42,7 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
   const directories = [LogDirectory.open(disk, '/a'), LogDirectory.open(disk, '/b')] as const
   const events: string[] = []
   const stuck: DiskError[] = []
-  /** When the running sync of each directory began. */
+  /** When the running fsync of each directory began. */
   const began = new Map<LogDirectory, number>()
   const probe: DiskWatchProbe = {
     syncRunning() {},
@@ -68,8 +68,8 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
   return { clock, disk, watch, events, stuck, began, a, b, stateA: watch.stateOf(a), stateB: watch.stateOf(b) }
 }
 
-describe('a sync that does not end', () => {
-  test('is reported once, then refuses producers of its directory alone, and is forgotten when it ends', () => {
+describe('a stalled fsync', () => {
+  test('is reported once, then rejects producers of its directory alone, and is forgotten when it ends', () => {
     const { clock, events, began, a, stateA, stateB, stuck } = setup()
     began.set(a, clock.monotonicMs())
     clock.advance(5_000)
@@ -89,7 +89,7 @@ describe('a sync that does not end', () => {
     expect([events.length, stuck]).toEqual([4, []])
   })
 
-  test('ends the process after a minute, once, naming directory and setting', () => {
+  test('exits the process after a minute, once, naming the directory and the setting', () => {
     const { clock, began, b, stuck } = setup()
     began.set(b, clock.monotonicMs())
     clock.advance(60_000)
@@ -102,14 +102,14 @@ describe('a sync that does not end', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('has no consequence whose limit is 0', () => {
+  test('triggers no action whose limit is 0', () => {
     const { clock, began, a, events, stuck } = setup({ warnMs: 0, refuseMs: 0, exitMs: 0 })
     began.set(a, clock.monotonicMs())
     clock.advance(1_000_000)
     expect([events, stuck]).toEqual([[], []])
   })
 
-  test('does not count the time in which the event loop stood still: it may have ended unheard', () => {
+  test('does not count a process pause, during which it may have completed', () => {
     const { clock, began, a, events, stuck } = setup()
     began.set(a, clock.monotonicMs())
     clock.advance(3_000)
@@ -124,7 +124,7 @@ describe('a sync that does not end', () => {
 })
 
 describe('free space', () => {
-  test('is reported when it is low, and refuses producers before it is gone', () => {
+  test('is reported when it is low, and rejects producers before it is gone', () => {
     const { clock, disk, events, stateA } = setup()
     disk.free = 5 * GIB - 1
     clock.advance(1_000)
@@ -136,7 +136,7 @@ describe('free space', () => {
     expect(stateA.refusal).toMatch(/^\/a: 1073741823 of \d+ bytes are free, fewer than log\.dir\.free\.refuse\.bytes/)
   })
 
-  test('lets producers back when a little more than the limit is free', () => {
+  test('accepts producers again when a little more than the limit is free', () => {
     const { clock, disk, events, stateA } = setup()
     const at = (availableBytes: number): string[] => {
       events.length = 0
@@ -153,7 +153,7 @@ describe('free space', () => {
     expect(stateA.warning).toBe(null)
   })
 
-  test('counts in shares on a small disk: 15 % and 5 %', () => {
+  test('has limits of 15 % and 5 % on a small disk', () => {
     const { clock, disk, events } = setup()
     disk.total = 1_000_000
     for (const availableBytes of [150_000, 149_999, 50_000, 49_999]) {
@@ -171,7 +171,7 @@ describe('free space', () => {
     ])
   })
 
-  test('is looked at more often the less of it is left', () => {
+  test('is checked more often as it shrinks', () => {
     const { clock, disk, events } = setup()
     disk.total = disk.free = 32_000_000
     clock.advance(1_000)
@@ -188,7 +188,7 @@ describe('free space', () => {
     expect(events.length).toBe(8)
   })
 
-  test('is told when no limit keeps any and writes fail, until none has for a while and there is room', () => {
+  test('is reported when writes fail without a limit, until they have succeeded for a while and there is space', () => {
     const { clock, disk, events, stateA } = setup({ warnBytes: 0, refuseBytes: 0 })
     disk.free = 0
     clock.advance(5_000)
@@ -198,7 +198,7 @@ describe('free space', () => {
     expect([events, stateA.refusal]).toEqual([['/a writes fail'], null])
     expect(stateA.failing).toContain('/a: writes fail for lack of disk space')
     clock.advance(60_000)
-    // A quota says no while the filesystem says yes.
+    // A disk quota fails writes although the file system reports free space.
     disk.free = GIB
     for (let i = 0; i < 4; i++) {
       stateA.writeFailed()
@@ -215,7 +215,7 @@ describe('free space', () => {
     expect(events.slice(2)).toEqual(['/a writes fail', '/a writes work'])
   })
 
-  test('never matters when the setting is 0, and a disk that does not say changes nothing', () => {
+  test('is ignored when the setting is 0, and a failed statfs changes nothing', () => {
     const off = setup({ warnBytes: 0, refuseBytes: 0 })
     off.disk.free = 0
     off.clock.advance(5_000)
@@ -229,7 +229,7 @@ describe('free space', () => {
     expect([events.length, stateA.refusal === null]).toEqual([4, false])
   })
 
-  test('is known before the first second is over, and not asked for while the disk is silent', () => {
+  test('is checked at startup, and not while the disk is stalled', () => {
     const { clock, disk, watch, began, a, b, events } = setup()
     watch.stop()
     disk.free = 0
@@ -245,7 +245,7 @@ describe('free space', () => {
   })
 })
 
-describe('the room that is kept on a full disk', () => {
+describe('the ballast', () => {
   function full(isSplit = false) {
     const opened = setup({ warnBytes: 0, refuseBytes: 0 }, isSplit)
     opened.watch.reserveBallast()
@@ -253,7 +253,7 @@ describe('the room that is kept on a full disk', () => {
     return { ...opened, has: (path: string) => opened.disk.exists(`${path}/.ballast`) }
   }
 
-  test('is not kept before the start is over, nor after the stop', () => {
+  test('is not allocated during startup or after shutdown', () => {
     const { clock, disk, watch, a, stateA, events } = setup()
     clock.advance(10_000)
     expect([disk.exists('/a/.ballast'), stateA.refusal, stateA.releaseBallast()]).toEqual([false, null, false])
@@ -263,7 +263,7 @@ describe('the room that is kept on a full disk', () => {
     expect([a.ballast.give(), events]).toEqual([true, []])
   })
 
-  test('refuses producers in the moment in which it is given, and until twice as much is free', () => {
+  test('rejects producers from its release until twice its size is free', () => {
     const { clock, disk, events, stateA, has } = full(true)
     expect([stateA.releaseBallast(), has('/a'), events]).toEqual([true, false, ['/a given']])
     expect(stateA.refusal).toMatch(/^\/a: the disk is full, .* free 2097152 bytes, delete records/)
@@ -292,14 +292,14 @@ describe('the room that is kept on a full disk', () => {
     expect([stateA.isFull, stateB.isFull]).toEqual([false, false])
   })
 
-  test('refuses from the start on when there is none', () => {
+  test('rejects producers from startup if it cannot be allocated', () => {
     const { disk, watch, stateA, stateB, events } = setup({ warnBytes: 0, refuseBytes: 0 })
     disk.free = 2 * BALLAST_BYTES - 1
     watch.reserveBallast()
     expect([stateA.isFull, stateB.isFull, events]).toEqual([true, true, ['/a given', '/b given']])
   })
 
-  test('is asked for every five seconds where a quota or a broken disk refuses what looks free, and not while it is silent', () => {
+  test('is retried every five seconds after a quota or disk error, but not while the disk is stalled', () => {
     const { clock, disk, stateA, began, a, has } = full(true)
     stateA.releaseBallast()
     disk.free = 100 * GIB
@@ -317,7 +317,7 @@ describe('the room that is kept on a full disk', () => {
   })
 })
 
-test('for any course of syncs, freezes and space: the state is that of the limits', () => {
+test('for any sequence of fsyncs, pauses and free space, the state matches the limits', () => {
   const step = fc.record({
     seconds: fc.integer({ min: 1, max: 12 }),
     sync: fc.constantFrom('keep', 'end', 'begin'),

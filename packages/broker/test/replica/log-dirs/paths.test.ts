@@ -14,13 +14,13 @@ function root(): string {
 
 const pathsOf = (...given: string[]): readonly string[] => logDirPaths(given, { home: HOME, placeOf })
 
-test('a home directory and a slash too many are understood, everything else stays as it is', () => {
+test('a home directory is expanded and a trailing slash removed; other paths are unchanged', () => {
   expect(pathsOf('~/a/', './b//', 'c', '/')).toEqual([`${HOME}/a`, './b', 'c', '/'])
   expect(pathsOf('~')).toEqual([HOME])
   expect(pathsOf('~other/a')).toEqual(['~other/a'])
 })
 
-test.skipIf(process.platform === 'win32')('one directory under two names is said to be that', () => {
+test.skipIf(process.platform === 'win32')('two names of one directory are reported as duplicates', () => {
   const at = root()
   fs.mkdirSync(`${at}/d1`)
   fs.symlinkSync('d1', `${at}/d2`)
@@ -29,7 +29,7 @@ test.skipIf(process.platform === 'win32')('one directory under two names is said
   expect(pathsOf(`${at}/d1`, `${at}/d3`)).toHaveLength(2)
 })
 
-test('a directory inside another one is refused only where it would be taken for a partition', () => {
+test('a directory inside another one is rejected only where it would be taken for a partition', () => {
   const at = root()
   expect(() => pathsOf(at, `${at}/disk-1`)).toThrow('disk-1 would be a partition')
   expect(() => pathsOf(`${at}/disk-1/data`, at)).toThrow('disk-1 would be a partition')

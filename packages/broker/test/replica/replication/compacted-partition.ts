@@ -63,10 +63,10 @@ class Node {
   }
 }
 
-/** The leader is the only ISR member, so it commits whatever it has synced. */
+/** The leader is the only ISR member, so it commits whatever it has fsynced. */
 export class CompactedPartition {
   readonly clock = new ManualClock()
-  /** Such as `resynced 2`. */
+  /** The follower events, such as `resynced 2`. */
   readonly events: string[] = []
   leaderId = 1
   replicas: readonly number[] = BROKERS
@@ -95,7 +95,7 @@ export class CompactedPartition {
     await this.#commit()
   }
 
-  /** Without committing it. */
+  /** Appends without committing. */
   append(key: string, value: string | null, producerId = -1): void {
     const record = { key: Buffer.from(key), value: value === null ? null : Buffer.from(value), headers: [] }
     const builder = new RecordBatchBuilder().append({ ...record, timestamp: this.clock.wallMs() })

@@ -17,17 +17,17 @@ import {
 
 interface Term {
   readonly leader: number
-  /** Batches that it writes. */
+  /** The number of batches that this leader writes. */
   readonly writes: number
-  /** How many answers each of the others gets from it before the next one leads; they hold a batch each. */
-  readonly answers: readonly number[]
+  /** How many responses, of one batch each, every follower gets before the next election. */
+  readonly responses: readonly number[]
 }
 
 const TERMS: fc.Arbitrary<Term[]> = fc.array(
   fc.record({
     leader: fc.nat(2),
     writes: fc.nat(3),
-    answers: fc.tuple(fc.nat(4), fc.nat(4), fc.nat(4))
+    responses: fc.tuple(fc.nat(4), fc.nat(4), fc.nat(4))
   }),
   { maxLength: 8 }
 )
@@ -42,11 +42,11 @@ function bytesOf({ log }: Replica): string {
   return text
 }
 
-/** Anybody may lead here, whatever its log has: the worst that elections can do. */
-async function lead(replicas: readonly Replica[], { leader, writes, answers }: Term, epoch: number): Promise<void> {
+/** Any replica may be elected, whatever its log holds, which is the worst case. */
+async function lead(replicas: readonly Replica[], { leader, writes, responses }: Term, epoch: number): Promise<void> {
   const clock = new ManualClock()
   const leadership = new Leadership(replicas[leader] as Replica, epoch)
-  // Broker 9 never answers, so nothing is ever committed, and everything may be cut.
+  // Broker 9 never fetches, so nothing is committed, and any record may be truncated.
   const roles = { leader: 1, leaderEpoch: epoch, partitionEpoch: 1, replicas: [1, 2, 9], isr: [1, 2, 9] }
   leadership.update(roles, hostOf(clock))
   for (let i = 0; i < writes; i++) leadership.appendOwn(batchOf(`${epoch}.${i}`))
@@ -54,11 +54,11 @@ async function lead(replicas: readonly Replica[], { leader, writes, answers }: T
     if (i === leader) continue
     const sessions = served(clock, leadership)
     const following = new Following(replica, { leader: 1, leaderEpoch: epoch, events: NO_EVENTS, onDurable() {} })
-    for (let count = 0; count < (answers[i] as number); count++) {
+    for (let count = 0; count < (responses[i] as number); count++) {
       await settle()
-      const answer = responseIn(await sendFetch(sessions, [following.request(1)]))
-      if (answer === undefined) break
-      following.accept(answer)
+      const response = responseIn(await sendFetch(sessions, [following.request(1)]))
+      if (response === undefined) break
+      following.accept(response)
     }
     await settle()
     following.end()
@@ -70,7 +70,7 @@ async function lead(replicas: readonly Replica[], { leader, writes, answers }: T
 async function expectConvergence(terms: readonly Term[]): Promise<void> {
   const replicas = [0, 1, 2].map(() => newReplica().replica)
   for (const [i, term] of terms.entries()) await lead(replicas, term, i + 1)
-  await lead(replicas, { leader: 0, writes: 1, answers: [ENOUGH, ENOUGH, ENOUGH] }, terms.length + 1)
+  await lead(replicas, { leader: 0, writes: 1, responses: [ENOUGH, ENOUGH, ENOUGH] }, terms.length + 1)
   const [first, ...others] = replicas.map(bytesOf)
   expect(others).toEqual([first, first])
 }
@@ -78,18 +78,18 @@ async function expectConvergence(terms: readonly Term[]): Promise<void> {
 test('planted: a leader looks at the end of an epoch, and not whether it is the same one', async () => {
   // The second leader's batch lies where the third one has an older batch.
   await expectConvergence([
-    { leader: 0, writes: 2, answers: [0, 0, 0] },
-    { leader: 1, writes: 1, answers: [0, 0, 0] }
+    { leader: 0, writes: 2, responses: [0, 0, 0] },
+    { leader: 1, writes: 1, responses: [0, 0, 0] }
   ])
 })
 
 test('planted: a former leader keeps an epoch in which it wrote nothing', async () => {
   await expectConvergence([
-    { leader: 0, writes: 2, answers: [0, 0, 0] },
-    { leader: 1, writes: 0, answers: [0, 0, 0] }
+    { leader: 0, writes: 2, responses: [0, 0, 0] },
+    { leader: 1, writes: 0, responses: [0, 0, 0] }
   ])
 })
 
-test('whoever led before, all logs become that of the leader', async () => {
+test('after any sequence of leaders, all logs converge on that of the last leader', async () => {
   await fc.assert(fc.asyncProperty(TERMS, expectConvergence))
 })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { DiskFullReporter } from '../../../src/replica/replication/disk-full-reporter.ts'
 import { letRun } from '../../completed.ts'
 
-test('the cluster is told of a full disk until it knows, and of room again', async () => {
+test('a full disk and its recovery are reported until the metadata shows them', async () => {
   const clock = new ManualClock()
   const partitions = { isOutOfSpace: false }
   let known = false

@@ -14,7 +14,7 @@ function framed(length: number, fill: number): Buffer {
   return frame
 }
 
-test('answers come whole however the bytes arrive, stay as they are until the next ones, and leave no buffer behind', () => {
+test('responses are reassembled from any chunks, stay valid until the next read, and leak no buffer', () => {
   const lengths = fc.array(fc.oneof(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: BYTES_MAX })), {
     maxLength: 6
   })
@@ -26,25 +26,25 @@ test('answers come whole however the bytes arrive, stay as they are until the ne
       const pool = new BufferPool(2 ** 24)
       const reader = new FetchResponseReader(pool, BYTES_MAX)
       const handedOut: Buffer[] = []
-      const answers: number[] = []
+      const responses: number[] = []
       reader.listen(
         frame => void handedOut.push(frame),
         error => expect.unreachable(error.message)
       )
       const bytes = Buffer.concat(drawnLengths.map((length, i) => framed(length, i + 1)))
       for (let at = 0, cut = 0; at < bytes.length; cut++) {
-        // As Node does it: the next buffer is asked for before anybody has used what has just come.
+        // Like Node, request the next buffer before the previous bytes are used.
         const target = reader.buffer()
         const count = bytes.copy(target, 0, at, at + Math.min(target.length, drawnCuts[cut % drawnCuts.length] ?? 1))
         at += count
         reader.callback(count)
         reader.buffer().fill(0xff)
         for (const frame of handedOut.splice(0)) {
-          expect(frame.every(byte => byte === answers.length + 1)).toBe(true)
-          answers.push(frame.length)
+          expect(frame.every(byte => byte === responses.length + 1)).toBe(true)
+          responses.push(frame.length)
         }
       }
-      expect(answers).toEqual(drawnLengths)
+      expect(responses).toEqual(drawnLengths)
       reader.close()
       expect(pool.takenBytes).toBe(0)
     }),
@@ -52,7 +52,7 @@ test('answers come whole however the bytes arrive, stay as they are until the ne
   )
 })
 
-test('a length that no answer can have is an error', () => {
+test('an invalid frame length is an error', () => {
   const reader = new FetchResponseReader(new BufferPool(0), BYTES_MAX)
   const errors: string[] = []
   reader.listen(
@@ -63,7 +63,7 @@ test('a length that no answer can have is an error', () => {
   expect(errors).toEqual(['FrameError'])
 })
 
-test('a socket that was read from goes on with it', async () => {
+test('the reader can take over a socket that was already read from', async () => {
   const server = net.createServer(socket => void socket.on('data', bytes => socket.write(bytes)))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const given = net.connect((server.address() as net.AddressInfo).port, '127.0.0.1')
@@ -72,9 +72,11 @@ test('a socket that was read from goes on with it', async () => {
   const reader = new FetchResponseReader(new BufferPool(0), BYTES_MAX)
   const socket = readInto(given, reader)
   for (const length of [5, 100_000, 7]) {
-    const answer = new Promise<Buffer>((resolve, reject) => reader.listen(frame => resolve(Buffer.from(frame)), reject))
+    const response = new Promise<Buffer>((resolve, reject) =>
+      reader.listen(frame => resolve(Buffer.from(frame)), reject)
+    )
     socket.write(framed(length, length))
-    expect(await answer).toEqual(framed(length, length).subarray(4))
+    expect(await response).toEqual(framed(length, length).subarray(4))
   }
   socket.destroy()
   server.close()

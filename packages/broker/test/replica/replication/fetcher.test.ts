@@ -38,22 +38,22 @@ function fetcherOver(
 
 const LEADER = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
 
-test('an answer that has arrived while this broker stood still counts', async () => {
+test('a response that arrives during a process pause does not time out', async () => {
   const clock = new ManualClock()
-  const answers: (() => void)[] = []
+  const results: (() => void)[] = []
   const failures: string[] = []
   const link = {
     fetch: () =>
       new Promise<never>(resolve => {
-        answers.push(() => resolve({ errorCode: 0, sessionId: 7, responses: [] } as never))
+        results.push(() => resolve({ errorCode: 0, sessionId: 7, responses: [] } as never))
       }),
     close() {}
   }
   const fetcher = fetcherOver(link, clock, error => void failures.push(error))
   fetcher.add(new Following(newReplica(clock).replica, LEADER))
-  // Timers come first, and then what was received.
+  // Timers run before socket reads.
   clock.advance(2_000)
-  answers.shift()?.()
+  results.shift()?.()
   await settle()
   clock.advance(30)
   expect(failures).toEqual([])
@@ -63,12 +63,12 @@ test('an answer that has arrived while this broker stood still counts', async ()
   fetcher.close()
 })
 
-test('the first answer of a session comes at once, so that a partition that follows later need not wait for it', async () => {
+test('the first response of a session is not delayed, so that a partition that is added later need not wait', async () => {
   const clock = new ManualClock()
-  const asked: Input<FetchRequest>[] = []
+  const requested: Input<FetchRequest>[] = []
   const link = {
     fetch: async (request: Input<FetchRequest>) => {
-      asked.push(request)
+      requested.push(request)
       if (request.maxWaitMs !== 0) await new Promise(() => {})
       return { errorCode: 0, sessionId: 7, responses: [] } as never
     },
@@ -79,7 +79,7 @@ test('the first answer of a session comes at once, so that a partition that foll
   await settle()
   fetcher.add(new Following(newReplica(clock).replica, LEADER))
   await settle()
-  expect(asked.map(({ sessionId, topics }) => [sessionId, topics?.length])).toEqual([
+  expect(requested.map(({ sessionId, topics }) => [sessionId, topics?.length])).toEqual([
     [0, 1],
     [7, 0],
     [7, 1]
@@ -87,15 +87,15 @@ test('the first answer of a session comes at once, so that a partition that foll
   fetcher.close()
 })
 
-test('a partition whose turn comes again while its answer is on the way waits for the disk first', async () => {
+test('a partition whose backoff expires while its response is in flight waits for its fsync', async () => {
   const clock = new ManualClock()
-  const answers: ((responses: readonly LeaderResponse[]) => void)[] = []
+  const results: ((responses: readonly LeaderResponse[]) => void)[] = []
   const failures: (() => void)[] = []
   const link = {
     fetch: () =>
       new Promise<never>((resolve, reject) => {
         failures.push(() => reject(new Error('gone')))
-        answers.push(partitions => {
+        results.push(partitions => {
           const responses = [{ topicId: TOPIC_ID, partitions }]
           resolve({ errorCode: 0, sessionId: 7, responses } as never)
         })
@@ -105,15 +105,15 @@ test('a partition whose turn comes again while its answer is on the way waits fo
   const fetcher = fetcherOver(link, clock, () => {})
   const { replica } = newReplica(clock)
   fetcher.add(new Following(replica, LEADER))
-  answers[0]?.([{ ...EMPTY_RESPONSE, errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code }])
+  results[0]?.([{ ...EMPTY_RESPONSE, errorCode: Errors.NOT_LEADER_OR_FOLLOWER.code }])
   await settle()
-  // Its pause is not over when the connection ends, and everything is asked for anew.
+  // The connection closes during the backoff, and the new session requests all partitions.
   failures[1]?.()
   await settle()
   clock.advance(0)
-  expect(answers).toHaveLength(3)
+  expect(results).toHaveLength(3)
   clock.advance(20)
-  answers[2]?.([{ ...EMPTY_RESPONSE, records: batchOf('a') }])
+  results[2]?.([{ ...EMPTY_RESPONSE, records: batchOf('a') }])
   await settle()
   expect(replica.log.logEndOffset).toBe(1)
   fetcher.close()

@@ -64,7 +64,7 @@ test('a follower reports a new log start at once', () => {
   expect([following.accept(response), following.accept(response)]).toEqual(['fetch', 'wait'])
 })
 
-test('what lies below the log is refused', () => {
+test('a batch below the log start is rejected', () => {
   const { log, following } = newFollower()
   following.accept({ ...EMPTY_RESPONSE, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 3 })
   const records = batchOf('a', 'b')

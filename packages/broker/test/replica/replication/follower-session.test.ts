@@ -34,49 +34,55 @@ function setup(settings = {}) {
   return { clock, leadership, sessions, follower, following: new Following(follower, options) }
 }
 
-test('a batch is committed when the follower asks for what comes behind it', async () => {
+test('a batch is committed when the follower fetches the offset after it', async () => {
   const { leadership, sessions, following, follower } = setup()
-  const heard: string[] = []
+  const notified: string[] = []
   const appended = leadership.appendOwn(batchOf('a'))
-  leadership.whenCommitted(appended, 1_000, { committed: () => heard.push('committed'), failed: e => heard.push(e) })
+  leadership.whenCommitted(appended, 1_000, {
+    committed: () => notified.push('committed'),
+    failed: e => notified.push(e)
+  })
   const first = responseIn(await sendFetch(sessions, [following.request(1 << 20)]))
   expect(first && following.accept(first)).toBe('sync')
   await settle()
-  expect(heard).toEqual([])
+  expect(notified).toEqual([])
   await sendFetch(sessions, [following.request(1 << 20)])
-  expect([heard, leadership.replica.highWatermark, follower.log.logEndOffset]).toEqual([['committed'], 1, 1])
+  expect([notified, leadership.replica.highWatermark, follower.log.logEndOffset]).toEqual([['committed'], 1, 1])
 })
 
-test('who waits hears at once that there are too few replicas left', () => {
+test('waiters fail at once when the ISR drops below its minimum', () => {
   const { clock, leadership } = setup({ minInsyncReplicas: 2 })
-  const heard: string[] = []
+  const notified: string[] = []
   const appended = leadership.appendOwn(batchOf('a'))
-  leadership.whenCommitted(appended, 1_000, { committed: () => heard.push('committed'), failed: e => heard.push(e) })
+  leadership.whenCommitted(appended, 1_000, {
+    committed: () => notified.push('committed'),
+    failed: e => notified.push(e)
+  })
   leadership.update(rolesOf([1], 1, 2), hostOf(clock))
-  expect([heard, leadership.inSyncCount]).toEqual([['NOT_ENOUGH_REPLICAS_AFTER_APPEND'], 1])
-  // Who asks where the partition ends need not wait for what cannot come.
+  expect([notified, leadership.inSyncCount]).toEqual([['NOT_ENOUGH_REPLICAS_AFTER_APPEND'], 1])
+  // A request for the end offset need not wait for records that cannot be committed.
   expect([leadership.isShortOfReplicas, leadership.isAllCommitted]).toEqual([true, false])
 })
 
-test('a parked follower is answered when there is more, with everything of that turn', async () => {
+test('a delayed fetch completes after an append, with all records of that event loop turn', async () => {
   const { leadership, sessions, following } = setup()
   let goesOn = 0
   const waiting = sendFetch(sessions, [following.request(1 << 20)], { maxWaitMs: 500, unpark: () => void goesOn++ })
   expect(goesOn).toBe(0)
   leadership.appendOwn(batchOf('a'))
   leadership.appendOwn(batchOf('b'))
-  const answer = responseIn(await waiting)
+  const result = responseIn(await waiting)
   expect(goesOn).toBe(1)
-  expect(answer && following.accept(answer)).toBe('sync')
+  expect(result && following.accept(result)).toBe('sync')
   expect(following.replica.log.logEndOffset).toBe(2)
 })
 
-test('a second request answers the first, and a new high watermark alone is told soon', async () => {
+test('a second request completes the first, and a new high watermark alone is sent soon', async () => {
   const { clock, leadership, sessions, following, follower } = setup()
   leadership.commitLater(leadership.appendOwn(batchOf('a')))
   const response = await sendFetch(sessions, [following.request(1 << 20)])
-  const answer = responseIn(response)
-  if (answer !== undefined) following.accept(answer)
+  const result = responseIn(response)
+  if (result !== undefined) following.accept(result)
   await settle()
   const { sessionId = 0 } = response
   const idle = sendFetch(sessions, [], { sessionId, sessionEpoch: 1, maxWaitMs: 500 })
@@ -126,7 +132,7 @@ test('planted: what a broker had before its restart counts for it afterwards', a
   expect([await codeFor(2), await codeFor(1)]).toEqual([Errors.NONE.code, Errors.STALE_BROKER_EPOCH.code])
 })
 
-test('a session that is not the latest one is refused', async () => {
+test('a session that is not the latest one is rejected', async () => {
   const { sessions, following } = setup()
   const request = [following.request(1 << 20)]
   const { sessionId = 0 } = await sendFetch(sessions, request)
@@ -145,27 +151,27 @@ test('a session that is not the latest one is refused', async () => {
   ])
 })
 
-test('a broker that was registered again begins another session: it would count as who it was', async () => {
+test('a broker that has registered again needs a new session with its new broker epoch', async () => {
   const { sessions, following } = setup()
   const { sessionId = 0 } = await sendFetch(sessions, [following.request(1 << 20)], { brokerEpoch: 2 })
   const { errorCode } = await sendFetch(sessions, [], { sessionId, sessionEpoch: 1, brokerEpoch: 3 })
   expect(errorCode).toBe(Errors.FETCH_SESSION_ID_NOT_FOUND.code)
 })
 
-test('a follower that its leader has left behind begins at the log start', async () => {
+test('a follower below the log start of its leader restarts there', async () => {
   const { clock, leadership, sessions, following, follower } = setup()
   for (const value of ['a', 'b', 'c']) leadership.commitLater(leadership.appendOwn(batchOf(value)))
   await settle()
-  // Nobody else counts any more, so that these are committed, and may be deleted.
+  // The leader is the only ISR member, so these records are committed and may be deleted.
   leadership.update(rolesOf([1], 1, 2), hostOf(clock))
   leadership.deleteRecordsBefore(2)
-  const answer = responseIn(await sendFetch(sessions, [following.request(1 << 20)]))
-  expect(answer?.errorCode).toBe(Errors.OFFSET_OUT_OF_RANGE.code)
-  expect(answer && following.accept(answer)).toBe('fetch')
+  const result = responseIn(await sendFetch(sessions, [following.request(1 << 20)]))
+  expect(result?.errorCode).toBe(Errors.OFFSET_OUT_OF_RANGE.code)
+  expect(result && following.accept(result)).toBe('fetch')
   expect([follower.log.logStartOffset, follower.log.logEndOffset, follower.highWatermark]).toEqual([2, 2, 2])
 })
 
-test('a cut below what is committed does not happen, unless compaction or an unclean election explains it', () => {
+test('a follower does not truncate committed records, unless compaction or an unclean election explains it', () => {
   for (const [isCompacted, uncleanEpoch] of [
     [false, -1],
     [true, -1],
@@ -182,15 +188,15 @@ test('a cut below what is committed does not happen, unless compaction or an unc
     const reported: number[] = []
     const events = { ...NO_EVENTS, contradicted: (_replica: unknown, offset: number) => void reported.push(offset) }
     const following = new Following(replica, { leader: 2, leaderEpoch: 2, events, onDurable() {} })
-    const answer = { ...EMPTY_RESPONSE, highWatermark: 2, divergingEpoch: { epoch: 1, endOffset: 1 } }
-    const step = following.accept(answer)
+    const result = { ...EMPTY_RESPONSE, highWatermark: 2, divergingEpoch: { epoch: 1, endOffset: 1 } }
+    const step = following.accept(result)
     expect([step, reported, replica.log.logEndOffset]).toEqual(
       isCompacted || uncleanEpoch === 2 ? ['fetch', [], 1] : ['stop', [1], 2]
     )
   }
 })
 
-test('records that were deleted before there was room for them in an answer are out of range', async () => {
+test('records that are deleted before they fit in a response are out of range', async () => {
   const clock = new ManualClock()
   const leaderships = [0, 1].map(() => {
     const leadership = new Leadership(newReplica(clock).replica, 1)
@@ -201,15 +207,15 @@ test('records that were deleted before there was room for them in an answer are 
   await settle()
   const sessions = served(clock, ...leaderships)
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {} }
-  const asked = new Following(newReplica(clock).replica, options).request(1 << 20)
-  const first = await sendFetch(sessions, [asked, { ...asked, partition: 1 }], { maxBytes: 1 })
+  const requested = new Following(newReplica(clock).replica, options).request(1 << 20)
+  const first = await sendFetch(sessions, [requested, { ...requested, partition: 1 }], { maxBytes: 1 })
   expect(first.responses[0]?.partitions.map(({ partitionIndex }) => partitionIndex)).toEqual([0])
   leaderships[1]?.deleteRecordsBefore(2)
   const second = responseIn(await sendFetch(sessions, [], { sessionId: first.sessionId ?? 0, sessionEpoch: 1 }))
   expect([second?.errorCode, second?.logStartOffset]).toEqual([Errors.OFFSET_OUT_OF_RANGE.code, 2])
 })
 
-test('a batch that a producer sends again is no news for followers', async () => {
+test('a duplicate batch does not wake followers', async () => {
   const { leadership, sessions, following } = setup()
   const produce = () => {
     const builder = new RecordBatchBuilder()
@@ -218,8 +224,8 @@ test('a batch that a producer sends again is no news for followers', async () =>
   }
   produce()
   const first = await sendFetch(sessions, [following.request(1 << 20)])
-  const answer = responseIn(first)
-  if (answer !== undefined) following.accept(answer)
+  const result = responseIn(first)
+  if (result !== undefined) following.accept(result)
   await settle()
   let isAnswered = false
   const { sessionId = 0 } = first
@@ -230,17 +236,20 @@ test('a batch that a producer sends again is no news for followers', async () =>
   expect(isAnswered).toBe(false)
 })
 
-test('who comes when a leadership is over hears it at once, and nothing of it waits any more', () => {
+test('a waiter that arrives after the leadership has ended fails at once', () => {
   const { leadership } = setup()
-  const heard: string[] = []
-  const waiter = { committed: () => void heard.push('committed'), failed: (error: string) => void heard.push(error) }
+  const notified: string[] = []
+  const waiter = {
+    committed: () => void notified.push('committed'),
+    failed: (error: string) => void notified.push(error)
+  }
   const appended = leadership.appendOwn(batchOf('a'))
   leadership.whenCommitted(appended, 1_000, waiter)
   leadership.end('NOT_LEADER_OR_FOLLOWER')
   leadership.whenCommitted(appended, 1_000, waiter)
   leadership.whenAllCommitted(1_000, waiter)
   leadership.commitLater(appended)
-  expect(heard).toEqual(Array(3).fill('NOT_LEADER_OR_FOLLOWER'))
+  expect(notified).toEqual(Array(3).fill('NOT_LEADER_OR_FOLLOWER'))
   expect(leadership.hasWaiters).toBe(false)
 })
 

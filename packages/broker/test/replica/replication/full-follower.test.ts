@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { Replication } from '../../../src/replica/replication/replication.ts'
 import { SILENT_REPLICATION_PROBE } from '../../../src/replica/replication-probe.ts'
 
-test('producers do not wait long for a follower whose disk is full, unless the disk here is, too', () => {
+test('a follower whose disk is full leaves the ISR quickly, unless the disk of the leader is full too', () => {
   const full = new Set<number>()
   const unused = () => expect.fail('nothing is replicated')
   const replication = new Replication({

@@ -13,7 +13,7 @@ const BROKERS = new Map([
   [3, { rack: 'b', isFenced: false }]
 ])
 
-/** What a consumer in `rackId` is answered by a broker that has `partitions`. */
+/** The response to a consumer in `rackId` from a broker that has `partitions`. */
 async function fetched(
   partitions: Partial<FetchDependencies['partitions']>,
   rackId: string,
@@ -63,22 +63,24 @@ async function fetched(
     unpark() {},
     afterWrite() {}
   }
-  const answer = (await handler.handle(request, context as never)) as Input<FetchResponse>
-  return answer.responses[0]?.partitions[0]
+  const result = (await handler.handle(request, context as never)) as Input<FetchResponse>
+  return result.responses[0]?.partitions[0]
 }
 
-test('a consumer is sent to the in-sync replica of its rack that has the most', async () => {
+test('a consumer is sent to the in-sync replica in its rack with the highest log end', async () => {
   const clock = new ManualClock()
   const leader = new Leadership(newReplica(clock).replica, 1)
   leader.update(rolesOf([1, 2, 3]), hostOf(clock))
   for (let i = 0; i < 3; i++) leader.commitLater(leader.appendOwn(batchOf('a')))
   leader.onFollowerFetch({ brokerId: 2, brokerEpoch: 1, lastContactMs: 0 }, 1)
   leader.onFollowerFetch({ brokerId: 3, brokerEpoch: 1, lastContactMs: 0 }, 2)
-  const asked = async (rack: string) => (await fetched({ leader: () => leader }, rack))?.preferredReadReplica ?? -1
-  expect([await asked('b'), await asked('a'), await asked('c'), await asked('')]).toEqual([3, -1, -1, -1])
+  const requested = async (rack: string) => (await fetched({ leader: () => leader }, rack))?.preferredReadReplica ?? -1
+  expect([await requested('b'), await requested('a'), await requested('c'), await requested('')]).toEqual([
+    3, -1, -1, -1
+  ])
 })
 
-test('a follower serves what is committed, to who asks for the nearest replica only', async () => {
+test('a follower serves committed records, and only to consumers that request the nearest replica', async () => {
   const { replica } = newReplica()
   const first = new Leadership(replica, 1)
   for (let i = 0; i < 3; i++) first.appendOwn(batchOf('a'))
@@ -87,8 +89,8 @@ test('a follower serves what is committed, to who asks for the nearest replica o
   const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER' as const, copy: () => copy }
   const waiting = fetched(partitions, 'b', 500)
   replica.commitFollowed(2)
-  const answer = await waiting
-  expect([countRecords(answer?.records as Buffer), answer?.highWatermark]).toEqual([2, 2])
+  const result = await waiting
+  expect([countRecords(result?.records as Buffer), result?.highWatermark]).toEqual([2, 2])
   expect((await fetched(partitions, ''))?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)
   copy.end('NOT_LEADER_OR_FOLLOWER')
   expect((await fetched(partitions, 'b'))?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)

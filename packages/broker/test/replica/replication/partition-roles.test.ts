@@ -12,7 +12,7 @@ import { batchOf, hostOf, settle, TOPIC_ID } from './replicas.ts'
 
 const LOG = '/data/t-0/00000000000000000000.log'
 
-/** The partitions of broker 1, on a disk that may have a past, and what replication is told. */
+/** The partitions of broker 1, on a disk that may already have data, and their calls to replication. */
 function openSet(disk = new MemoryDisk()) {
   const clock = new ManualClock()
   const reported: string[] = []
@@ -71,7 +71,7 @@ function openSet(disk = new MemoryDisk()) {
   return { disk, partitions, become, leader }
 }
 
-test('a replica leads, follows or goes, as the metadata says, once for each epoch', () => {
+test('a replica becomes leader or follower, or is removed, once for each epoch in the metadata', () => {
   const { disk, partitions, become, leader } = openSet()
   expect([become({}), leader()]).toEqual([['unfollow'], 1])
   const first = partitions.leader('t', 0)
@@ -90,12 +90,12 @@ test('a replica leads, follows or goes, as the metadata says, once for each epoc
   expect([disk.exists('/data/t-0'), partitions.leader('t', 1)]).toEqual([false, 'UNKNOWN_TOPIC_OR_PARTITION'])
 })
 
-test('a damaged replica begins anew, but not before it is out of sync', async () => {
+test('a corrupt replica is reset, but only after it has left the ISR', async () => {
   const { disk, partitions, become } = openSet()
   become({})
   const leadership = partitions.leader('t', 0)
   if (typeof leadership === 'string') throw new Error(leadership)
-  // Too much for the journal, which would put it right again.
+  // Too large for the journal, which would repair the corruption.
   const values = ['a', 'b', 'c'].map(value => value.repeat(20_000))
   for (const value of values) leadership.commitLater(leadership.appendOwn(batchOf(value)))
   await settle()
@@ -110,7 +110,7 @@ test('a damaged replica begins anew, but not before it is out of sync', async ()
   expect(again.partitions.find('t', 0)?.log.logEndOffset).toBe(0)
 })
 
-test('a replica that had no room to open takes the role that it has by then', () => {
+test('a replica that could not be opened on a full disk gets its current role on the retry', () => {
   const { disk, partitions, become, leader } = openSet()
   const isRoomAgain = disk.failAlways('open', { code: 'ENOSPC' })
   expect([become({}), leader()]).toEqual([['offline'], 'KAFKA_STORAGE_ERROR'])

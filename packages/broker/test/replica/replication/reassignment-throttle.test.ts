@@ -2,7 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { ReassignmentThrottle } from '../../../src/replica/replication/reassignment-throttle.ts'
 
-test('whoever has taken too much waits until it is within the limit again', () => {
+test('a fetcher that has exceeded the rate waits until it is within the limit again', () => {
   const clock = new ManualClock()
   let rate = 1_000
   const throttle = new ReassignmentThrottle(clock, () => rate)
@@ -13,7 +13,7 @@ test('whoever has taken too much waits until it is within the limit again', () =
   clock.advance(900)
   expect(throttle.waitMs).toBe(100)
   clock.advance(10_000)
-  // What was not used is gone.
+  // Unused quota does not accumulate.
   throttle.spend(100)
   expect(throttle.waitMs).toBe(100)
   clock.advance(100)

@@ -1,4 +1,4 @@
-// Replicas of one partition without brokers around them, for tests of what passes between them.
+// Replicas of one partition without brokers, for tests of replication between them.
 import { nextTurn } from '@streambus/base/timers'
 import { type FetchResponse, type Input, ZERO_UUID } from '@streambus/protocol'
 import { RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
@@ -26,7 +26,7 @@ export function newReplica(clock = new ManualClock(), settings: Partial<typeof T
   return { disk, replica: reopened(disk, clock, 0, { settings }) }
 }
 
-/** A replica on a disk that may have a past, of which `committedOffset` was written down. */
+/** Opens a replica on a disk that may already have data. `committedOffset` is its checkpointed high watermark. */
 export function reopened(
   disk: MemoryDisk,
   clock: ManualClock,
@@ -122,7 +122,7 @@ export function segmentPath(baseOffset: number): string {
   return `/data/t-0/${String(baseOffset).padStart(20, '0')}.log`
 }
 
-/** The partitions of a topic as they answer followers. */
+/** The fetch sessions that serve the given partitions of one topic to followers. */
 export function served(clock: ManualClock, ...leaderships: readonly Leadership[]): FollowerSessions {
   const onStorageError = (_replica: Replica, error: Error): void => {
     throw error
@@ -148,7 +148,7 @@ export interface FetchOptions {
   readonly endConnection?: () => void
 }
 
-/** One request that names `partitions`. The buffers of its answer are copies. */
+/** One request that names `partitions`. The buffers of its response are copies. */
 export async function sendFetch(
   sessions: FollowerSessions,
   partitions: Parameters<FollowerSessions['fetch']>[0]['topics'][number]['partitions'],
@@ -184,7 +184,7 @@ export async function sendFetch(
   return result
 }
 
-/** Nothing new. */
+/** A partition's response without records or changes. */
 export const EMPTY_RESPONSE: LeaderResponse = {
   partitionIndex: 0,
   errorCode: 0,
@@ -200,7 +200,7 @@ export const EMPTY_RESPONSE: LeaderResponse = {
   records: null
 }
 
-/** What the leader says of the partition, as its follower decodes it. */
+/** The leader's response for the partition, as its follower decodes it. */
 export function responseIn(response: Input<FetchResponse>): LeaderResponse | undefined {
   const result = response.responses[0]?.partitions[0]
   if (result === undefined) return undefined

@@ -14,7 +14,7 @@ function transaction(): Buffer {
   return Buffer.concat([data, marker])
 }
 
-test('how a transaction ended is known once its marker is committed, whoever leads by then', () => {
+test('the outcome of a transaction is visible once its marker is committed, also after a leader change', () => {
   const { disk, replica } = newReplica()
   replica.appendAsFollower(transaction(), 1)
   replica.commitFollowed(1)
@@ -26,7 +26,7 @@ test('how a transaction ended is known once its marker is committed, whoever lea
   expect([again.highWatermark, again.lastStableOffset]).toEqual([2, 2])
 })
 
-test('a transaction whose marker is cut off is open again', () => {
+test('a transaction whose marker is truncated is open again', () => {
   const { replica } = newReplica()
   replica.appendAsFollower(transaction(), 1)
   replica.commitFollowed(1)

@@ -60,7 +60,7 @@ function contents(log: Log): string[] {
   return found
 }
 
-/** What a reader of the whole log knows in the end. */
+/** The last value of each key, as a consumer of the whole log sees it. */
 function latest(log: Log): Map<string, string> {
   return new Map(contents(log).map(each => each.split('=') as [string, string]))
 }
@@ -152,7 +152,7 @@ test('on a full disk a log is compacted at any dirty ratio, in the space of the 
   await cleaner.stop()
 })
 
-test('without space for any segment the cleaner says so, and succeeds once there is some', async () => {
+test('without space for any segment the cleaner reports an error, and succeeds once there is some', async () => {
   const plane = await openCompacted()
   fill(plane)
   await plane.settle()
@@ -226,7 +226,7 @@ test('a deleted key is gone for readers, and its tombstone after delete.retentio
   await cleaner.stop()
 })
 
-test('a log that was cut while a round ran keeps nothing of the round', async () => {
+test('a log that is truncated during a round discards the result', async () => {
   const plane = await openCompacted()
   fill(plane)
   await plane.settle()
@@ -271,8 +271,8 @@ test('a round whose deleted segments retention removes meanwhile is repeated', a
   await cleaner.stop()
 })
 
-// The later ones may lack the tombstone of a record that is still in the one left out.
-test('when a round leaves one group out, none of the later ones comes in', async () => {
+// The later groups may lack the tombstone of a record in the skipped group.
+test('when a round skips one segment group, no later group is swapped in', async () => {
   const plane = await openCompacted()
   fill(plane)
   await plane.settle()
@@ -333,7 +333,7 @@ test.each([
   await cleaner.stop()
 })
 
-test('what a deleted topic was cleaned up to is forgotten with it', async () => {
+test('deleting a topic removes its cleaner checkpoint', async () => {
   const plane = await openCompacted()
   fill(plane)
   await plane.settle()
@@ -347,7 +347,7 @@ test('what a deleted topic was cleaned up to is forgotten with it', async () => 
   await cleaner.stop()
 })
 
-test('the thread does what the event loop would do, reports errors as what they are, and stops when told', async () => {
+test('the worker thread matches the inline runner, preserves error types, and can be stopped', async () => {
   const directory = tempDir('cleaner')
   const plane = await openCompacted()
   fill(plane)

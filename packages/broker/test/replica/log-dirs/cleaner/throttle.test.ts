@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Throttle } from '../../../../src/replica/log-dirs/cleaner/runner.ts'
 
-test('sleeps as long as the rate asks, and does not save up idle time for a burst', () => {
+test('sleeps as long as the rate requires, and does not save up idle time for a burst', () => {
   let nowMs = 0
   const sleeps: number[] = []
   const throttle = new Throttle({ monotonicMs: () => nowMs }, 1000, delayMs => {

@@ -24,7 +24,7 @@ afterEach(() => {
 
 const common = { disk: nodeDisk, config: LOG_CONFIG_DEFAULTS, clock: nodeClock, probe: SILENT_LOG_PROBE, onFatal() {} }
 
-/** Two logs that a crash has left without a sync; `home` is opened by the start after it. `before`: the crash. */
+/** Two logs that were not fsynced before a crash. The next start opens `home`. `before` runs before the crash. */
 function crashed(before: (log: Log) => void = () => {}): {
   readonly path: string
   readonly home: LogDirectory
@@ -63,7 +63,7 @@ function checksOf(home: LogDirectory, checker: LogChecker = new CheckThreads(), 
   return new LogChecks({ ...common, directories, checker, configOf })
 }
 
-test('logs are checked by threads, and open as after a clean stop', { timeout: LIMIT_MS }, async () => {
+test('logs are checked by threads, and open as after a clean shutdown', { timeout: LIMIT_MS }, async () => {
   const { path, home, logs } = crashed()
   fs.appendFileSync(`${logs[1]}/00000000000000000000.log`, 'a batch that was not finished')
   const checks = checksOf(home)
@@ -77,7 +77,7 @@ test('logs are checked by threads, and open as after a clean stop', { timeout: L
     const log = Log.open({ ...common, probe, directory, cleanStart: true, ...checked })
     expect([log.logEndOffset, scans]).toEqual([BATCHES, []])
     log.closeUnclean()
-    // Whoever opens it once more has to check it again.
+    // A second open has to check the log again.
     expect(checks.take(directory)).toBeNull()
   }
 })
@@ -113,7 +113,7 @@ test('the progress grows while a log is checked, not only when it is done', { ti
   expect(checks.progress()).toMatchObject([{ checkedSegments: 2, checkedBytes: bytes }])
 })
 
-test('damage is found there, too; the checkpoint is lowered before the file is moved', {
+test('a worker detects corruption, and the checkpoint is lowered before the file is moved', {
   timeout: LIMIT_MS
 }, async () => {
   const { home, logs } = crashed()
@@ -129,7 +129,9 @@ test('damage is found there, too; the checkpoint is lowered before the file is m
   expect(checks.take(logs[1] as string)).toMatchObject({ recoveryPoint: BATCHES })
 })
 
-test('a signal ends the check; nothing touches the logs when it says so', { timeout: LIMIT_MS }, async () => {
+test('an abort signal ends the check, and no worker uses the logs after it resolves', {
+  timeout: LIMIT_MS
+}, async () => {
   const { home, logs } = crashed()
   const cancelled = new AbortController()
   const checks = checksOf(home)
