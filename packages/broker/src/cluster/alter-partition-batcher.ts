@@ -25,9 +25,9 @@ export class AlterPartitionBatcher {
   /** Set until the last request has a response or has timed out. */
   #timeout: Timer | null = null
 
-  constructor(clock: Pick<Clock, 'after'>, ask: Send) {
+  constructor(clock: Pick<Clock, 'after'>, request: Send) {
     this.#clock = clock
-    this.#request = ask
+    this.#request = request
   }
 
   /** Adds an ISR change to the next request. Rejects if that request fails. */

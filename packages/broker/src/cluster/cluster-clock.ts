@@ -119,9 +119,9 @@ export class ClusterClock implements Clock {
   }
 
   async #pollPeer(id: number): Promise<void> {
-    const { fetchWallClock: ask, others } = this.#options
+    const { fetchWallClock, others } = this.#options
     const sentMs = this.monotonicMs()
-    const wallMs = await ask(id)
+    const wallMs = await fetchWallClock(id)
     const tookMs = this.monotonicMs() - sentMs
     if (wallMs === null || tookMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
       throw new Error('the broker did not report its time')

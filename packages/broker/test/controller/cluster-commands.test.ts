@@ -111,7 +111,7 @@ test('a broker can be unregistered if it has no replicas or is fenced; its epoch
 })
 
 describe('a broker whose disk is full', () => {
-  test('loses its leaderships to other ISR members, stays in the ISR, and is not preferred until it has space', async () => {
+  test('loses its leaderships, stays in the ISR, and is not preferred until it has space', async () => {
     const { partitions, commands, topicId, change, image, log } = await openCluster()
     await commands.reportDiskFull({ nodeId: 1, isFull: true })
     expect(partitions()[0]).toMatchObject({ leader: 2, leaderEpoch: 1, isr: [1, 2, 3] })

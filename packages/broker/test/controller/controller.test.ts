@@ -12,7 +12,7 @@ function codes(responses: readonly CreatedTopic[]): readonly number[] {
 }
 
 describe('the probe', () => {
-  test('reports each command as queued, begun and ended; records are unapplied until the listeners finish', async () => {
+  test('reports the stages of a command; records are unapplied until the listeners finish', async () => {
     const notified: string[] = []
     const clock = new ManualClock()
     const { controller, store } = await openController({

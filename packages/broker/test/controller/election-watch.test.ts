@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { ElectionWatch } from '../../src/controller/election-watch.ts'
 import { openController, wish } from './harness.ts'
 
-/** A partition with replicas on brokers 1 to 3, led by the first. `lastContact`: when brokers were heard of last. */
+/** A partition with replicas on brokers 1 to 3, led by the first. `lastContact`: the last contact times. */
 async function open(minInSync = 1) {
   const elected: [type: string, leaderlessMs: number | null][] = []
   const lastContact = new Map<number, number>()

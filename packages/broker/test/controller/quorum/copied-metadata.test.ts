@@ -23,7 +23,7 @@ async function partitionsOn(disk: MemoryDisk): Promise<unknown> {
   return topics.map(({ name, partitions }) => [name, partitions])
 }
 
-test('the copy of a single broker keeps its cluster id and gets new directory ids, also when copied again', async () => {
+test('the copy of a single broker keeps its cluster id and gets new directory ids each time', async () => {
   const disk = await copyOf({ orders: { partitions: 4 } })
   const idsOf = () => DIRECTORIES.map(path => readMetaProperties(disk, path)?.directoryId)
   const known = new Set(idsOf())

@@ -63,7 +63,7 @@ test('a response that arrives during a process pause does not time out', async (
   fetcher.close()
 })
 
-test('the first response of a session is not delayed, so that a partition that is added later need not wait', async () => {
+test('the first response of a session is not delayed, so that later partitions need not wait', async () => {
   const clock = new ManualClock()
   const requested: Input<FetchRequest>[] = []
   const link = {
