@@ -129,8 +129,8 @@ export class ReplicaOpener {
   }
 
   /**
-   * Makes `open` fsync the log synchronously. After startup no caller awaits `lateSyncs`, and a sole replica serves all
-   * that it has recovered.
+   * Makes `open` fsync the log synchronously. After startup no caller awaits `recoverySyncs`, and a sole replica serves
+   * all that it has recovered.
    */
   syncingNow<T>(open: () => T): T {
     this.#isSyncingNow = true

@@ -40,57 +40,57 @@ async function open() {
     rebalanceIntervalMs: () => 1_000,
     clientBackoffMs: () => 0
   })
-  const looked = async (ms: number) => {
+  const tickAfter = async (ms: number) => {
     clock.advance(ms)
     await care.tick()
     return changes.splice(0)
   }
-  return { store, controller, cluster, state, looked }
+  return { store, controller, cluster, state, tickAfter }
 }
 
 test('a decommissioned broker is demoted at once, and removed after it has been down for a while', async () => {
-  const { cluster, state, looked } = await open()
+  const { cluster, state, tickAfter } = await open()
   await cluster.unregister(3)
-  expect(await looked(0)).toEqual([{ kind: 'demote', id: '3-d' }])
+  expect(await tickAfter(0)).toEqual([{ kind: 'demote', id: '3-d' }])
   state.voters = [member(1)]
   state.learners = [member(2), member(3), member(4)]
   // Broker 4 is joining.
-  expect(await looked(10_000)).toEqual([])
+  expect(await tickAfter(10_000)).toEqual([])
   state.away = [3, 4]
-  expect(await looked(0)).toEqual([])
+  expect(await tickAfter(0)).toEqual([])
   state.away = [3]
-  expect(await looked(4_000)).toEqual([])
-  expect(await looked(2_000)).toEqual([{ kind: 'remove', id: '3-d' }])
+  expect(await tickAfter(4_000)).toEqual([])
+  expect(await tickAfter(2_000)).toEqual([{ kind: 'remove', id: '3-d' }])
 })
 
 test('a decommissioned quorum leader transfers its leadership as soon as a registered voter exists', async () => {
-  const { cluster, state, looked } = await open()
+  const { cluster, state, tickAfter } = await open()
   await cluster.unregister(1)
   state.voters = [member(1)]
   state.learners = [member(2), member(3)]
-  expect(await looked(0)).toEqual([])
+  expect(await tickAfter(0)).toEqual([])
   state.voters = [member(1), member(2)]
   state.learners = [member(3)]
-  expect(await looked(0)).toEqual(['hand over'])
+  expect(await tickAfter(0)).toEqual(['hand over'])
 })
 
 test('the number of voters shrinks with the cluster, and the leader stays a voter', async () => {
-  const { state, looked } = await open()
-  expect(await looked(0)).toEqual([])
+  const { state, tickAfter } = await open()
+  expect(await tickAfter(0)).toEqual([])
   state.voters = [member(2), member(1)]
-  expect(await looked(0)).toEqual([{ kind: 'demote', id: '2-d' }])
+  expect(await tickAfter(0)).toEqual([{ kind: 'demote', id: '2-d' }])
 })
 
 test('internal topics are checked when the metadata has changed', async () => {
-  const { store, controller, state, looked } = await open()
+  const { store, controller, state, tickAfter } = await open()
   const replicas = () => store.image.topicByName('t')?.partitions[0]?.replicas.length
   await controller.createTopics([wish('t', { partitionCount: 1 })], { validateOnly: false })
-  await looked(0)
-  await looked(0)
+  await tickAfter(0)
+  await tickAfter(0)
   state.wanted = 3
-  await looked(0)
+  await tickAfter(0)
   expect(replicas()).toBe(1)
   await controller.createTopics([wish('other')], { validateOnly: false })
-  await looked(0)
+  await tickAfter(0)
   expect(replicas()).toBe(3)
 })

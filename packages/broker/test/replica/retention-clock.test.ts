@@ -32,7 +32,7 @@ function setup(options: Given = {}) {
         events.push(direction)
         steps.push([wallMs, expectedMs])
       },
-      believed: () => void events.push('believed'),
+      believed: () => void events.push('trusted'),
       behind: ms => void (behindMs = ms)
     }
   })
@@ -70,7 +70,7 @@ describe('a jump of the wall clock', () => {
     expect([events, steps, behind()]).toEqual([['forward'], [[before + 365 * DAY_MS, before]], 365 * DAY_MS])
     pass(LATE_MS)
     expect(retention.nowMs()).toBe(clock.wallMs())
-    expect([events, behind()]).toEqual([['forward', 'believed'], 0])
+    expect([events, behind()]).toEqual([['forward', 'trusted'], 0])
   })
 
   test('forward is ignored if it is reverted', () => {
@@ -83,7 +83,7 @@ describe('a jump of the wall clock', () => {
     clock.jumpWall(DAY_MS)
     pass(10 * MINUTE_MS)
     expect(retention.nowMs()).toBe(start + HOUR_MS + 9 * MINUTE_MS)
-    expect(events).toEqual(['forward', 'believed', 'forward'])
+    expect(events).toEqual(['forward', 'trusted', 'forward'])
   })
 
   test('backward is accepted at once, and the jump back takes an hour', () => {
@@ -97,7 +97,7 @@ describe('a jump of the wall clock', () => {
     expect(retention.nowMs()).toBe(before - DAY_MS)
     pass(HOUR_MS + LATE_MS)
     expect(retention.nowMs()).toBe(clock.wallMs())
-    expect(events).toEqual(['backward', 'forward', 'believed'])
+    expect(events).toEqual(['backward', 'forward', 'trusted'])
   })
 
   test('of less than the limit is followed, but many of them are one large one', () => {
@@ -150,7 +150,7 @@ describe('at a start', () => {
     pass(2 * HOUR_MS + LATE_MS)
     clock.jumpWall(DAY_MS)
     retention.nowMs()
-    expect(events).toEqual(['off', 'forward', 'believed', 'forward'])
+    expect(events).toEqual(['off', 'forward', 'trusted', 'forward'])
   })
 
   test('a short stop and an unknown last time are accepted at once, an earlier clock too', () => {

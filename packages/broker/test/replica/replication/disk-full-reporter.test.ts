@@ -17,22 +17,22 @@ test('a full disk and its recovery are reported until the metadata shows them', 
     }
   }
   const news = new DiskFullReporter({ clock, nodeId: 1, partitions, cluster })
-  const review = async (): Promise<boolean[]> => {
+  const tick = async (): Promise<boolean[]> => {
     news.tick()
     news.tick()
     await letRun()
     return reported.splice(0)
   }
-  expect(await review()).toEqual([])
+  expect(await tick()).toEqual([])
   partitions.isOutOfSpace = true
-  expect(await review()).toEqual([true])
-  expect(await review(), 'not at once again').toEqual([])
+  expect(await tick()).toEqual([true])
+  expect(await tick(), 'not at once again').toEqual([])
   clock.advance(1_000)
   isHeard = true
-  expect(await review()).toEqual([true])
-  expect(await review()).toEqual([])
+  expect(await tick()).toEqual([true])
+  expect(await tick()).toEqual([])
   known = false
-  expect(await review(), 'a start forgets it').toEqual([true])
+  expect(await tick(), 'a start forgets it').toEqual([true])
   partitions.isOutOfSpace = false
-  expect(await review()).toEqual([false])
+  expect(await tick()).toEqual([false])
 })
