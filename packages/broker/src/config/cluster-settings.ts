@@ -3,35 +3,37 @@ import { type Address, type ListenerAddress, type Protocol, parseAddress } from 
 import type { ConfigValues, SettingName } from './schema.ts'
 
 export interface ClusterListener extends Address {
-  /** Nobody asked for it: another program may have the port. */
+  /** Whether the address is a default. The broker then tolerates that the port is in use. */
   readonly isPreset: boolean
 }
 
 export interface ClusterConfig {
-  /** For other brokers; null: this one stays alone. */
+  /** The inter-broker listener, or null for a standalone broker. */
   readonly listener: ClusterListener | null
-  /** `host:port` that other brokers are told; null: that of the listener. */
+  /** The `host:port` that is advertised to other brokers, or null for the listener's address. */
   readonly advertised: string | null
-  /** `host:port` of the brokers that belong together, this one perhaps among them. None: a new one begins a cluster. */
+  /**
+   * The `host:port` of each seed broker, possibly including this one. Without seeds, a new broker creates a cluster.
+   */
   readonly seeds: readonly string[]
   /** The Kafka setting that the seeds come from. Undefined: cluster.join. */
   readonly seedSetting?: string
-  /** A single Kafka entry that may be this broker or one that all share. A new broker checks it with a handshake. */
+  /** The only entry of a Kafka quorum setting, if it may be this broker. A new broker checks that with a handshake. */
   readonly presumedSelf?: { readonly seeds: readonly [string]; readonly seedSetting: string }
   /** This broker's own entry among the seeds, if its port is not the listener's: that needs a port mapping. */
   readonly mappedAddress?: string
-  /** Found out before the start: the others exist already and have to take this broker in. */
+  /** Whether startup has found an existing cluster, which this broker must join. */
   readonly isJoining: boolean
 }
 
 export interface ClusterInput {
   readonly values: ConfigValues
-  /** Settings of Kafka. */
+  /** The configured Kafka settings that StreamBus does not have. */
   readonly kafka: ReadonlyMap<string, { readonly text: string }>
   readonly listeners: readonly ListenerAddress[]
   readonly protocols: readonly Protocol[]
   readonly advertised: readonly Address[]
-  /** What Kafka would open for its controller. */
+  /** The listener that Kafka would open for its controller. */
   readonly controller: ListenerAddress | null
   /** Names a controller listener with TLS or SASL; null: there is none. */
   readonly securedController: string | null
@@ -44,20 +46,20 @@ export const CLUSTER_PORT = 9093
 const PORT_MAX = 65_535
 const KAFKA_DEFAULT_NODE_ID = 1
 
-/** Every problem goes to `problems`. */
+/** Appends validation errors to `problems`. */
 export function clusterConfig(input: ClusterInput, problems: string[]): ClusterConfig {
   const { values, kafka } = input
-  const quorum = quorumOfKafka(kafka, problems)
+  const quorum = parseKafkaQuorum(kafka, problems)
   const joined = values['cluster.join'].map(text => seedOf('cluster.join', text, problems))
   const self = joined.length === 0 && quorum !== null ? namesOnlyItself(input, quorum) : null
   const used = self === 'no' ? quorum : null
   const seeds = used?.members.map(({ address }) => address) ?? joined
   const own = used?.members.find(({ id }) => id === values['node.id'])?.address
-  const given = values['cluster.advertised.listener']
-  const advertised = given === '' ? (own ?? null) : seedOf('cluster.advertised.listener', given, problems)
+  const configured = values['cluster.advertised.listener']
+  const advertised = configured === '' ? (own ?? null) : seedOf('cluster.advertised.listener', configured, problems)
   const listener = listenerOf(input, seeds.length > 0, problems)
   // An operator who advertises that very address has set up the mapping on purpose.
-  const isConfirmed = given !== '' && advertised === own
+  const isConfirmed = configured !== '' && advertised === own
   const isMapped = own !== undefined && !isConfirmed && parseAddress(own)?.port !== listener?.port
   return {
     listener,
@@ -71,12 +73,12 @@ export function clusterConfig(input: ClusterInput, problems: string[]): ClusterC
 }
 
 /** Cluster settings that are valid, but have no effect or a risk in this combination. */
-export function clusterNotes(cluster: ClusterConfig, given: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
+export function clusterNotes(cluster: ClusterConfig, configured: Pick<ReadonlySet<SettingName>, 'has'>): string[] {
   const { listener, seeds, seedSetting, mappedAddress } = cluster
   const notes: string[] = []
-  const unused = listener === null ? NEED_LISTENER.filter(name => given.has(name)) : []
+  const unused = listener === null ? NEED_LISTENER.filter(name => configured.has(name)) : []
   if (unused.length > 0) notes.push(`these settings have no effect without a cluster.listener: ${unused.join(', ')}`)
-  if (given.has('leader.replication.throttled.rate')) {
+  if (configured.has('leader.replication.throttled.rate')) {
     notes.push(
       'leader.replication.throttled.rate has no effect: follower.replication.throttled.rate throttles reassignments'
     )
@@ -95,8 +97,8 @@ const NEED_LISTENER = ['cluster.advertised.listener', 'cluster.voters.lost', 're
 const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/i
 
 /**
- * `yes`: Kafka's usual configuration of a single node, which starts without contacting any address. `perhaps`: it looks
- * like that, but would do so on several brokers that share it.
+ * Whether the quorum setting lists only this broker. `yes`: it is Kafka's usual single-node configuration, so no
+ * address is contacted. `perhaps`: it would look the same on several brokers that share the configuration.
  */
 function namesOnlyItself(input: ClusterInput, { members }: Quorum): 'yes' | 'perhaps' | 'no' {
   const { values, kafka, controller, listeners, advertised } = input
@@ -141,11 +143,11 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
   if ((values[ca] === '') !== (values[caKey] === '') && !input.willHaveClusterCa) {
     problems.push(`${ca} and ${caKey} must be set together: set both or neither`)
   }
-  const demand = hasAuthority(input) ? null : securityDemand(input)
-  if (demand !== null) {
+  const requirement = hasClusterCa(input) ? null : securityRequirement(input)
+  if (requirement !== null) {
     // A single node needs no cluster port.
     if (text === 'auto' && !hasSeeds) return null
-    problems.push(`${demand}: ${AUTHORITY}`)
+    problems.push(`${requirement}: ${CA_REMEDY}`)
   }
   if (text !== 'auto') {
     const address = parseAddress(text)
@@ -154,20 +156,21 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
   }
   if (controller !== null) {
     const { host, port } = controller
-    if (!hasSeeds && !hasAuthority(input) && !input.protocols.includes('PLAINTEXT')) return null
+    if (!hasSeeds && !hasClusterCa(input) && !input.protocols.includes('PLAINTEXT')) return null
     return { host, port, isPreset: !hasSeeds }
   }
-  return besideClients(input, hasSeeds, demand === null ? problems : [])
+  return defaultListener(input, hasSeeds, requirement === null ? problems : [])
 }
 
-/** Whoever reaches the port can do everything: it is no more open than what clients have. */
-function besideClients(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
+/** Picks the port after the first client listener's. It grants full access, so it must not be less protected. */
+function defaultListener(input: ClusterInput, hasSeeds: boolean, problems: string[]): ClusterListener | null {
   const { values, listeners, protocols, portsTaken } = input
-  const asksWho = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
-  if (asksWho && !hasAuthority(input)) {
+  const areClientsSecured =
+    protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
+  if (areClientsSecured && !hasClusterCa(input)) {
     if (!hasSeeds) return null
-    const wayOut = `${AUTHORITY}, or set cluster.listener to an address that only the other brokers can reach`
-    problems.push(`client listeners require authentication, but the inter-broker listener does not: ${wayOut}`)
+    const remedy = `${CA_REMEDY}, or set cluster.listener to an address that only the other brokers can reach`
+    problems.push(`client listeners require authentication, but the inter-broker listener does not: ${remedy}`)
   }
   const { host = '', port = 0 } = listeners[0] ?? {}
   const isFree = port > 0 && port < PORT_MAX && !portsTaken.includes(port + 1)
@@ -175,19 +178,19 @@ function besideClients(input: ClusterInput, hasSeeds: boolean, problems: string[
   return hasSeeds ? { host, port: 0, isPreset: true } : null
 }
 
-const AUTHORITY = 'set cluster.ssl.ca.location and cluster.ssl.ca.key.location, so that brokers use TLS with each other'
+const CA_REMEDY = 'set cluster.ssl.ca.location and cluster.ssl.ca.key.location, so that brokers use TLS with each other'
 
 /** The Kafka setting that asks for TLS or SASL between brokers. The cluster port carries metadata and records. */
-function securityDemand({ kafka, listeners, protocols, securedController }: ClusterInput): string | null {
+function securityRequirement({ kafka, listeners, protocols, securedController }: ClusterInput): string | null {
   if (securedController !== null) return securedController
-  const given = (name: string): string => kafka.get(name)?.text.trim().toUpperCase() ?? ''
-  const named = protocols[listeners.findIndex(({ name }) => name === given('inter.broker.listener.name'))]
+  const configured = (name: string): string => kafka.get(name)?.text.trim().toUpperCase() ?? ''
+  const named = protocols[listeners.findIndex(({ name }) => name === configured('inter.broker.listener.name'))]
   if (named !== undefined && named !== 'PLAINTEXT') return `inter.broker.listener.name requires ${named}`
-  const protocol = given('security.inter.broker.protocol')
+  const protocol = configured('security.inter.broker.protocol')
   return protocol === '' || protocol === 'PLAINTEXT' ? null : `security.inter.broker.protocol requires ${protocol}`
 }
 
-function hasAuthority({ values, willHaveClusterCa }: ClusterInput): boolean {
+function hasClusterCa({ values, willHaveClusterCa }: ClusterInput): boolean {
   return willHaveClusterCa || values['cluster.ssl.ca.location'] !== ''
 }
 
@@ -198,12 +201,12 @@ interface QuorumMember {
 
 interface Quorum {
   readonly setting: string
-  /** At least one. */
+  /** Never empty. */
   readonly members: readonly QuorumMember[]
 }
 
-/** `1@host:port,2@host:port`, or without ids. */
-function quorumOfKafka(kafka: ClusterInput['kafka'], problems: string[]): Quorum | null {
+/** Parses Kafka's quorum settings: `1@host:port,2@host:port`, or the same without ids. */
+function parseKafkaQuorum(kafka: ClusterInput['kafka'], problems: string[]): Quorum | null {
   for (const name of ['controller.quorum.voters', 'controller.quorum.bootstrap.servers']) {
     const items = (kafka.get(name)?.text ?? '').split(',').map(item => item.trim())
     const members = items
@@ -217,13 +220,13 @@ function quorumOfKafka(kafka: ClusterInput['kafka'], problems: string[]): Quorum
   return null
 }
 
-/** Kafka's controllers are elsewhere then. */
+/** Whether `process.roles` lacks the controller role, so that the quorum consists of other nodes. */
 function isBrokerOnly(kafka: ClusterInput['kafka']): boolean {
   const roles = kafka.get('process.roles')?.text ?? ''
   return /broker/i.test(roles) && !/controller/i.test(roles)
 }
 
-/** Without a port it is the usual one. */
+/** Normalizes a seed address. The port defaults to `CLUSTER_PORT`. */
 function seedOf(setting: string, text: string, problems: string[]): string {
   const address = parseAddress(/:\d+$|^\d+$/.test(text) ? text : `${text}:${CLUSTER_PORT}`)
   if (address === null || address.host === '' || address.port === 0) {

@@ -1,12 +1,7 @@
 // Describes broker, topic and group settings in the form that Kafka's tools show.
 import { ConfigSource, type DynamicLayers, dynamicProblem, effectiveValues, type Layer, layersOf } from './dynamic.ts'
 import { groupValue } from './group.ts'
-import {
-  type GroupSetting,
-  isOwnGroupSettingName,
-  OWN_GROUP_SETTING_NAMES,
-  OWN_GROUP_SETTINGS
-} from './group-schema.ts'
+import { GROUP_CONFIG_NAMES, GROUP_CONFIGS, type GroupSetting, isGroupConfigName } from './group-schema.ts'
 import { isIgnoredSetting } from './ignored-dynamic.ts'
 import { isPublicKafkaSetting, isSecret, kafkaTypeCode } from './kafka-settings.ts'
 import { listenerSetting } from './listener-settings.ts'
@@ -26,7 +21,7 @@ import {
 /** One setting as the Kafka protocol shows it. Sensitive values are null everywhere. */
 export interface DescribedSetting {
   readonly name: string
-  /** The value in force; null: there is none. */
+  /** The effective value, or null if it is unset. */
   readonly value: string | null
   /** Cannot be changed while the broker runs. */
   readonly isReadOnly: boolean
@@ -36,7 +31,7 @@ export interface DescribedSetting {
   /** Kafka's ConfigType code: see TYPE_CODES. */
   readonly type: number
   readonly documentation: string | null
-  /** Every place that gives it a value, the one in force first. */
+  /** The value from each source, in order of precedence. */
   readonly synonyms: readonly Layer[]
 }
 
@@ -55,39 +50,44 @@ const TYPE_CODES: Readonly<Record<SettingKind, number>> = {
 /** Every broker setting, in order of names, and those of Apache Kafka that were given and have no effect. */
 export function describeBroker(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
   const values = effectiveValues(config, dynamic)
-  const own = SETTING_NAMES.map(name => {
+  const rows = SETTING_NAMES.map(name => {
     const setting = SETTINGS[name] as Setting<unknown>
     const isReadOnly = setting.dynamic === 'no'
     const value = setting.format(values[name])
     return describe(name, setting, { value, isReadOnly, synonyms: layersOf(name, config, dynamic) })
   })
-  const given = [...describeOfListeners(config, dynamic), ...describeIgnored(config, dynamic)]
-  return given.length === 0 ? own : [...own, ...given].sort(byName)
+  const given = [...describeListenerOverrides(config, dynamic), ...describeIgnored(config, dynamic)]
+  return given.length === 0 ? rows : [...rows, ...given].sort(byName)
 }
 
 function byName(a: DescribedSetting, b: DescribedSetting): number {
   return a.name < b.name ? -1 : 1
 }
 
-/** The layers of a setting without a default, the one in force first. */
-function givenLayers(name: string, dynamic: DynamicLayers, atStart: string | undefined, isSensitive: boolean): Layer[] {
+/** The values of a setting that has no default, in order of precedence. */
+function configuredLayers(
+  name: string,
+  dynamic: DynamicLayers,
+  staticValue: string | undefined,
+  isSensitive: boolean
+): Layer[] {
   const layers: readonly (readonly [string | undefined, number])[] = [
     [dynamic.broker.get(name), ConfigSource.dynamicBroker],
     [dynamic.clusterDefault.get(name), ConfigSource.dynamicDefault],
-    [atStart, ConfigSource.static]
+    [staticValue, ConfigSource.static]
   ]
   return layers.flatMap(([text, source]) =>
     text === undefined ? [] : [{ name, value: isSensitive ? null : text, source }]
   )
 }
 
-/** Those that were given: every listener could have all of them. */
-function describeOfListeners(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
+/** Describes only the listener-prefixed settings that are set, because every listener could have all of them. */
+function describeListenerOverrides(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
   const names = new Set([...dynamic.broker.keys(), ...dynamic.clusterDefault.keys(), ...config.ofListeners.keys()])
   return [...names].flatMap(name => {
     const setting = listenerSetting(name)?.setting
     if (setting === undefined) return []
-    const synonyms = givenLayers(name, dynamic, config.ofListeners.get(name)?.text, setting.isSensitive)
+    const synonyms = configuredLayers(name, dynamic, config.ofListeners.get(name)?.text, setting.isSensitive)
     return [
       describe(name, setting, { value: synonyms[0]?.value ?? null, isReadOnly: setting.dynamic === 'no', synonyms })
     ]
@@ -99,7 +99,7 @@ function describeIgnored(config: Config, dynamic: DynamicLayers): readonly Descr
   const altered = [...dynamic.broker.keys(), ...dynamic.clusterDefault.keys()].filter(isIgnoredSetting)
   return [...new Set([...altered, ...config.ignored.keys()])].map(name => {
     const isSensitive = isSecret(name)
-    const synonyms = givenLayers(name, dynamic, config.ignored.get(name)?.text, isSensitive)
+    const synonyms = configuredLayers(name, dynamic, config.ignored.get(name)?.text, isSensitive)
     const { value, source } = synonyms[0] as Layer
     return {
       name,
@@ -114,7 +114,7 @@ function describeIgnored(config: Config, dynamic: DynamicLayers): readonly Descr
   })
 }
 
-/** Every topic setting, for a topic without any of its own, in order of names. */
+/** Describes every topic setting for a topic without overrides, sorted by name. */
 export function describeTopicDefaults(config: Config, dynamic: DynamicLayers): readonly DescribedSetting[] {
   const broker = effectiveValues(config, dynamic)
   return TOPIC_SETTING_NAMES.map(name => {
@@ -124,21 +124,21 @@ export function describeTopicDefaults(config: Config, dynamic: DynamicLayers): r
   })
 }
 
-/** The same for a topic with these settings of its own. Those that cannot be read count as not set. */
+/** Applies a topic's overrides to `defaults`. An override that cannot be parsed counts as unset. */
 export function describeTopic(
   defaults: readonly DescribedSetting[],
-  own: ReadonlyMap<string, string>
+  overrides: ReadonlyMap<string, string>
 ): readonly DescribedSetting[] {
-  if (own.size === 0) return defaults
+  if (overrides.size === 0) return defaults
   const ignored = [...IGNORED_TOPIC_SETTINGS].flatMap(([name, setting]) => {
-    const value = normalised(setting, own.get(name))
+    const value = normalised(setting, overrides.get(name))
     const synonyms = [{ name, value, source: ConfigSource.topic }]
     return value === null ? [] : [describe(name, setting, { value, isReadOnly: false, synonyms })]
   })
   const rows = defaults.map(row => {
     const { name } = row
     const setting = isTopicSettingName(name) ? (TOPIC_SETTINGS[name].setting as Setting<unknown>) : null
-    const value = setting === null ? null : normalised(setting, own.get(name))
+    const value = setting === null ? null : normalised(setting, overrides.get(name))
     if (value === null) return row
     const source = ConfigSource.topic
     return { ...row, value, source, synonyms: [{ name, value, source }, ...row.synonyms] }
@@ -146,36 +146,36 @@ export function describeTopic(
   return ignored.length === 0 ? rows : [...rows, ...ignored].sort(byName)
 }
 
-/** Every setting that a group may have of its own, with those that it has; in order of names. */
+/** Describes every group setting with the group's overrides applied, sorted by name. */
 export function describeGroup(
   config: Config,
   dynamic: DynamicLayers,
-  own: ReadonlyMap<string, string>
+  overrides: ReadonlyMap<string, string>
 ): readonly DescribedSetting[] {
   const broker = effectiveValues(config, dynamic)
-  return OWN_GROUP_SETTING_NAMES.map(name => {
-    const { setting, ancestor }: GroupSetting = OWN_GROUP_SETTINGS[name]
-    const value = setting.format(groupValue(name, own, broker))
+  return GROUP_CONFIG_NAMES.map(name => {
+    const { setting, ancestor }: GroupSetting = GROUP_CONFIGS[name]
+    const value = setting.format(groupValue(name, overrides, broker))
     const parentLayers = ancestor === undefined ? [defaultLayer(name, setting)] : layersOf(ancestor, config, dynamic)
-    const isOwn = normalised(setting, own.get(name)) !== null
-    const synonyms = isOwn ? [{ name, value, source: ConfigSource.group }, ...parentLayers] : parentLayers
+    const isOverridden = normalised(setting, overrides.get(name)) !== null
+    const synonyms = isOverridden ? [{ name, value, source: ConfigSource.group }, ...parentLayers] : parentLayers
     return describe(name, setting, { value, isReadOnly: false, synonyms })
   })
 }
 
-/** Why a topic or a broker (or all brokers) cannot have exactly these settings of its own; null when it can. */
-export function ownSettingsProblem(resource: 'topic' | 'broker', own: ReadonlyMap<string, string>): string | null {
-  if (resource === 'topic') return validateTopicConfigs(own)[0]?.message ?? null
-  for (const [name, text] of own) {
+/** Returns the first error in the overrides of a topic or broker, or null if they are valid. */
+export function overridesProblem(resource: 'topic' | 'broker', overrides: ReadonlyMap<string, string>): string | null {
+  if (resource === 'topic') return validateTopicConfigs(overrides)[0]?.message ?? null
+  for (const [name, text] of overrides) {
     const problem = dynamicProblem(name, text)
     if (problem !== null) return problem
   }
   return null
 }
 
-/** Whether what somebody sets it to may be written down. Not of a name that is unknown: it may be a misspelt secret. */
+/** Whether the setting's value may be logged. False for an unknown name, which may be a misspelt secret. */
 export function isShownSetting(name: string): boolean {
-  if (isTopicSettingName(name) || isOwnGroupSettingName(name)) return true
+  if (isTopicSettingName(name) || isGroupConfigName(name)) return true
   if (IGNORED_TOPIC_SETTINGS.has(name) || isPublicKafkaSetting(name)) return !isSecret(name)
   const setting: Setting<unknown> | undefined = isSettingName(name) ? SETTINGS[name] : listenerSetting(name)?.setting
   return setting !== undefined && !setting.isSensitive && setting.redact === undefined && !isSecret(name)
@@ -209,7 +209,7 @@ function defaultLayer(name: string, setting: Setting<unknown>): Layer {
   return { name, value: setting.format(setting.default), source: ConfigSource.default }
 }
 
-/** A stored text as it would be written now; null when there is none or it cannot be read. */
+/** The canonical form of a stored value, or null if it is missing or cannot be parsed. */
 function normalised(setting: Setting<unknown>, text: string | undefined): string | null {
   const parsed = text === undefined ? null : setting.parse(text)
   return parsed !== null && 'value' in parsed ? setting.format(parsed.value) : null

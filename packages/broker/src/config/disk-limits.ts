@@ -2,11 +2,11 @@
 import type { ConfigValues } from './schema.ts'
 
 export interface DiskLimits {
-  /** Milliseconds that a sync may take before each step; 0: never. */
+  /** The fsync durations at which the broker warns, rejects writes and exits. 0 disables a step. */
   readonly warnMs: number
   readonly refuseMs: number
   readonly exitMs: number
-  /** Free bytes of a directory's filesystem below which each step is taken; 0: never. */
+  /** The free disk space below which the broker warns and rejects writes. 0 disables a step. */
   readonly warnBytes: number
   readonly refuseBytes: number
 }

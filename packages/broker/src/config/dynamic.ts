@@ -9,9 +9,9 @@ import { didYouMean } from './suggest.ts'
 
 /** Settings changed at run time, as text, from the metadata log. */
 export interface DynamicLayers {
-  /** This broker's own. */
+  /** The per-broker settings of this broker. */
   readonly broker: ReadonlyMap<string, string>
-  /** Those of all brokers. */
+  /** The cluster-wide defaults. */
   readonly clusterDefault: ReadonlyMap<string, string>
 }
 
@@ -36,7 +36,7 @@ export const ConfigSource = {
   group: 8
 } as const
 
-/** One place that gives a setting a value. */
+/** The value of a setting in one source, which Kafka calls a synonym. */
 export interface Layer {
   readonly name: string
   /** Null: not set, or sensitive. */
@@ -44,13 +44,13 @@ export interface Layer {
   readonly source: number
 }
 
-/** The values in force: dynamic for this broker, over dynamic for all, over what the broker was started with. */
+/** Resolves all values. The precedence is dynamic per-broker, dynamic cluster-wide, static. */
 export function effectiveValues(config: Config, layers: DynamicLayers): ConfigValues {
   const entries = SETTING_NAMES.map(name => [name, dynamicValue(name, layers) ?? config.values[name]])
   return Object.freeze(Object.fromEntries(entries)) as ConfigValues
 }
 
-/** Every place that gives `name` a value, the one in force first. Without `config` the start values do not count. */
+/** The value of `name` in each source, in order of precedence. Without `config`, the static value is omitted. */
 export function layersOf(name: SettingName, config: Config | null, dynamic: DynamicLayers): readonly Layer[] {
   const setting = SETTINGS[name] as Setting<unknown>
   const layers: Layer[] = []
@@ -65,12 +65,12 @@ export function layersOf(name: SettingName, config: Config | null, dynamic: Dyna
   return layers
 }
 
-/** Why a broker setting cannot be changed to `text` (null: back to the start value) at run time; null when it can. */
+/** Validates a dynamic change of a broker setting, and returns the error or null. A null `text` deletes the value. */
 export function dynamicProblem(name: string, text: string | null): string | null {
-  const ofListener = listenerSetting(name)
-  if (ofListener !== null) {
+  const prefixed = listenerSetting(name)
+  if (prefixed !== null) {
     if (text === null) return null
-    return ofListener.setting.dynamic === 'no' ? notDynamic(name) : textProblem(name, ofListener.setting, text)
+    return prefixed.setting.dynamic === 'no' ? notDynamic(name) : textProblem(name, prefixed.setting, text)
   }
   if (!isSettingName(name)) {
     if (isKafkaSetting(name)) return text === null ? null : ignoredSettingProblem(name, text)
@@ -91,7 +91,7 @@ function textProblem(name: string, { parse, isSensitive, redact }: Setting<unkno
   return `${name} is ${isSensitive ? 'a hidden value' : `"${redact?.(text) ?? text}"`}: must be ${parsed.problem}`
 }
 
-/** What cannot be read, or may no longer change at run time, was written by another version and counts as not set. */
+/** A stored value that cannot be parsed or is not dynamic was written by another version, and counts as unset. */
 function dynamicValue(name: SettingName, { broker, clusterDefault }: DynamicLayers): unknown {
   const setting = SETTINGS[name] as Setting<unknown>
   if (setting.dynamic === 'no') return null

@@ -3,6 +3,7 @@ import { type DynamicConfigs, dynamicLayers, effectiveValues } from './dynamic.t
 import type { Config } from './load.ts'
 import type { ConfigValues } from './schema.ts'
 
+/** The broker's current settings: the static configuration with the dynamic settings applied. */
 export class EffectiveSettings {
   values: ConfigValues
   readonly #config: Config

@@ -1,12 +1,12 @@
 // Type for one setting as the user wrote it, with the place where it was found.
-/** One setting as somebody wrote it, before anybody asks what it means. */
+/** One setting as the user wrote it, before validation. */
 export interface Entry {
   readonly name: string
-  /** As written: what looks like a number is still text. */
+  /** The raw value. Numbers are not parsed yet. */
   readonly text: string
-  /** The same as a plain decimal number, where the text is a number in a way of its own (0x10, 1e3). */
+  /** The value in decimal notation, if YAML reads it as a number, such as 0x10 or 1e3. */
   readonly decimal?: string
-  /** For people: `broker.yaml line 3`. */
+  /** The location for messages, such as `broker.yaml line 3`. */
   readonly where: string
 }
 
@@ -20,8 +20,8 @@ const QUOTES: ReadonlyMap<string, string> = new Map([
 ])
 
 /**
- * Takes off quotes around the whole text or around each item of a list. `docker run --env-file`, `.properties` files
- * and systemd-like lists keep them, and word processors make them round; nobody means a directory called `"`.
+ * Removes quotes around the whole text or around each item of a list. `docker run --env-file`, `.properties` files and
+ * systemd-like lists keep them, and word processors make them curly, but they are never part of the value.
  */
 export function withoutQuotes(text: string): string {
   const trimmed = text.trim()
@@ -31,7 +31,7 @@ export function withoutQuotes(text: string): string {
   return items.length > 1 && items.every(item => item !== null) ? items.join(',') : text
 }
 
-/** What stands between a pair of quotes; null when the text is not such a pair and what is between. */
+/** The text inside one pair of enclosing quotes, or null if it is not quoted in that way. */
 function unwrapped(text: string): string | null {
   const [open = ''] = text
   const close = QUOTES.get(open)

@@ -1,8 +1,5 @@
 // The error that lists everything that is wrong with a configuration.
-/**
- * Everything that is wrong with a configuration, at once. Each problem names the setting, the value, where it stands
- * and the way out.
- */
+/** All errors of a configuration. Each names the setting, its value, its location and a remedy. */
 export class ConfigErrors extends Error {
   override readonly name = 'ConfigErrors'
   readonly problems: readonly string[]

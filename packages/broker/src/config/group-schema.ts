@@ -6,17 +6,17 @@ import { boolean, int, oneOf, type Setting, string, type ValueOf } from './setti
 /** Seven days. */
 const BACKOFF_MS_MAX = 604_800_000
 
-type NumberName = { [Name in SettingName]: ConfigValues[Name] extends number ? Name : never }[SettingName]
+type NumericSettingName = { [Name in SettingName]: ConfigValues[Name] extends number ? Name : never }[SettingName]
 
 export interface GroupSetting<T = unknown> {
   readonly setting: Setting<T>
   /** The broker setting that applies to a group without a value of its own. */
-  readonly ancestor?: NumberName
+  readonly ancestor?: NumericSettingName
   /** The broker settings with the lowest and the highest value that a group may have. */
-  readonly bounds?: readonly [NumberName, NumberName]
+  readonly bounds?: readonly [NumericSettingName, NumericSettingName]
 }
 
-export const OWN_GROUP_SETTINGS = {
+export const GROUP_CONFIGS = {
   'consumer.assignment.interval.ms': {
     setting: SETTINGS['group.consumer.assignment.interval.ms'],
     ancestor: 'group.consumer.assignment.interval.ms'
@@ -90,18 +90,19 @@ export const OWN_GROUP_SETTINGS = {
   'share.session.timeout.ms': bounded('group.share.session.timeout.ms')
 } as const satisfies Record<string, GroupSetting>
 
-export type OwnGroupSettingName = keyof typeof OWN_GROUP_SETTINGS
-export type GroupValue<Name extends OwnGroupSettingName> = ValueOf<(typeof OWN_GROUP_SETTINGS)[Name]['setting']>
+export type GroupConfigName = keyof typeof GROUP_CONFIGS
+export type GroupValue<Name extends GroupConfigName> = ValueOf<(typeof GROUP_CONFIGS)[Name]['setting']>
 
-export const OWN_GROUP_SETTING_NAMES = Object.keys(OWN_GROUP_SETTINGS) as readonly OwnGroupSettingName[]
+export const GROUP_CONFIG_NAMES = Object.keys(GROUP_CONFIGS) as readonly GroupConfigName[]
 
-/** Safe for names that clients chose. */
-export function isOwnGroupSettingName(name: string): name is OwnGroupSettingName {
-  return Object.hasOwn(OWN_GROUP_SETTINGS, name)
+/** Safe for untrusted names, such as `__proto__`. */
+export function isGroupConfigName(name: string): name is GroupConfigName {
+  return Object.hasOwn(GROUP_CONFIGS, name)
 }
 
 /** Kafka names the bounds of `group.share.x` `group.share.min.x` and `group.share.max.x`. */
-function bounded(ancestor: NumberName): GroupSetting<number> {
-  const bound = (side: string): NumberName => ancestor.replace(/^group\.\w+\./, `$&${side}.`) as NumberName
+function bounded(ancestor: NumericSettingName): GroupSetting<number> {
+  const bound = (side: string): NumericSettingName =>
+    ancestor.replace(/^group\.\w+\./, `$&${side}.`) as NumericSettingName
   return { setting: SETTINGS[ancestor], ancestor, bounds: [bound('min'), bound('max')] }
 }

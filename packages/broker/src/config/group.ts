@@ -1,22 +1,22 @@
 // Resolves and validates the settings of one group.
 import {
+  GROUP_CONFIG_NAMES,
+  GROUP_CONFIGS,
+  type GroupConfigName,
   type GroupSetting,
   type GroupValue,
-  isOwnGroupSettingName,
-  OWN_GROUP_SETTING_NAMES,
-  OWN_GROUP_SETTINGS,
-  type OwnGroupSettingName
+  isGroupConfigName
 } from './group-schema.ts'
 import type { ConfigValues } from './schema.ts'
 import { didYouMean } from './suggest.ts'
 
-/** The value in force. A group's own is clamped to the broker's current bounds; one that cannot be parsed is unset. */
-export function groupValue<Name extends OwnGroupSettingName>(
+/** The effective value. An override is clamped to the broker's current bounds, and ignored if it cannot be parsed. */
+export function groupValue<Name extends GroupConfigName>(
   name: Name,
-  own: ReadonlyMap<string, string>,
+  overrides: ReadonlyMap<string, string>,
   broker: ConfigValues
 ): GroupValue<Name> {
-  return resolve(OWN_GROUP_SETTINGS[name], own.get(name), broker) as GroupValue<Name>
+  return resolve(GROUP_CONFIGS[name], overrides.get(name), broker) as GroupValue<Name>
 }
 
 function resolve({ setting, ancestor, bounds }: GroupSetting, text: string | undefined, broker: ConfigValues): unknown {
@@ -26,20 +26,22 @@ function resolve({ setting, ancestor, bounds }: GroupSetting, text: string | und
   return Math.max(broker[bounds[0]], Math.min(broker[bounds[1]], Number(parsed.value)))
 }
 
-/** Why a group cannot have exactly these settings of its own; null when it can. */
-export function groupConfigsProblem(own: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
-  for (const [name, text] of own) {
+/** Returns the first error in a group's overrides, or null if they are valid. */
+export function groupConfigsProblem(overrides: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
+  for (const [name, text] of overrides) {
     const problem = settingProblem(name, text, broker)
     if (problem !== null) return problem
   }
   return (
-    heartbeatProblem('consumer', own, broker) ?? heartbeatProblem('share', own, broker) ?? backoffProblem(own, broker)
+    heartbeatProblem('consumer', overrides, broker) ??
+    heartbeatProblem('share', overrides, broker) ??
+    backoffProblem(overrides, broker)
   )
 }
 
 function settingProblem(name: string, text: string, broker: ConfigValues): string | null {
-  if (!isOwnGroupSettingName(name)) return `${name} is not a group setting${didYouMean(name, OWN_GROUP_SETTING_NAMES)}`
-  const { setting, bounds }: GroupSetting = OWN_GROUP_SETTINGS[name]
+  if (!isGroupConfigName(name)) return `${name} is not a group setting${didYouMean(name, GROUP_CONFIG_NAMES)}`
+  const { setting, bounds }: GroupSetting = GROUP_CONFIGS[name]
   const parsed = setting.parse(text)
   if ('problem' in parsed) return `${name} is "${text}": must be ${parsed.problem}`
   if (bounds === undefined) return null
@@ -51,17 +53,17 @@ function settingProblem(name: string, text: string, broker: ConfigValues): strin
 
 function heartbeatProblem(
   protocol: 'consumer' | 'share',
-  own: ReadonlyMap<string, string>,
+  overrides: ReadonlyMap<string, string>,
   broker: ConfigValues
 ): string | null {
   const [heartbeat, session] = [`${protocol}.heartbeat.interval.ms`, `${protocol}.session.timeout.ms`] as const
-  const [heartbeatMs, sessionMs] = [groupValue(heartbeat, own, broker), groupValue(session, own, broker)]
-  if (heartbeatMs < sessionMs || !(own.has(heartbeat) || own.has(session))) return null
+  const [heartbeatMs, sessionMs] = [groupValue(heartbeat, overrides, broker), groupValue(session, overrides, broker)]
+  if (heartbeatMs < sessionMs || !(overrides.has(heartbeat) || overrides.has(session))) return null
   return `${heartbeat} (${heartbeatMs}) must be below ${session} (${sessionMs})`
 }
 
-function backoffProblem(own: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
+function backoffProblem(overrides: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
   const [first, max] = ['share.retry.backoff.ms', 'share.retry.backoff.max.ms'] as const
-  const [firstMs, maxMs] = [groupValue(first, own, broker), groupValue(max, own, broker)]
+  const [firstMs, maxMs] = [groupValue(first, overrides, broker), groupValue(max, overrides, broker)]
   return firstMs > maxMs ? `${first} (${firstMs}) must be at most ${max} (${maxMs})` : null
 }

@@ -1,5 +1,5 @@
 // Decides which Kafka settings without effect AlterConfigs accepts, so that tools written for Kafka keep working.
-import { isKafkaSetting, kafkaTypeCode, promiseOf } from './kafka-settings.ts'
+import { isKafkaSetting, kafkaTypeCode, unsupportedEffectOf } from './kafka-settings.ts'
 import { listenerSetting, splitPrefix } from './listener-settings.ts'
 import { isSettingName } from './schema.ts'
 import { boolean, double, int, long, type Setting } from './setting.ts'
@@ -16,7 +16,7 @@ const STATIC_ONLY: ReadonlySet<string> = new Set([
   'security.inter.broker.protocol'
 ])
 
-/** By Kafka's ConfigType code. */
+/** The parser for each of Kafka's ConfigType codes. */
 const PARSERS = new Map<number, Pick<Setting<unknown>, 'parse'>>([
   [1, boolean({ doc: '', default: false })],
   [3, int({ doc: '', default: 0 })],
@@ -35,7 +35,7 @@ export function ignoredSettingProblem(name: string, text: string): string | null
   const plain = splitPrefix(name)?.plain ?? name
   if (!isKafkaSetting(plain)) return `${name} cannot be set for one listener`
   if (STATIC_ONLY.has(plain)) return `${name} cannot be changed at run time`
-  const feature = promiseOf(name, text) ?? runTimeFeature(plain, text)
+  const feature = unsupportedEffectOf(name, text) ?? runTimeFeature(plain, text)
   if (feature !== null) return `${name} requires ${feature}, which this broker does not support`
   const parsed = PARSERS.get(kafkaTypeCode(plain))?.parse(text)
   if (parsed === undefined || 'value' in parsed) return null

@@ -109,9 +109,11 @@ const TYPES: ReadonlyMap<string, number> = new Map(
 
 export const KAFKA_SETTING_NAMES: readonly string[] = [...TYPES.keys()]
 
-/** Whole families: what only ZooKeeper needs, and what belongs to parts and products that run beside Kafka. */
-const FAMILIES = /^(zookeeper|password\.encoder|rlmm\.config|rsm\.config|confluent|cruise\.control|strimzi)\./
-/** How Kafka's brokers log in to each other, which the cluster CA replaces. None of these decides about a client. */
+/** The prefixes of settings for ZooKeeper, and for plugins and products that run beside Kafka. */
+const IGNORED_PREFIXES = /^(zookeeper|password\.encoder|rlmm\.config|rsm\.config|confluent|cruise\.control|strimzi)\./
+/**
+ * How Kafka's brokers log in to each other, which the cluster CA replaces. None of these affects client authentication.
+ */
 const OUTBOUND_SASL = [
   /^sasl\.(client|login|mechanism)\./,
   /^sasl\.oauthbearer\.(assertion\.|client\.credentials\.|jwks\.endpoint\.retry\.backoff(\.max)?\.ms$)/,
@@ -129,73 +131,77 @@ const BUILT_IN_CLASSES = [
   '(Default|Broker)JwtValidator'
 ].join('|')
 
-interface Asked {
+interface UnsupportedFeature {
   readonly names: RegExp
-  /** What the user would count on, as the object of "asks for". */
-  readonly what: string
-  /** The values that ask for what this broker does anyway. Default: ASKS_FOR_NOTHING. */
+  /** The feature's name in error messages. */
+  readonly description: string
+  /** The values that match what this broker does anyway. Default: `DISABLED_VALUES`. */
   readonly except?: RegExp
 }
 
-const PROMISES: readonly Asked[] = [
+const UNSUPPORTED_FEATURES: readonly UnsupportedFeature[] = [
   {
     names: /^ssl\.(engine\.factory\.class|provider)$|^security\.providers$/,
-    what: 'a custom TLS provider',
+    description: 'a custom TLS provider',
     except: /^(|null|SunJSSE|org\.apache\.kafka\.common\.security\.ssl\.DefaultSslEngineFactory)$/
   },
   {
     names: /^ssl\.(key|trust)manager\.algorithm$/,
-    what: 'a custom key or trust manager',
+    description: 'a custom key or trust manager',
     except: /^(|PKIX|SunX509|NewSunX509)$/i
   },
-  { names: /^ssl\.protocol$/, what: 'a protocol older than TLS 1.2', except: /^(|TLS|TLSv1\.[23])$/i },
-  { names: /^ssl\.allow\.(dn|san)\.changes$/, what: 'a name check on reloaded certificates', except: /^(|true)$/i },
-  { names: /^(sasl\.kerberos|delegation\.token)\./, what: 'Kerberos or delegation tokens' },
+  { names: /^ssl\.protocol$/, description: 'a protocol older than TLS 1.2', except: /^(|TLS|TLSv1\.[23])$/i },
+  {
+    names: /^ssl\.allow\.(dn|san)\.changes$/,
+    description: 'a name check on reloaded certificates',
+    except: /^(|true)$/i
+  },
+  { names: /^(sasl\.kerberos|delegation\.token)\./, description: 'Kerberos or delegation tokens' },
   {
     names: /^principal\.builder\.class$|^sasl\.(server\.callback\.handler|oauthbearer\.jwt\.validator)\.class$/,
-    what: 'a custom authentication class',
+    description: 'a custom authentication class',
     except: new RegExp(String.raw`^(|null|org\.apache\.kafka\.common\.security\.[a-z.]+\.(${BUILT_IN_CLASSES}))$`)
   },
   {
     names: /^max\.connection\.creation\.rate$|^max\.connections\.per\.ip\.overrides$/,
-    what: 'connection rate limits or per-address overrides'
+    description: 'connection rate limits or per-address overrides'
   },
-  { names: /^client\.quota\.callback\.class$/, what: 'quotas' },
-  { names: /^(create\.topic|alter\.config)\.policy\.class\.name$/, what: 'a custom policy class' },
-  { names: /^config\.providers($|\.)/, what: 'configuration providers' },
-  { names: /^transaction\.two\.phase\.commit\.enable$/, what: 'two-phase commit' }
+  { names: /^client\.quota\.callback\.class$/, description: 'quotas' },
+  { names: /^(create\.topic|alter\.config)\.policy\.class\.name$/, description: 'a custom policy class' },
+  { names: /^config\.providers($|\.)/, description: 'configuration providers' },
+  { names: /^transaction\.two\.phase\.commit\.enable$/, description: 'two-phase commit' }
 ]
-/** Kafka's defaults of these settings, which ask for nothing. */
-const ASKS_FOR_NOTHING = /^(|null|none|false|0|plaintext|2147483647)$/i
+/** Kafka's defaults for these settings, which leave the feature disabled. */
+const DISABLED_VALUES = /^(|null|none|false|0|plaintext|2147483647)$/i
 
 /** With a listener prefix these must be known: a misspelt one would leave the listener without its protection. */
 const SECURITY_WORDS = /ssl|sasl|auth|principal|super\.users|\.acl\./i
 
-/** True for settings of Kafka that are not ours, whatever they ask for. */
+/** Whether `name` is a Kafka setting that StreamBus does not have, be it ignored or rejected. */
 export function isKafkaSetting(name: string): boolean {
   const plain = splitPrefix(name)?.plain ?? name
-  const isOfListener = plain !== name && !SECURITY_WORDS.test(plain)
+  const isListenerOverride = plain !== name && !SECURITY_WORDS.test(plain)
   return (
-    isOfListener ||
+    isListenerOverride ||
     TYPES.has(plain) ||
-    FAMILIES.test(plain) ||
+    IGNORED_PREFIXES.test(plain) ||
     OUTBOUND_SASL.some(names => names.test(plain)) ||
-    PROMISES.some(({ names }) => names.test(plain))
+    UNSUPPORTED_FEATURES.some(({ names }) => names.test(plain))
   )
 }
 
-/** What a user who gives this counts on and would not get; null: nothing. */
-export function promiseOf(name: string, text: string): string | null {
+/** The unsupported feature that this value would enable in Kafka, or null if it is safe to ignore. */
+export function unsupportedEffectOf(name: string, text: string): string | null {
   const plain = splitPrefix(name)?.plain ?? name
   if (SECURITY_TUNING.some(names => names.test(plain))) return null
   if (plain === 'sasl.kerberos.principal.to.local.rules' && text.trim() === 'DEFAULT') return null
-  const promise = PROMISES.find(({ names }) => names.test(plain))
-  if ((promise?.except ?? ASKS_FOR_NOTHING).test(text.trim())) return null
-  const isControllerAlone = plain === 'process.roles' && !/broker/i.test(text)
-  return promise?.what ?? (isControllerAlone ? 'a controller-only node' : null)
+  const feature = UNSUPPORTED_FEATURES.find(({ names }) => names.test(plain))
+  if ((feature?.except ?? DISABLED_VALUES).test(text.trim())) return null
+  const isControllerOnly = plain === 'process.roles' && !/broker/i.test(text)
+  return feature?.description ?? (isControllerOnly ? 'a controller-only node' : null)
 }
 
-/** Kafka's code for the type of a setting; that of text for what is in no list. */
+/** Kafka's ConfigType code for a setting. Unlisted settings are strings. */
 export function kafkaTypeCode(name: string): number {
   return isSecret(name) ? PASSWORD : (TYPES.get(splitPrefix(name)?.plain ?? name) ?? TYPE_CODES.string)
 }
@@ -205,7 +211,7 @@ export function isPublicKafkaSetting(name: string): boolean {
   return TYPES.has(splitPrefix(name)?.plain ?? name)
 }
 
-/** Never shown, whoever asks. */
+/** Whether the setting's value must never be shown or logged. */
 export function isSecret(name: string): boolean {
   if (isPublicKafkaSetting(name) || listenerSetting(name)?.setting.isSensitive === false) return false
   return /password|secret|passphrase|\.key$|jaas|credential|token/i.test(name)

@@ -8,7 +8,7 @@ export const LISTENER_SETTINGS = { ...TLS_SETTINGS, ...SASL_SETTINGS } as const
 
 export type ListenerSettingName = keyof typeof LISTENER_SETTINGS
 
-/** The values in force for one listener. */
+/** The effective values for one listener. */
 export type ListenerValues = { readonly [Name in ListenerSettingName]: ValueOf<(typeof LISTENER_SETTINGS)[Name]> }
 
 /** The part of the configuration that describes the listeners. */
@@ -30,9 +30,10 @@ const NAMES = Object.keys(LISTENER_SETTINGS) as readonly ListenerSettingName[]
 const PREFIXED = new RegExp(`^listener\\.name\\.([^.]+)\\.(?:(${MECHANISM_PREFIXES.join('|')})\\.)?(.+)$`, 'i')
 
 export interface PrefixedName {
-  /** Both in lower case, as in Kafka. */
+  /** The listener and the mechanism are in lower case, as in Kafka. */
   readonly listener: string
   readonly mechanism: string | null
+  /** The setting's name without the prefix. */
   readonly plain: string
 }
 
@@ -44,7 +45,7 @@ export function splitPrefix(name: string): PrefixedName | null {
 }
 
 export interface ListenerSetting {
-  /** With its prefix in lower case. */
+  /** The full name, with its prefix in lower case. */
   readonly name: string
   /** Its `parse` rejects every value when the prefix is one with which the setting would have no effect. */
   readonly setting: Setting<unknown>
@@ -75,7 +76,7 @@ function prefixProblem({ mechanism, plain }: PrefixedName, text: string): string
   return isPerMechanism ? null : `given without "${mechanism}.", because it is not a setting of that mechanism`
 }
 
-/** Null for the HTTP ports. */
+/** The listener's security protocol, or null for an HTTP port. */
 export function protocolOf({ listeners, protocols }: ListenerConfig, listener: string): Protocol | null {
   return protocols[listeners.findIndex(({ name }) => name === listener)] ?? null
 }
@@ -89,13 +90,13 @@ export function tlsListenersOf(config: ListenerConfig & HttpPorts): readonly str
   ]
 }
 
-/** A lower rank is a stronger spelling. */
+/** A value and its precedence. The lower rank wins. */
 interface Ranked {
   readonly value: unknown
   readonly rank: number
 }
 
-/** Two forms of one store. The form with the stronger spelling unsets the other, so that it is never ignored. */
+/** Settings that specify the same store. The one with higher precedence unsets the other, so it is never ignored. */
 const ALTERNATIVES: { readonly [Name in ListenerSettingName]?: ListenerSettingName } = {
   'ssl.truststore.certificates': 'ssl.truststore.location',
   'ssl.truststore.location': 'ssl.truststore.certificates',

@@ -15,7 +15,7 @@ const IPV6 = /^[0-9A-Fa-f.]*(?::[0-9A-Fa-f.]*){2,}(?:%[\w.-]+)?$/
 const HOST_NAME = /^[^:/[\]\s]*$/
 const NAMED = /^([A-Za-z][\w.-]*):\/\/(.*)$/s
 const PORT_MAX = 65_535
-/** Bind addresses that name no machine. */
+/** The wildcard bind addresses. */
 const ANY_HOST: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '0:0:0:0:0:0:0:0'])
 
 /** True for addresses that only this machine reaches. */
@@ -39,11 +39,11 @@ export interface ListenerSettings {
 
 export interface ParsedListeners {
   readonly listeners: readonly ListenerAddress[]
-  /** What clients of the listener at the same position are told; port 0: the bound one. */
+  /** The advertised address of each listener, by index. Port 0 means the bound port. */
   readonly advertised: readonly Address[]
-  /** What the listener at the same position speaks. */
+  /** The security protocol of each listener, by index. */
   readonly protocols: readonly Protocol[]
-  /** The first that was left out. */
+  /** The first controller listener, which is excluded from `listeners`. */
   readonly controller: ListenerAddress | null
   /** Names a controller listener with TLS or SASL, and its protocol; null: there is none. */
   readonly securedController: string | null
@@ -54,16 +54,16 @@ export function listenerNamesIn(text: string): readonly string[] {
   return text.match(/[\w.-]+(?=:\/\/)/g) ?? []
 }
 
-/** Names of listeners that Kafka's controller would have: here it needs none. */
+/** The names in `controller.listener.names`. These are not opened as client listeners. */
 export function controllerListeners(kafka: ReadonlyMap<string, { readonly text: string }>): ReadonlySet<string> {
   const text = kafka.get('controller.listener.names')?.text ?? ''
   return new Set(text.split(',').map(name => name.trim().toUpperCase()))
 }
 
 export interface ListenerRules {
-  /** Names of listeners that are left out wherever they stand. */
+  /** The names of the listeners to exclude. */
   readonly without: ReadonlySet<string>
-  /** What is advertised was not chosen by the user: it counts for listeners that it fits. */
+  /** Whether `advertised.listeners` is a default. It then applies only to listeners with the same name and port. */
   readonly isPreset: boolean
 }
 
@@ -87,32 +87,32 @@ export function parseListeners(
     if (listeners.some(listener => listener.name === name)) continue
     problems.push(`advertised.listeners has ${name}, which is not in listeners: add it there, or remove it here`)
   }
-  const left = opened.find(({ name }) => without.has(name))
+  const controllerListener = opened.find(({ name }) => without.has(name))
   // A node with the broker role alone names the controller listener without opening it. One that the map does not
   // have is PLAINTEXT, as in Kafka.
   const named = [...without].map(name => ({ name, host: '', port: 0 }))
-  const spoken = protocolsOf(settings['listener.security.protocol.map'], named, [])
-  const at = spoken.findIndex(protocol => protocol !== 'PLAINTEXT')
+  const controllerProtocols = protocolsOf(settings['listener.security.protocol.map'], named, [])
+  const at = controllerProtocols.findIndex(protocol => protocol !== 'PLAINTEXT')
   return {
     listeners,
     protocols,
     advertised: listeners.map(listener => advertisedFor(listener, advertised, problems)),
-    controller: left ?? null,
-    securedController: at < 0 ? null : `listener ${named[at]?.name} requires ${spoken[at]}`
+    controller: controllerListener ?? null,
+    securedController: at < 0 ? null : `listener ${named[at]?.name} requires ${controllerProtocols[at]}`
   }
 }
 
 function advertisedFor(listener: ListenerAddress, advertised: readonly ListenerAddress[], problems: string[]): Address {
-  const own = advertised.find(({ name }) => name === listener.name)
-  const { name, host, port } = own ?? listener
+  const explicit = advertised.find(({ name }) => name === listener.name)
+  const { name, host, port } = explicit ?? listener
   if (!ANY_HOST.has(host)) return { host, port }
-  if (own !== undefined && host !== '') {
+  if (explicit !== undefined && host !== '') {
     problems.push(
       `advertised.listeners has ${name}://${host}:${port}, an address that clients cannot connect to: use a host ` +
         'name or address that they can reach, or remove the entry'
     )
   }
-  // Clients are told the address at which they have reached the broker.
+  // An empty host advertises the address that the client connected to.
   return { host: '', port }
 }
 
@@ -133,17 +133,17 @@ function parseAll(setting: string, texts: readonly string[], problems: string[])
   return found
 }
 
-/** Names that say their protocol themselves, as in Kafka. */
+/** As in Kafka, a listener with one of these names needs no entry in the protocol map. */
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const
 
-/** Kafka's names: SSL is TLS, and SASL is authentication by name. */
+/** A Kafka security protocol. SSL means TLS. */
 export type Protocol = (typeof PROTOCOLS)[number]
 
 function isProtocol(name: string): name is Protocol {
   return PROTOCOLS.some(protocol => protocol === name)
 }
 
-/** Only what is used has to be served: Kafka's own files map every protocol there is. */
+/** Resolves each listener's protocol. Unused entries are allowed, because Kafka's files map every protocol. */
 function protocolsOf(
   map: readonly string[],
   listeners: readonly ListenerAddress[],

@@ -13,32 +13,32 @@ import {
   parseAddress,
   parseListeners
 } from './listeners.ts'
-import { plainPath } from './paths.ts'
+import { expandPath } from './paths.ts'
 import { type ConfigValues, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
 import { securityNotes } from './security-notes.ts'
 import type { Setting } from './setting.ts'
-import { type Findings, type Given, type Settings, textIn } from './sort-entries.ts'
+import { type Diagnostics, type RawValue, type Settings, textIn } from './sort-entries.ts'
 import { type Environment, readEnvironment, readFile, readFlags, readsKafkaVariables } from './sources.ts'
 
-/** Settings as the broker was started with; nothing in it changes. */
+/** The broker's static configuration, which is immutable. */
 export interface Config {
   readonly values: ConfigValues
-  /** Where each setting that was given came from, for people. What is missing has its default. */
+  /** The location of each configured setting, for messages. All other settings have their defaults. */
   readonly sources: ReadonlyMap<SettingName, string>
   /** The settings whose value comes from the defaults file, which the operator has not chosen. */
   readonly presets: ReadonlySet<SettingName>
   /** Settings of Apache Kafka that were given and have no effect here. */
-  readonly ignored: ReadonlyMap<string, Given>
-  /** What may surprise the operator, in sentences. */
+  readonly ignored: ReadonlyMap<string, RawValue>
+  /** Warnings about the configuration, for the operator. */
   readonly notes: readonly string[]
   readonly listeners: readonly ListenerAddress[]
-  /** What the listener at the same position speaks. */
+  /** The security protocol of each listener, by index. */
   readonly protocols: readonly Protocol[]
-  /** Settings that were given for one listener alone, by their full name. */
-  readonly ofListeners: ReadonlyMap<string, Given>
+  /** The listener-prefixed settings, by their full name. */
+  readonly ofListeners: ReadonlyMap<string, RawValue>
   /**
-   * What clients of the listener at the same position are told; port 0: the bound one. An empty host: the address at
-   * which the client has reached the broker.
+   * The advertised address of each listener, by index. Port 0 means the bound port, and an empty host means the address
+   * that the client connected to.
    */
   readonly advertised: readonly Address[]
   /** Null when the admin port is turned off. */
@@ -51,29 +51,29 @@ export interface Config {
 }
 
 export interface HttpAddress extends Address {
-  /** Its address begins with https://. */
+  /** Whether the address begins with https://. */
   readonly isTls: boolean
 }
 
 export interface SchemaRegistryListener extends HttpAddress {
-  /** Nobody asked for it: another program may have the port. */
+  /** Whether the address is a default. The broker then tolerates that the port is in use. */
   readonly isPreset: boolean
 }
 
 export interface ConfigInput {
   /** Content of the configuration file: YAML, settings nested or dotted, or `.properties` as Kafka has them. */
   readonly fileText?: string
-  /** For messages. */
+  /** The file's path, for messages. */
   readonly filePath?: string
-  /** A file of the same kinds that every other source wins over. */
+  /** A YAML or `.properties` file that every other source overrides. */
   readonly defaults?: { readonly path: string; readonly text: string }
-  /** STREAMBUS_LOG_RETENTION_MS and its like; other variables are left alone. */
+  /** The environment, for variables such as STREAMBUS_LOG_RETENTION_MS. Unrelated variables are ignored. */
   readonly environment?: Environment
   /** Reads the files that the variables of a Kafka image refer to. Throws the system's errors. Default: no files. */
   readonly readFile?: (path: string) => Uint8Array
   /** Settings by name. */
   readonly flags?: Readonly<Record<string, string>>
-  /** For messages. Default: the command line. */
+  /** The source of `flags`, for messages. Default: the command line. */
   readonly flagsFrom?: string
   /** The caller adds a cluster CA before the start, as `--secure` does, so its absence is no error. */
   readonly willHaveClusterCa?: boolean
@@ -84,31 +84,31 @@ export interface ConfigInput {
  * defaults. Throws ConfigErrors with everything that is wrong.
  */
 export async function loadConfig(input: ConfigInput): Promise<Config> {
-  const findings: Findings = { problems: [], notes: [] }
+  const diagnostics: Diagnostics = { problems: [], notes: [] }
   const { defaults = { path: '', text: '' }, environment = {}, willHaveClusterCa = false } = input
-  const preset = await readFile(defaults.path, defaults.text, findings)
-  const file = await readFile(input.filePath ?? 'the configuration file', input.fileText ?? '', findings)
-  const ofFlags: Findings = { problems: [], notes: [] }
-  const flags = readFlags(input.flags ?? {}, input.flagsFrom ?? 'command line', ofFlags)
+  const preset = await readFile(defaults.path, defaults.text, diagnostics)
+  const file = await readFile(input.filePath ?? 'the configuration file', input.fileText ?? '', diagnostics)
+  const flagDiagnostics: Diagnostics = { problems: [], notes: [] }
+  const flags = readFlags(input.flags ?? {}, input.flagsFrom ?? 'command line', flagDiagnostics)
   const overrides = [readEnvironment(environment, { problems: [], notes: [] }), flags]
   const hasKafkaFile = MOUNTED_PROPERTIES.includes(input.filePath ?? '')
   const image = readsKafkaVariables(environment)
     ? readKafkaImage(
         { environment, readFile: input.readFile ?? noFile, preset, file, hasKafkaFile, overrides },
-        findings
+        diagnostics
       )
     : null
-  const weaker = image === null ? [preset, file] : [preset, image.defaults, file, image.variables]
-  const listeners = listenerNamesIn(textIn([...weaker, ...overrides], 'listeners') ?? '')
-  const layers = [...weaker, readEnvironment(environment, findings, listeners), flags]
-  findings.problems.push(...ofFlags.problems)
-  findings.notes.push(...ofFlags.notes)
-  const given = new Map(layers.flatMap(layer => [...checked(layer, findings.problems)]))
+  const baseLayers = image === null ? [preset, file] : [preset, image.defaults, file, image.variables]
+  const listeners = listenerNamesIn(textIn([...baseLayers, ...overrides], 'listeners') ?? '')
+  const layers = [...baseLayers, readEnvironment(environment, diagnostics, listeners), flags]
+  diagnostics.problems.push(...flagDiagnostics.problems)
+  diagnostics.notes.push(...flagDiagnostics.notes)
+  const given = new Map(layers.flatMap(layer => [...validSettings(layer, diagnostics.problems)]))
   const ignored = new Map(layers.flatMap(layer => [...layer.ignored]))
   const ofListeners = new Map(layers.flatMap(layer => [...layer.ofListeners]))
-  checkOfListeners(ofListeners, findings.problems)
+  checkListenerOverrides(ofListeners, diagnostics.problems)
   const isPreset = (name: SettingName): boolean => given.get(name) === preset.given.get(name)
-  const config = assemble({ given, ofListeners, ignored }, { environment, isPreset, willHaveClusterCa }, findings)
+  const config = assemble({ given, ofListeners, ignored }, { environment, isPreset, willHaveClusterCa }, diagnostics)
   return image === null ? config : Object.freeze({ ...config, scramUsers: image.scramUsers })
 }
 
@@ -116,27 +116,27 @@ function noFile(path: string): never {
   throw Object.assign(new Error(`${path} does not exist`), { code: 'ENOENT' })
 }
 
-interface Surroundings {
+interface LoadContext {
   readonly environment: Environment
   readonly isPreset: (name: SettingName) => boolean
   readonly willHaveClusterCa: boolean
 }
 
-/** Every value is checked, also one that is overridden: it is wrong all the same. */
-function checked({ given }: Settings, problems: string[]): ReadonlyMap<SettingName, Given> {
-  const sound = new Map(given)
+/** Returns the valid settings of one source, and reports the invalid ones even if another source overrides them. */
+function validSettings({ given }: Settings, problems: string[]): ReadonlyMap<SettingName, RawValue> {
+  const valid = new Map(given)
   for (const [name, { text, where }] of given) {
     const setting = SETTINGS[name] as Setting<unknown>
     const parsed = setting.parse(text)
     if ('value' in parsed) continue
     const shown = setting.isSensitive ? 'a hidden value' : `"${setting.redact?.(text) ?? text}"`
     problems.push(`${name} is ${shown} (${where}): must be ${parsed.problem}`)
-    sound.delete(name)
+    valid.delete(name)
   }
-  return sound
+  return valid
 }
 
-function checkOfListeners(given: ReadonlyMap<string, Given>, problems: string[]): void {
+function checkListenerOverrides(given: ReadonlyMap<string, RawValue>, problems: string[]): void {
   for (const [name, { text, where }] of given) {
     const setting = listenerSetting(name)?.setting
     const parsed = setting?.parse(text)
@@ -148,13 +148,13 @@ function checkOfListeners(given: ReadonlyMap<string, Given>, problems: string[])
 
 function assemble(
   { given, ofListeners, ignored }: Settings,
-  { environment, isPreset, willHaveClusterCa }: Surroundings,
-  { problems, notes }: Findings
+  { environment, isPreset, willHaveClusterCa }: LoadContext,
+  { problems, notes }: Diagnostics
 ): Config {
   const entries = SETTING_NAMES.map(name => [name, valueOf(SETTINGS[name] as Setting<unknown>, given.get(name))])
   const parsed = Object.fromEntries(entries) as ConfigValues
-  const values = Object.freeze({ ...parsed, ...paths(parsed, environment, problems) })
-  const { listeners, protocols, advertised, ...ofController } = parseListeners(
+  const values = Object.freeze({ ...parsed, ...expandPaths(parsed, environment, problems) })
+  const { listeners, protocols, advertised, ...controllerInfo } = parseListeners(
     values,
     { without: controllerListeners(ignored), isPreset: isPreset('advertised.listeners') },
     problems
@@ -175,7 +175,7 @@ function assemble(
     ({ port }) => port
   )
   const cluster = clusterConfig(
-    { values, kafka: ignored, listeners, protocols, advertised, ...ofController, portsTaken, willHaveClusterCa },
+    { values, kafka: ignored, listeners, protocols, advertised, ...controllerInfo, portsTaken, willHaveClusterCa },
     problems
   )
   checkDirectories(values['log.dirs'], problems)
@@ -188,8 +188,8 @@ function assemble(
   }
   if (problems.length > 0) throw new ConfigErrors(problems)
   const sources = new Map([...given].map(([name, { where }]) => [name, where]))
-  notes.push(...notesOn([...ignored.keys()].sort(), cluster), ...clusterNotes(cluster, sources))
-  notes.push(...securityNotes({ values, listeners, protocols, ofListeners, cluster }, ofController.controller))
+  notes.push(...ignoredSettingNotes([...ignored.keys()].sort(), cluster), ...clusterNotes(cluster, sources))
+  notes.push(...securityNotes({ values, listeners, protocols, ofListeners, cluster }, controllerInfo.controller))
   return Object.freeze({
     values,
     sources,
@@ -206,12 +206,13 @@ function assemble(
   })
 }
 
-/** With seeds, these decide whether a single one is another broker, and where this one listens for the others. */
-const ROLES_OF_KAFKA = ['process.roles', 'controller.listener.names']
+/** With seeds, these Kafka settings decide whether a single seed is another broker, and set the inter-broker port. */
+const KAFKA_ROLE_SETTINGS = ['process.roles', 'controller.listener.names']
 
-/** `ignored`: names of Kafka's settings. Those of a quorum say who the other brokers are, if there are any. */
-function notesOn(ignored: readonly string[], { seeds, seedSetting }: ClusterConfig): readonly string[] {
-  const isUsed = (name: string): boolean => name === seedSetting || (seeds.length > 0 && ROLES_OF_KAFKA.includes(name))
+/** Warns of ignored Kafka settings, except for the quorum settings that were used to find other brokers. */
+function ignoredSettingNotes(ignored: readonly string[], { seeds, seedSetting }: ClusterConfig): readonly string[] {
+  const isUsed = (name: string): boolean =>
+    name === seedSetting || (seeds.length > 0 && KAFKA_ROLE_SETTINGS.includes(name))
   const names = ignored.filter(name => !isUsed(name))
   const notes = names.length === 0 ? [] : [`these Apache Kafka settings have no effect here: ${names.join(', ')}`]
   if (seeds.length === 0 && names.some(name => /^(process\.roles$|controller\.|zookeeper\.)/.test(name))) {
@@ -222,27 +223,27 @@ function notesOn(ignored: readonly string[], { seeds, seedSetting }: ClusterConf
   return notes
 }
 
-/** The settings that are paths, as they are meant. */
-function paths(
+/** Validates and expands the settings that are paths. */
+function expandPaths(
   values: ConfigValues,
   environment: Environment,
   problems: string[]
 ): Pick<ConfigValues, 'log.dirs' | 'admin.tokens.file'> {
   const isWindows = process.platform === 'win32'
-  const place = { home: environment[isWindows ? 'USERPROFILE' : 'HOME'] ?? environment['HOME'], isWindows }
-  const meant = (name: SettingName, text: string): string => {
-    const found = plainPath(text, place)
+  const pathContext = { home: environment[isWindows ? 'USERPROFILE' : 'HOME'] ?? environment['HOME'], isWindows }
+  const expand = (name: SettingName, text: string): string => {
+    const found = expandPath(text, pathContext)
     if ('path' in found) return found.path
     problems.push(`${name} has ${JSON.stringify(text)}: ${found.problem}`)
     return text
   }
   return {
-    'log.dirs': values['log.dirs'].map(directory => meant('log.dirs', directory)),
-    'admin.tokens.file': meant('admin.tokens.file', values['admin.tokens.file'])
+    'log.dirs': values['log.dirs'].map(directory => expand('log.dirs', directory)),
+    'admin.tokens.file': expand('admin.tokens.file', values['admin.tokens.file'])
   }
 }
 
-function valueOf(setting: Setting<unknown>, given: Given | undefined): unknown {
+function valueOf(setting: Setting<unknown>, given: RawValue | undefined): unknown {
   if (given === undefined) return setting.default
   const parsed = setting.parse(given.text)
   return 'value' in parsed ? parsed.value : setting.default
@@ -265,7 +266,7 @@ function parseHttpListener(name: HttpListener, values: ConfigValues, problems: s
   return { ...address, isTls: protocol.toLowerCase() === 'https://' }
 }
 
-/** Said here, because the start could only say that somebody has the port. */
+/** Detects a port conflict early, because a failed bind could not name the other listener. */
 function checkPort(
   name: HttpListener,
   address: Address | null,
@@ -276,7 +277,7 @@ function checkPort(
   if (same !== undefined) problems.push(`${name} uses the same port as ${same.owner}: choose another port`)
 }
 
-/** Spans are made of the times that metrics take of requests. */
+/** Tracing requires metrics, because spans are built from the request timestamps that they record. */
 function checkTracing(values: ConfigValues, problems: string[]): void {
   const endpoint = values['tracing.otlp.endpoint']
   if (endpoint !== '' && !URL.canParse(endpoint)) {

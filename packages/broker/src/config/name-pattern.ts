@@ -10,16 +10,16 @@ export interface NamePattern {
 }
 
 export interface PatternLimits {
-  /** Characters of the pattern. */
+  /** The maximum length of the pattern, in characters. */
   readonly lengthMax: number
-  /** Instructions of the compiled pattern: about one for each character that is to match. */
+  /** The maximum number of compiled instructions, about one for each character to match. */
   readonly programMax: number
 }
 
-/** Why a text is no pattern; the rest of a sentence. */
+/** The pattern is invalid or too large. The message is a clause for use in a longer sentence. */
 export class PatternError extends Error {}
 
-/** What patterns are compiled with: 7 ms to load, so whoever needs it does. */
+/** The re2js module. It takes 7 ms to load, so callers load it on demand. */
 export interface Re2 {
   readonly RE2JS: typeof RE2JS
   readonly RE2JSException: typeof RE2JSException
@@ -27,10 +27,10 @@ export interface Re2 {
 
 const LIMITS: PatternLimits = { lengthMax: 4096, programMax: 4096 }
 
-/** Instructions that a pattern is ever compiled to, to find out that they are too many: about 100 ms. */
+/** Patterns with a larger estimated size are rejected without being compiled, which would take over 100 ms. */
 const EXPANSION_MAX = 65_536
 
-/** The two that settings have by default need no engine. */
+/** The default patterns of the settings, which work without loading re2js. */
 const EVERY_NAME: NamePattern = { text: '.*', matches: () => true }
 const NO_NAME: NamePattern = { text: '', matches: name => name === '' }
 
@@ -54,17 +54,17 @@ export function compilePattern(re2: Re2, text: string, { lengthMax, programMax }
   return { text, matches: name => compiled.testExact(name) }
 }
 
-/** The pattern of a setting, at once: settings are read without waiting. Throws PatternError. */
+/** Compiles a setting's pattern, and loads re2js synchronously because parsing cannot await. Throws PatternError. */
 export function patternOfSetting(text: string): NamePattern {
   if (text === EVERY_NAME.text) return EVERY_NAME
   return text === NO_NAME.text ? NO_NAME : compilePattern(createRequire(import.meta.url)('re2js') as Re2, text)
 }
 
 const REPETITION = /\{(\d+)(?:,(\d*))?\}/y
-/** A class, or something escaped: one instruction, however long. */
+/** A character class or an escape, which compiles to one instruction. */
 const SINGLE = /\[\^?\]?(?:\\.|[^\]\\])*\]|\\./sy
 
-/** About as many instructions as with all repetitions written out; those of groups multiply what is in them. */
+/** Estimates the number of instructions after all repetitions, including nested ones, are expanded. */
 function expandedLength(text: string): number {
   const outer: number[] = []
   let total = 0

@@ -1,5 +1,5 @@
 // Expands `~` in paths from the settings, and rejects paths that are clearly mistyped.
-export interface Place {
+export interface PathContext {
   /** The user's home directory, where it is known. */
   readonly home: string | undefined
   readonly isWindows: boolean
@@ -10,10 +10,10 @@ function withSlashes(text: string): string {
   return text.replace(/^file:\/\/(\/(?=[A-Za-z]:)|(?=\/))/, '').replace(/^~\\/, '~/')
 }
 
-/** The path that is meant, or the end of a sentence that says why it cannot be taken. */
-export function plainPath(
+/** Expands `~` and `file://` in a path, or returns the reason why the path is clearly mistyped. */
+export function expandPath(
   text: string,
-  { home, isWindows }: Place
+  { home, isWindows }: PathContext
 ): { readonly path: string } | { readonly problem: string } {
   const path = isWindows ? withSlashes(text) : text.replace(/^file:\/\/(?=\/)/, '')
   if (/["'“”„‘’]$|^["'“”„‘’]/u.test(path)) return { problem: 'it begins or ends with a quote: remove it' }

@@ -1,7 +1,7 @@
 // Reads settings from Java `.properties` files, the format that Kafka uses.
 import type { Entry } from './entry.ts'
 
-/** In the order of the file; a name may come more than once. */
+/** Returns the entries in file order. A name may occur more than once. */
 export function readProperties(path: string, text: string): readonly Entry[] {
   const entries: Entry[] = []
   const lines = text.split(/\r\n?|\n/)
@@ -21,7 +21,7 @@ export function propertyValue(text: string): string {
   return unescaped(text.replaceAll(/\\\r?\n\s*/g, ''))
 }
 
-/** An even number of backslashes at the end stands for themselves. */
+/** A line continues if it ends with an odd number of backslashes. */
 function isContinued(line: string): boolean {
   return (/\\*$/.exec(line)?.[0].length ?? 0) % 2 === 1
 }

@@ -3,7 +3,7 @@ import type * as Yaml from 'yaml'
 import type { Alias, Document, LineCounter, Pair, ParsedNode, Scalar, YAMLMap, YAMLSeq } from 'yaml'
 import { type Entry, withoutQuotes } from './entry.ts'
 
-/** Deeper, or with more aliases, a file is no list of settings but an attempt on memory. */
+/** Limits on nesting and aliases, so that a malicious file cannot exhaust memory. */
 const DEPTH_MAX = 20
 const ALIASES_MAX = 100
 
@@ -11,7 +11,7 @@ const ALIASES_MAX = 100
 export async function readYaml(path: string, text: string, problems: string[]): Promise<readonly Entry[]> {
   const yaml = await import('yaml')
   const lines = new yaml.LineCounter()
-  // Two keys of one name are found by the reader below, which can say where both are.
+  // Duplicate keys are detected later, so that the error can name both lines.
   const options = { lineCounter: lines, intAsBigInt: true, uniqueKeys: false, prettyErrors: false } as const
   const parsed = yaml.parseAllDocuments(withPlainSpaces(text), options)
   const isEmpty = ({ contents }: Document): boolean =>
@@ -38,7 +38,7 @@ function withoutSource(message: string): string {
   return message.replace(/(: | token[: ]|(?<=escape sequence|tag|handle|directive) ).*$/s, '')
 }
 
-/** Between words, editors and web pages leave spaces that YAML does not take for any. */
+/** Replaces the Unicode spaces from editors and web pages, which YAML does not treat as whitespace. */
 function withPlainSpaces(text: string): string {
   return text
     .replace(/\r\n?/g, '\n')
@@ -80,7 +80,7 @@ class Reader {
       const name = prefix + (this.#textOf(key, 0) ?? '')
       const value = this.#resolved(pair.value)
       const where = this.#where(pair.key)
-      // Said already.
+      // `#resolved` has already reported the error.
       if (value === undefined) continue
       if (this.#yaml.isMap(value) && value.flow === true && name.endsWith('.password')) {
         this.#source.problems.push(`${name} (${where}) begins with {: put the value in quotes`)
@@ -96,7 +96,7 @@ class Reader {
     }
   }
 
-  /** Null where there is no value; an empty text in quotes is one. */
+  /** Returns null if the node has no value. A quoted empty string is a value. */
   #textOf(node: Node, depth: number): string | null {
     if (this.#yaml.isSeq(node) && depth < DEPTH_MAX) {
       const items = (node.items as Node[]).map(item => this.#textOf(this.#resolved(item), depth + 1))
@@ -104,7 +104,7 @@ class Reader {
     }
     if (!this.#yaml.isScalar(node) || node.value === null) return null
     const text = node.source ?? ''
-    // Straight quotes inside of YAML's own are meant; round ones are none to YAML.
+    // Quotes inside a quoted scalar are intentional. YAML does not recognize curly quotes, so they are removed here.
     return node.type === 'PLAIN' ? withoutQuotes(text) : text
   }
 

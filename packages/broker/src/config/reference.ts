@@ -1,5 +1,5 @@
 /** The data of the settings reference: broker settings by subject, topic settings and group settings. */
-import { type GroupSetting, OWN_GROUP_SETTING_NAMES, OWN_GROUP_SETTINGS } from './group-schema.ts'
+import { GROUP_CONFIG_NAMES, GROUP_CONFIGS, type GroupSetting } from './group-schema.ts'
 import type { Setting, SettingKind } from './setting.ts'
 import { ACCESS_SETTINGS } from './settings/access.ts'
 import { ADMIN_SETTINGS } from './settings/admin.ts'
@@ -8,7 +8,7 @@ import { GROUP_SETTINGS } from './settings/groups.ts'
 import { LOG_SETTINGS } from './settings/log.ts'
 import { METRICS_SETTINGS } from './settings/metrics.ts'
 import { REMOTE_SETTINGS } from './settings/remote.ts'
-import { ENTRY_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
+import { AUTHENTICATION_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
 import { SERVER_SETTINGS } from './settings/server.ts'
 import { SHARE_GROUP_SETTINGS } from './settings/share-groups.ts'
 import { TRACING_SETTINGS } from './settings/tracing.ts'
@@ -18,14 +18,14 @@ import { TOPIC_SETTING_NAMES, TOPIC_SETTINGS } from './topic-schema.ts'
 export interface ReferenceRow {
   readonly name: string
   readonly kind: SettingKind
-  /** As it is written in a file; null: not set. */
+  /** The default as it is written in a file, or null if the setting is unset by default. */
   readonly default: string | null
   /** What is allowed, in words. */
   readonly allowed: string
   /** Whether it can be changed while the broker runs. */
   readonly isDynamic: boolean
   readonly doc: string
-  /** Broker settings that count where a topic or a group has no value of its own; the first that is set. */
+  /** The broker settings that provide the default for a topic or group. The first one that is set applies. */
   readonly ancestors: readonly string[]
 }
 
@@ -39,7 +39,7 @@ const SUBJECTS = [
   ['Broker and network', SERVER_SETTINGS],
   ['Access control', ACCESS_SETTINGS],
   ['TLS', TLS_SETTINGS],
-  ['Authentication', { ...SASL_SETTINGS, ...ENTRY_SETTINGS }],
+  ['Authentication', { ...SASL_SETTINGS, ...AUTHENTICATION_SETTINGS }],
   ['Logs', LOG_SETTINGS],
   ['Disks and clock', DISK_SETTINGS],
   ['Tiered storage and backup', REMOTE_SETTINGS],
@@ -62,8 +62,8 @@ export function settingsReference(): SettingsReference {
       const names = ancestors.map(ancestor => ancestor.name)
       return { ...row(name, setting, names), isDynamic: true }
     }),
-    group: OWN_GROUP_SETTING_NAMES.map(name => {
-      const { setting, ancestor }: GroupSetting = OWN_GROUP_SETTINGS[name]
+    group: GROUP_CONFIG_NAMES.map(name => {
+      const { setting, ancestor }: GroupSetting = GROUP_CONFIGS[name]
       return { ...row(name, setting, ancestor === undefined ? [] : [ancestor]), isDynamic: true }
     })
   }

@@ -7,19 +7,19 @@ import { GROUP_SETTINGS } from './settings/groups.ts'
 import { LOG_SETTINGS } from './settings/log.ts'
 import { METRICS_SETTINGS } from './settings/metrics.ts'
 import { REMOTE_SETTINGS } from './settings/remote.ts'
-import { ENTRY_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
+import { AUTHENTICATION_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
 import { SERVER_SETTINGS } from './settings/server.ts'
 import { SHARE_GROUP_SETTINGS } from './settings/share-groups.ts'
 import { TRACING_SETTINGS } from './settings/tracing.ts'
 import { TRANSACTION_SETTINGS } from './settings/transactions.ts'
 
-/** Every setting of a broker by name. What is not here does not exist and is refused wherever it is given. */
+/** Every broker setting, by name. */
 export const SETTINGS = {
   ...SERVER_SETTINGS,
   ...ACCESS_SETTINGS,
   ...TLS_SETTINGS,
   ...SASL_SETTINGS,
-  ...ENTRY_SETTINGS,
+  ...AUTHENTICATION_SETTINGS,
   ...LOG_SETTINGS,
   ...DISK_SETTINGS,
   ...REMOTE_SETTINGS,

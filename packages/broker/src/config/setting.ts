@@ -9,14 +9,14 @@ export type Dynamic = 'no' | 'cluster'
 
 export type Parsed<T> = { readonly value: T } | { readonly problem: string }
 
-/** One row of a table of settings: how its text becomes a value and back, and what to tell people about it. */
+/** The definition of a setting: its type, default, documentation, parser and formatter. */
 export interface Setting<T> {
   readonly kind: SettingKind
   readonly default: T
   readonly dynamic: Dynamic
   readonly isSensitive: boolean
   readonly doc: string
-  /** Hides what must not be shown of a text that was refused. Default: all of it may. */
+  /** Removes secrets from a rejected value before an error message quotes it. */
   readonly redact?: (text: string) => string
   /** What is allowed, as the rest of a sentence: 'a whole number from 1 to 10'. */
   readonly allowed: string
@@ -26,16 +26,16 @@ export interface Setting<T> {
   format(value: T): string | null
 }
 
-/** The value that a row yields. */
+/** The value type of a setting. */
 export type ValueOf<S> = S extends Setting<infer T> ? T : never
 
-interface Common<T> {
+interface SettingOptions<T> {
   readonly default: T
   readonly doc: string
   readonly dynamic?: Dynamic
 }
 
-interface NumberOptions extends Common<number> {
+interface NumberOptions extends SettingOptions<number> {
   readonly min?: number
   readonly max?: number
   /** A value inside the range that is not allowed. */
@@ -47,7 +47,7 @@ const INT_MAX = 2 ** 31 - 1
 export const LONG_MAX = Number.MAX_SAFE_INTEGER
 const LONG_MAX_TEXT = '9223372036854775807'
 
-export function boolean(options: Common<boolean>): Setting<boolean> {
+export function boolean(options: SettingOptions<boolean>): Setting<boolean> {
   return setting('boolean', options, {
     allowed: 'true or false',
     read: text => {
@@ -58,14 +58,14 @@ export function boolean(options: Common<boolean>): Setting<boolean> {
   })
 }
 
-/** 32 bits. */
+/** A 32-bit integer setting. */
 export function int(options: NumberOptions): Setting<number> {
-  return whole('int', options, { min: options.min ?? -INT_MAX - 1, max: options.max ?? INT_MAX })
+  return integerSetting('int', options, { min: options.min ?? -INT_MAX - 1, max: options.max ?? INT_MAX })
 }
 
-/** 64 bits on paper; see LONG_MAX. */
+/** A 64-bit integer setting, whose value is clamped to ±`LONG_MAX`. */
 export function long(options: NumberOptions): Setting<number> {
-  return whole('long', options, { min: options.min ?? -LONG_MAX, max: options.max ?? LONG_MAX })
+  return integerSetting('long', options, { min: options.min ?? -LONG_MAX, max: options.max ?? LONG_MAX })
 }
 
 export function double(options: NumberOptions & { readonly min: number; readonly max: number }): Setting<number> {
@@ -81,7 +81,7 @@ export function double(options: NumberOptions & { readonly min: number; readonly
 }
 
 export function string(
-  options: Common<string> & {
+  options: SettingOptions<string> & {
     readonly pattern?: RegExp
     readonly allowed?: string
     readonly redact?: (text: string) => string
@@ -96,8 +96,8 @@ export function string(
   return redact === undefined ? base : { ...base, redact }
 }
 
-/** A pattern of names, as its text; one that cannot be compiled is refused with the reason. */
-export function pattern(options: Common<string>): Setting<string> {
+/** A regular expression setting. Its value is the pattern's text, which must compile. */
+export function pattern(options: SettingOptions<string>): Setting<string> {
   const allowed = 'a regular expression in RE2 syntax'
   const base = setting('string', options, { allowed, read: text => text, format: value => value })
   return {
@@ -113,32 +113,32 @@ export function pattern(options: Common<string>): Setting<string> {
   }
 }
 
-/** Never shown again. Spaces around it belong to it. */
-export function password(options: Common<string>): Setting<string> {
+/** A sensitive string setting. Its value is not trimmed. */
+export function password(options: SettingOptions<string>): Setting<string> {
   const base = setting('password', options, { allowed: 'text', read: text => text, format: value => value })
   return { ...base, isSensitive: true, parse: text => ({ value: text }) }
 }
 
 export function oneOf<const V extends string>(
-  options: Common<NoInfer<V>> & { readonly values: readonly V[] }
+  options: SettingOptions<NoInfer<V>> & { readonly values: readonly V[] }
 ): Setting<V> {
   const { values } = options
   return setting<V>('enum', options, {
     allowed: `one of ${values.join(', ')}`,
-    read: text => ofAnyCase(values, text) ?? null,
+    read: text => findIgnoringCase(values, text) ?? null,
     format: value => value
   })
 }
 
-/** People write INFO, Gzip and createTime; there are never two values that differ in that alone. */
-function ofAnyCase<V extends string>(values: readonly V[], text: string): V | undefined {
+/** Users write INFO, Gzip and createTime, and no two allowed values differ only in case. */
+function findIgnoringCase<V extends string>(values: readonly V[], text: string): V | undefined {
   const lower = text.toLowerCase()
   return values.find(value => value.toLowerCase() === lower)
 }
 
-/** Comma separated. */
+/** A comma-separated list setting. */
 export function list(
-  options: Common<readonly string[]> & { readonly item?: RegExp; readonly allowed?: string }
+  options: SettingOptions<readonly string[]> & { readonly item?: RegExp; readonly allowed?: string }
 ): Setting<readonly string[]> {
   const { item, allowed = 'a comma-separated list' } = options
   return setting('list', options, {
@@ -151,29 +151,29 @@ export function list(
   })
 }
 
-/** Comma separated; never shown again. */
+/** A sensitive comma-separated list setting. */
 export function secrets(
-  options: Common<readonly string[]> & { readonly item: RegExp; readonly allowed: string }
+  options: SettingOptions<readonly string[]> & { readonly item: RegExp; readonly allowed: string }
 ): Setting<readonly string[]> {
   return { ...list(options), kind: 'password', isSensitive: true }
 }
 
-/** Comma separated, each item one of `values`; empty is allowed. */
+/** A comma-separated list of items from `values`, which may be empty. */
 export function listOf<const V extends string>(
-  options: Common<readonly NoInfer<V>[]> & { readonly values: readonly V[] }
+  options: SettingOptions<readonly NoInfer<V>[]> & { readonly values: readonly V[] }
 ): Setting<readonly V[]> {
   const { values } = options
   return setting<readonly V[]>('list', options, {
     allowed: `a comma-separated list of ${values.join(', ')}`,
     read: text => {
-      const items = [...new Set(splitList(text).map(each => ofAnyCase(values, each)))]
+      const items = [...new Set(splitList(text).map(each => findIgnoringCase(values, each)))]
       return items.every(each => each !== undefined) ? items : null
     },
     format: value => value.join(',')
   })
 }
 
-/** The same setting, not set by default: something else decides then. */
+/** Makes a setting unset by default, so that a fallback setting applies. */
 export function optional<T>(base: Setting<T>): Setting<T | null> {
   return { ...base, default: null, format: value => (value === null ? null : base.format(value)) }
 }
@@ -186,12 +186,16 @@ function splitList(text: string): string[] {
     .filter(each => each !== '')
 }
 
-/** Kafka's maximum of a long stands for our largest exact number. */
+/** Formats `LONG_MAX` as Java's Long.MAX_VALUE. */
 export function formatLong(value: number): string {
   return value >= LONG_MAX ? LONG_MAX_TEXT : String(value)
 }
 
-function whole(kind: 'int' | 'long', options: NumberOptions, range: { min: number; max: number }): Setting<number> {
+function integerSetting(
+  kind: 'int' | 'long',
+  options: NumberOptions,
+  range: { min: number; max: number }
+): Setting<number> {
   const { min, max } = range
   const format = kind === 'long' ? formatLong : String
   const lowest = min === -LONG_MAX ? '-9223372036854775808' : String(min)
@@ -200,7 +204,7 @@ function whole(kind: 'int' | 'long', options: NumberOptions, range: { min: numbe
     allowed: `a whole number from ${lowest} to ${format(max)}${except === undefined ? '' : `, except ${except}`}`,
     read: text => {
       if (!/^[+-]?\d{1,19}$/.test(text)) return null
-      // Compared exactly, so that one above the 64-bit maximum is refused and not rounded into it.
+      // Compared exactly, so that one above the 64-bit maximum is rejected and not rounded into it.
       const exact = BigInt(text.replace('+', ''))
       if (exact > BigInt(format(max)) || exact < BigInt(lowest) || Number(exact) === except) return null
       return Math.max(Math.min(Number(exact), LONG_MAX), -LONG_MAX)
@@ -211,14 +215,14 @@ function whole(kind: 'int' | 'long', options: NumberOptions, range: { min: numbe
 
 function setting<T>(
   kind: SettingKind,
-  { default: fallback, doc, dynamic = 'no' }: Common<T>,
-  how: {
+  { default: fallback, doc, dynamic = 'no' }: SettingOptions<T>,
+  codec: {
     readonly allowed: string
     readonly read: (text: string) => T | null
     readonly format: (value: T) => string | null
   }
 ): Setting<T> {
-  const { allowed, read, format } = how
+  const { allowed, read, format } = codec
   return {
     kind,
     default: fallback,

@@ -26,38 +26,41 @@ export interface ShareGroupSettings {
   readonly blockedMax: number
 }
 
-/** A group's own settings over those of the broker. It parses every value, so callers cache the result. */
-export function shareGroupSettings(own: ReadonlyMap<string, string>, broker: ConfigValues): ShareGroupSettings {
-  const deadLetterTopic = groupValue('errors.deadletterqueue.topic.name', own, broker)
+/** Applies a share group's overrides to the broker's defaults. It parses every value, so callers cache the result. */
+export function shareGroupSettings(overrides: ReadonlyMap<string, string>, broker: ConfigValues): ShareGroupSettings {
+  const deadLetterTopic = groupValue('errors.deadletterqueue.topic.name', overrides, broker)
   return {
-    sessionTimeoutMs: groupValue('share.session.timeout.ms', own, broker),
-    heartbeatIntervalMs: groupValue('share.heartbeat.interval.ms', own, broker),
-    lockDurationMs: groupValue('share.record.lock.duration.ms', own, broker),
-    deliveryCountLimit: groupValue('share.delivery.count.limit', own, broker),
-    locksMax: groupValue('share.partition.max.record.locks', own, broker),
-    isReadCommitted: groupValue('share.isolation.level', own, broker) === 'read_committed',
-    isRenewEnabled: groupValue('share.renew.acknowledge.enable', own, broker),
-    offsetReset: parseOffsetReset(groupValue('share.auto.offset.reset', own, broker)) ?? 'latest',
+    sessionTimeoutMs: groupValue('share.session.timeout.ms', overrides, broker),
+    heartbeatIntervalMs: groupValue('share.heartbeat.interval.ms', overrides, broker),
+    lockDurationMs: groupValue('share.record.lock.duration.ms', overrides, broker),
+    deliveryCountLimit: groupValue('share.delivery.count.limit', overrides, broker),
+    locksMax: groupValue('share.partition.max.record.locks', overrides, broker),
+    isReadCommitted: groupValue('share.isolation.level', overrides, broker) === 'read_committed',
+    isRenewEnabled: groupValue('share.renew.acknowledge.enable', overrides, broker),
+    offsetReset: parseOffsetReset(groupValue('share.auto.offset.reset', overrides, broker)) ?? 'latest',
     deadLetterTopic: deadLetterTopic === '' ? null : deadLetterTopic,
-    copiesDeadLetters: groupValue('errors.deadletterqueue.copy.record.enable', own, broker),
-    backoffMs: groupValue('share.retry.backoff.ms', own, broker),
-    backoffMaxMs: groupValue('share.retry.backoff.max.ms', own, broker),
-    isKeyOrdered: groupValue('share.key.ordering.enable', own, broker),
-    isDelayEnabled: groupValue('share.delay.enable', own, broker),
+    copiesDeadLetters: groupValue('errors.deadletterqueue.copy.record.enable', overrides, broker),
+    backoffMs: groupValue('share.retry.backoff.ms', overrides, broker),
+    backoffMaxMs: groupValue('share.retry.backoff.max.ms', overrides, broker),
+    isKeyOrdered: groupValue('share.key.ordering.enable', overrides, broker),
+    isDelayEnabled: groupValue('share.delay.enable', overrides, broker),
     waitingMax: broker['group.share.partition.max.waiting.records'],
     blockedMax: broker['group.share.partition.max.blocked.records']
   }
 }
 
-/** Like `shareGroupSettings`, but it parses again only after a change. The metadata image changes `own` in place. */
+/** Like `shareGroupSettings`, but it parses again only after a change. The metadata image changes `overrides` in place. */
 export function cachedShareGroupSettings(): typeof shareGroupSettings {
-  const cache = new WeakMap<object, { own: [string, string][]; broker: ConfigValues; settings: ShareGroupSettings }>()
-  return (own, broker) => {
-    const cached = cache.get(own)
-    const isSame = cached?.broker === broker && cached.own.length === own.size
-    if (isSame && cached.own.every(([name, value]) => own.get(name) === value)) return cached.settings
-    const settings = shareGroupSettings(own, broker)
-    cache.set(own, { own: [...own], broker, settings })
+  const cache = new WeakMap<
+    object,
+    { overrides: [string, string][]; broker: ConfigValues; settings: ShareGroupSettings }
+  >()
+  return (overrides, broker) => {
+    const cached = cache.get(overrides)
+    const isSame = cached?.broker === broker && cached.overrides.length === overrides.size
+    if (isSame && cached.overrides.every(([name, value]) => overrides.get(name) === value)) return cached.settings
+    const settings = shareGroupSettings(overrides, broker)
+    cache.set(overrides, { overrides: [...overrides], broker, settings })
     return settings
   }
 }

@@ -4,23 +4,27 @@ import { listenerSettingOf } from './listener-variables.ts'
 import { readProperties } from './read-properties.ts'
 import { readYaml } from './read-yaml.ts'
 import { environmentName, SETTING_NAMES } from './schema.ts'
-import { ALIASES, type Findings, type Settings, sortEntries } from './sort-entries.ts'
+import { ALIASES, classifyEntries, type Diagnostics, type Settings } from './sort-entries.ts'
 import { didYouMean } from './suggest.ts'
 
-/** Both formats of files; the name of a file decides only where its content does not. */
-export async function readFile(path: string, text: string, findings: Findings): Promise<Settings> {
+/** Reads a YAML or `.properties` file. */
+export async function readFile(path: string, text: string, diagnostics: Diagnostics): Promise<Settings> {
   const content = text.replace(/^\uFEFF/, '')
-  // Most brokers have no file: a parser for YAML is an eighth of all modules.
-  if (content.trim() === '') return sortEntries([], { isLastInForce: true }, findings)
+  // Most brokers have no file, and need not load the YAML parser, which is an eighth of all modules.
+  if (content.trim() === '') return classifyEntries([], { allowsDuplicates: true }, diagnostics)
   if (!isProperties(path, content)) {
-    return sortEntries(await readYaml(path, content, findings.problems), { isLastInForce: false }, findings)
+    return classifyEntries(
+      await readYaml(path, content, diagnostics.problems),
+      { allowsDuplicates: false },
+      diagnostics
+    )
   }
   const entries = readProperties(path, content).map(entry => ({ ...entry, text: withoutQuotes(entry.text) }))
-  // As in Kafka, whose files people extend at the end.
-  return sortEntries(entries, { isLastInForce: true }, findings)
+  // As in Kafka, the last value wins, because users append overrides to the file.
+  return classifyEntries(entries, { allowsDuplicates: true }, diagnostics)
 }
 
-/** `.properties` by name, or by a first line such as `node.id=1`. */
+/** Detects a `.properties` file by its extension, or by a first line such as `node.id=1`. */
 function isProperties(path: string, text: string): boolean {
   const first = /^[^\S\n]*(?![#!\s]|---).+$/m.exec(text)?.[0] ?? ''
   return /\.properties$/i.test(path) || /^\s*[\w.-]+\s*=/.test(first)
@@ -28,16 +32,16 @@ function isProperties(path: string, text: string): boolean {
 
 /** Names the configuration file when no flag does. */
 export const FILE_VARIABLE = 'STREAMBUS_CONFIG'
-/** Names a file that every other source wins over: what an image brings along. */
+/** Names a file of defaults, such as those of a container image. Every other source overrides it. */
 export const DEFAULTS_VARIABLE = 'STREAMBUS_DEFAULTS'
-/** Talks more, whatever STREAMBUS_LOG_LEVEL says: what somebody who looks for a mistake sets beside it. */
+/** Enables debug logging, regardless of STREAMBUS_LOG_LEVEL. */
 const DEBUG_VARIABLE = 'STREAMBUS_DEBUG'
 const KAFKA_VARIABLES = 'STREAMBUS_KAFKA_VARIABLES'
 
-/** Variables that begin with STREAMBUS_ and are no settings. */
+/** Variables that begin with STREAMBUS_ but are not settings. */
 const FOREIGN_VARIABLES = [
   new RegExp(`^(${FILE_VARIABLE}|${DEFAULTS_VARIABLE}|${DEBUG_VARIABLE})$`),
-  // The command line's own, and the one of docker/compose.yaml.
+  // The variables of the CLI and of docker/compose.yaml.
   /^STREAMBUS_(APPLY|BOOTSTRAP|ADMIN|BIND|COMMAND_CONFIG)$/,
   // STREAMBUS_KAFKA_VARIABLES, and the test and bench tools of this repository.
   /^STREAMBUS_((TEST|BENCH|COMPAT|KAFKA)_|(MINIO|CHROMIUM)$)/
@@ -69,7 +73,7 @@ export type Environment = Readonly<Record<string, string | undefined>>
 const KAFKA_SECURITY_NAME =
   /^(AUTHORIZER_CLASS_NAME|SSL_CLIENT_AUTH|SASL_ENABLED_MECHANISMS|LISTENER_NAME_\w+_(?:SSL|SASL)_\w+)$/
 
-/** The name behind `KAFKA_` of a variable that asks for security; null for any other variable. */
+/** The name, without `KAFKA_`, of a variable that enables security; null for any other variable. */
 function kafkaSecurityName(variable: string, text: string): string | null {
   const [, name = ''] = /^KAFKA_(?:CFG_)?(.+)$/.exec(variable) ?? []
   if (name === 'LISTENERS') return /(?:SSL|SASL_PLAINTEXT):\/\//i.test(text) ? name : null
@@ -85,17 +89,17 @@ function kafkaSecurityName(variable: string, text: string): string | null {
 /** `listeners`: the names of the broker's listeners, for variables with a listener prefix. */
 export function readEnvironment(
   environment: Environment,
-  findings: Findings,
+  diagnostics: Diagnostics,
   listeners: readonly string[] = []
 ): Settings {
   const names = new Map([...ALIASES.keys(), ...SETTING_NAMES].map(name => [environmentName(name), name]))
   const entries: Entry[] = []
-  const readsKafka = readsKafkaVariables(environment, findings.problems)
+  const readsKafka = readsKafkaVariables(environment, diagnostics.problems)
   for (const [variable, text] of Object.entries(environment)) {
-    const ofKafka = readsKafka ? null : kafkaSecurityName(variable, text ?? '')
-    if (ofKafka !== null && environment[environmentName(ofKafka)] === undefined) {
-      const remedy = `set ${KAFKA_VARIABLES}=true, or rename it to ${environmentName(ofKafka)}`
-      findings.problems.push(`environment variable ${variable} is ignored: ${remedy}`)
+    const securityName = readsKafka ? null : kafkaSecurityName(variable, text ?? '')
+    if (securityName !== null && environment[environmentName(securityName)] === undefined) {
+      const remedy = `set ${KAFKA_VARIABLES}=true, or rename it to ${environmentName(securityName)}`
+      diagnostics.problems.push(`environment variable ${variable} is ignored: ${remedy}`)
     }
     if (text === undefined || !variable.startsWith(environmentName('')) || isForeign(variable, text)) continue
     const rest = variable.slice(environmentName('').length)
@@ -106,8 +110,8 @@ export function readEnvironment(
     const variable = where.slice(where.lastIndexOf(' ') + 1)
     return `${where} is not a setting${didYouMean(variable, names.keys())}`
   }
-  const sorted = sortEntries(entries, { isLastInForce: true, unknown }, findings)
-  const debug = debugLevel(environment[DEBUG_VARIABLE] ?? '', findings.problems)
+  const sorted = classifyEntries(entries, { allowsDuplicates: true, unknown }, diagnostics)
+  const debug = debugLevel(environment[DEBUG_VARIABLE] ?? '', diagnostics.problems)
   return debug === null ? sorted : { ...sorted, given: new Map([...sorted.given, ['log.level', debug]]) }
 }
 
@@ -120,11 +124,11 @@ function debugLevel(text: string, problems: string[]): { readonly text: string; 
   return null
 }
 
-export function readFlags(flags: Readonly<Record<string, string>>, where: string, findings: Findings): Settings {
+export function readFlags(flags: Readonly<Record<string, string>>, where: string, diagnostics: Diagnostics): Settings {
   const entries = Object.entries(flags).map(([name, text]) => ({
     name,
     text: withoutQuotes(text),
     where
   }))
-  return sortEntries(entries, { isLastInForce: true }, findings)
+  return classifyEntries(entries, { allowsDuplicates: true }, diagnostics)
 }

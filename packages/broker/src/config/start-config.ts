@@ -7,12 +7,12 @@ import { type Config, type ConfigInput, loadConfig } from './load.ts'
 import { DEFAULTS_VARIABLE, type Environment, FILE_VARIABLE, readsKafkaVariables } from './sources.ts'
 
 export interface StartInput {
-  /** What `--config` says. Default: the file that STREAMBUS_CONFIG names, if any. */
+  /** The value of `--config`. Default: the file that STREAMBUS_CONFIG names, if any. */
   readonly configFile?: string
   readonly flags?: Readonly<Record<string, string>>
   readonly environment: Environment
   readonly willHaveClusterCa?: ConfigInput['willHaveClusterCa']
-  /** Throws the system's errors. */
+  /** Reads a file, and throws Node's system errors. */
   readonly readFile: (path: string) => Uint8Array
 }
 
@@ -20,8 +20,8 @@ export interface StartInput {
 export function startConfig(input: StartInput): Promise<Config> {
   const { configFile, flags = {}, environment, readFile, willHaveClusterCa = false } = input
   const variable = (name: string): string => withoutQuotes(environment[name] ?? '').trim()
-  const read = (path: string, said: string): { path: string; text: string } | undefined =>
-    path === '' ? undefined : { path, text: textOf(path, said, readFile) }
+  const read = (path: string, origin: string): { path: string; text: string } | undefined =>
+    path === '' ? undefined : { path, text: textOf(path, origin, readFile) }
   const defaults = read(variable(DEFAULTS_VARIABLE), DEFAULTS_VARIABLE)
   // Outside the image these paths may belong to a Kafka installation on the same machine.
   const isImage = defaults !== undefined && readsKafkaVariables(environment)
@@ -42,7 +42,7 @@ export function startConfig(input: StartInput): Promise<Config> {
   })
 }
 
-function textOf(path: string, said: string, readFile: StartInput['readFile']): string {
+function textOf(path: string, origin: string, readFile: StartInput['readFile']): string {
   let bytes: Uint8Array
   try {
     bytes = readFile(path)
@@ -52,14 +52,14 @@ function textOf(path: string, said: string, readFile: StartInput['readFile']): s
       code === 'EISDIR'
         ? 'it is a directory, which Docker creates when the source file of a bind mount is missing'
         : 'check the path and its permissions'
-    throw new ConfigErrors([`${said} ${path}: cannot be read (${code}); ${hint}`])
+    throw new ConfigErrors([`${origin} ${path}: cannot be read (${code}); ${hint}`])
   }
   try {
     return decodeText(bytes)
   } catch (error) {
     if (!(error instanceof TextError)) throw error
     const text = Buffer.from(bytes).toString('latin1')
-    // Letters of some code page in comments hinder nobody.
+    // A legacy encoding is harmless if only comments have non-ASCII characters.
     if (/^\p{ASCII}*$/u.test(text.replace(/^\s*[#!].*$/gm, ''))) return text
     throw new ConfigErrors([`${path}: ${error.message}`])
   }

@@ -1,10 +1,10 @@
 // Normalizes the value of a dynamic setting before it is stored.
-import { isOwnGroupSettingName, OWN_GROUP_SETTINGS } from './group-schema.ts'
+import { GROUP_CONFIGS, isGroupConfigName } from './group-schema.ts'
 import { isSettingName, SETTINGS } from './schema.ts'
 import type { Setting } from './setting.ts'
 import { isTopicSettingName, TOPIC_SETTINGS } from './topic-schema.ts'
 
-/** Who writes COMPACT means compact: it is kept in the one spelling that every version of the broker reads. */
+/** Normalizes a value before it is stored, such as COMPACT to compact, so that every broker version can parse it. */
 export function storedText(resource: 'topic' | 'broker' | 'group', name: string, text: string): string {
   const setting = settingOf(resource, name)
   if (setting?.kind !== 'enum' && setting?.kind !== 'list') return text
@@ -14,6 +14,6 @@ export function storedText(resource: 'topic' | 'broker' | 'group', name: string,
 
 function settingOf(resource: 'topic' | 'broker' | 'group', name: string): Setting<unknown> | null {
   if (resource === 'broker') return isSettingName(name) ? SETTINGS[name] : null
-  if (resource === 'group') return isOwnGroupSettingName(name) ? OWN_GROUP_SETTINGS[name].setting : null
+  if (resource === 'group') return isGroupConfigName(name) ? GROUP_CONFIGS[name].setting : null
   return isTopicSettingName(name) ? TOPIC_SETTINGS[name].setting : null
 }

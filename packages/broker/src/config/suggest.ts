@@ -1,7 +1,7 @@
 // Suggests the most similar known name when a setting is misspelt.
 const DISTANCE_MAX_SHARE = 0.34
 
-/** ' (did you mean log.retention.ms?)', or '' when nothing known is near. */
+/** Returns a hint such as ' (did you mean log.retention.ms?)', or '' if no known name is similar. */
 export function didYouMean(unknown: string, known: Iterable<string>): string {
   const plain = plainName(unknown)
   let nearest = ''
@@ -16,7 +16,7 @@ export function didYouMean(unknown: string, known: Iterable<string>): string {
   return nearest === '' ? '' : ` (did you mean ${nearest}?)`
 }
 
-/** `LOG_DIRS`, `log-dirs` and `logDirs` are all nearly `log.dirs`. */
+/** Normalizes `LOG_DIRS`, `log-dirs` and `logDirs` to `log.dirs`. */
 function plainName(name: string): string {
   return name
     .replace(/([a-z])([A-Z])/g, '$1.$2')
@@ -24,7 +24,7 @@ function plainName(name: string): string {
     .toLowerCase()
 }
 
-/** Single insertions, deletions and replacements that make `b` of `a`; `limit` when that many or more. */
+/** The Levenshtein distance between `a` and `b`, capped at `limit`. */
 export function editDistance(a: string, b: string, limit: number): number {
   if (Math.abs(a.length - b.length) >= limit) return limit
   let row = Array.from({ length: b.length + 1 }, (_, column) => column)

@@ -5,13 +5,13 @@ import { boolean, LONG_MAX, list, long, oneOf, type Setting, string, type ValueO
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 
-/** A broker setting that a topic setting starts from; `unitMs` where it counts in another unit. */
+/** A broker setting that provides a topic setting's default. `unitMs` converts its minutes or hours to ms. */
 export interface Ancestor {
   readonly name: SettingName
   readonly unitMs: number
 }
 
-/** A topic setting: its own row, and the broker settings it starts from, the first that is set. */
+/** A topic setting's definition, and the broker settings that provide its default, in order of precedence. */
 export interface TopicSetting<T> {
   readonly setting: Setting<T>
   readonly ancestors: readonly Ancestor[]
@@ -22,7 +22,7 @@ const THROTTLED = {
   item: /^(\*|\d+:\d+)$/,
   allowed: '* or a comma-separated list of partition:broker'
 } as const
-const ONE_FORMAT = 'No effect: records are always stored and served in format v2.'
+const MESSAGE_FORMAT_DOC = 'No effect: records are always stored and served in format v2.'
 
 const SCHEMAS = {
   values: ['none', 'id', 'payload'],
@@ -39,31 +39,31 @@ export const TOPIC_SETTINGS = {
   'compression.lz4.level': from('compression.lz4.level'),
   'compression.type': from('compression.type'),
   'compression.zstd.level': from('compression.zstd.level'),
-  'confluent.key.schema.validation': own(
+  'confluent.key.schema.validation': topicOnly(
     boolean({ default: false, doc: "Confluent's name for streambus.key.schema.validation=id." })
   ),
-  'confluent.value.schema.validation': own(
+  'confluent.value.schema.validation': topicOnly(
     boolean({
       default: false,
       doc: "Confluent's name for streambus.value.schema.validation=id."
     })
   ),
   'delete.retention.ms': from('log.cleaner.delete.retention.ms'),
-  'errors.deadletterqueue.group.enable': own(
+  'errors.deadletterqueue.group.enable': topicOnly(
     boolean({ default: false, doc: 'Whether share groups may use this topic as their dead-letter topic.' })
   ),
   'file.delete.delay.ms': from('log.segment.delete.delay.ms'),
   'flush.messages': from('log.flush.interval.messages'),
   'flush.ms': from('log.flush.interval.ms'),
   'flush.policy': from('log.flush.policy'),
-  'follower.replication.throttled.replicas': own(
+  'follower.replication.throttled.replicas': topicOnly(
     list({
       ...THROTTLED,
       doc: 'No effect: follower.replication.throttled.rate applies to every partition being reassigned.'
     })
   ),
   'index.interval.bytes': from('log.index.interval.bytes'),
-  'leader.replication.throttled.replicas': own(
+  'leader.replication.throttled.replicas': topicOnly(
     list({
       ...THROTTLED,
       doc: 'No effect: follower.replication.throttled.rate applies to every partition being reassigned.'
@@ -80,30 +80,30 @@ export const TOPIC_SETTINGS = {
   'min.compaction.lag.ms': from('log.cleaner.min.compaction.lag.ms'),
   'min.insync.replicas': from('min.insync.replicas'),
   preallocate: from('log.preallocate'),
-  'remote.copy.lag.bytes': own(
+  'remote.copy.lag.bytes': topicOnly(
     long({
       default: -1,
       min: -1,
       doc: 'A closed segment is uploaded once this many bytes follow it, or by remote.copy.lag.ms if that is sooner. -1: the local retention size.'
     })
   ),
-  'remote.copy.lag.ms': own(
+  'remote.copy.lag.ms': topicOnly(
     long({
       default: 0,
       min: -1,
       doc: 'A closed segment is uploaded once its newest record is this old, or by remote.copy.lag.bytes if that is sooner. -1: the local retention time.'
     })
   ),
-  'remote.log.copy.disable': own(
+  'remote.log.copy.disable': topicOnly(
     boolean({ default: false, doc: 'Stops the uploads of a tiered topic. Its remote segments stay until they expire.' })
   ),
-  'remote.log.delete.on.disable': own(
+  'remote.log.delete.on.disable': topicOnly(
     boolean({
       default: false,
       doc: 'Allows remote.storage.enable=false on a tiered topic, which deletes its remote segments.'
     })
   ),
-  'remote.storage.enable': own(
+  'remote.storage.enable': topicOnly(
     boolean({
       default: false,
       doc: 'Uploads closed segments to remote.storage.url, so that local.retention.* can delete them from the disks. A tiered topic is never compacted.'
@@ -140,13 +140,13 @@ export const TOPIC_SETTINGS = {
       { name: 'log.roll.hours', unitMs: HOUR_MS }
     ]
   ),
-  'streambus.key.schema.validation': own(
+  'streambus.key.schema.validation': topicOnly(
     oneOf({
       ...SCHEMAS,
       doc: 'Schema validation of record keys against the subject TOPIC-key, with the modes of streambus.value.schema.validation.'
     })
   ),
-  'streambus.value.schema.validation': own(
+  'streambus.value.schema.validation': topicOnly(
     oneOf({
       ...SCHEMAS,
       doc: 'Schema validation of record values. id: reject a value without a schema id of the subject TOPIC-value. payload: also reject a value that does not match that schema.'
@@ -161,8 +161,8 @@ export const TOPIC_SETTINGS = {
  */
 export const IGNORED_TOPIC_SETTINGS: ReadonlyMap<string, Setting<unknown>> = new Map(
   Object.entries({
-    'message.downconversion.enable': boolean({ default: true, doc: ONE_FORMAT }),
-    'message.format.version': string({ default: '', doc: ONE_FORMAT }),
+    'message.downconversion.enable': boolean({ default: true, doc: MESSAGE_FORMAT_DOC }),
+    'message.format.version': string({ default: '', doc: MESSAGE_FORMAT_DOC }),
     'message.timestamp.difference.max.ms': long({
       default: LONG_MAX,
       min: 0,
@@ -185,7 +185,7 @@ export function isTopicSettingName(name: string): name is TopicSettingName {
   return Object.hasOwn(TOPIC_SETTINGS, name)
 }
 
-/** The value that a topic has without one of its own. */
+/** The value for a topic that does not override the setting. */
 export function inherited(name: TopicSettingName, broker: ConfigValues): unknown {
   const { setting, ancestors } = TOPIC_SETTINGS[name]
   for (const ancestor of ancestors) {
@@ -208,6 +208,6 @@ function fromFirst<T>(base: Setting<T | null>, ancestors: readonly Ancestor[]): 
   return { setting: base as Setting<T>, ancestors }
 }
 
-function own<T>(setting: Setting<T>): TopicSetting<T> {
+function topicOnly<T>(setting: Setting<T>): TopicSetting<T> {
   return { setting, ancestors: [] }
 }

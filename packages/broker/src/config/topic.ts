@@ -29,7 +29,7 @@ export interface TopicSettings {
   readonly messageTimestampAfterMaxMs: number
   /** As configured; null: not set anywhere. `effectiveMinInSync` gives the value that a partition enforces. */
   readonly minInsyncReplicas: number | null
-  /** False when cleanup.policy lacks delete: age and size remove nothing then. */
+  /** False if cleanup.policy lacks delete, so that retention removes nothing. */
   readonly retentionDeletes: boolean
   /** Null: no segments are uploaded, and `log` has the local retention. Otherwise it has the total one. */
   readonly tiering: Tiering | null
@@ -39,7 +39,7 @@ export interface TopicSettings {
   readonly schemaRules: SchemaRules | null
 }
 
-/** Whether a field has to name a schema of its subject, and to fit it. */
+/** How a key or value is validated: not at all, by its schema id, or also against that schema. */
 export type SchemaRule = 'none' | 'id' | 'payload'
 
 export interface SchemaRules {
@@ -69,22 +69,22 @@ export function acceptsDeadLetters(configs: ReadonlyMap<string, string>): boolea
   return configs.get('errors.deadletterqueue.group.enable')?.trim().toLowerCase() === 'true'
 }
 
-/** What is wrong with a topic's own settings, taken together; empty when nothing is. */
+/** Validates a topic's overrides, individually and in combination. */
 export function validateTopicConfigs(configs: ReadonlyMap<string, string>): readonly TopicConfigProblem[] {
   const problems: TopicConfigProblem[] = []
   for (const [name, text] of configs) {
     const message = topicConfigProblem(name, text)
     if (message !== null) problems.push({ name, message })
   }
-  if (problems.length === 0) checkTogether(configs, problems)
+  if (problems.length === 0) checkCombinations(configs, problems)
   return problems
 }
 
-/** What is wrong with one setting of a topic by itself; null when nothing is. */
+/** Validates one topic setting, and returns the error or null. */
 export function topicConfigProblem(name: string, text: string): string | null {
   const setting = isTopicSettingName(name) ? TOPIC_SETTINGS[name].setting : IGNORED_TOPIC_SETTINGS.get(name)
   if (setting === undefined) {
-    const descendant = TOPIC_SETTING_NAMES.find(own => startsFrom(own, name))
+    const descendant = TOPIC_SETTING_NAMES.find(own => inheritsFrom(own, name))
     const hint =
       descendant === undefined ? didYouMean(name, TOPIC_SETTING_NAMES) : `: the topic setting is ${descendant}`
     return `${name} is not a topic setting${hint}`
@@ -93,12 +93,12 @@ export function topicConfigProblem(name: string, text: string): string | null {
   return 'problem' in parsed ? `${name} is "${text}": must be ${parsed.problem}` : null
 }
 
-/** Whether the broker's setting `name`, perhaps written without its `log.`, is what topics take for `own`. */
-function startsFrom(own: TopicSettingName, name: string): boolean {
+/** Whether the broker setting `name`, with or without its `log.` prefix, is the default of the topic setting `own`. */
+function inheritsFrom(own: TopicSettingName, name: string): boolean {
   return TOPIC_SETTINGS[own].ancestors.some(ancestor => ancestor.name === name || ancestor.name === `log.${name}`)
 }
 
-/** Every topic setting: the topic's own value over that of `broker`. One that cannot be read counts as not set. */
+/** Resolves every topic setting from the overrides and `broker`. An override that cannot be parsed is ignored. */
 export function topicValues(configs: ReadonlyMap<string, string>, broker: ConfigValues): TopicValues {
   const entries = TOPIC_SETTING_NAMES.map(name => {
     const text = configs.get(name)
@@ -108,7 +108,7 @@ export function topicValues(configs: ReadonlyMap<string, string>, broker: Config
   return Object.fromEntries(entries) as TopicValues
 }
 
-/** A topic's settings over those of the broker. */
+/** Applies a topic's overrides to the broker's defaults. */
 export function topicSettings(configs: ReadonlyMap<string, string>, broker: ConfigValues): TopicSettings {
   const values = topicValues(configs, broker)
   const flushPolicy = values['flush.policy']
@@ -126,8 +126,8 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     segmentMs: values['segment.ms'],
     segmentBytes: values['segment.bytes'],
     maxMessageBytes,
-    hasOwnSegmentMs: isOwn('segment.ms', configs),
-    hasOwnSegmentBytes: isOwn('segment.bytes', configs)
+    hasOwnSegmentMs: isOverridden('segment.ms', configs),
+    hasOwnSegmentBytes: isOverridden('segment.bytes', configs)
   })
   // The active segment is never compacted, so it must not hold records longer than the lag allows.
   const segmentMs = isCompacted ? Math.min(limits.segmentMs, maxCompactionLagMs) : limits.segmentMs
@@ -175,14 +175,14 @@ function schemaRules(values: TopicValues): SchemaRules | null {
   return rules.key === 'none' && rules.value === 'none' ? null : rules
 }
 
-/** Whether the topic sets `name` itself, to something that can be read. */
-function isOwn(name: string, configs: ReadonlyMap<string, string>): boolean {
+/** Whether the topic has a valid override for `name`. */
+function isOverridden(name: string, configs: ReadonlyMap<string, string>): boolean {
   const text = configs.get(name)
   return text !== undefined && topicConfigProblem(name, text) === null
 }
 
-/** Rules between settings, as Kafka's LogConfig.validate has them. */
-function checkTogether(configs: ReadonlyMap<string, string>, problems: TopicConfigProblem[]): void {
+/** Checks the constraints between settings, like Kafka's LogConfig.validate. */
+function checkCombinations(configs: ReadonlyMap<string, string>, problems: TopicConfigProblem[]): void {
   const number = (name: string): number => Number(configs.get(name) ?? Number.NaN)
   const [lagMin, lagMax] = [number('min.compaction.lag.ms'), number('max.compaction.lag.ms')]
   if (lagMin > lagMax) {

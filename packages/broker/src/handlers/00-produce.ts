@@ -32,9 +32,9 @@ import type { Replica } from '../replica/replica.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { OPEN_ACCESS } from '../security/access.ts'
-import { isMoved, type LeaderName, type TellLeaders, whenHeard } from './current-leaders.ts'
+import { delayLeaderHint, isNotLeaderError, type LeaderIdAndEpoch, type TellLeaders } from './current-leaders.ts'
 import { type Answer, type Handler, type RequestContext, Unanswered } from './handler.ts'
-import { beginsTransaction, type StartedTransactions, TransactionStart } from './transaction-start.ts'
+import { beginsTransaction, TransactionStart, type TransactionVerifier } from './transaction-start.ts'
 
 const TIMEOUT_MS_MAX = 300_000
 
@@ -67,7 +67,7 @@ export interface ProduceDependencies {
   readonly partitions: PartitionSet
   readonly probe: PartitionProbe
   readonly clock: Clock
-  readonly transactions: StartedTransactions
+  readonly transactions: TransactionVerifier
   /** Default: nobody else leads. */
   readonly tellLeaders?: TellLeaders
 }
@@ -165,7 +165,7 @@ class ProduceCall {
     const { probe, tellLeaders } = this.#dependencies
     probe.produceHandled(this.#acks)
     if (this.#acks === 0) return new Unanswered({ responses }, this.#failedCount > 0)
-    const hasMoved = responses.some(({ partitionResponses }) => partitionResponses.some(isMoved))
+    const hasMoved = responses.some(({ partitionResponses }) => partitionResponses.some(isNotLeaderError))
     const { session, apiVersion } = this.#context
     if (!hasMoved || tellLeaders === undefined || session === undefined || apiVersion < LEADERS_SINCE)
       return { responses }
@@ -174,11 +174,11 @@ class ProduceCall {
       topicId,
       answers: partitionResponses.map((answer: PartitionAnswer) => ({
         ...answer,
-        tell: (leader: LeaderName) => void Object.assign(answer, { currentLeader: leader })
+        tell: (leader: LeaderIdAndEpoch) => void Object.assign(answer, { currentLeader: leader })
       }))
     }))
     const nodeEndpoints = tellLeaders(topics, session)
-    return whenHeard({ responses, nodeEndpoints }, this.#dependencies.clock)
+    return delayLeaderHint({ responses, nodeEndpoints }, this.#dependencies.clock)
   }
 
   #isTurnOver(): boolean {

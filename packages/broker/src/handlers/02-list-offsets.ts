@@ -1,6 +1,5 @@
-// Handles ListOffsets v1–11: finds the first, last or time-based offset of partitions. v2: isolation. v4: leader
-// epoch. v7: max timestamp (-3). v8: earliest local (-4). v9: latest tiered (-5). v11: earliest that is to be tiered
-// (-6).
+// Handles ListOffsets v1–11: finds the first, last or time-based offset of partitions. v2: isolation. v4: leader epoch.
+// v7: max timestamp (-3). v8: earliest local (-4). v9: latest tiered (-5). v11: earliest pending upload (-6).
 
 import type { Clock } from '@streambus/base'
 import { resultSoon } from '@streambus/base/scheduling'
@@ -33,20 +32,24 @@ const LATEST_TIERED = -5
 const EARLIEST_PENDING_UPLOAD = -6
 const LEADER_EPOCH_SINCE = 4
 const OFFSET_NOT_AVAILABLE_SINCE = 5
-/** What does not depend on where the partition ends. */
-const STARTS: ReadonlySet<number> = new Set([EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING_UPLOAD])
-/** Below the patience of every client, and how long those wait that cannot say it. */
+/** The special timestamps whose result does not depend on the end offset. */
+const START_TIMESTAMPS: ReadonlySet<number> = new Set([
+  EARLIEST,
+  EARLIEST_LOCAL,
+  LATEST_TIERED,
+  EARLIEST_PENDING_UPLOAD
+])
+/** The longest wait for a commit. It is below every client's timeout, and is the default if a request has none. */
 const WAIT_MS_MAX = 5_000
 /** How long a start offset waits for the remote index that has its leader epoch. */
 const EPOCH_WAIT_MS = 500
 const REMOTE_WAIT_MS_MAX = 300_000
 /** Time budget per event loop turn, for a request with many partitions. */
 const TURN_MS = 5
-/** So many are answered between two looks at the clock. */
-const PARTITIONS_PER_LOOK = 32
-const NOBODY: ReadonlySet<Leadership> = new Set()
+const PARTITIONS_PER_STEP = 32
+const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 /** The first version that knows each special timestamp. */
-const SINCE: ReadonlyMap<number, number> = new Map([
+const MIN_VERSIONS: ReadonlyMap<number, number> = new Map([
   [LATEST, 1],
   [EARLIEST, 1],
   [MAX_TIMESTAMP, 7],
@@ -54,16 +57,16 @@ const SINCE: ReadonlyMap<number, number> = new Map([
   [LATEST_TIERED, 9],
   [EARLIEST_PENDING_UPLOAD, 11]
 ])
-const NOTHING: Found = { offset: -1, timestamp: -1, leaderEpoch: -1 }
+const NOT_FOUND: TimestampAndOffset = { offset: -1, timestamp: -1, leaderEpoch: -1 }
 
-interface Found {
+interface TimestampAndOffset {
   readonly offset: number
   readonly timestamp: number
   readonly leaderEpoch: number
 }
 
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number]
-type PartitionAnswer = Input<ListOffsetsResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = Input<ListOffsetsResponse>['topics'][number]['partitions'][number]
 
 export interface ListOffsetsDependencies {
   readonly partitions: PartitionSet
@@ -73,19 +76,21 @@ export interface ListOffsetsDependencies {
   readonly remoteWaitMs?: () => number
 }
 
-/** Whoever has written with acks=1 and asks then where the partition ends is told of what was written. */
+/** Waits for pending commits, so that the end offset includes the records that were acknowledged with acks=1. */
 export function listOffsetsHandler(
   dependencies: ListOffsetsDependencies
 ): Handler<ListOffsetsRequest, ListOffsetsResponse> {
   const { partitions, clock } = dependencies
   return {
     api: listOffsetsApi,
-    // Producers on the same connection do not wait for a sync that only this answer needs.
+    // Producers on the same connection do not wait for an fsync that only this response needs.
     pipelined: true,
     handle(request, { apiVersion, access }) {
       const isolation = request.isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
       const ends = request.topics.flatMap(({ name, partitions: parts }) =>
-        parts.filter(part => !STARTS.has(part.timestamp)).map(part => partitions.leader(name, part.partitionIndex))
+        parts
+          .filter(part => !START_TIMESTAMPS.has(part.timestamp))
+          .map(part => partitions.leader(name, part.partitionIndex))
       )
       const { timeoutMs, replicaId } = request
       const waitMs = timeoutMs > 0 ? Math.min(timeoutMs, WAIT_MS_MAX) : WAIT_MS_MAX
@@ -93,8 +98,8 @@ export function listOffsetsHandler(
         ends.filter(leader => typeof leader !== 'string').filter(leader => !leader.isShortOfReplicas),
         waitMs
       )
-      const answered = (unsynced: ReadonlySet<Leadership>) => {
-        const asked: Asked = {
+      const respond = (unsynced: ReadonlySet<Leadership>) => {
+        const lookup: Lookup = {
           apiVersion,
           access,
           isolation,
@@ -105,55 +110,58 @@ export function listOffsetsHandler(
           unconfirmed: [],
           downloads: []
         }
-        const response = resultSoon(clock, answers(dependencies, request, asked), TURN_MS)
-        const isFinal = !(response instanceof Promise) && asked.unconfirmed.length + asked.downloads.length === 0
-        return isFinal ? response : confirmed(response, asked)
+        const response = resultSoon(clock, buildResponse(dependencies, request, lookup), TURN_MS)
+        const isFinal = !(response instanceof Promise) && lookup.unconfirmed.length + lookup.downloads.length === 0
+        return isFinal ? response : completeResponse(response, lookup)
       }
-      return late === null ? answered(NOBODY) : late.then(answered)
+      return late === null ? respond(NO_PARTITIONS) : late.then(respond)
     }
   }
 }
 
-interface Asked {
+/** The parameters and state that all partitions of one request share. */
+interface Lookup {
   readonly apiVersion: number
   readonly access: Access
   readonly isolation: Isolation
   readonly replicaId: number
   readonly timeoutMs: number
   readonly needsRemoteEpochs: boolean
-  /** Partitions whose end is not known for certain in time. */
+  /** The partitions whose appended records were not committed in time. */
   readonly late: ReadonlySet<Leadership>
   /** Collects the searches by timestamp that found no record: a newer leader may have one. */
   readonly unconfirmed: Unconfirmed[]
-  /** Each adds a partition to the response, once its remote data has arrived. */
+  /** Each promise adds a partition to the response, once its remote data has arrived. */
   readonly downloads: Promise<void>[]
 }
 
-async function confirmed<T>(built: T | Promise<T>, { unconfirmed, downloads }: Asked): Promise<T> {
+async function completeResponse<T>(built: T | Promise<T>, { unconfirmed, downloads }: Lookup): Promise<T> {
   const response = await built
   if (downloads.length > 0) await Promise.all(downloads)
   await confirmLeaders(unconfirmed)
   return response
 }
 
-function* answers(
+function* buildResponse(
   dependencies: ListOffsetsDependencies,
   request: ListOffsetsRequest,
-  asked: Asked
+  lookup: Lookup
 ): Generator<void, Input<ListOffsetsResponse>> {
   const seen = new Set<string>()
   const topics: Input<ListOffsetsResponse>['topics'][number][] = []
   let count = 0
   for (const { name, partitions: parts } of request.topics) {
-    const found: PartitionAnswer[] = []
+    const found: PartitionResponse[] = []
     for (const [at, part] of parts.entries()) {
-      if (++count % PARTITIONS_PER_LOOK === 0) yield
+      if (++count % PARTITIONS_PER_STEP === 0) yield
       const key = `${name}/${part.partitionIndex}`
       try {
-        found[at] = seen.has(key) ? refused(part, Errors.INVALID_REQUEST.code) : lookUp(dependencies, name, part, asked)
+        found[at] = seen.has(key)
+          ? errorResponse(part, Errors.INVALID_REQUEST.code)
+          : lookUp(dependencies, name, part, lookup)
       } catch (error) {
         if (!(error instanceof RemoteMiss)) throw error
-        asked.downloads.push(lookUpRemote(dependencies, name, part, asked).then(late => void (found[at] = late)))
+        lookup.downloads.push(lookUpRemote(dependencies, name, part, lookup).then(late => void (found[at] = late)))
       }
       seen.add(key)
     }
@@ -167,21 +175,22 @@ function lookUp(
   { partitions, onStorageError }: ListOffsetsDependencies,
   name: string,
   part: PartitionRequest,
-  asked: Asked
-): PartitionAnswer {
-  if (!asked.access.isAllowed('DESCRIBE', 'TOPIC', name)) return refused(part, Errors.TOPIC_AUTHORIZATION_FAILED.code)
-  const since = part.timestamp >= 0 ? 1 : SINCE.get(part.timestamp)
-  if (since === undefined || asked.apiVersion < since) return refused(part, Errors.UNSUPPORTED_VERSION.code)
+  lookup: Lookup
+): PartitionResponse {
+  if (!lookup.access.isAllowed('DESCRIBE', 'TOPIC', name))
+    return errorResponse(part, Errors.TOPIC_AUTHORIZATION_FAILED.code)
+  const since = part.timestamp >= 0 ? 1 : MIN_VERSIONS.get(part.timestamp)
+  if (since === undefined || lookup.apiVersion < since) return errorResponse(part, Errors.UNSUPPORTED_VERSION.code)
   const leader = partitions.leader(name, part.partitionIndex, part.currentLeaderEpoch)
-  const isForFollower = leader === 'NOT_LEADER_OR_FOLLOWER' && asked.replicaId === DEBUGGING_REPLICA_ID
+  const isForFollower = leader === 'NOT_LEADER_OR_FOLLOWER' && lookup.replicaId === DEBUGGING_REPLICA_ID
   const source = isForFollower ? partitions.copy(name, part.partitionIndex, part.currentLeaderEpoch) : leader
-  if (typeof source === 'string') return refused(part, Errors[source].code)
+  if (typeof source === 'string') return errorResponse(part, Errors[source].code)
   try {
-    return answer(part, source, asked)
+    return partitionResponse(part, source, lookup)
   } catch (error) {
     if (!isUnreadable(error) || error instanceof RemoteMiss) throw error
     onStorageError(source.replica, error)
-    return refused(part, Errors.KAFKA_STORAGE_ERROR.code)
+    return errorResponse(part, Errors.KAFKA_STORAGE_ERROR.code)
   }
 }
 
@@ -190,31 +199,35 @@ async function lookUpRemote(
   dependencies: ListOffsetsDependencies,
   name: string,
   part: PartitionRequest,
-  asked: Asked
-): Promise<PartitionAnswer> {
+  lookup: Lookup
+): Promise<PartitionResponse> {
   const { clock, remoteWaitMs, onStorageError } = dependencies
-  const isStart = STARTS.has(part.timestamp)
-  const searchWaitMs = asked.timeoutMs > 0 ? asked.timeoutMs : (remoteWaitMs?.() ?? WAIT_MS_MAX)
+  const isStart = START_TIMESTAMPS.has(part.timestamp)
+  const searchWaitMs = lookup.timeoutMs > 0 ? lookup.timeoutMs : (remoteWaitMs?.() ?? WAIT_MS_MAX)
   const waitMs = Math.min(searchWaitMs, isStart ? EPOCH_WAIT_MS : REMOTE_WAIT_MS_MAX)
   try {
-    return await whenLoaded(clock, waitMs, () => lookUp(dependencies, name, part, asked))
+    return await whenLoaded(clock, waitMs, () => lookUp(dependencies, name, part, lookup))
   } catch (error) {
     if (!(error instanceof RemoteMiss)) throw error
-    if (isStart) return lookUp(dependencies, name, part, { ...asked, needsRemoteEpochs: false })
-    if (error.failure === null) return refused(part, Errors.REQUEST_TIMED_OUT.code)
+    if (isStart) return lookUp(dependencies, name, part, { ...lookup, needsRemoteEpochs: false })
+    if (error.failure === null) return errorResponse(part, Errors.REQUEST_TIMED_OUT.code)
     onStorageError({ topic: name, index: part.partitionIndex }, error)
-    return refused(part, Errors.KAFKA_STORAGE_ERROR.code)
+    return errorResponse(part, Errors.KAFKA_STORAGE_ERROR.code)
   }
 }
 
-function answer(request: PartitionRequest, source: Leadership | FollowerReader, asked: Asked): PartitionAnswer {
-  const { apiVersion, late, unconfirmed } = asked
+function partitionResponse(
+  request: PartitionRequest,
+  source: Leadership | FollowerReader,
+  lookup: Lookup
+): PartitionResponse {
+  const { apiVersion, late, unconfirmed } = lookup
   const leader = source instanceof Leadership ? source : null
-  if (leader !== null && late.has(leader) && !STARTS.has(request.timestamp)) {
+  if (leader !== null && late.has(leader) && !START_TIMESTAMPS.has(request.timestamp)) {
     const isKnown = apiVersion >= OFFSET_NOT_AVAILABLE_SINCE
-    return refused(request, (isKnown ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE).code)
+    return errorResponse(request, (isKnown ? Errors.OFFSET_NOT_AVAILABLE : Errors.LEADER_NOT_AVAILABLE).code)
   }
-  const { offset, timestamp, leaderEpoch } = find(source.replica, request.timestamp, asked, leader?.epoch)
+  const { offset, timestamp, leaderEpoch } = find(source.replica, request.timestamp, lookup, leader?.epoch)
   const found = { partitionIndex: request.partitionIndex, errorCode: Errors.NONE.code, offset, timestamp }
   const response = apiVersion >= LEADER_EPOCH_SINCE ? { ...found, leaderEpoch } : found
   const isSearch = request.timestamp >= 0 || request.timestamp === MAX_TIMESTAMP
@@ -226,26 +239,26 @@ function answer(request: PartitionRequest, source: Leadership | FollowerReader, 
 function find(
   replica: Replica,
   timestamp: number,
-  { isolation, needsRemoteEpochs }: Asked,
+  { isolation, needsRemoteEpochs }: Lookup,
   leaderEpoch?: number
-): Found {
+): TimestampAndOffset {
   const { log } = replica
-  if (STARTS.has(timestamp)) {
+  if (START_TIMESTAMPS.has(timestamp)) {
     const offset = startOffset(replica, timestamp)
-    if (offset < 0) return NOTHING
+    if (offset < 0) return NOT_FOUND
     const isKnown = needsRemoteEpochs || remoteRange(replica, offset) === null
     return { offset, timestamp: -1, leaderEpoch: isKnown ? epochAt(replica, offset) : -1 }
   }
   const endOffset = replica.endFor(isolation)
   if (timestamp === LATEST)
     return { offset: endOffset, timestamp: -1, leaderEpoch: leaderEpoch ?? log.epochOf(endOffset) }
-  if (timestamp === MAX_TIMESTAMP) return offsetOfMaxTimestamp(replica, endOffset) ?? NOTHING
+  if (timestamp === MAX_TIMESTAMP) return offsetOfMaxTimestamp(replica, endOffset) ?? NOT_FOUND
   const found = offsetForTimestamp(replica, timestamp)
-  // A record that is not committed yet is not there yet.
-  return found === null || found.offset >= endOffset ? NOTHING : found
+  // An uncommitted record is invisible to clients.
+  return found === null || found.offset >= endOffset ? NOT_FOUND : found
 }
 
-/** −1: none. */
+/** The offset for one of `START_TIMESTAMPS`, or −1 if the partition has no such offset. */
 function startOffset({ clientLogStart, sharedLogStart, remote, settings }: Replica, timestamp: number): number {
   const remoteEnd = remote?.segments.at(-1)?.endOffset ?? 0
   switch (timestamp) {
@@ -260,6 +273,6 @@ function startOffset({ clientLogStart, sharedLogStart, remote, settings }: Repli
   }
 }
 
-function refused(request: PartitionRequest, errorCode: number): PartitionAnswer {
+function errorResponse(request: PartitionRequest, errorCode: number): PartitionResponse {
   return { partitionIndex: request.partitionIndex, errorCode, offset: -1, timestamp: -1 }
 }

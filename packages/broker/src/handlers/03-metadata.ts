@@ -1,7 +1,7 @@
 // Handles Metadata v0–13: describes brokers and topics, and creates missing topics if allowed. v0: an empty list means
-// all topics; from v1 null does. v4: auto-creation can be declined. v10: topic ids in answers; v8: authorized
-// operations, of the cluster up to v10; v12: topics asked for by id. v13: a top-level error field. Creation is
-// finished before the answer.
+// all topics; from v1 null does. v4: auto-creation can be declined. v10: topic ids in responses; v8: authorized
+// operations, of the cluster up to v10; v12: topics requested by id. v13: a top-level error field. Creation is finished
+// before the response.
 import type { Clock } from '@streambus/base'
 import {
   Errors,
@@ -17,23 +17,23 @@ import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { ToldBrokers } from './advertised-brokers.ts'
-import { clusterOperations, operationsOn } from './authorized-operations.ts'
+import { AdvertisedBrokers } from './advertised-brokers.ts'
+import { authorizedOperationsOf, clusterOperations } from './authorized-operations.ts'
 import { addressOf } from './broker-address.ts'
 import type { Answer, Handler, RequestContext } from './handler.ts'
 import { missingTopicError } from './missing-topic.ts'
-import { encodedInTurns, oneByOne } from './one-by-one.ts'
+import { encodeSliced, mapSequentially } from './one-by-one.ts'
 
-type TopicAnswer = Input<MetadataResponse>['topics'][number]
+type TopicResponse = Input<MetadataResponse>['topics'][number]
 type TopicRequest = NonNullable<MetadataRequest['topics']>[number]
 
-/** Only then an answer can go without a name, and a topic may be asked for by its id. */
+/** From this version on, a topic may be requested by id, and its name in the response may be null. */
 const IDS_SINCE = 12
 
-/** Describing and encoding that many takes some milliseconds. */
-const PARTITIONS_AT_ONCE = 2_000
+/** Describing and encoding this many partitions takes a few milliseconds. Larger responses are time-sliced. */
+const UNSLICED_PARTITIONS_MAX = 2_000
 
-type MetadataAnswer = Answer<Input<MetadataResponse>>
+type Response = Answer<Input<MetadataResponse>>
 
 interface Call {
   readonly request: MetadataRequest
@@ -53,34 +53,34 @@ export interface MetadataDependencies {
   readonly isDamaged?: (topic: string, partition: number) => boolean
 }
 
-interface Parts extends MetadataDependencies {
-  readonly told: ToldBrokers
+interface MetadataServices extends MetadataDependencies {
+  readonly advertised: AdvertisedBrokers
 }
 
 export function metadataHandler(options: MetadataDependencies): Handler<MetadataRequest, MetadataResponse> {
-  const dependencies = { ...options, told: new ToldBrokers(options.controller, options.clock) }
+  const dependencies = { ...options, advertised: new AdvertisedBrokers(options.controller, options.clock) }
   return {
     api: metadataApi,
     handle(request, context) {
       const settled = dependencies.settled?.() ?? null
       const call = { request, context }
-      return settled === null ? answer(dependencies, call) : settled.then(() => answer(dependencies, call))
+      return settled === null ? respond(dependencies, call) : settled.then(() => respond(dependencies, call))
     }
   }
 }
 
-function answer(dependencies: Parts, call: Call): MetadataAnswer | Promise<MetadataAnswer> {
+function respond(dependencies: MetadataServices, call: Call): Response | Promise<Response> {
   const { topics } = call.request
   const isAll = topics === null || (topics.length === 0 && call.context.apiVersion === 0)
-  if (isAll) return answerAll(dependencies, call)
+  if (isAll) return describeAll(dependencies, call)
   const missing = missingNames(dependencies, call, topics)
-  if (missing.size === 0) return answerSome(dependencies, topics, call)
-  return createThenAnswer(dependencies, { topics, missing }, call)
+  if (missing.size === 0) return describeRequested(dependencies, topics, call)
+  return createAndDescribe(dependencies, { topics, missing }, call)
 }
 
-/** Topics to create on the way: asked for by name, unknown, possible, and allowed by both sides. */
+/** The topics to auto-create: requested by name, unknown, and allowed by the request, the broker and the ACLs. */
 function missingNames(
-  { controller, isAutoCreateEnabled }: Parts,
+  { controller, isAutoCreateEnabled }: MetadataServices,
   { request, context: { access } }: Call,
   topics: readonly TopicRequest[]
 ): Set<string> {
@@ -95,62 +95,64 @@ function missingNames(
   return names
 }
 
-/** As for CreateTopics: everywhere, or this one. */
+/** As for CreateTopics, the client needs the Create permission on the cluster or on the topic. */
 function mayCreate(access: Access, name: string): boolean {
   return access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME) || access.isAllowed('CREATE', 'TOPIC', name)
 }
 
-async function createThenAnswer(
-  dependencies: Parts,
+async function createAndDescribe(
+  dependencies: MetadataServices,
   { topics, missing }: { topics: readonly TopicRequest[]; missing: Set<string> },
   call: Call
-): Promise<MetadataAnswer> {
+): Promise<Response> {
   const { controller, offsetsTopic } = dependencies
-  // It has settings of its own, and may be asked for before any group exists.
+  // The offsets topic has its own settings, and may be requested before any group exists.
   const isOffsetsTopicMissing = missing.delete(OFFSETS_TOPIC)
-  const refusals = new Map(await controller.ensureTopics([...missing]))
+  const creationErrors = new Map(await controller.ensureTopics([...missing]))
   if (isOffsetsTopicMissing) {
     const errorName = await offsetsTopic.ensure()
-    if (errorName !== 'NONE') refusals.set(OFFSETS_TOPIC, Errors[errorName].code)
+    if (errorName !== 'NONE') creationErrors.set(OFFSETS_TOPIC, Errors[errorName].code)
   }
-  return answerSome(dependencies, topics, call, refusals)
+  return describeRequested(dependencies, topics, call, creationErrors)
 }
 
-function answerAll(dependencies: Parts, call: Call): MetadataAnswer | Promise<MetadataAnswer> {
+function describeAll(dependencies: MetadataServices, call: Call): Response | Promise<Response> {
   const { access } = call.context
   const all = [...dependencies.controller.image.topics()]
   const topics = access === OPEN_ACCESS ? all : all.filter(({ name }) => access.wouldAllow('DESCRIBE', 'TOPIC', name))
-  return answerWith(dependencies, call, { topics, describe: topic => describe(dependencies, topic, call) })
+  return buildResponse(dependencies, call, { topics, describe: topic => describe(dependencies, topic, call) })
 }
 
-/** At once where there is little to say, as nearly always; else in turns. */
-function answerWith<T>(
-  dependencies: Parts,
+/** Builds a small response synchronously, and a large one time-sliced. */
+function buildResponse<T>(
+  dependencies: MetadataServices,
   call: Call,
-  { topics, describe: describeTopic }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicAnswer }
-): MetadataAnswer | Promise<MetadataAnswer> {
+  { topics, describe: describeTopic }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicResponse }
+): Response | Promise<Response> {
   const { clock, controller } = dependencies
-  const rest = frame(dependencies, call)
-  if (controller.image.partitionCount <= PARTITIONS_AT_ONCE && topics.length <= PARTITIONS_AT_ONCE) {
+  const rest = clusterFields(dependencies, call)
+  if (controller.image.partitionCount <= UNSLICED_PARTITIONS_MAX && topics.length <= UNSLICED_PARTITIONS_MAX) {
     return { ...rest, topics: topics.map(describeTopic) }
   }
   const target = { response: metadataApi.response, version: call.context.apiVersion }
-  return oneByOne(clock, topics, describeTopic).then(all => encodedInTurns(clock, target, { ...rest, topics: all }))
+  return mapSequentially(clock, topics, describeTopic).then(all =>
+    encodeSliced(clock, target, { ...rest, topics: all })
+  )
 }
 
-/** Each topic once, however often it is asked for. An id decides: Java sends the empty name with it. */
-function answerSome(
-  dependencies: Parts,
-  asked: readonly TopicRequest[],
+/** Describes each requested topic once. The id has precedence, because the Java client sends an empty name with it. */
+function describeRequested(
+  dependencies: MetadataServices,
+  requested: readonly TopicRequest[],
   call: Call,
-  refusals: ReadonlyMap<string, number> = new Map()
-): MetadataAnswer | Promise<MetadataAnswer> {
+  creationErrors: ReadonlyMap<string, number> = new Map()
+): Response | Promise<Response> {
   const { controller, isAutoCreateEnabled } = dependencies
   const { image } = controller
   const { access, apiVersion } = call.context
   const wouldCreate = call.request.allowAutoTopicCreation && isAutoCreateEnabled()
-  const different = new Map(asked.map(each => [each.topicId === ZERO_UUID ? `/${each.name}` : each.topicId, each]))
-  const answerFor = ({ name, topicId }: TopicRequest): TopicAnswer => {
+  const distinct = new Map(requested.map(each => [each.topicId === ZERO_UUID ? `/${each.name}` : each.topicId, each]))
+  const describeOne = ({ name, topicId }: TopicRequest): TopicResponse => {
     const isById = topicId !== ZERO_UUID
     if ((isById || name === null) && apiVersion < IDS_SINCE) {
       return unknown(name ?? '', topicId, Errors.INVALID_REQUEST.code)
@@ -163,17 +165,20 @@ function answerSome(
     if (topic !== undefined) return describe(dependencies, topic, call)
     if (name === null) return unknown(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
     if (wouldCreate && !mayCreate(access, name)) return unknown(name, ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED.code)
-    return unknown(name, ZERO_UUID, refusals.get(name) ?? missingTopicError(name))
+    return unknown(name, ZERO_UUID, creationErrors.get(name) ?? missingTopicError(name))
   }
-  return answerWith(dependencies, call, { topics: [...different.values()], describe: answerFor })
+  return buildResponse(dependencies, call, { topics: [...distinct.values()], describe: describeOne })
 }
 
-/** Everything but the topics. Addresses are those that clients of the asking listener can reach. */
-function frame({ controller, nodeId, told }: Parts, { request, context: { session, access } }: Call) {
+/** All response fields but the topics. Broker addresses are those of the client's listener. */
+function clusterFields(
+  { controller, nodeId, advertised }: MetadataServices,
+  { request, context: { session, access } }: Call
+) {
   const { image } = controller
-  const isAlone = request.topics?.length === 0
+  const isBrokersOnly = request.topics?.length === 0
   return {
-    brokers: told.listFor(session, isAlone).map(broker => {
+    brokers: advertised.listFor(session, isBrokersOnly).map(broker => {
       const { host, port } = addressOf(broker, session, { nodeId, image })
       return { nodeId: broker.nodeId, host, port, rack: broker.rack }
     }),
@@ -185,10 +190,10 @@ function frame({ controller, nodeId, told }: Parts, { request, context: { sessio
 }
 
 function describe(
-  { isOffline, isDamaged, controller, nodeId }: Parts,
+  { isOffline, isDamaged, controller, nodeId }: MetadataServices,
   topic: TopicImage,
   { request, context }: Call
-): TopicAnswer {
+): TopicResponse {
   const { brokers } = controller.image
   return {
     errorCode: Errors.NONE.code,
@@ -196,26 +201,27 @@ function describe(
     topicId: topic.id,
     isInternal: INTERNAL_TOPICS.has(topic.name),
     partitions: topic.partitions.map(partition => {
-      const isGone = partition.leader < 0 || isOffline(topic.name, partition.index)
-      const isOwnDamaged = isDamaged?.(topic.name, partition.index) === true
-      const isAway = (id: number): boolean => brokers.get(id)?.isFenced !== false || (id === nodeId && isOwnDamaged)
-      const away = partition.replicas.filter(isAway)
+      const isLeaderless = partition.leader < 0 || isOffline(topic.name, partition.index)
+      const isLocalCorrupt = isDamaged?.(topic.name, partition.index) === true
+      const isReplicaOffline = (id: number): boolean =>
+        brokers.get(id)?.isFenced !== false || (id === nodeId && isLocalCorrupt)
+      const offline = partition.replicas.filter(isReplicaOffline)
       return {
-        errorCode: isGone ? Errors.LEADER_NOT_AVAILABLE.code : Errors.NONE.code,
+        errorCode: isLeaderless ? Errors.LEADER_NOT_AVAILABLE.code : Errors.NONE.code,
         partitionIndex: partition.index,
-        leaderId: isGone ? -1 : partition.leader,
+        leaderId: isLeaderless ? -1 : partition.leader,
         leaderEpoch: partition.leaderEpoch,
         replicaNodes: [...partition.replicas],
         isrNodes: [...partition.isr],
-        offlineReplicas: isGone && away.length === 0 ? [...partition.replicas] : away
+        offlineReplicas: isLeaderless && offline.length === 0 ? [...partition.replicas] : offline
       }
     }),
     ...(request.includeTopicAuthorizedOperations
-      ? { topicAuthorizedOperations: operationsOn(context.access, 'TOPIC', topic.name) }
+      ? { topicAuthorizedOperations: authorizedOperationsOf(context.access, 'TOPIC', topic.name) }
       : {})
   }
 }
 
-function unknown(name: string | null, topicId: string, errorCode: number): TopicAnswer {
+function unknown(name: string | null, topicId: string, errorCode: number): TopicResponse {
   return { errorCode, name, topicId, partitions: [] }
 }

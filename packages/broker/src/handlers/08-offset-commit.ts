@@ -1,10 +1,10 @@
-// Handles OffsetCommit v2–10: stores the offsets up to which a group has read. v5: no retention of its own any more.
-// v6: leader epochs. v7: static members. v9: members of the consumer protocol. v10: topic ids instead of names.
+// Handles OffsetCommit v2–10: stores the offsets up to which a group has read. v5: no retention time. v6: leader
+// epochs. v7: static members. v9: members of the consumer protocol. v10: topic ids instead of names.
 import { type OffsetCommitRequest, type OffsetCommitResponse, offsetCommitApi } from '@streambus/protocol'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Handler } from './handler.ts'
-import { askedCommits } from './offset-commits.ts'
+import { parseCommits } from './offset-commits.ts'
 
 const TOPIC_ID_VERSION = 10
 
@@ -19,16 +19,16 @@ export function offsetCommitHandler({
     api: offsetCommitApi,
     async handle(request, { apiVersion, access }) {
       const { groupId, memberId, groupInstanceId: instanceId, generationIdOrMemberEpoch: epoch } = request
-      const refusal = access.isAllowed('READ', 'GROUP', groupId) ? null : 'GROUP_AUTHORIZATION_FAILED'
+      const requestError = access.isAllowed('READ', 'GROUP', groupId) ? null : 'GROUP_AUTHORIZATION_FAILED'
       const isById = apiVersion >= TOPIC_ID_VERSION
-      const { commits, topics, fail } = askedCommits(request.topics, { image, access, isById, refusal })
-      if (refusal !== null) return { topics }
+      const { commits, topics, setErrors } = parseCommits(request.topics, { image, access, isById, requestError })
+      if (requestError !== null) return { topics }
       try {
         const caller = { memberId, instanceId, epoch, apiVersion }
-        fail(await groups.commitOffsets(groupId, caller, { commits, retentionMs: request.retentionTimeMs }))
+        setErrors(await groups.commitOffsets(groupId, caller, { commits, retentionMs: request.retentionTimeMs }))
       } catch (error) {
         const errorName = errorNameOf(error)
-        fail(commits.map(() => errorName))
+        setErrors(commits.map(() => errorName))
       }
       return { topics }
     }

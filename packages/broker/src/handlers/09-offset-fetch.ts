@@ -1,6 +1,6 @@
-// Handles OffsetFetch v1–10: returns the committed offsets of groups. v2: null topics, all offsets of the group; an
-// error of the whole. v5: leader epochs. v7: require stable. v8: many groups. v9: members of the consumer protocol.
-// v10: topic ids instead of names.
+// Handles OffsetFetch v1–10: returns the committed offsets of groups. v2: null topics mean all offsets of the group; a
+// top-level error. v5: leader epochs. v7: require stable. v8: many groups. v9: members of the consumer protocol. v10:
+// topic ids instead of names.
 import type { Clock } from '@streambus/base'
 import {
   type ErrorName,
@@ -14,18 +14,18 @@ import { errorNameOf, type FetchedOffset, type GroupCoordinator } from '../coord
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './one-by-one.ts'
 
-const WHOLE_ERROR_VERSION = 2
-const MANY_VERSION = 8
+const TOP_LEVEL_ERROR_VERSION = 2
+const BATCHED_VERSION = 8
 const TOPIC_ID_VERSION = 10
 
-/** What is asked of one group, in whatever version. */
+/** The request for one group, in a form that is common to all versions. */
 interface GroupRequest {
   readonly groupId: string
   readonly memberId: string | null
   readonly memberEpoch: number
-  /** Null: all that the group has. Only one of name and id is meant. */
+  /** Null requests all offsets of the group. The version decides whether a topic's name or id is set. */
   readonly topics: readonly TopicRequest[] | null
 }
 
@@ -35,11 +35,11 @@ interface TopicRequest {
   readonly partitionIndexes: readonly number[]
 }
 
-type TopicAnswer = ({ readonly name: string } | { readonly topicId: string }) & {
-  readonly partitions: readonly PartitionAnswer[]
+type TopicResponse = ({ readonly name: string } | { readonly topicId: string }) & {
+  readonly partitions: readonly PartitionResponse[]
 }
 
-interface PartitionAnswer {
+interface PartitionResponse {
   readonly partitionIndex: number
   readonly committedOffset: number
   readonly committedLeaderEpoch: number
@@ -53,11 +53,11 @@ interface Dependencies {
   readonly clock: Clock
 }
 
-/** A topic as the request names it, and its name, or why there is no answer about it. */
-interface Wanted {
-  readonly said: { readonly name: string } | { readonly topicId: string }
+/** A requested topic: the name or id for the response, and either its resolved name or an error. */
+interface ResolvedTopic {
+  readonly nameOrId: { readonly name: string } | { readonly topicId: string }
   readonly topic: string | null
-  readonly refusal: ErrorName | null
+  readonly errorName: ErrorName | null
   readonly partitionIndexes: readonly number[]
 }
 
@@ -65,17 +65,17 @@ export function offsetFetchHandler(dependencies: Dependencies): Handler<OffsetFe
   return {
     api: offsetFetchApi,
     async handle(request, { apiVersion, access }) {
-      if (apiVersion >= MANY_VERSION) {
+      if (apiVersion >= BATCHED_VERSION) {
         const { requireStable } = request
-        const answer = (group: GroupRequest) => answerOf(dependencies, group, { apiVersion, access, requireStable })
+        const fetchOne = (group: GroupRequest) => fetchGroup(dependencies, group, { apiVersion, access, requireStable })
         const { clock } = dependencies
         const codec = { response: offsetFetchApi.response, version: apiVersion }
-        return encodedInTurns(clock, codec, { groups: await eachInTurns(clock, request.groups, answer) })
+        return encodeSliced(clock, codec, { groups: await mapConcurrently(clock, request.groups, fetchOne) })
       }
       const { groupId } = request
       const topics =
         request.topics?.map(({ name, partitionIndexes }) => ({ name, topicId: '', partitionIndexes })) ?? null
-      const answer = await answerOf(
+      const result = await fetchGroup(
         dependencies,
         { groupId, memberId: null, memberEpoch: -1, topics },
         {
@@ -84,100 +84,103 @@ export function offsetFetchHandler(dependencies: Dependencies): Handler<OffsetFe
           requireStable: request.requireStable
         }
       )
-      const { errorCode } = answer
-      if (apiVersion >= WHOLE_ERROR_VERSION) return { topics: answer.topics, errorCode }
-      return { topics: errorCode === Errors.NONE.code ? answer.topics : failed(topics ?? [], errorCode) }
+      const { errorCode } = result
+      if (apiVersion >= TOP_LEVEL_ERROR_VERSION) return { topics: result.topics, errorCode }
+      return { topics: errorCode === Errors.NONE.code ? result.topics : failed(topics ?? [], errorCode) }
     }
   }
 }
 
-interface Asked {
+interface FetchOptions {
   readonly apiVersion: number
   readonly access: Access
-  /** An offset that a transaction may replace any moment is no answer: its client asks again. */
+  /** Whether an offset with a pending transactional commit gets UNSTABLE_OFFSET_COMMIT, which clients retry. */
   readonly requireStable: boolean
 }
 
-async function answerOf(
+async function fetchGroup(
   { groups, image }: Dependencies,
   { groupId, memberId, memberEpoch, topics }: GroupRequest,
-  { apiVersion, access, requireStable }: Asked
-): Promise<{ groupId: string; topics: TopicAnswer[]; errorCode: number }> {
+  { apiVersion, access, requireStable }: FetchOptions
+): Promise<{ groupId: string; topics: TopicResponse[]; errorCode: number }> {
   const caller: OffsetCaller = { memberId: memberId ?? '', instanceId: null, epoch: memberEpoch, apiVersion }
   const hasIds = apiVersion >= TOPIC_ID_VERSION
-  const refused = { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }
-  if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return refused
+  const denied = { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }
+  if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return denied
   try {
     if (topics === null) {
-      const fetched = judged(await groups.fetchOffsets(groupId, caller, null), requireStable)
+      const fetched = applyRequireStable(await groups.fetchOffsets(groupId, caller, null), requireStable)
       const all = fetched.filter(({ topic }) => access.wouldAllow('DESCRIBE', 'TOPIC', topic))
       return { groupId, topics: byTopic(all, hasIds ? name => idOf(image, name) : null), errorCode: Errors.NONE.code }
     }
-    const wanted = topics.map(({ name, topicId, partitionIndexes }): Wanted => {
-      const said = hasIds ? { topicId } : { name }
+    const resolved = topics.map(({ name, topicId, partitionIndexes }): ResolvedTopic => {
+      const nameOrId = hasIds ? { topicId } : { name }
       const topic = hasIds ? image.topicById(topicId)?.name : name
-      if (topic === undefined) return { said, topic: null, refusal: 'UNKNOWN_TOPIC_ID', partitionIndexes }
-      if (access.isAllowed('DESCRIBE', 'TOPIC', topic)) return { said, topic, refusal: null, partitionIndexes }
-      return { said, topic: null, refusal: 'TOPIC_AUTHORIZATION_FAILED', partitionIndexes }
+      if (topic === undefined) return { nameOrId, topic: null, errorName: 'UNKNOWN_TOPIC_ID', partitionIndexes }
+      if (access.isAllowed('DESCRIBE', 'TOPIC', topic)) return { nameOrId, topic, errorName: null, partitionIndexes }
+      return { nameOrId, topic: null, errorName: 'TOPIC_AUTHORIZATION_FAILED', partitionIndexes }
     })
-    const known = wanted.flatMap(({ topic, partitionIndexes }) =>
+    const known = resolved.flatMap(({ topic, partitionIndexes }) =>
       topic === null ? [] : partitionIndexes.map(partition => ({ topic, partition }))
     )
-    const fetched = judged(await groups.fetchOffsets(groupId, caller, known), requireStable).values()
-    return { groupId, topics: wanted.map(each => topicAnswer(each, fetched)), errorCode: Errors.NONE.code }
+    const fetched = applyRequireStable(await groups.fetchOffsets(groupId, caller, known), requireStable).values()
+    return { groupId, topics: resolved.map(each => topicResponse(each, fetched)), errorCode: Errors.NONE.code }
   } catch (error) {
     return { groupId, topics: [], errorCode: Errors[errorNameOf(error)].code }
   }
 }
 
-function judged(offsets: readonly FetchedOffset[], requireStable: boolean): readonly FetchedOffset[] {
+function applyRequireStable(offsets: readonly FetchedOffset[], requireStable: boolean): readonly FetchedOffset[] {
   return requireStable
     ? offsets
     : offsets.map(offset => (offset.isUnstable ? { ...offset, isUnstable: false } : offset))
 }
 
-/** Takes as many of `fetched` as the topic has partitions. */
-function topicAnswer({ said, refusal, partitionIndexes }: Wanted, fetched: Iterator<FetchedOffset>): TopicAnswer {
+/** Consumes one entry of `fetched` for each partition, unless the topic has an error. */
+function topicResponse(
+  { nameOrId, errorName, partitionIndexes }: ResolvedTopic,
+  fetched: Iterator<FetchedOffset>
+): TopicResponse {
   const partitions = partitionIndexes.map(partitionIndex => {
-    if (refusal !== null) return nothingAt(partitionIndex, Errors[refusal].code)
-    return partitionAnswer(fetched.next().value as FetchedOffset)
+    if (errorName !== null) return noOffset(partitionIndex, Errors[errorName].code)
+    return partitionResponse(fetched.next().value as FetchedOffset)
   })
-  return { ...said, partitions }
+  return { ...nameOrId, partitions }
 }
 
-/** `idOf`: null to answer with names; topics that have no id any more are left out. */
+/** Identifies topics by name if `topicIdOf` is null. Otherwise it uses ids, and omits deleted topics. */
 function byTopic(
   all: readonly FetchedOffset[],
   topicIdOf: ((name: string) => string | undefined) | null
-): TopicAnswer[] {
-  const answers = new Map<string, PartitionAnswer[]>()
+): TopicResponse[] {
+  const responses = new Map<string, PartitionResponse[]>()
   for (const offset of all) {
-    const partitions = answers.get(offset.topic)
-    if (partitions === undefined) answers.set(offset.topic, [partitionAnswer(offset)])
-    else partitions.push(partitionAnswer(offset))
+    const partitions = responses.get(offset.topic)
+    if (partitions === undefined) responses.set(offset.topic, [partitionResponse(offset)])
+    else partitions.push(partitionResponse(offset))
   }
-  return [...answers].flatMap(([name, partitions]): TopicAnswer[] => {
+  return [...responses].flatMap(([name, partitions]): TopicResponse[] => {
     if (topicIdOf === null) return [{ name, partitions }]
     const topicId = topicIdOf(name)
     return topicId === undefined ? [] : [{ topicId, partitions }]
   })
 }
 
-function partitionAnswer({ partition: partitionIndex, committed, isUnstable }: FetchedOffset): PartitionAnswer {
-  if (isUnstable) return nothingAt(partitionIndex, Errors.UNSTABLE_OFFSET_COMMIT.code)
-  if (committed === null) return nothingAt(partitionIndex, Errors.NONE.code)
+function partitionResponse({ partition: partitionIndex, committed, isUnstable }: FetchedOffset): PartitionResponse {
+  if (isUnstable) return noOffset(partitionIndex, Errors.UNSTABLE_OFFSET_COMMIT.code)
+  if (committed === null) return noOffset(partitionIndex, Errors.NONE.code)
   const { offset: committedOffset, leaderEpoch: committedLeaderEpoch, metadata } = committed
   return { partitionIndex, committedOffset, committedLeaderEpoch, metadata, errorCode: Errors.NONE.code }
 }
 
-function nothingAt(partitionIndex: number, errorCode: number): PartitionAnswer {
+function noOffset(partitionIndex: number, errorCode: number): PartitionResponse {
   return { partitionIndex, committedOffset: -1, committedLeaderEpoch: -1, metadata: '', errorCode }
 }
 
-/** Version 1 has no other place for an error. */
-function failed(topics: readonly TopicRequest[], errorCode: number): TopicAnswer[] {
+/** Repeats the error for every partition, because version 1 has no top-level error code. */
+function failed(topics: readonly TopicRequest[], errorCode: number): TopicResponse[] {
   return topics.map(({ name, partitionIndexes }) => {
-    return { name, partitions: partitionIndexes.map(partition => nothingAt(partition, errorCode)) }
+    return { name, partitions: partitionIndexes.map(partition => noOffset(partition, errorCode)) }
   })
 }
 

@@ -15,9 +15,9 @@ import type { Handler } from './handler.ts'
 
 const GROUP = 0
 const TRANSACTION = 1
-const NOWHERE = { nodeId: -1, host: '', port: -1 }
-const NOBODY = { ...NOWHERE, errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code }
-const MANY_VERSION = 4
+const NO_NODE = { nodeId: -1, host: '', port: -1 }
+const NOT_AVAILABLE = { ...NO_NODE, errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code }
+const BATCHED_VERSION = 4
 
 type Topic = Pick<InternalTopic, 'name' | 'ensure' | 'coordinatorOf'>
 type Coordinator = Omit<NonNullable<Input<FindCoordinatorResponse>['coordinators']>[number], 'key'>
@@ -47,43 +47,43 @@ export function findCoordinatorHandler({
     async handle(request, { apiVersion, session, access }) {
       await settled?.()
       const { keyType } = request
-      const isMany = apiVersion >= MANY_VERSION
-      const keys = isMany ? request.coordinatorKeys : [request.key]
-      const refusals = keys.map(key => refusalOf(access, keyType, key))
-      const topic = refusals.includes(null) ? topics.get(keyType) : undefined
+      const isBatched = apiVersion >= BATCHED_VERSION
+      const keys = isBatched ? request.coordinatorKeys : [request.key]
+      const denials = keys.map(key => authorizationError(access, keyType, key))
+      const topic = denials.includes(null) ? topics.get(keyType) : undefined
       const problem = topic === undefined ? unknownType(keyType) : await creationProblem(topic)
-      const found = (key: string): Coordinator => {
+      const findCoordinator = (key: string): Coordinator => {
         const broker = image.brokers.get(topic?.coordinatorOf(key) ?? -1)
-        if (problem !== null || broker === undefined) return problem ?? { ...NOBODY, errorMessage: null }
+        if (problem !== null || broker === undefined) return problem ?? { ...NOT_AVAILABLE, errorMessage: null }
         const { host, port } = addressOf(broker, session, { nodeId, image })
         return { nodeId: broker.nodeId, host, port, errorCode: Errors.NONE.code, errorMessage: null }
       }
-      const coordinators = keys.map((key, i) => ({ key, ...(refusals[i] ?? found(key)) }))
-      if (isMany) return { coordinators }
+      const coordinators = keys.map((key, i) => ({ key, ...(denials[i] ?? findCoordinator(key)) }))
+      if (isBatched) return { coordinators }
       const { key: _, ...only } = coordinators[0] as (typeof coordinators)[number]
       return only
     }
   }
 }
 
-function refusalOf(access: Access, keyType: number, key: string): Coordinator | null {
-  const refused = (errorCode: number): Coordinator => ({ ...NOWHERE, errorCode, errorMessage: null })
+function authorizationError(access: Access, keyType: number, key: string): Coordinator | null {
+  const denied = (errorCode: number): Coordinator => ({ ...NO_NODE, errorCode, errorMessage: null })
   if (keyType === GROUP && !access.isAllowed('DESCRIBE', 'GROUP', key)) {
-    return refused(Errors.GROUP_AUTHORIZATION_FAILED.code)
+    return denied(Errors.GROUP_AUTHORIZATION_FAILED.code)
   }
   if (keyType === TRANSACTION && !access.isAllowed('DESCRIBE', 'TRANSACTIONAL_ID', key)) {
-    return refused(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code)
+    return denied(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code)
   }
   return null
 }
 
 function unknownType(keyType: number): Coordinator {
   const errorMessage = `coordinator type ${keyType} is not supported; use 0 (group) or 1 (transaction)`
-  return { ...NOWHERE, errorCode: Errors.INVALID_REQUEST.code, errorMessage }
+  return { ...NO_NODE, errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }
 
-/** A coordinator keeps its records in `topic`, created when somebody first looks for it. Null: it is there. */
+/** Creates the coordinator's internal topic on first use. Returns an error response, or null if the topic exists. */
 async function creationProblem(topic: Topic): Promise<Coordinator | null> {
   const error = await topic.ensure()
-  return error === 'NONE' ? null : { ...NOBODY, errorMessage: `${topic.name} cannot be created: ${error}` }
+  return error === 'NONE' ? null : { ...NOT_AVAILABLE, errorMessage: `${topic.name} cannot be created: ${error}` }
 }

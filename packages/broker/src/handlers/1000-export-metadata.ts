@@ -36,13 +36,13 @@ export function exportMetadataHandler({
     api: exportMetadataApi,
     async handle({ includeRecords }, { access, session }) {
       if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
-        return refusal('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
+        return errorResponse('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')
       }
-      if (!(await isUpToDate())) return refusal('NOT_CONTROLLER', 'the metadata quorum has no leader')
+      if (!(await isUpToDate())) return errorResponse('NOT_CONTROLLER', 'the metadata quorum has no leader')
       // No other API discloses credentials, so "no authorizer" does not open this one to every user.
       const superUsers = superUsersOf(settings()['super.users'])
       if (!hasAuthorizer && !superUsers.has(session.principal) && (superUsers.size > 0 || hasSecrets(image))) {
-        return refusal(
+        return errorResponse(
           'CLUSTER_AUTHORIZATION_FAILED',
           'without an authorizer, a backup requires a principal in super.users'
         )
@@ -78,6 +78,6 @@ function hasSecrets(image: MetadataImage): boolean {
   return image.records().some(isSecret)
 }
 
-function refusal(error: ErrorName, errorMessage: string): Input<ExportMetadataResponse> {
+function errorResponse(error: ErrorName, errorMessage: string): Input<ExportMetadataResponse> {
   return { errorCode: Errors[error].code, errorMessage, clusterId: '', brokerIds: [], topics: [], records: EMPTY }
 }

@@ -1,5 +1,5 @@
 // Handles JoinGroup v0–9: adds a member that uses the classic protocol to a group. v1: rebalance timeout. v4: a member
-// without an id is given one first (KIP-394). v5: static members (KIP-345). v7: protocol type in the answer. v8:
+// without an id is given one first (KIP-394). v5: static members (KIP-345). v7: protocol type in the response. v8:
 // reason. v9: a leader that need not assign (KIP-814).
 import { Errors, type JoinGroupRequest, type JoinGroupResponse, joinGroupApi } from '@streambus/protocol'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
@@ -28,7 +28,7 @@ export function joinGroupHandler({
           members: []
         }
       }
-      const answer = await groups.join(groupId, {
+      const response = await groups.join(groupId, {
         apiVersion,
         clientId,
         clientHost: memberHost(session.host),
@@ -39,8 +39,8 @@ export function joinGroupHandler({
         protocolType,
         protocols: request.protocols
       })
-      if (apiVersion >= NULLABLE_PROTOCOL_VERSION) return answer
-      return { ...answer, protocolName: answer.protocolName ?? '' }
+      if (apiVersion >= NULLABLE_PROTOCOL_VERSION) return response
+      return { ...response, protocolName: response.protocolName ?? '' }
     }
   }
 }

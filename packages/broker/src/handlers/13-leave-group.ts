@@ -4,7 +4,7 @@ import { Errors, type LeaveGroupRequest, type LeaveGroupResponse, leaveGroupApi 
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { Handler } from './handler.ts'
 
-const MANY_VERSION = 3
+const BATCHED_VERSION = 3
 
 export function leaveGroupHandler({
   groups
@@ -16,27 +16,27 @@ export function leaveGroupHandler({
     async handle({ groupId, memberId, members }, { apiVersion, access }) {
       if (groupId === '') return { errorCode: Errors.INVALID_GROUP_ID.code }
       if (!access.isAllowed('READ', 'GROUP', groupId)) return { errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }
-      const isMany = apiVersion >= MANY_VERSION
-      const leavers = isMany
+      const isBatched = apiVersion >= BATCHED_VERSION
+      const identities = isBatched
         ? members.map(member => ({ memberId: member.memberId, instanceId: member.groupInstanceId }))
         : [{ memberId, instanceId: null }]
       try {
-        const errors = await groups.leave(groupId, leavers)
-        if (!isMany) return { errorCode: Errors[errors[0] ?? 'NONE'].code }
-        const answers = leavers.map((leaver, i) => {
+        const errors = await groups.leave(groupId, identities)
+        if (!isBatched) return { errorCode: Errors[errors[0] ?? 'NONE'].code }
+        const results = identities.map((identity, i) => {
           const errorCode = Errors[errors[i] ?? 'NONE'].code
-          return { memberId: leaver.memberId, groupInstanceId: leaver.instanceId, errorCode }
+          return { memberId: identity.memberId, groupInstanceId: identity.instanceId, errorCode }
         })
-        return { errorCode: Errors.NONE.code, members: answers }
+        return { errorCode: Errors.NONE.code, members: results }
       } catch (error) {
         const errorName = errorNameOf(error)
-        if (!isMany || errorName !== 'UNKNOWN_MEMBER_ID') return { errorCode: Errors[errorName].code }
-        // There is no such group, so none of them is a member.
+        if (!isBatched || errorName !== 'UNKNOWN_MEMBER_ID') return { errorCode: Errors[errorName].code }
+        // The group does not exist, so every member is unknown.
         const { code: errorCode } = Errors[errorName]
-        const answers = leavers.map(leaver => {
-          return { memberId: leaver.memberId, groupInstanceId: leaver.instanceId, errorCode }
+        const results = identities.map(identity => {
+          return { memberId: identity.memberId, groupInstanceId: identity.instanceId, errorCode }
         })
-        return { errorCode: Errors.NONE.code, members: answers }
+        return { errorCode: Errors.NONE.code, members: results }
       }
     }
   }

@@ -1,5 +1,5 @@
 // Handles SyncGroup v0–5: gives each classic protocol member of a group its assignment. v3: static members (KIP-345).
-// v5: the client says what protocol it believes in.
+// v5: protocol type and name.
 import { Errors, type SyncGroupRequest, type SyncGroupResponse, syncGroupApi } from '@streambus/protocol'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { Handler } from './handler.ts'
@@ -19,7 +19,7 @@ export function syncGroupHandler({
       if (!access.isAllowed('READ', 'GROUP', groupId)) {
         return { errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code, assignment: EMPTY }
       }
-      // From this version on the two must be there.
+      // Both fields are required from v5 on.
       if (apiVersion >= 5 && (protocolType === null || protocolName === null)) {
         return { errorCode: Errors.INCONSISTENT_GROUP_PROTOCOL.code, assignment: EMPTY }
       }

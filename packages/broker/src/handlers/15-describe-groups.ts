@@ -10,13 +10,13 @@ import {
   type Input
 } from '@streambus/protocol'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { OPERATIONS_NOT_ASKED, operationsOn } from './authorized-operations.ts'
+import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
 import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './one-by-one.ts'
 
 const UNKNOWN_IS_ERROR_VERSION = 6
 
-type GroupAnswer = Input<DescribeGroupsResponse>['groups'][number]
+type GroupResponse = Input<DescribeGroupsResponse>['groups'][number]
 
 export function describeGroupsHandler({
   groups,
@@ -30,34 +30,41 @@ export function describeGroupsHandler({
     async handle({ groups: groupIds, includeAuthorizedOperations }, { apiVersion, access }) {
       const operationsOf = (groupId: string): { authorizedOperations?: number } => {
         if (apiVersion < 3) return {}
-        const isAsked = includeAuthorizedOperations
-        return { authorizedOperations: isAsked ? operationsOn(access, 'GROUP', groupId) : OPERATIONS_NOT_ASKED }
+        const isRequested = includeAuthorizedOperations
+        return {
+          authorizedOperations: isRequested ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
+        }
       }
-      const answer = async (groupId: string): Promise<GroupAnswer> => {
+      const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
         if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
-          return noGroup(groupId, { errorName: 'GROUP_AUTHORIZATION_FAILED', state: '', message: null, apiVersion })
+          return errorResponse(groupId, {
+            errorName: 'GROUP_AUTHORIZATION_FAILED',
+            state: '',
+            message: null,
+            apiVersion
+          })
         }
         const described = await describe(groups, groupId, apiVersion)
         return described.errorCode === Errors.NONE.code ? { ...described, ...operationsOf(groupId) } : described
       }
-      const described = await eachInTurns(clock, groupIds, answer)
+      const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
       const codec = { response: describeGroupsApi.response, version: apiVersion }
-      return encodedInTurns(clock, codec, { groups: described })
+      return encodeSliced(clock, codec, { groups: described })
     }
   }
 }
 
-async function describe(groups: GroupCoordinator, groupId: string, apiVersion: number): Promise<GroupAnswer> {
+async function describe(groups: GroupCoordinator, groupId: string, apiVersion: number): Promise<GroupResponse> {
   let found: Awaited<ReturnType<GroupCoordinator['describe']>>
   try {
     found = await groups.describe(groupId)
   } catch (error) {
-    return noGroup(groupId, { errorName: errorNameOf(error), state: '', message: null, apiVersion })
+    return errorResponse(groupId, { errorName: errorNameOf(error), state: '', message: null, apiVersion })
   }
   if (found === null) {
     const isError = apiVersion >= UNKNOWN_IS_ERROR_VERSION
     const errorName = isError ? 'GROUP_ID_NOT_FOUND' : 'NONE'
-    return noGroup(groupId, { errorName, state: 'Dead', message: `Group ${groupId} not found.`, apiVersion })
+    return errorResponse(groupId, { errorName, state: 'Dead', message: `Group ${groupId} not found.`, apiVersion })
   }
   const { state, protocolType, protocol, members } = found
   return {
@@ -77,16 +84,24 @@ async function describe(groups: GroupCoordinator, groupId: string, apiVersion: n
   }
 }
 
-function noGroup(
+function errorResponse(
   groupId: string,
-  of: {
+  fields: {
     readonly errorName: ErrorName
     readonly state: string
     readonly message: string | null
     readonly apiVersion: number
   }
-): GroupAnswer {
-  const errorCode = Errors[of.errorName].code
-  const errorMessage = of.apiVersion >= UNKNOWN_IS_ERROR_VERSION ? { errorMessage: of.message } : {}
-  return { errorCode, ...errorMessage, groupId, groupState: of.state, protocolType: '', protocolData: '', members: [] }
+): GroupResponse {
+  const errorCode = Errors[fields.errorName].code
+  const errorMessage = fields.apiVersion >= UNKNOWN_IS_ERROR_VERSION ? { errorMessage: fields.message } : {}
+  return {
+    errorCode,
+    ...errorMessage,
+    groupId,
+    groupState: fields.state,
+    protocolType: '',
+    protocolData: '',
+    members: []
+  }
 }

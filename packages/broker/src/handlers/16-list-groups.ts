@@ -4,7 +4,7 @@ import { Errors, type ListGroupsRequest, type ListGroupsResponse, listGroupsApi 
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
-import { encodedInTurns } from './one-by-one.ts'
+import { encodeSliced } from './one-by-one.ts'
 
 export function listGroupsHandler({
   groups,
@@ -20,14 +20,17 @@ export function listGroupsHandler({
       const isType = filterOf(typesFilter)
       try {
         const found = await groups.list()
-        const seesAll = access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME)
-        const isSeen = (groupId: string): boolean => seesAll || access.wouldAllow('DESCRIBE', 'GROUP', groupId)
-        const wanted = found.filter(({ groupId, state, type }) => isState(state) && isType(type) && isSeen(groupId))
-        const listed = wanted.map(({ groupId, protocolType, state, type }) => {
+        const mayDescribeAll = access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME)
+        const isVisible = (groupId: string): boolean =>
+          mayDescribeAll || access.wouldAllow('DESCRIBE', 'GROUP', groupId)
+        const matching = found.filter(
+          ({ groupId, state, type }) => isState(state) && isType(type) && isVisible(groupId)
+        )
+        const listed = matching.map(({ groupId, protocolType, state, type }) => {
           return { groupId, protocolType, groupState: state, groupType: type }
         })
-        const answer = { errorCode: Errors.NONE.code, groups: listed }
-        return await encodedInTurns(clock, { response: listGroupsApi.response, version }, answer)
+        const response = { errorCode: Errors.NONE.code, groups: listed }
+        return await encodeSliced(clock, { response: listGroupsApi.response, version }, response)
       } catch (error) {
         return { errorCode: Errors[errorNameOf(error)].code, groups: [] }
       }
@@ -35,7 +38,7 @@ export function listGroupsHandler({
   }
 }
 
-/** Upper and lower case are the same. */
+/** A case-insensitive filter. An empty list matches every value. */
 function filterOf(allowed: readonly string[]): (value: string) => boolean {
   const lower = new Set(allowed.map(each => each.toLowerCase()))
   return value => lower.size === 0 || lower.has(value.toLowerCase())

@@ -13,7 +13,7 @@ export const saslHandshakeHandler: Handler<SaslHandshakeRequest, SaslHandshakeRe
   api: saslHandshakeApi,
   handle({ mechanism }, { session, apiVersion }) {
     const { authentication = null } = session
-    // A listener without authentication.
+    // The listener does not use SASL.
     if (authentication === null) return { errorCode: CODES.illegal, mechanisms: [] }
     const errorCode = CODES[authentication.choose(mechanism, apiVersion)]
     return { errorCode, mechanisms: [...authentication.mechanisms] }

@@ -1,8 +1,8 @@
-// Handles ApiVersions v0–5: tells clients which APIs, versions and features this broker supports. A higher version is
-// answered by the pipeline in v0 (KIP-511). v3: client software name and version. v5: checks that the client has
-// reached the cluster and broker that it expects (KIP-1242). Features: metadata.version is the inter-broker protocol
-// version; group.version 1 is the consumer protocol (KIP-848), share.version 2 share groups with dead-letter topics
-// (KIP-932, KIP-1191), transaction.version 2 the protocol of KIP-890.
+// Handles ApiVersions v0–5: tells clients which APIs, versions and features this broker supports. The pipeline responds
+// to a higher version in v0 (KIP-511). v3: client software name and version. v5: checks that the client has reached the
+// cluster and broker that it expects (KIP-1242). Features: metadata.version is the inter-broker protocol version;
+// group.version 1 is the consumer protocol (KIP-848), share.version 2 share groups with dead-letter topics (KIP-932,
+// KIP-1191), transaction.version 2 the protocol of KIP-890.
 import { type ApiVersionsRequest, type ApiVersionsResponse, apiVersionsApi, Errors } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
 import { FEATURES, levelOf, type Versions } from './features.ts'
@@ -20,10 +20,10 @@ const NO_NODE_ID = -1
 export interface ApiVersionsDependencies {
   readonly nodeId: number
   readonly image: Pick<MetadataImage, 'clusterId'>
-  /** The registry's own list: what is not handled is not advertised. */
+  /** The version ranges of the registered handlers. */
   readonly ranges: () => readonly AdvertisedRange[]
   readonly versions: () => Versions
-  /** Rises with every change of features: clients believe the highest that they have seen. */
+  /** Increases with every change of features. Clients use the features with the highest epoch that they have seen. */
   readonly featuresEpoch: () => number
 }
 

@@ -1,6 +1,6 @@
-// Handles CreateTopics v0–7: creates topics, or only checks whether they could be created. v1: validate_only. −1
-// counts mean the broker's defaults: from v4 on by the protocol, before that for clients such as KafkaJS. v5: the
-// settings in force. v7: the id.
+// Handles CreateTopics v0–7: creates topics, or only checks whether they could be created. v1: validate_only. −1 counts
+// mean the broker's defaults: from v4 on by the protocol, before that for clients such as KafkaJS. v5: the effective
+// settings. v7: the id.
 import type { Clock } from '@streambus/base'
 import {
   type CreateTopicsRequest,
@@ -18,20 +18,20 @@ import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import { invalid } from './config-resource.ts'
 import type { Handler, RequestContext } from './handler.ts'
-import { encodedInTurns, oneByOne } from './one-by-one.ts'
-import { NOT_ALLOWED, THROTTLED } from './refusals.ts'
+import { encodeSliced, mapSequentially } from './one-by-one.ts'
+import { THROTTLED, TOPIC_CHANGE_DENIED } from './refusals.ts'
 
 const CONFIGS_SINCE = 5
-/** Older clients do not know the error for too many changes. */
+/** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */
 const THROTTLED_SINCE = 6
 
-/** They are there, or not, together after a crash; and nobody else is served while they are planned. */
+/** The topics of one command are created atomically, and planning them blocks the event loop. */
 const TOPICS_PER_COMMAND = 200
 
 type TopicRequest = CreateTopicsRequest['topics'][number]
-type SameName = readonly [TopicRequest, ...TopicRequest[]]
-type TopicAnswer = Input<CreateTopicsResponse>['topics'][number]
-type ConfigAnswer = NonNullable<TopicAnswer['configs']>[number]
+type TopicEntries = readonly [TopicRequest, ...TopicRequest[]]
+type TopicResponse = Input<CreateTopicsResponse>['topics'][number]
+type ConfigResponse = NonNullable<TopicResponse['configs']>[number]
 
 export interface CreateTopicsDependencies {
   readonly clock: Clock
@@ -41,7 +41,7 @@ export interface CreateTopicsDependencies {
   readonly partitionCountDefault: () => number
 }
 
-/** Topics that are answered without an error take records at once. */
+/** A topic accepts records as soon as the response reports its creation. */
 export function createTopicsHandler(
   dependencies: CreateTopicsDependencies
 ): Handler<CreateTopicsRequest, CreateTopicsResponse> {
@@ -51,46 +51,46 @@ export function createTopicsHandler(
       const { controller, configs, clock } = dependencies
       const { access } = context
       const configsOf = configDescriber(configs, context)
-      const createsAll = access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME)
-      const mayCreate = (name: string): boolean => createsAll || access.isAllowed('CREATE', 'TOPIC', name)
-      const mayAdd = ({ name, partitionCount, assignments }: NewTopic): boolean => {
+      const mayCreateAny = access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME)
+      const mayCreate = (name: string): boolean => mayCreateAny || access.isAllowed('CREATE', 'TOPIC', name)
+      const isWithinQuota = ({ name, partitionCount, assignments }: NewTopic): boolean => {
         if (validateOnly || controller.image.topicByName(name) !== undefined) return true
         const count = partitionCount === -1 ? dependencies.partitionCountDefault() : partitionCount
         return context.mayChange(assignments?.length ?? count, context.apiVersion >= THROTTLED_SINCE)
       }
       let before: PlannedBefore = { names: [], partitions: 0 }
-      const some = async (requests: readonly SameName[]): Promise<TopicAnswer[]> => {
-        const wishes = requests.map(same => {
-          const wish = same.length > 1 || mayCreate(same[0].name) ? wishOf(same) : NOT_ALLOWED
-          return 'errorCode' in wish || mayAdd(wish) ? wish : THROTTLED
+      const createBatch = async (requests: readonly TopicEntries[]): Promise<TopicResponse[]> => {
+        const newTopics = requests.map(entries => {
+          const newTopic = entries.length > 1 || mayCreate(entries[0].name) ? parseTopic(entries) : TOPIC_CHANGE_DENIED
+          return 'errorCode' in newTopic || isWithinQuota(newTopic) ? newTopic : THROTTLED
         })
-        const possible = wishes.filter((wish): wish is NewTopic => !('errorCode' in wish))
-        const created = possible.length === 0 ? [] : await controller.createTopics(possible, { validateOnly, before })
+        const valid = newTopics.filter((newTopic): newTopic is NewTopic => !('errorCode' in newTopic))
+        const created = valid.length === 0 ? [] : await controller.createTopics(valid, { validateOnly, before })
         before = withCreated(before, created)
-        const answers = created.values()
-        return wishes.map((wish, i) => {
-          const answer = 'errorCode' in wish ? wish : (answers.next().value as CreatedTopic)
-          if ('topic' in answer) {
-            const described = describe(answer.topic, { validateOnly, configsOf })
-            return access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', answer.topic.name)
+        const results = created.values()
+        return newTopics.map((newTopic, i) => {
+          const result = 'errorCode' in newTopic ? newTopic : (results.next().value as CreatedTopic)
+          if ('topic' in result) {
+            const described = describe(result.topic, { validateOnly, configsOf })
+            return access.wouldAllow('DESCRIBE_CONFIGS', 'TOPIC', result.topic.name)
               ? described
-              : hidden(described, context)
+              : withoutConfigs(described, context)
           }
-          return { name: (requests[i] as SameName)[0].name, ...answer, configs: null }
+          return { name: (requests[i] as TopicEntries)[0].name, ...result, configs: null }
         })
       }
-      const answers = await oneByOne(clock, partsOf([...byName(topics).values()]), some)
-      return encodedInTurns(
+      const results = await mapSequentially(clock, partsOf([...byName(topics).values()]), createBatch)
+      return encodeSliced(
         clock,
         { response: createTopicsApi.response, version: context.apiVersion },
-        { topics: answers.flat() }
+        { topics: results.flat() }
       )
     }
   }
 }
 
-/** The topic is there, and its settings are not for the client to see. */
-function hidden({ name, topicId }: TopicAnswer, { apiVersion }: RequestContext): TopicAnswer {
+/** The response for a created topic whose settings the client may not describe. */
+function withoutConfigs({ name, topicId }: TopicResponse, { apiVersion }: RequestContext): TopicResponse {
   const errorCode = Errors.NONE.code
   if (apiVersion < CONFIGS_SINCE) return { name, topicId, errorCode, errorMessage: null, configs: null }
   const topicConfigErrorCode = Errors.TOPIC_AUTHORIZATION_FAILED.code
@@ -105,22 +105,22 @@ function withCreated({ names, partitions }: PlannedBefore, created: readonly Cre
   }
 }
 
-function* partsOf(requests: readonly SameName[]): Generator<readonly SameName[], void> {
+function* partsOf(requests: readonly TopicEntries[]): Generator<readonly TopicEntries[], void> {
   for (let at = 0; at < requests.length; at += TOPICS_PER_COMMAND) yield requests.slice(at, at + TOPICS_PER_COMMAND)
 }
 
-function byName(topics: readonly TopicRequest[]): ReadonlyMap<string, SameName> {
+function byName(topics: readonly TopicRequest[]): ReadonlyMap<string, TopicEntries> {
   const requests = new Map<string, [TopicRequest, ...TopicRequest[]]>()
   for (const topic of topics) {
-    const same = requests.get(topic.name)
-    if (same === undefined) requests.set(topic.name, [topic])
-    else same.push(topic)
+    const entries = requests.get(topic.name)
+    if (entries === undefined) requests.set(topic.name, [topic])
+    else entries.push(topic)
   }
   return requests
 }
 
-/** What the topic shall be, or what is wrong with the request itself. The controller judges the rest. */
-function wishOf([topic, ...others]: SameName): NewTopic | Refusal {
+/** Parses the request's entries for one topic name. The controller does the remaining validation. */
+function parseTopic([topic, ...others]: TopicEntries): NewTopic | Refusal {
   if (others.length > 0) return invalid(`topic ${topic.name} appears twice in the request`)
   const { name, numPartitions: partitionCount, replicationFactor } = topic
   const assignments = assignmentsOf(topic)
@@ -160,11 +160,11 @@ function describe(
   {
     validateOnly,
     configsOf
-  }: { readonly validateOnly: boolean; readonly configsOf: (topic: TopicImage) => ConfigAnswer[] | null }
-): TopicAnswer {
+  }: { readonly validateOnly: boolean; readonly configsOf: (topic: TopicImage) => ConfigResponse[] | null }
+): TopicResponse {
   return {
     name: topic.name,
-    // A topic that was not created has no id that anybody could use.
+    // A topic that was only validated has no id.
     topicId: validateOnly ? ZERO_UUID : topic.id,
     errorCode: Errors.NONE.code,
     errorMessage: null,
@@ -178,18 +178,18 @@ function describe(
 function configDescriber(
   configs: ConfigCatalogue,
   { apiVersion }: RequestContext
-): (topic: TopicImage) => ConfigAnswer[] | null {
-  const rowsOf = (topic: TopicImage): ConfigAnswer[] =>
+): (topic: TopicImage) => ConfigResponse[] | null {
+  const rowsOf = (topic: TopicImage): ConfigResponse[] =>
     configs.describeTopic(explicitConfigs(topic), topic).map(({ name, value, isReadOnly, source, isSensitive }) => {
       return { name, value: isSensitive ? null : value, readOnly: isReadOnly, configSource: source, isSensitive }
     })
-  const plain = new Map<number, ConfigAnswer[]>()
+  const defaultRows = new Map<number, ConfigResponse[]>()
   return topic => {
     if (apiVersion < CONFIGS_SINCE) return null
     if (explicitConfigs(topic).size > 0) return rowsOf(topic)
     const replicationFactor = topic.partitions.reduce((most, { replicas }) => Math.max(most, replicas.length), 0)
-    const rows = plain.get(replicationFactor) ?? rowsOf(topic)
-    plain.set(replicationFactor, rows)
+    const rows = defaultRows.get(replicationFactor) ?? rowsOf(topic)
+    defaultRows.set(replicationFactor, rows)
     return rows
   }
 }

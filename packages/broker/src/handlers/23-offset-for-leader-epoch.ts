@@ -20,19 +20,19 @@ import type { Handler } from './handler.ts'
 const REMOTE_WAIT_MS = 1_000
 
 type PartitionRequest = OffsetForLeaderEpochRequest['topics'][number]['partitions'][number]
-type PartitionAnswer = Input<OffsetForLeaderEpochResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = Input<OffsetForLeaderEpochResponse>['topics'][number]['partitions'][number]
 
-/** Where an epoch ended in our log: clients find out by it whether what they read was truncated (KIP-101, 320). */
+/** Clients use the end offset of an epoch to detect log truncation (KIP-101, KIP-320). */
 export function offsetForLeaderEpochHandler(dependencies: {
   readonly partitions: PartitionSet
   readonly clock: Clock
 }): Handler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> {
-  const answer = (
+  const lookUp = (
     access: Access,
     topic: string,
     request: PartitionRequest,
     unconfirmed: Unconfirmed[]
-  ): PartitionAnswer => {
+  ): PartitionResponse => {
     const { partition, currentLeaderEpoch } = request
     const leader = access.isAllowed('DESCRIBE', 'TOPIC', topic)
       ? dependencies.partitions.leader(topic, partition, currentLeaderEpoch)
@@ -50,14 +50,14 @@ export function offsetForLeaderEpochHandler(dependencies: {
       const unconfirmed: Unconfirmed[] = []
       const downloads: Promise<void>[] = []
       const topics = request.topics.map(({ topic, partitions: parts }) => {
-        const partitions = parts.map((part, at): PartitionAnswer => {
-          const attempt = (): PartitionAnswer => answer(access, topic, part, unconfirmed)
+        const partitions = parts.map((part, at): PartitionResponse => {
+          const attempt = (): PartitionResponse => lookUp(access, topic, part, unconfirmed)
           try {
             return attempt()
           } catch (error) {
             if (!(error instanceof RemoteMiss)) throw error
             const loaded = whenLoaded(dependencies.clock, REMOTE_WAIT_MS, attempt)
-            downloads.push(loaded.then(late => void (partitions[at] = late), keepError))
+            downloads.push(loaded.then(result => void (partitions[at] = result), ignoreRemoteMiss))
             return failed(part, 'KAFKA_STORAGE_ERROR')
           }
         })
@@ -71,11 +71,11 @@ export function offsetForLeaderEpochHandler(dependencies: {
   }
 }
 
-function failed({ partition }: PartitionRequest, error: ErrorName): PartitionAnswer {
+function failed({ partition }: PartitionRequest, error: ErrorName): PartitionResponse {
   return { partition, errorCode: Errors[error].code, leaderEpoch: -1, endOffset: -1 }
 }
 
 /** The client retries, and the download continues meanwhile. */
-function keepError(error: unknown): void {
+function ignoreRemoteMiss(error: unknown): void {
   if (!(error instanceof RemoteMiss)) throw error
 }

@@ -38,7 +38,7 @@ export function addPartitionsToTxnHandler({
         v3AndBelowProducerEpoch: producerEpoch,
         v3AndBelowTopics: topics
       } = request
-      const answer = (errorFor: (topic: string, index: number) => ErrorName) => ({
+      const responseWith = (errorFor: (topic: string, index: number) => ErrorName) => ({
         throttleTimeMs: 0,
         resultsByTopicV3AndBelow: topics.map(({ name, partitions }) => ({
           name,
@@ -48,12 +48,12 @@ export function addPartitionsToTxnHandler({
         }))
       })
       if (!access.isAllowed('WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
-        return answer(() => 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
+        return responseWith(() => 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
       }
       const errorOf = (topic: string, index: number): ErrorName => errorIn(access, topic, index)
-      const isBad = topics.some(({ name, partitions }) => partitions.some(index => errorOf(name, index) !== 'NONE'))
-      if (isBad) {
-        return answer((topic, index) => {
+      const hasError = topics.some(({ name, partitions }) => partitions.some(index => errorOf(name, index) !== 'NONE'))
+      if (hasError) {
+        return responseWith((topic, index) => {
           const error = errorOf(topic, index)
           return error === 'NONE' ? 'OPERATION_NOT_ATTEMPTED' : error
         })
@@ -61,10 +61,10 @@ export function addPartitionsToTxnHandler({
       try {
         const partitions = new Map(topics.map(topic => [topic.name, new Set(topic.partitions)]))
         await transactions.addPartitions(transactionalId, { producerId, producerEpoch }, { partitions, version: 0 })
-        return answer(() => 'NONE')
+        return responseWith(() => 'NONE')
       } catch (error) {
-        const errorName = transactionErrorOf(error, { isFencedKnown: apiVersion >= FENCED_VERSION })
-        return answer(() => errorName)
+        const errorName = transactionErrorOf(error, { supportsProducerFenced: apiVersion >= FENCED_VERSION })
+        return responseWith(() => errorName)
       }
     }
   }

@@ -31,7 +31,7 @@ export function addOffsetsToTxnHandler({
         await transactions.addOffsets(transactionalId, { producerId, producerEpoch }, { groupId, version: 0 })
         return { throttleTimeMs: 0, errorCode: Errors.NONE.code }
       } catch (error) {
-        const errorName = transactionErrorOf(error, { isFencedKnown: apiVersion >= FENCED_VERSION })
+        const errorName = transactionErrorOf(error, { supportsProducerFenced: apiVersion >= FENCED_VERSION })
         return { throttleTimeMs: 0, errorCode: Errors[errorName].code }
       }
     }

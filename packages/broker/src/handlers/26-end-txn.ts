@@ -8,7 +8,7 @@ import { transactionErrorOf } from './transaction-error.ts'
 const FENCED_VERSION = 2
 const EPOCH_VERSION = 5
 
-/** Answered when the decision is final; readers learn of it a little later. */
+/** Responds once the decision is committed to the transaction log. The markers are written afterwards. */
 export function endTxnHandler({
   transactions
 }: {
@@ -30,7 +30,7 @@ export function endTxnHandler({
         await transactions.end(transactionalId, producer, committed)
         return { throttleTimeMs: 0, errorCode: Errors.NONE.code }
       } catch (error) {
-        const errorName = transactionErrorOf(error, { isFencedKnown: apiVersion >= FENCED_VERSION })
+        const errorName = transactionErrorOf(error, { supportsProducerFenced: apiVersion >= FENCED_VERSION })
         return { throttleTimeMs: 0, errorCode: Errors[errorName].code }
       }
     }

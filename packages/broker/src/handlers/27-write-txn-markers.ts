@@ -1,7 +1,6 @@
-// Handles WriteTxnMarkers v1–2: ends transactions in single partitions. Clients send it to end one that hangs, because
-// its coordinator does not know it. v2: whether the marker has an epoch of its own (KIP-890).
-import type { Clock } from '@streambus/base'
-import { DiskError } from '@streambus/base'
+// Handles WriteTxnMarkers v1–2: ends transactions in single partitions. Clients send it to abort a hanging transaction,
+// which its coordinator does not know. v2: whether the marker bumps the producer epoch (KIP-890).
+import { type Clock, DiskError } from '@streambus/base'
 import {
   type ErrorName,
   Errors,
@@ -16,7 +15,7 @@ import type { PartitionSet } from '../replica/replica-manager.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
-import { eachInTurns } from './one-by-one.ts'
+import { mapConcurrently } from './one-by-one.ts'
 
 type Marker = WriteTxnMarkersRequest['markers'][number]
 
@@ -26,7 +25,7 @@ export interface WriteTxnMarkersDependencies {
   readonly markers: Pick<MarkerWriter, 'end'>
 }
 
-interface Place {
+interface TopicPartition {
   readonly topic: string
   readonly index: number
 }
@@ -40,16 +39,16 @@ export function writeTxnMarkersHandler(
       const isAllowed =
         access.wouldAllow('ALTER', 'CLUSTER', CLUSTER_NAME) ||
         access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)
-      const wanted = request.markers.flatMap(marker =>
+      const writes = request.markers.flatMap(marker =>
         marker.topics.flatMap(({ name: topic, partitionIndexes }) =>
-          partitionIndexes.map(index => ({ marker, place: { topic, index } }))
+          partitionIndexes.map(index => ({ marker, partition: { topic, index } }))
         )
       )
-      const answers = await eachInTurns(dependencies.clock, wanted, async ({ marker, place }) => {
-        const error = isAllowed ? await write(dependencies, marker, place) : 'CLUSTER_AUTHORIZATION_FAILED'
-        return { ...place, producerId: marker.producerId, error }
+      const results = await mapConcurrently(dependencies.clock, writes, async ({ marker, partition }) => {
+        const error = isAllowed ? await write(dependencies, marker, partition) : 'CLUSTER_AUTHORIZATION_FAILED'
+        return { ...partition, producerId: marker.producerId, error }
       })
-      return { markers: byProducer(answers) }
+      return { markers: byProducer(results) }
     }
   }
 }
@@ -57,15 +56,15 @@ export function writeTxnMarkersHandler(
 async function write(
   { clock, partitions, markers }: WriteTxnMarkersDependencies,
   marker: Marker,
-  place: Place
+  partition: TopicPartition
 ): Promise<ErrorName> {
   const { producerId, producerEpoch, transactionResult: isCommit, coordinatorEpoch } = marker
   if (producerId < 0 || producerEpoch < 0) return 'INVALID_REQUEST'
-  const leader = partitions.leader(place.topic, place.index)
+  const leader = partitions.leader(partition.topic, partition.index)
   if (typeof leader === 'string') return leader
   try {
     const producer = { producerId, producerEpoch, endsEpoch: marker.transactionVersion >= 2 }
-    await markers.end(place, { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() })
+    await markers.end(partition, { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() })
     return 'NONE'
   } catch (error) {
     if (error instanceof DiskError) return 'KAFKA_STORAGE_ERROR'
@@ -76,10 +75,10 @@ async function write(
 
 /** One entry for each producer, as in Kafka: clients look it up by the id. */
 function byProducer(
-  answers: readonly (Place & { readonly producerId: number; readonly error: ErrorName })[]
+  results: readonly (TopicPartition & { readonly producerId: number; readonly error: ErrorName })[]
 ): Input<WriteTxnMarkersResponse>['markers'] {
   const producers = new Map<number, Map<string, Map<number, ErrorName>>>()
-  for (const { producerId, topic, index, error } of answers) {
+  for (const { producerId, topic, index, error } of results) {
     const topics = producers.get(producerId) ?? new Map<string, Map<number, ErrorName>>()
     producers.set(producerId, topics.set(topic, (topics.get(topic) ?? new Map<number, ErrorName>()).set(index, error)))
   }

@@ -1,6 +1,6 @@
-// Handles TxnOffsetCommit v0–6: offsets that take effect when a transaction is committed. v3: the member of the
-// group, so that one which has lost its partitions is refused (KIP-447). v5: no AddOffsetsToTxn before it (KIP-890).
-// v6: topic ids instead of names, and the errors STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND (KIP-1319).
+// Handles TxnOffsetCommit v0–6: offsets that take effect when a transaction is committed. v3: group member and
+// generation, to fence zombie consumers (KIP-447). v5: no AddOffsetsToTxn before it (KIP-890). v6: topic ids instead of
+// names, and the errors STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND (KIP-1319).
 import {
   type ErrorName,
   type TxnOffsetCommitRequest,
@@ -13,11 +13,11 @@ import type { TransactionStarts } from '../coordinator/transaction/transaction-s
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import type { Handler } from './handler.ts'
-import { askedCommits } from './offset-commits.ts'
+import { parseCommits } from './offset-commits.ts'
 import { transactionErrorOf } from './transaction-error.ts'
-import { admitted } from './transaction-start.ts'
+import { verifyWithCoordinator } from './transaction-start.ts'
 
-/** From here on the offsets join the transaction by themselves (KIP-890). */
+/** From this version on, the offsets are added to the transaction implicitly (KIP-890). */
 const IMPLICIT_VERSION = 5
 const TOPIC_ID_VERSION = 6
 const STALE_EPOCH_VERSION = 6
@@ -37,20 +37,19 @@ export function txnOffsetCommitHandler(
     async handle(request, { apiVersion, access }) {
       const { image } = dependencies
       const isById = apiVersion >= TOPIC_ID_VERSION
-      const refusal = refusalOf(access, request)
-      const { commits, topics, fail } = askedCommits(request.topics, { image, access, isById, refusal })
-      const isRefused = commits.length === 0 && topics.length > 0
-      if (!isRefused) {
+      const requestError = authorizationError(access, request)
+      const { commits, topics, setErrors } = parseCommits(request.topics, { image, access, isById, requestError })
+      const isAllRejected = commits.length === 0 && topics.length > 0
+      if (!isAllRejected) {
         const errors = await commitAll(dependencies, request, { commits, apiVersion })
-        fail(errors.map(error => errorForVersion(error, apiVersion)))
+        setErrors(errors.map(error => errorForVersion(error, apiVersion)))
       }
       return { throttleTimeMs: 0, topics }
     }
   }
 }
 
-/** Why the client may not commit anything with this request; null: it may. */
-function refusalOf(access: Access, { transactionalId, groupId }: TxnOffsetCommitRequest): ErrorName | null {
+function authorizationError(access: Access, { transactionalId, groupId }: TxnOffsetCommitRequest): ErrorName | null {
   if (!access.isAllowed('WRITE', 'TRANSACTIONAL_ID', transactionalId)) return 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
   return access.isAllowed('READ', 'GROUP', groupId) ? null : 'GROUP_AUTHORIZATION_FAILED'
 }
@@ -60,7 +59,7 @@ function errorForVersion(error: ErrorName, apiVersion: number): ErrorName {
   return error === 'STALE_MEMBER_EPOCH' && apiVersion < STALE_EPOCH_VERSION ? 'ILLEGAL_GENERATION' : error
 }
 
-/** An error for each. */
+/** Returns one error name for each of `commits`. */
 async function commitAll(
   { groups, transactions }: TxnOffsetCommitDependencies,
   request: TxnOffsetCommitRequest,
@@ -69,11 +68,11 @@ async function commitAll(
   const { transactionalId, groupId, memberId, groupInstanceId: instanceId, producerId, producerEpoch } = request
   const epoch = request.generationIdOrMemberEpoch
   try {
-    const known = () => groups.transactionOf(groupId, producerId)
-    const admission = await admitted(
-      () => known()?.admission ?? -1,
+    const producerState = () => groups.transactionOf(groupId, producerId)
+    const admission = await verifyWithCoordinator(
+      () => producerState()?.admission ?? -1,
       async () => {
-        const { firstOffset = -1, producerEpoch: knownEpoch = -1 } = known() ?? {}
+        const { firstOffset = -1, producerEpoch: knownEpoch = -1 } = producerState() ?? {}
         if (firstOffset >= 0 && knownEpoch >= producerEpoch) return
         const producer = { producerId, producerEpoch }
         if (apiVersion < IMPLICIT_VERSION) await transactions.verifyOffsets(transactionalId, producer, groupId)
@@ -84,7 +83,7 @@ async function commitAll(
     const caller = { memberId, instanceId, epoch, apiVersion, isTransactional: true }
     return await groups.commitOffsets(groupId, caller, { commits, retentionMs: -1, transaction })
   } catch (error) {
-    const errorName = transactionErrorOf(error, { isFencedKnown: false })
+    const errorName = transactionErrorOf(error, { supportsProducerFenced: false })
     return commits.map(() => errorName)
   }
 }

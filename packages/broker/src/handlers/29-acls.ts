@@ -1,5 +1,5 @@
-// Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is
-// no access control: MirrorMaker 2 then leaves rules alone, and user interfaces hide them.
+// Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is no
+// access control: MirrorMaker 2 then does not sync ACLs, and user interfaces hide them.
 import {
   type CreateAclsRequest,
   type CreateAclsResponse,
@@ -39,8 +39,8 @@ const NOT_ALLOWED: Refusal = {
   errorMessage: 'Cluster authorization failed.'
 }
 
-/** Why the client gets nothing; null: it may. */
-function refusalOf({ isEnabled }: AclDependencies, { access }: RequestContext, operation: 'DESCRIBE' | 'ALTER') {
+/** Returns an error if the client is not authorized or ACLs are disabled, and null otherwise. */
+function requestError({ isEnabled }: AclDependencies, { access }: RequestContext, operation: 'DESCRIBE' | 'ALTER') {
   if (!access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)) return NOT_ALLOWED
   return isEnabled ? null : DISABLED
 }
@@ -53,8 +53,8 @@ export function describeAclsHandler(dependencies: AclDependencies): Handler<Desc
   return {
     api: describeAclsApi,
     handle(request, context) {
-      const refusal = refusalOf(dependencies, context, 'DESCRIBE')
-      if (refusal !== null) return { ...refusal, resources: [] }
+      const error = requestError(dependencies, context, 'DESCRIBE')
+      if (error !== null) return { ...error, resources: [] }
       const filter = filterOf(request)
       if (typeof filter !== 'function') return { ...filter, resources: [] }
       const rules = [...dependencies.controller.image.acls.all()].filter(filter)
@@ -67,8 +67,8 @@ export function createAclsHandler(dependencies: AclDependencies): Handler<Create
   return {
     api: createAclsApi,
     async handle({ creations }, context) {
-      const refusal = refusalOf(dependencies, context, 'ALTER')
-      if (refusal !== null) return { results: creations.map(() => refusal) }
+      const error = requestError(dependencies, context, 'ALTER')
+      if (error !== null) return { results: creations.map(() => error) }
       return { results: (await createAcls(dependencies.controller, creations.map(ruleOf))).map(shown) }
     }
   }
@@ -78,11 +78,11 @@ export function deleteAclsHandler(dependencies: AclDependencies): Handler<Delete
   return {
     api: deleteAclsApi,
     async handle({ filters }, context) {
-      const refusal = refusalOf(dependencies, context, 'ALTER')
-      if (refusal !== null) return { filterResults: filters.map(() => ({ ...refusal, matchingAcls: [] })) }
+      const error = requestError(dependencies, context, 'ALTER')
+      if (error !== null) return { filterResults: filters.map(() => ({ ...error, matchingAcls: [] })) }
       const deleted = await deleteAcls(dependencies.controller, filters.map(filterOf))
-      const filterResults = deleted.map(({ rules, ...answer }) => ({
-        ...shown(answer),
+      const filterResults = deleted.map(({ rules, ...result }) => ({
+        ...shown(result),
         matchingAcls: rules.map(rule => ({
           errorCode: Errors.NONE.code,
           errorMessage: null,
@@ -137,10 +137,10 @@ function entryOf({ principal, host, operation, permission }: AclRule) {
   return { principal, host, operation: OPERATION_CODES[operation], permissionType: PERMISSION_CODES[permission] }
 }
 
-type ResourceAnswer = Input<DescribeAclsResponse>['resources'][number]
+type ResourceResponse = Input<DescribeAclsResponse>['resources'][number]
 
-function byResource(rules: readonly AclRule[]): ResourceAnswer[] {
-  const resources = new Map<string, { readonly resource: AclRule; readonly acls: ResourceAnswer['acls'][number][] }>()
+function byResource(rules: readonly AclRule[]): ResourceResponse[] {
+  const resources = new Map<string, { readonly resource: AclRule; readonly acls: ResourceResponse['acls'][number][] }>()
   for (const rule of rules) {
     const key = `${rule.resourceType} ${rule.patternType} ${rule.resourceName}`
     const known = resources.get(key) ?? { resource: rule, acls: [] }

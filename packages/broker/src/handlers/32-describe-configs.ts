@@ -12,18 +12,18 @@ import type { DescribedSetting } from '../config/describe.ts'
 import { ConfigSource } from '../config/dynamic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
-import { type ConfigCatalogue, rowsOf, STRING_TYPE } from './config-catalogue.ts'
+import { type ConfigCatalogue, describeSettings, STRING_TYPE } from './config-catalogue.ts'
 import { type ConfigTarget, invalid, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import type { Handler } from './handler.ts'
-import { encodedInTurns, oneByOne } from './one-by-one.ts'
+import { encodeSliced, mapSequentially } from './one-by-one.ts'
 import { PROTOCOL_VERSION } from './release-level.ts'
 
-/** An answer has about 10 KiB a resource; tools that look at many topics ask in pages well below this. */
+/** A response has about 10 KiB per resource. Tools that describe many topics send far smaller batches. */
 const RESOURCES_MAX = 10_000
 
 type ResourceRequest = DescribeConfigsRequest['resources'][number]
-type ResourceAnswer = Input<DescribeConfigsResponse>['results'][number]
-type ConfigAnswer = ResourceAnswer['configs'][number]
+type ResourceResponse = Input<DescribeConfigsResponse>['results'][number]
+type ConfigResponse = ResourceResponse['configs'][number]
 
 export interface DescribeConfigsDependencies {
   readonly clock: Clock
@@ -40,9 +40,9 @@ export function describeConfigsHandler(
     async handle(request, { apiVersion: version, access }) {
       const { resources } = request
       const { clock } = dependencies
-      // Repetitions would let a small request ask for an answer without bounds.
+      // Duplicates would let a small request cause an unbounded response.
       const repeated = repeatedResources(resources)
-      const answer = ([i, resource]: readonly [number, ResourceRequest]): ResourceAnswer => {
+      const describeResource = ([i, resource]: readonly [number, ResourceRequest]): ResourceResponse => {
         const { resourceType, resourceName } = resource
         const named = { resourceType, resourceName }
         const target = repeated.has(resourceKey(resource))
@@ -51,16 +51,16 @@ export function describeConfigsHandler(
             ? invalid(`a request may describe at most ${RESOURCES_MAX} resources; split the request`)
             : resolveResource(resource, { ...dependencies, access, operation: 'DESCRIBE_CONFIGS' })
         if ('errorCode' in target) return { ...named, ...target, configs: [] }
-        const rows = wanted(rowsFor(dependencies, target), resource)
+        const rows = requestedRows(rowsFor(dependencies, target), resource)
         return {
           ...named,
           errorCode: Errors.NONE.code,
           errorMessage: null,
-          configs: rows.map(row => show(row, request))
+          configs: rows.map(row => configResponse(row, request))
         }
       }
-      const results = await oneByOne(clock, resources.entries(), answer)
-      return encodedInTurns(clock, { response: describeConfigsApi.response, version }, { results })
+      const results = await mapSequentially(clock, resources.entries(), describeResource)
+      return encodeSliced(clock, { response: describeConfigsApi.response, version }, { results })
     }
   }
 }
@@ -71,15 +71,18 @@ function rowsFor(
 ): readonly DescribedSetting[] {
   const topic = resource === 'topic' ? image.topicByName(name) : undefined
   if (topic !== undefined) return configs.describeTopic(explicitConfigs(topic), topic)
-  const own = image.configsOf(resource, name)
-  const rows = rowsOf(configs, resource, own)
+  const overrides = image.configsOf(resource, name)
+  const rows = describeSettings(configs, resource, overrides)
   if (resource !== 'broker') return rows
-  if (name === '') return defaultsOf(rows, own)
-  // One in a file that was written for Kafka has no effect.
+  if (name === '') return defaultsOf(rows, overrides)
+  // A value from a configuration file that was written for Kafka has no effect, so it is replaced.
   return [...rows.filter(row => row.name !== PROTOCOL_VERSION.name), PROTOCOL_VERSION_ROW]
 }
 
-/** No setting, but user interfaces find the version of a cluster here and edit settings in the old way without it. */
+/**
+ * This is not a real setting. Kafka before 4.0 has it, and user interfaces read the cluster's version from it. Without
+ * it, they fall back to the old API for changing settings.
+ */
 const PROTOCOL_VERSION_ROW: DescribedSetting = {
   ...PROTOCOL_VERSION,
   isReadOnly: true,
@@ -90,19 +93,19 @@ const PROTOCOL_VERSION_ROW: DescribedSetting = {
   synonyms: [{ ...PROTOCOL_VERSION, source: ConfigSource.default }]
 }
 
-/** The default of all brokers is only what was set for them all, whatever this broker overrides. */
-function defaultsOf(rows: readonly DescribedSetting[], own: ReadonlyMap<string, string>): DescribedSetting[] {
+/** The cluster-wide default resource shows only the settings that were set on it, without per-broker overrides. */
+function defaultsOf(rows: readonly DescribedSetting[], overrides: ReadonlyMap<string, string>): DescribedSetting[] {
   const source = ConfigSource.dynamicDefault
   return rows
-    .filter(row => own.has(row.name))
+    .filter(row => overrides.has(row.name))
     .map(row => {
-      const value = row.isSensitive ? null : (own.get(row.name) ?? null)
+      const value = row.isSensitive ? null : (overrides.get(row.name) ?? null)
       return { ...row, value, source, synonyms: [{ name: row.name, value, source }] }
     })
 }
 
 /** Null and empty key lists mean every key, as in Kafka. Keys that do not exist are left out. */
-function wanted(
+function requestedRows(
   rows: readonly DescribedSetting[],
   { configurationKeys }: ResourceRequest
 ): readonly DescribedSetting[] {
@@ -111,7 +114,10 @@ function wanted(
   return rows.filter(row => keys.has(row.name))
 }
 
-function show(row: DescribedSetting, { includeSynonyms, includeDocumentation }: DescribeConfigsRequest): ConfigAnswer {
+function configResponse(
+  row: DescribedSetting,
+  { includeSynonyms, includeDocumentation }: DescribeConfigsRequest
+): ConfigResponse {
   const hide = (value: string | null): string | null => (row.isSensitive ? null : value)
   return {
     name: row.name,

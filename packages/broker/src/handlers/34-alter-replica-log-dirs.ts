@@ -50,7 +50,7 @@ export function alterReplicaLogDirsHandler({
   }
 }
 
-/** By topic and partition. As in Kafka, the last entry for a partition counts. */
+/** The target directory of each topic and partition. As in Kafka, the last entry for a partition wins. */
 function targetsOf({ dirs }: AlterReplicaLogDirsRequest): Map<string, Map<number, string>> {
   const targets = new Map<string, Map<number, string>>()
   for (const { path, topics } of dirs) {

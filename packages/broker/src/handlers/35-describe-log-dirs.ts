@@ -1,5 +1,5 @@
 // Handles DescribeLogDirs v1–5: shows the log directories, their free space and their partitions. v3: a top-level
-// error. v4: the size of the volume. v5: directories that get no new partitions, of which there are none.
+// error. v4: the size of the volume. v5: cordoned directories, which this broker never has.
 import {
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,
@@ -13,7 +13,7 @@ import type { Handler } from './handler.ts'
 /** One `log.dirs` entry as clients see it. */
 export interface LogDirView {
   readonly path: string
-  /** Not zero: the directory cannot be used. */
+  /** Non-zero if the directory is offline. */
   readonly errorCode: number
   /** Size of the volume; −1 if unknown. */
   readonly totalBytes: number
@@ -31,7 +31,7 @@ export interface LogDirPartition {
   readonly isFuture: boolean
 }
 
-type TopicAnswer = Input<DescribeLogDirsResponse>['results'][number]['topics'][number]
+type TopicResponse = Input<DescribeLogDirsResponse>['results'][number]['topics'][number]
 
 export function describeLogDirsHandler(dependencies: {
   readonly logDirs: () => readonly LogDirView[]
@@ -42,9 +42,9 @@ export function describeLogDirsHandler(dependencies: {
       if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
         return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, results: [] }
       }
-      const isWanted = filterOf(request)
+      const isRequested = filterOf(request)
       const results = dependencies.logDirs().map(({ path, errorCode, totalBytes, usableBytes, partitions }) => {
-        return { errorCode, logDir: path, totalBytes, usableBytes, topics: byTopic(partitions.filter(isWanted)) }
+        return { errorCode, logDir: path, totalBytes, usableBytes, topics: byTopic(partitions.filter(isRequested)) }
       })
       return { results }
     }
@@ -54,21 +54,21 @@ export function describeLogDirsHandler(dependencies: {
 /** Null topics mean all. */
 function filterOf({ topics }: DescribeLogDirsRequest): (partition: LogDirPartition) => boolean {
   if (topics === null) return () => true
-  const wanted = new Map<string, Set<number>>()
+  const requested = new Map<string, Set<number>>()
   for (const { topic, partitions } of topics) {
-    const indexes = wanted.get(topic) ?? new Set()
+    const indexes = requested.get(topic) ?? new Set()
     for (const index of partitions) indexes.add(index)
-    wanted.set(topic, indexes)
+    requested.set(topic, indexes)
   }
-  return ({ topic, partition }) => wanted.get(topic)?.has(partition) === true
+  return ({ topic, partition }) => requested.get(topic)?.has(partition) === true
 }
 
-function byTopic(partitions: readonly LogDirPartition[]): TopicAnswer[] {
-  const topics = new Map<string, TopicAnswer['partitions'][number][]>()
+function byTopic(partitions: readonly LogDirPartition[]): TopicResponse[] {
+  const topics = new Map<string, TopicResponse['partitions'][number][]>()
   for (const { topic, partition, sizeBytes, offsetLag, isFuture } of partitions) {
-    const answers = topics.get(topic) ?? []
-    answers.push({ partitionIndex: partition, partitionSize: sizeBytes, offsetLag, isFutureKey: isFuture })
-    topics.set(topic, answers)
+    const responses = topics.get(topic) ?? []
+    responses.push({ partitionIndex: partition, partitionSize: sizeBytes, offsetLag, isFutureKey: isFuture })
+    topics.set(topic, responses)
   }
-  return [...topics].map(([name, answers]) => ({ name, partitions: answers }))
+  return [...topics].map(([name, responses]) => ({ name, partitions: responses }))
 }

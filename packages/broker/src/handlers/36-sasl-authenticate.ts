@@ -1,15 +1,15 @@
-// Handles SaslAuthenticate v0–2: tokens of the mechanism that SaslHandshake has chosen. v1: says when the client has to
-// authenticate again (KIP-368).
+// Handles SaslAuthenticate v0–2: tokens of the mechanism that SaslHandshake has chosen. v1: the session lifetime, for
+// re-authentication (KIP-368).
 import {
   Errors,
   type SaslAuthenticateRequest,
   type SaslAuthenticateResponse,
   saslAuthenticateApi
 } from '@streambus/protocol'
-import { refusalText } from '../security/sasl/authentication.ts'
+import { authenticationFailureMessage } from '../security/sasl/authentication.ts'
 import type { Handler } from './handler.ts'
 
-const NOTHING = Buffer.alloc(0)
+const NO_BYTES = Buffer.alloc(0)
 
 export const saslAuthenticateHandler: Handler<SaslAuthenticateRequest, SaslAuthenticateResponse> = {
   api: saslAuthenticateApi,
@@ -18,14 +18,14 @@ export const saslAuthenticateHandler: Handler<SaslAuthenticateRequest, SaslAuthe
     const outcome = (await authentication?.authenticate(Buffer.from(authBytes))) ?? null
     if (outcome === null) {
       const errorMessage = 'SaslAuthenticate was received before SaslHandshake.'
-      return { errorCode: Errors.ILLEGAL_SASL_STATE.code, errorMessage, authBytes: NOTHING }
+      return { errorCode: Errors.ILLEGAL_SASL_STATE.code, errorMessage, authBytes: NO_BYTES }
     }
     const { reply, lifetimeMs } = outcome
     if (reply !== null) {
       return { errorCode: Errors.NONE.code, errorMessage: null, authBytes: reply, sessionLifetimeMs: lifetimeMs }
     }
     context.endConnection('authentication failed')
-    const errorMessage = refusalText(authentication?.mechanism ?? '')
-    return { errorCode: Errors.SASL_AUTHENTICATION_FAILED.code, errorMessage, authBytes: NOTHING }
+    const errorMessage = authenticationFailureMessage(authentication?.mechanism ?? '')
+    return { errorCode: Errors.SASL_AUTHENTICATION_FAILED.code, errorMessage, authBytes: NO_BYTES }
   }
 }

@@ -1,5 +1,4 @@
-// Handles CreatePartitions v0–3: adds partitions to existing topics. `count` is the new total; partitions never become
-// fewer.
+// Handles CreatePartitions v0–3: adds partitions to existing topics. `count` is the new total, which cannot decrease.
 import type { Clock } from '@streambus/base'
 import {
   type CreatePartitionsRequest,
@@ -11,14 +10,14 @@ import {
 import { type Commands, PARTITIONS_PER_REQUEST_MAX, type Refusal } from '../controller/controller.ts'
 import { invalid } from './config-resource.ts'
 import type { Handler } from './handler.ts'
-import { oneByOne } from './one-by-one.ts'
-import { NOT_ALLOWED, THROTTLED } from './refusals.ts'
+import { mapSequentially } from './one-by-one.ts'
+import { THROTTLED, TOPIC_CHANGE_DENIED } from './refusals.ts'
 
-/** Older clients do not know the error for too many changes. */
+/** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */
 const THROTTLED_SINCE = 3
 
 type TopicRequest = CreatePartitionsRequest['topics'][number]
-type TopicAnswer = Input<CreatePartitionsResponse>['results'][number]
+type TopicResponse = Input<CreatePartitionsResponse>['results'][number]
 
 export function createPartitionsHandler(dependencies: {
   readonly controller: Commands
@@ -28,42 +27,42 @@ export function createPartitionsHandler(dependencies: {
   return {
     api: createPartitionsApi,
     async handle({ topics, validateOnly }, context) {
-      const refusals = refusalsOf(controller, topics)
-      const refusalOf = ({ name, count }: TopicRequest): Refusal | undefined => {
-        const refusal =
-          refusals.get(name) ?? (context.access.isAllowed('ALTER', 'TOPIC', name) ? undefined : NOT_ALLOWED)
+      const errors = validateRequest(controller, topics)
+      const errorOf = ({ name, count }: TopicRequest): Refusal | undefined => {
+        const error =
+          errors.get(name) ?? (context.access.isAllowed('ALTER', 'TOPIC', name) ? undefined : TOPIC_CHANGE_DENIED)
         const added = count - (controller.image.topicByName(name)?.partitions.length ?? count)
-        if (refusal !== undefined || validateOnly || added <= 0) return refusal
+        if (error !== undefined || validateOnly || added <= 0) return error
         return context.mayChange(added, context.apiVersion >= THROTTLED_SINCE) ? undefined : THROTTLED
       }
-      const answer = async (topic: TopicRequest): Promise<TopicAnswer> => {
+      const addPartitions = async (topic: TopicRequest): Promise<TopicResponse> => {
         const { name, count, assignments } = topic
         const replicas = assignments?.map(({ brokerIds }) => brokerIds) ?? null
         const { errorCode, errorMessage } =
-          refusalOf(topic) ??
+          errorOf(topic) ??
           (await controller.createPartitions({ name, partitionCount: count, assignments: replicas, validateOnly }))
         return { name, errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
       }
-      const different = new Map(topics.map(topic => [topic.name, topic])).values()
-      return { results: await oneByOne(clock, different, answer) }
+      const distinct = new Map(topics.map(topic => [topic.name, topic])).values()
+      return { results: await mapSequentially(clock, distinct, addPartitions) }
     }
   }
 }
 
-/** By topic, what is wrong with the request as a whole: a topic named twice, too many partitions in all. */
-function refusalsOf({ image }: Commands, topics: readonly TopicRequest[]): ReadonlyMap<string, Refusal> {
-  const refusals = new Map<string, Refusal>()
+/** Finds the topics that appear twice, or that exceed the request's limit on new partitions. */
+function validateRequest({ image }: Commands, topics: readonly TopicRequest[]): ReadonlyMap<string, Refusal> {
+  const errors = new Map<string, Refusal>()
   const seen = new Set<string>()
   let added = 0
   for (const { name, count } of topics) {
-    if (seen.has(name)) refusals.set(name, invalid(`topic ${name} appears twice in the request`))
+    if (seen.has(name)) errors.set(name, invalid(`topic ${name} appears twice in the request`))
     seen.add(name)
     const more = Math.max(count - (image.topicByName(name)?.partitions.length ?? count), 0)
     if (added + more <= PARTITIONS_PER_REQUEST_MAX) added += more
-    else if (!refusals.has(name)) {
+    else if (!errors.has(name)) {
       const errorMessage = `${more} more partitions: a request may add at most ${PARTITIONS_PER_REQUEST_MAX} in all`
-      refusals.set(name, { errorCode: Errors.INVALID_PARTITIONS.code, errorMessage })
+      errors.set(name, { errorCode: Errors.INVALID_PARTITIONS.code, errorMessage })
     }
   }
-  return refusals
+  return errors
 }

@@ -5,7 +5,7 @@ import { type DeleteGroupsRequest, type DeleteGroupsResponse, deleteGroupsApi } 
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './group-errors.ts'
 import type { Handler } from './handler.ts'
-import { eachInTurns } from './one-by-one.ts'
+import { mapConcurrently } from './one-by-one.ts'
 
 export function deleteGroupsHandler({
   groups,
@@ -25,9 +25,9 @@ export function deleteGroupsHandler({
   return {
     api: deleteGroupsApi,
     async handle({ groupsNames }, { access }) {
-      const answer = (groupId: string) =>
+      const deleteIfAllowed = (groupId: string) =>
         access.isAllowed('DELETE', 'GROUP', groupId) ? remove(groupId) : { groupId, ...GROUP_DENIED }
-      return { results: await eachInTurns(clock, [...new Set(groupsNames)], answer) }
+      return { results: await mapConcurrently(clock, [...new Set(groupsNames)], deleteIfAllowed) }
     }
   }
 }

@@ -10,7 +10,7 @@ import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
-import { answerOf, byTopic } from './partition-answers.ts'
+import { byTopic, partitionErrorFields } from './partition-answers.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
@@ -29,30 +29,34 @@ export function electLeadersHandler({
   return {
     api: electLeadersApi,
     async handle({ electionType, topicPartitions }, { access }) {
-      const refused = (error: ErrorName) => ({ errorCode: Errors[error].code, replicaElectionResults: [] })
-      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) return refused('CLUSTER_AUTHORIZATION_FAILED')
-      if (electionType !== PREFERRED && electionType !== UNCLEAN) return refused('INVALID_REQUEST')
-      const asked =
+      const errorResponse = (error: ErrorName) => ({ errorCode: Errors[error].code, replicaElectionResults: [] })
+      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) return errorResponse('CLUSTER_AUTHORIZATION_FAILED')
+      if (electionType !== PREFERRED && electionType !== UNCLEAN) return errorResponse('INVALID_REQUEST')
+      const requested =
         topicPartitions?.flatMap(({ topic, partitions }) => partitions.map(index => ({ topic, index }))) ??
-        [...image.topics()].flatMap(allOf)
-      const named = asked.map(({ topic, index }) => ({ topicId: image.topicByName(topic)?.id ?? '', index }))
-      const answers = await cluster.electLeaders(named, electionType === UNCLEAN)
-      const results = asked.map(({ topic, index }, i) => {
-        const isRefused = electionType === UNCLEAN && answers[i] === 'ELIGIBLE_LEADERS_NOT_AVAILABLE'
-        return { topic, answer: { partitionId: index, ...answerOf(answers[i]), ...(isRefused && NO_CANDIDATE) } }
+        [...image.topics()].flatMap(partitionsOf)
+      const ids = requested.map(({ topic, index }) => ({ topicId: image.topicByName(topic)?.id ?? '', index }))
+      const errors = await cluster.electLeaders(ids, electionType === UNCLEAN)
+      const results = requested.map(({ topic, index }, i) => {
+        const hasNoCandidate = electionType === UNCLEAN && errors[i] === 'ELIGIBLE_LEADERS_NOT_AVAILABLE'
+        return {
+          topic,
+          response: { partitionId: index, ...partitionErrorFields(errors[i]), ...(hasNoCandidate && NO_CANDIDATE) }
+        }
       })
-      // Of all partitions only those that have a new leader are of interest.
-      const told = topicPartitions === null ? results.filter(each => isNews(each.answer.errorCode)) : results
-      const replicaElectionResults = byTopic(told).map(([topic, partitionResult]) => ({ topic, partitionResult }))
+      // The response to a request for all partitions omits those that needed no election.
+      const reported =
+        topicPartitions === null ? results.filter(each => wasElectionNeeded(each.response.errorCode)) : results
+      const replicaElectionResults = byTopic(reported).map(([topic, partitionResult]) => ({ topic, partitionResult }))
       return { errorCode: Errors.NONE.code, replicaElectionResults }
     }
   }
 }
 
-function allOf({ name: topic, partitions }: TopicImage): readonly { topic: string; index: number }[] {
+function partitionsOf({ name: topic, partitions }: TopicImage): readonly { topic: string; index: number }[] {
   return partitions.map(({ index }) => ({ topic, index }))
 }
 
-function isNews(errorCode: number): boolean {
+function wasElectionNeeded(errorCode: number): boolean {
   return errorCode !== Errors.ELECTION_NOT_NEEDED.code
 }

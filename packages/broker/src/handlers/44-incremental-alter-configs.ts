@@ -9,7 +9,7 @@ import { type AlterConfigsDependencies, alterResources } from './alter-resources
 import { invalid } from './config-resource.ts'
 import type { Handler } from './handler.ts'
 
-/** By the numbers that requests have for them. */
+/** Indexed by the operation's code in the request. */
 const OPERATIONS = ['set', 'delete', 'append', 'subtract'] as const
 
 type ResourceRequest = IncrementalAlterConfigsRequest['resources'][number]

@@ -10,7 +10,7 @@ import { originalReplicas } from '../controller/reassignment.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
-import { answerOf, byTopic, type PartitionAnswer } from './partition-answers.ts'
+import { byTopic, type PartitionResponse, partitionErrorFields } from './partition-answers.ts'
 
 export function alterPartitionReassignmentsHandler({
   cluster,
@@ -19,8 +19,8 @@ export function alterPartitionReassignmentsHandler({
   readonly cluster: Pick<ClusterCommands, 'reassign'>
   readonly image: MetadataImage
 }): Handler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse> {
-  /** Null: it has as many replicas as before. */
-  const sizeProblem = ({ topicId, index, replicas }: Reassignment): PartitionAnswer | null => {
+  /** Returns an error if the reassignment changes the replication factor. */
+  const replicationFactorError = ({ topicId, index, replicas }: Reassignment): PartitionResponse | null => {
     const partition = image.topicById(topicId)?.partitions[index]
     if (partition === undefined || replicas === null) return null
     const count = originalReplicas(partition).length
@@ -35,16 +35,24 @@ export function alterPartitionReassignmentsHandler({
         const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
         return { allowReplicationFactorChange, errorCode, errorMessage, responses: [] }
       }
-      const wishes = topics.flatMap(({ name, partitions }) =>
+      const requested = topics.flatMap(({ name, partitions }) =>
         partitions.map(({ partitionIndex: index, replicas }) => {
-          return { topic: name, wish: { topicId: image.topicByName(name)?.id ?? '', index, replicas } }
+          return { topic: name, reassignment: { topicId: image.topicByName(name)?.id ?? '', index, replicas } }
         })
       )
-      const problems = wishes.map(({ wish }) => (allowReplicationFactorChange ? null : sizeProblem(wish)))
-      const possible = wishes.filter((_, i) => problems[i] === null).map(({ wish }) => wish)
-      const answers = (await cluster.reassign(possible)).values()
-      const results = wishes.map(({ topic, wish }, i) => {
-        return { topic, answer: { partitionIndex: wish.index, ...(problems[i] ?? answerOf(answers.next().value)) } }
+      const problems = requested.map(({ reassignment }) =>
+        allowReplicationFactorChange ? null : replicationFactorError(reassignment)
+      )
+      const valid = requested.filter((_, i) => problems[i] === null).map(({ reassignment }) => reassignment)
+      const errors = (await cluster.reassign(valid)).values()
+      const results = requested.map(({ topic, reassignment }, i) => {
+        return {
+          topic,
+          response: {
+            partitionIndex: reassignment.index,
+            ...(problems[i] ?? partitionErrorFields(errors.next().value))
+          }
+        }
       })
       const responses = byTopic(results).map(([name, partitions]) => ({ name, partitions }))
       return { allowReplicationFactorChange, errorCode: Errors.NONE.code, errorMessage: null, responses }

@@ -15,11 +15,11 @@ export function listPartitionReassignmentsHandler({
 }: {
   readonly image: MetadataImage
 }): Handler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse> {
-  const movesOf = (topic: TopicImage | undefined, isAsked: (index: number) => boolean) => {
-    const partitions = topic?.partitions.filter(partition => isMoving(partition) && isAsked(partition.index)) ?? []
+  const reassignmentsOf = (topic: TopicImage | undefined, isRequested: (index: number) => boolean) => {
+    const partitions = topic?.partitions.filter(partition => isMoving(partition) && isRequested(partition.index)) ?? []
     return partitions.length === 0 || topic === undefined
       ? []
-      : [{ name: topic.name, partitions: partitions.map(move) }]
+      : [{ name: topic.name, partitions: partitions.map(describeReassignment) }]
   }
   return {
     api: listPartitionReassignmentsApi,
@@ -28,17 +28,17 @@ export function listPartitionReassignmentsHandler({
         const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
         return { errorCode, errorMessage, topics: [] }
       }
-      const moving =
+      const ongoing =
         topics?.flatMap(({ name, partitionIndexes }) => {
-          const asked = new Set(partitionIndexes)
-          return movesOf(image.topicByName(name), index => asked.has(index))
-        }) ?? [...image.topics()].flatMap(topic => movesOf(topic, () => true))
-      return { errorCode: Errors.NONE.code, errorMessage: null, topics: moving }
+          const requested = new Set(partitionIndexes)
+          return reassignmentsOf(image.topicByName(name), index => requested.has(index))
+        }) ?? [...image.topics()].flatMap(topic => reassignmentsOf(topic, () => true))
+      return { errorCode: Errors.NONE.code, errorMessage: null, topics: ongoing }
     }
   }
 }
 
-function move({ index, replicas, adding = [], removing = [] }: PartitionImage) {
+function describeReassignment({ index, replicas, adding = [], removing = [] }: PartitionImage) {
   // A replica that only an earlier target added is in both lists; Kafka's tools expect them to be disjoint.
   const addingReplicas = adding.filter(nodeId => !removing.includes(nodeId))
   return { partitionIndex: index, replicas, addingReplicas, removingReplicas: removing }

@@ -27,7 +27,7 @@ export function offsetDeleteHandler({
       const known = all.filter(({ topic, partition }) => exists(topic, partition))
       try {
         const errors = (await groups.deleteOffsets(groupId, known)).values()
-        const answers = topics.map(topic => ({
+        const responses = topics.map(topic => ({
           name: topic.name,
           partitions: topic.partitions.map(({ partitionIndex }) => {
             if (!allowed.has(topic)) return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code }
@@ -35,7 +35,7 @@ export function offsetDeleteHandler({
             return { partitionIndex, errorCode: Errors[error ?? 'UNKNOWN_TOPIC_OR_PARTITION'].code }
           })
         }))
-        return { errorCode: Errors.NONE.code, topics: answers }
+        return { errorCode: Errors.NONE.code, topics: responses }
       } catch (error) {
         return { errorCode: Errors[errorNameOf(error)].code, topics: [] }
       }

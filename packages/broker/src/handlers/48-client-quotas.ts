@@ -60,9 +60,9 @@ export function alterClientQuotasHandler({
     api: alterClientQuotasApi,
     async handle({ entries, validateOnly }, { access }) {
       const isAllowed = access.isAllowed('ALTER_CONFIGS', 'CLUSTER', CLUSTER_NAME)
-      const answers = isAllowed ? await alterQuotas(controller, entries, validateOnly) : entries.map(() => NOT_ALLOWED)
+      const outcomes = isAllowed ? await alterQuotas(controller, entries, validateOnly) : entries.map(() => NOT_ALLOWED)
       return {
-        entries: answers.map(({ errorCode, errorMessage }, i) => ({
+        entries: outcomes.map(({ errorCode, errorMessage }, i) => ({
           errorCode,
           errorMessage: errorCode === Errors.NONE.code ? null : errorMessage,
           entity: inKafkaOrder(entries[i]?.entity ?? [])
@@ -90,7 +90,7 @@ function problemOf(components: readonly Component[]): Refusal | null {
     const invalid = (errorMessage: string): Refusal => ({ errorCode: Errors.INVALID_REQUEST.code, errorMessage })
     if (seen.has(entityType)) return invalid(`entity type ${entityType} appears twice in the filter`)
     seen.add(entityType)
-    // Kafka has quotas for addresses, too: there are none here.
+    // Kafka also has IP quotas. A filter for them is valid here, and matches nothing.
     if (!TYPES.includes(entityType) && entityType !== 'ip') {
       return { errorCode: Errors.UNSUPPORTED_VERSION.code, errorMessage: `unsupported entity type ${entityType}` }
     }
@@ -101,7 +101,7 @@ function problemOf(components: readonly Component[]): Refusal | null {
   return null
 }
 
-/** Strict: nothing else may be specified of the entity. */
+/** With `isStrict`, the entity must have only the types that the filter names. */
 function matches(entity: readonly EntityPart[], components: readonly Component[], isStrict: boolean): boolean {
   if (isStrict && entity.length !== components.length) return false
   return components.every(({ entityType, matchType, match }) => {

@@ -29,8 +29,8 @@ export function describeUserScramCredentialsHandler({
       const seen = new Set<string>()
       const repeated = new Set<string>()
       for (const name of names) (seen.has(name) ? repeated : seen).add(name)
-      const wanted = names.length === 0 ? image.scramUsers.names() : seen
-      const results = Array.from(wanted, user => describe(image, user, repeated.has(user)))
+      const requested = names.length === 0 ? image.scramUsers.names() : seen
+      const results = Array.from(requested, user => describe(image, user, repeated.has(user)))
       return { errorCode: Errors.NONE.code, errorMessage: null, results }
     }
   }

@@ -25,10 +25,10 @@ export function alterUserScramCredentialsHandler({
         const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
         return { results: users.map(user => ({ user, errorCode, errorMessage })) }
       }
-      const answers = await alterScramUsers(controller, changes)
+      const errors = await alterScramUsers(controller, changes)
       return {
         results: users.map(user => {
-          const { errorCode, errorMessage } = answers.get(user) ?? { errorCode: Errors.NONE.code, errorMessage: '' }
+          const { errorCode, errorMessage } = errors.get(user) ?? { errorCode: Errors.NONE.code, errorMessage: '' }
           return { user, errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
         })
       }

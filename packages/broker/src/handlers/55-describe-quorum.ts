@@ -12,11 +12,11 @@ import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { addressOf } from './broker-address.ts'
 import type { Handler } from './handler.ts'
 
-/** As Kafka's tools call the log of the metadata. */
+/** Kafka's name for the metadata log. */
 const TOPIC = '__cluster_metadata'
 
-/** From there on a member is told with its disk and its address (KIP-853). */
-const DISKS_VERSION = 2
+/** From this version on, the response has each member's directory id and endpoints (KIP-853). */
+const DIRECTORY_ID_VERSION = 2
 
 type Partition = Input<DescribeQuorumResponse>['topics'][number]['partitions'][number]
 
@@ -43,27 +43,32 @@ export function describeQuorumHandler(dependencies: {
           }
         ]
       })
-      const isNew = apiVersion >= DISKS_VERSION
+      const hasDirectoryIds = apiVersion >= DIRECTORY_ID_VERSION
       return {
         errorCode: Errors.NONE.code,
         errorMessage: null,
         topics: topics.map(({ topicName, partitions }) => ({
           topicName,
           partitions: partitions.map(({ partitionIndex }) =>
-            topicName === TOPIC && partitionIndex === 0 ? described(description, isNew) : unknown(partitionIndex)
+            topicName === TOPIC && partitionIndex === 0
+              ? quorumPartition(description, hasDirectoryIds)
+              : unknownPartition(partitionIndex)
           )
         })),
-        ...(isNew && { nodes })
+        ...(hasDirectoryIds && { nodes })
       }
     }
   }
 }
 
-/** Indexes begin at 1, offsets are one past the last entry. */
-function described({ term, leader, voters, learners, commitIndex }: QuorumDescription, isNew: boolean): Partition {
+/** Converts Raft's indexes, which begin at 1, to end offsets, which are one past the last entry. */
+function quorumPartition(
+  { term, leader, voters, learners, commitIndex }: QuorumDescription,
+  hasDirectoryIds: boolean
+): Partition {
   const state = ({ nodeId, directoryId, lastIndex, heardMs, caughtUpMs }: MemberProgress) => ({
     replicaId: nodeId,
-    ...(isNew && { replicaDirectoryId: directoryId }),
+    ...(hasDirectoryIds && { replicaDirectoryId: directoryId }),
     logEndOffset: lastIndex < 0 ? -1 : lastIndex + 1,
     lastFetchTimestamp: heardMs,
     lastCaughtUpTimestamp: caughtUpMs
@@ -80,7 +85,7 @@ function described({ term, leader, voters, learners, commitIndex }: QuorumDescri
   }
 }
 
-function unknown(partitionIndex: number): Partition {
-  const nothing = { leaderId: -1, leaderEpoch: -1, highWatermark: -1, currentVoters: [], observers: [] }
-  return { partitionIndex, errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION.code, errorMessage: null, ...nothing }
+function unknownPartition(partitionIndex: number): Partition {
+  const emptyFields = { leaderId: -1, leaderEpoch: -1, highWatermark: -1, currentVoters: [], observers: [] }
+  return { partitionIndex, errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION.code, errorMessage: null, ...emptyFields }
 }

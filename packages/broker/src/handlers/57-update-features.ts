@@ -1,5 +1,5 @@
-// Handles UpdateFeatures v0–2: raises or lowers the level of a feature for the whole cluster, while it runs. v1: only
-// checked if the client wants that; the direction has to be named. v2: no results of single features.
+// Handles UpdateFeatures v0–2: raises or lowers the level of a feature for the whole cluster, while it runs. v1:
+// validate_only and the upgrade type. v2: no per-feature results.
 import { Errors, type UpdateFeaturesRequest, type UpdateFeaturesResponse, updateFeaturesApi } from '@streambus/protocol'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
@@ -30,7 +30,8 @@ export function updateFeaturesHandler(
         return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, results: [] }
       }
       const { errorCode, errorMessage } =
-        refusalOf(featureUpdates, dependencies.versions()) ?? (await update(dependencies, featureUpdates, validateOnly))
+        validateUpdates(featureUpdates, dependencies.versions()) ??
+        (await update(dependencies, featureUpdates, validateOnly))
       const isDone = errorCode === Errors.NONE.code
       return {
         errorCode,
@@ -65,45 +66,45 @@ function requestedMetadataLevel(updates: readonly Update[]): number | undefined 
   return updates.findLast(({ feature }) => feature === METADATA.name)?.maxVersionLevel
 }
 
-/** Clients take UNSUPPORTED_VERSION to be about their own request. */
+/** Clients would take UNSUPPORTED_VERSION to mean that their request version is unsupported. */
 function updateErrorOf(errorCode: number): number {
   return errorCode === Errors.UNSUPPORTED_VERSION.code ? Errors.INVALID_UPDATE_VERSION.code : errorCode
 }
 
-/** The level is the setting of all brokers: one that a single broker has would contradict it. */
+/** Stores the level as a cluster-wide setting, and deletes the per-broker overrides, which would contradict it. */
 async function updateTransactions(
   controller: Pick<Commands, 'image' | 'alterAllConfigs'>,
   updates: readonly Update[],
   validateOnly: boolean
 ): Promise<Refusal> {
   const { name: setting } = TRANSACTIONS
-  const wanted = updates.findLast(({ feature }) => feature === setting)
-  if (wanted === undefined) return DONE
+  const requested = updates.findLast(({ feature }) => feature === setting)
+  if (requested === undefined) return DONE
   const common = { resource: 'broker', validateOnly, isReplacement: false } as const
-  const value = String(wanted.maxVersionLevel)
+  const value = String(requested.maxVersionLevel)
   const alterations: ConfigAlteration[] = [
     { ...common, name: '', operations: [{ name: setting, do: 'set', value }] },
     ...[...controller.image.brokers.keys()].map(String).map(name => {
       return { ...common, name, operations: [{ name: setting, do: 'delete' } as const] }
     })
   ]
-  const answers = await controller.alterAllConfigs(alterations)
-  return answers.find(({ errorCode }) => errorCode !== Errors.NONE.code) ?? DONE
+  const outcomes = await controller.alterAllConfigs(alterations)
+  return outcomes.find(({ errorCode }) => errorCode !== Errors.NONE.code) ?? DONE
 }
 
-function refusalOf(updates: readonly Update[], versions: Versions): Refusal | null {
+function validateUpdates(updates: readonly Update[], versions: Versions): Refusal | null {
   const raisedTo = (requestedMetadataLevel(updates) ?? 0) - METADATA.minVersion
   // The other features are checked against the metadata.version that the request leaves.
   const after = { ...versions, protocolVersion: Math.max(versions.protocolVersion, raisedTo) }
-  for (const wanted of updates) {
-    const problem = problemOf(wanted, wanted.feature === METADATA.name ? versions : after)
+  for (const requested of updates) {
+    const problem = problemOf(requested, requested.feature === METADATA.name ? versions : after)
     if (problem === null) continue
     return { errorCode: Errors.INVALID_UPDATE_VERSION.code, errorMessage: `No feature was changed: ${problem}` }
   }
   return null
 }
 
-/** Why a level cannot be, by Kafka's rules; null when it can. */
+/** Why the update is invalid by Kafka's rules, or null if it is valid. */
 function problemOf(
   { feature: name, maxVersionLevel: level, upgradeType, allowDowngrade }: Update,
   versions: Versions
@@ -111,17 +112,17 @@ function problemOf(
   const feature = FEATURES.find(each => each.name === name)
   if (feature === undefined) return `${name} is not a feature of this broker`
   const { minVersion, maxVersion } = feature
-  const present = levelOf(feature, versions)
-  if (level === present) return null
+  const current = levelOf(feature, versions)
+  if (level === current) return null
   // Earlier releases report the same share group features as level 1, so scripts may still request that level.
-  if (feature === SHARE && level === 1 && present > level) return null
+  if (feature === SHARE && level === 1 && current > level) return null
   if (level < minVersion || level > maxVersion) return `${name} ${level} is outside ${minVersion}…${maxVersion}`
   const isDowngrade = allowDowngrade || DOWNGRADES.has(upgradeType)
   if (!isDowngrade && upgradeType !== UPGRADE) return `the upgrade type ${upgradeType} is not 1, 2 or 3`
-  if (level > present && isDowngrade) return `${name} is ${present}: ${level} would not be a downgrade`
-  if (level < present && !isDowngrade) return `${name} is ${present}: ${level} must be requested as a downgrade`
-  if (feature === METADATA) return level > present ? null : `${name} cannot be lowered`
-  if (feature === SHARE && level > present) {
+  if (level > current && isDowngrade) return `${name} is ${current}: ${level} would not be a downgrade`
+  if (level < current && !isDowngrade) return `${name} is ${current}: ${level} must be requested as a downgrade`
+  if (feature === METADATA) return level > current ? null : `${name} cannot be lowered`
+  if (feature === SHARE && level > current) {
     const needed = metadataLevelOf(SHARE_GROUP_VERSION)
     return `${name} follows metadata.version: upgrade all brokers, then run \`streambus feature set metadata.version=${needed}\``
   }

@@ -7,14 +7,14 @@ import {
   Errors
 } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
-import { clusterOperations, OPERATIONS_NOT_ASKED } from './authorized-operations.ts'
+import { clusterOperations, OPERATIONS_OMITTED } from './authorized-operations.ts'
 import { addressOf } from './broker-address.ts'
 import type { Handler } from './handler.ts'
 
 const BROKERS = 1
 const CONTROLLERS = 2
 
-/** Addresses are those that clients of the asking listener can reach. */
+/** Reports the broker addresses of the client's listener. */
 export function describeClusterHandler(dependencies: {
   readonly nodeId: number
   readonly image: MetadataImage
@@ -36,7 +36,7 @@ export function describeClusterHandler(dependencies: {
       })
       const clusterAuthorizedOperations = includeClusterAuthorizedOperations
         ? clusterOperations(access)
-        : OPERATIONS_NOT_ASKED
+        : OPERATIONS_OMITTED
       return {
         errorCode: Errors.NONE.code,
         errorMessage: null,

@@ -10,9 +10,9 @@ import {
 } from '@streambus/protocol'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Handler } from './handler.ts'
-import { encodedInTurns, oneByOne } from './one-by-one.ts'
+import { encodeSliced, mapSequentially } from './one-by-one.ts'
 
-type PartitionAnswer = Input<DescribeProducersResponse>['topics'][number]['partitions'][number]
+type PartitionResponse = Input<DescribeProducersResponse>['topics'][number]['partitions'][number]
 type Partitions = Pick<PartitionSet, 'leader' | 'find'>
 
 export function describeProducersHandler(dependencies: {
@@ -23,21 +23,22 @@ export function describeProducersHandler(dependencies: {
   return {
     api: describeProducersApi,
     async handle(request, { apiVersion: version, access }) {
-      const topics = await oneByOne(clock, request.topics, async ({ name, partitionIndexes }) => {
+      const topics = await mapSequentially(clock, request.topics, async ({ name, partitionIndexes }) => {
         const isAllowed = access.isAllowed('READ', 'TOPIC', name)
-        const one = (index: number) => (isAllowed ? answer(partitions, name, index) : refused(index))
-        return { name, partitions: await oneByOne(clock, partitionIndexes, one) }
+        const describeIfAllowed = (index: number) =>
+          isAllowed ? describePartition(partitions, name, index) : denied(index)
+        return { name, partitions: await mapSequentially(clock, partitionIndexes, describeIfAllowed) }
       })
-      return encodedInTurns(clock, { response: describeProducersApi.response, version }, { throttleTimeMs: 0, topics })
+      return encodeSliced(clock, { response: describeProducersApi.response, version }, { throttleTimeMs: 0, topics })
     }
   }
 }
 
-function refused(partitionIndex: number): PartitionAnswer {
+function denied(partitionIndex: number): PartitionResponse {
   return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code, activeProducers: [] }
 }
 
-function answer(partitions: Partitions, topic: string, partitionIndex: number): PartitionAnswer {
+function describePartition(partitions: Partitions, topic: string, partitionIndex: number): PartitionResponse {
   const leader = partitions.leader(topic, partitionIndex)
   const follower = leader === 'NOT_LEADER_OR_FOLLOWER' ? partitions.find(topic, partitionIndex) : undefined
   const replica = typeof leader === 'string' ? (follower ?? leader) : leader.replica

@@ -11,10 +11,10 @@ import {
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
 import type { Access } from '../security/access.ts'
 import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './one-by-one.ts'
 import { transactionErrorOf } from './transaction-error.ts'
 
-type Answer = Input<DescribeTransactionsResponse>['transactionStates'][number]
+type TransactionResponse = Input<DescribeTransactionsResponse>['transactionStates'][number]
 
 export function describeTransactionsHandler({
   transactions,
@@ -26,9 +26,9 @@ export function describeTransactionsHandler({
   return {
     api: describeTransactionsApi,
     async handle({ transactionalIds }, { apiVersion: version, access }) {
-      const transactionStates = await eachInTurns(clock, transactionalIds, id => describe(transactions, access, id))
+      const transactionStates = await mapConcurrently(clock, transactionalIds, id => describe(transactions, access, id))
       const codec = { response: describeTransactionsApi.response, version }
-      return encodedInTurns(clock, codec, { throttleTimeMs: 0, transactionStates })
+      return encodeSliced(clock, codec, { throttleTimeMs: 0, transactionStates })
     }
   }
 }
@@ -37,14 +37,14 @@ async function describe(
   transactions: TransactionCoordinator,
   access: Access,
   transactionalId: string
-): Promise<Answer> {
-  if (transactionalId === '') return unknown(transactionalId, 'INVALID_REQUEST')
+): Promise<TransactionResponse> {
+  if (transactionalId === '') return errorResponse(transactionalId, 'INVALID_REQUEST')
   if (!access.isAllowed('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId)) {
-    return unknown(transactionalId, 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
+    return errorResponse(transactionalId, 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
   }
   try {
     const found = await transactions.describe(transactionalId)
-    if (found === null) return unknown(transactionalId, 'TRANSACTIONAL_ID_NOT_FOUND')
+    if (found === null) return errorResponse(transactionalId, 'TRANSACTIONAL_ID_NOT_FOUND')
     return {
       errorCode: Errors.NONE.code,
       transactionalId,
@@ -58,12 +58,12 @@ async function describe(
       )
     }
   } catch (error) {
-    return unknown(transactionalId, transactionErrorOf(error, { isFencedKnown: true }))
+    return errorResponse(transactionalId, transactionErrorOf(error, { supportsProducerFenced: true }))
   }
 }
 
-/** The rest of the answer has no meaning, and is what Kafka has there. */
-function unknown(transactionalId: string, error: ErrorName): Answer {
+/** The other fields have the same placeholder values as in Kafka. */
+function errorResponse(transactionalId: string, error: ErrorName): TransactionResponse {
   return {
     errorCode: Errors[error].code,
     transactionalId,

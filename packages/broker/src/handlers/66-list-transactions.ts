@@ -12,7 +12,7 @@ import { loadPatternCompiler } from '../coordinator/group/consumer/subscription-
 import { isTransactionState, type Transaction } from '../coordinator/transaction/transaction.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
 import type { Handler } from './handler.ts'
-import { encodedInTurns } from './one-by-one.ts'
+import { encodeSliced } from './one-by-one.ts'
 import { transactionErrorOf } from './transaction-error.ts'
 
 /** Time budget per event loop turn: matching a pattern can take half a millisecond per id. */
@@ -30,24 +30,24 @@ export function listTransactionsHandler({
     async handle(request, { apiVersion: version, access }) {
       try {
         const passes = await filterOf(request, clock.wallMs())
-        const isWanted = (each: Transaction): boolean =>
+        const isListed = (each: Transaction): boolean =>
           passes(each) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', each.transactionalId)
-        const found = await slicedResult(clock, chosen(await transactions.list(), isWanted), TURN_MS)
+        const found = await slicedResult(clock, filterInSteps(await transactions.list(), isListed), TURN_MS)
         const unknownStateFilters = request.stateFilters.filter(state => !isTransactionState(state))
         const transactionStates = found.map(({ transactionalId, producerId, state }) => {
           return { transactionalId, producerId, transactionState: state }
         })
-        const answer = { throttleTimeMs: 0, errorCode: Errors.NONE.code, unknownStateFilters, transactionStates }
-        return await encodedInTurns(clock, { response: listTransactionsApi.response, version }, answer)
+        const body = { throttleTimeMs: 0, errorCode: Errors.NONE.code, unknownStateFilters, transactionStates }
+        return await encodeSliced(clock, { response: listTransactionsApi.response, version }, body)
       } catch (error) {
-        const errorName = transactionErrorOf(error, { isFencedKnown: true })
+        const errorName = transactionErrorOf(error, { supportsProducerFenced: true })
         return { throttleTimeMs: 0, errorCode: Errors[errorName].code, unknownStateFilters: [], transactionStates: [] }
       }
     }
   }
 }
 
-/** Empty filters let everything pass. Rejects with CoordinatorError for what is no pattern. */
+/** An empty filter matches every transaction. Rejects with CoordinatorError if the pattern is invalid. */
 async function filterOf(
   { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern }: ListTransactionsRequest,
   nowMs: number
@@ -58,19 +58,19 @@ async function filterOf(
   return ({ transactionalId, state, producerId, startedMs }) => {
     if (states.size > 0 && !states.has(state)) return false
     if (producerIds.size > 0 && !producerIds.has(producerId)) return false
-    // As in Kafka, also what is over counts from its beginning, and what has never begun passes.
+    // As in Kafka, a completed transaction's duration also runs until now, and an id without a transaction matches.
     if (durationFilter >= 0 && nowMs - startedMs <= durationFilter) return false
     return pattern === null || pattern.matches(transactionalId)
   }
 }
 
-function* chosen(
+function* filterInSteps(
   transactions: readonly Transaction[],
-  isWanted: (transaction: Transaction) => boolean
+  isListed: (transaction: Transaction) => boolean
 ): Generator<void, Transaction[]> {
   const found: Transaction[] = []
   for (const transaction of transactions) {
-    if (isWanted(transaction)) found.push(transaction)
+    if (isListed(transaction)) found.push(transaction)
     yield
   }
   return found

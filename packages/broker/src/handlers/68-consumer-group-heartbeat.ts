@@ -1,5 +1,5 @@
-// Handles ConsumerGroupHeartbeat v0–1: lets members of consumer protocol groups join, stay and leave. v1: patterns,
-// and members choose their ids.
+// Handles ConsumerGroupHeartbeat v0–1: lets members of consumer protocol groups join, stay and leave. v1: regex
+// subscriptions and client-generated member ids.
 import {
   type ConsumerGroupHeartbeatRequest,
   type ConsumerGroupHeartbeatResponse,
@@ -20,7 +20,7 @@ export function consumerGroupHeartbeatHandler({
   return {
     api: consumerGroupHeartbeatApi,
     async handle(request, { apiVersion, clientId, session, access }) {
-      const { groupId, subscribedTopicNames, topicPartitions, ...said } = request
+      const { groupId, subscribedTopicNames, topicPartitions, ...member } = request
       if (groupId.trim() === '') return failure(Errors.INVALID_REQUEST.code, "GroupId can't be empty.")
       if (!access.isAllowed('READ', 'GROUP', groupId)) {
         return failure(Errors.GROUP_AUTHORIZATION_FAILED.code, 'Group authorization failed.')
@@ -29,19 +29,19 @@ export function consumerGroupHeartbeatHandler({
         return failure(Errors.TOPIC_AUTHORIZATION_FAILED.code, 'Topic authorization failed.')
       }
       try {
-        const { assignment, ...answer } = await groups.consumerHeartbeat(groupId, {
-          ...said,
+        const { assignment, ...response } = await groups.consumerHeartbeat(groupId, {
+          ...member,
           apiVersion,
           clientId,
           clientHost: memberHost(session.host),
           subscribedTopics: subscribedTopicNames,
-          subscribedRegex: said.subscribedTopicRegex,
+          subscribedRegex: member.subscribedTopicRegex,
           isVisible: topic => access.wouldAllow('DESCRIBE', 'TOPIC', topic),
           owned: topicPartitions && fromList(topicPartitions)
         })
         return {
           errorCode: Errors.NONE.code,
-          ...answer,
+          ...response,
           assignment: assignment && { topicPartitions: toList(assignment) }
         }
       } catch (error) {

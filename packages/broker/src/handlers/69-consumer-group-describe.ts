@@ -1,5 +1,5 @@
-// Handles ConsumerGroupDescribe v0–1: shows the state and members of consumer protocol groups. v1: which protocol a
-// member speaks.
+// Handles ConsumerGroupDescribe v0–1: shows the state and members of consumer protocol groups. v1: the member type
+// (classic or consumer).
 import type { Clock } from '@streambus/base'
 import {
   type ConsumerGroupDescribeRequest,
@@ -12,16 +12,16 @@ import {
 import type { ConsumerMemberDescription } from '../coordinator/group/describe.ts'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
-import { OPERATIONS_NOT_ASKED, operationsOn } from './authorized-operations.ts'
+import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
 import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './one-by-one.ts'
 
 const CLASSIC = 0
 const CONSUMER = 1
 const HIDDEN_TOPICS = 'The group has described topic(s) that the client is not authorized to describe.'
 
-type GroupAnswer = Input<ConsumerGroupDescribeResponse>['groups'][number]
-type MemberAnswer = GroupAnswer['members'][number]
+type GroupResponse = Input<ConsumerGroupDescribeResponse>['groups'][number]
+type MemberResponse = GroupResponse['members'][number]
 
 export function consumerGroupDescribeHandler({
   groups,
@@ -33,25 +33,26 @@ export function consumerGroupDescribeHandler({
   return {
     api: consumerGroupDescribeApi,
     async handle({ groupIds, includeAuthorizedOperations }, { apiVersion: version, access }) {
-      const answer = async (groupId: string): Promise<GroupAnswer> => {
+      const describeIfAllowed = async (groupId: string): Promise<GroupResponse> => {
         if (groupId !== '' && !access.isAllowed('DESCRIBE', 'GROUP', groupId)) {
-          return noGroup(groupId, 'GROUP_AUTHORIZATION_FAILED', null)
+          return errorResponse(groupId, 'GROUP_AUTHORIZATION_FAILED', null)
         }
         const described = await describe(groups, groupId)
         if (described.errorCode !== Errors.NONE.code) return described
-        if (!seesTopicsOf(described, access)) return noGroup(groupId, 'TOPIC_AUTHORIZATION_FAILED', HIDDEN_TOPICS)
-        const isAsked = includeAuthorizedOperations
-        const authorizedOperations = isAsked ? operationsOn(access, 'GROUP', groupId) : OPERATIONS_NOT_ASKED
+        if (!mayDescribeTopics(described, access))
+          return errorResponse(groupId, 'TOPIC_AUTHORIZATION_FAILED', HIDDEN_TOPICS)
+        const isRequested = includeAuthorizedOperations
+        const authorizedOperations = isRequested ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
         return { ...described, authorizedOperations }
       }
-      const described = await eachInTurns(clock, groupIds, answer)
-      return encodedInTurns(clock, { response: consumerGroupDescribeApi.response, version }, { groups: described })
+      const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
+      return encodeSliced(clock, { response: consumerGroupDescribeApi.response, version }, { groups: described })
     }
   }
 }
 
 /** Whether the client may describe every topic in the members' current and target assignments. */
-function seesTopicsOf({ members }: GroupAnswer, access: Access): boolean {
+function mayDescribeTopics({ members }: GroupResponse, access: Access): boolean {
   if (access === OPEN_ACCESS) return true
   return members.every(({ assignment, targetAssignment }) =>
     [...assignment.topicPartitions, ...targetAssignment.topicPartitions].every(({ topicName }) =>
@@ -60,12 +61,12 @@ function seesTopicsOf({ members }: GroupAnswer, access: Access): boolean {
   )
 }
 
-async function describe(groups: GroupCoordinator, groupId: string): Promise<GroupAnswer> {
-  if (groupId === '') return noGroup(groupId, 'INVALID_GROUP_ID', "GroupId can't be empty.")
+async function describe(groups: GroupCoordinator, groupId: string): Promise<GroupResponse> {
+  if (groupId === '') return errorResponse(groupId, 'INVALID_GROUP_ID', "GroupId can't be empty.")
   try {
     const found = await groups.describeConsumer(groupId)
     if (found === null) {
-      return noGroup(groupId, 'GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
+      return errorResponse(groupId, 'GROUP_ID_NOT_FOUND', `Group ${groupId} is not a consumer group.`)
     }
     const { state, epoch, assignmentEpoch, assignor, members } = found
     return {
@@ -75,14 +76,14 @@ async function describe(groups: GroupCoordinator, groupId: string): Promise<Grou
       groupEpoch: epoch,
       assignmentEpoch,
       assignorName: assignor,
-      members: members.map(memberAnswer)
+      members: members.map(memberResponse)
     }
   } catch (error) {
-    return noGroup(groupId, errorNameOf(error), null)
+    return errorResponse(groupId, errorNameOf(error), null)
   }
 }
 
-function memberAnswer(member: ConsumerMemberDescription): MemberAnswer {
+function memberResponse(member: ConsumerMemberDescription): MemberResponse {
   return {
     memberId: member.memberId,
     instanceId: member.instanceId,
@@ -98,7 +99,7 @@ function memberAnswer(member: ConsumerMemberDescription): MemberAnswer {
   }
 }
 
-function noGroup(groupId: string, errorName: ErrorName, errorMessage: string | null): GroupAnswer {
+function errorResponse(groupId: string, errorName: ErrorName, errorMessage: string | null): GroupResponse {
   return {
     errorCode: Errors[errorName].code,
     errorMessage,

@@ -12,9 +12,9 @@ import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { ResourceTypes } from './config-resource.ts'
 import type { Handler } from './handler.ts'
 
-const KNOWN: ReadonlySet<number> = new Set(Object.values(ResourceTypes))
+const KNOWN_TYPES: ReadonlySet<number> = new Set(Object.values(ResourceTypes))
 
-type ResourceAnswer = Input<ListConfigResourcesResponse>['configResources'][number]
+type ResourceResponse = Input<ListConfigResourcesResponse>['configResources'][number]
 
 /** Known types that this broker has no resources of are empty; unknown ones are an error, as in Kafka. */
 export function listConfigResourcesHandler(dependencies: {
@@ -28,20 +28,20 @@ export function listConfigResourcesHandler(dependencies: {
         return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, configResources: [] }
       }
       if (apiVersion === 0) return { errorCode: Errors.NONE.code, configResources: [] }
-      const wanted = new Set(resourceTypes.length === 0 ? KNOWN : resourceTypes)
-      for (const type of wanted) {
-        if (!KNOWN.has(type)) return { errorCode: Errors.UNSUPPORTED_VERSION.code, configResources: [] }
+      const requested = new Set(resourceTypes.length === 0 ? KNOWN_TYPES : resourceTypes)
+      for (const type of requested) {
+        if (!KNOWN_TYPES.has(type)) return { errorCode: Errors.UNSUPPORTED_VERSION.code, configResources: [] }
       }
-      const configResources: ResourceAnswer[] = []
-      if (wanted.has(ResourceTypes.TOPIC)) {
+      const configResources: ResourceResponse[] = []
+      if (requested.has(ResourceTypes.TOPIC)) {
         for (const { name } of image.topics())
           configResources.push({ resourceName: name, resourceType: ResourceTypes.TOPIC })
       }
-      if (wanted.has(ResourceTypes.BROKER)) {
+      if (requested.has(ResourceTypes.BROKER)) {
         for (const id of image.brokers.keys())
           configResources.push({ resourceName: String(id), resourceType: ResourceTypes.BROKER })
       }
-      if (wanted.has(ResourceTypes.GROUP)) {
+      if (requested.has(ResourceTypes.GROUP)) {
         for (const name of image.configuredGroups())
           configResources.push({ resourceName: name, resourceType: ResourceTypes.GROUP })
       }

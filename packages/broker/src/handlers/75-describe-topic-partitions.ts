@@ -9,15 +9,15 @@ import {
 } from '@streambus/protocol'
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
-import { operationsOn } from './authorized-operations.ts'
+import { authorizedOperationsOf } from './authorized-operations.ts'
 import type { Handler, RequestContext } from './handler.ts'
 import { missingTopicError } from './missing-topic.ts'
 
 const PARTITIONS_PER_PAGE_MAX = 2_000
 
-type Answer = Input<DescribeTopicPartitionsResponse>
-type TopicAnswer = Answer['topics'][number]
-type PartitionAnswer = TopicAnswer['partitions'][number]
+type Response = Input<DescribeTopicPartitionsResponse>
+type TopicResponse = Response['topics'][number]
+type PartitionResponse = TopicResponse['partitions'][number]
 type Cursor = NonNullable<DescribeTopicPartitionsRequest['cursor']>
 
 export interface DescribeTopicPartitionsDependencies {
@@ -26,7 +26,7 @@ export interface DescribeTopicPartitionsDependencies {
   readonly isOffline: (topic: string, partition: number) => boolean
 }
 
-type Viewed = DescribeTopicPartitionsDependencies & Pick<RequestContext, 'access'>
+type DescribeContext = DescribeTopicPartitionsDependencies & Pick<RequestContext, 'access'>
 
 export function describeTopicPartitionsHandler(
   dependencies: DescribeTopicPartitionsDependencies
@@ -34,34 +34,34 @@ export function describeTopicPartitionsHandler(
   return {
     api: describeTopicPartitionsApi,
     handle(request, { access }) {
-      const asked = new Set(request.topics.map(({ name }) => name))
+      const requested = new Set(request.topics.map(({ name }) => name))
       const { cursor } = request
-      if (cursor !== null && !fits(cursor, asked)) return refuse(cursor, asked)
-      return page({ ...dependencies, access }, asked, request)
+      if (cursor !== null && !isValidCursor(cursor, requested)) return invalidCursorResponse(cursor, requested)
+      return page({ ...dependencies, access }, requested, request)
     }
   }
 }
 
-/** A cursor comes from the page before: it names a topic of the same list, if there is one. */
-function fits({ topicName, partitionIndex }: Cursor, asked: ReadonlySet<string>): boolean {
-  return partitionIndex >= 0 && (asked.size === 0 || asked.has(topicName))
+/** A cursor comes from the previous page, so it must name a requested topic, unless all topics are requested. */
+function isValidCursor({ topicName, partitionIndex }: Cursor, requested: ReadonlySet<string>): boolean {
+  return partitionIndex >= 0 && (requested.size === 0 || requested.has(topicName))
 }
 
-/** The answer has no error of its own: each topic carries it. */
-function refuse({ topicName }: Cursor, asked: ReadonlySet<string>): Answer {
-  const names = asked.size === 0 ? [topicName] : [...asked]
+/** The response has no top-level error code, so each topic carries the error. */
+function invalidCursorResponse({ topicName }: Cursor, requested: ReadonlySet<string>): Response {
+  const names = requested.size === 0 ? [topicName] : [...requested]
   return { topics: names.map(name => failed(name, Errors.INVALID_REQUEST.code)) }
 }
 
 function page(
-  dependencies: Viewed,
-  asked: ReadonlySet<string>,
+  dependencies: DescribeContext,
+  requested: ReadonlySet<string>,
   { cursor, responsePartitionLimit }: DescribeTopicPartitionsRequest
-): Answer {
-  let left = Math.max(Math.min(responsePartitionLimit, PARTITIONS_PER_PAGE_MAX), 1)
-  const topics: TopicAnswer[] = []
-  for (const name of namesFrom(dependencies, asked, cursor)) {
-    if (left === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
+): Response {
+  let remaining = Math.max(Math.min(responsePartitionLimit, PARTITIONS_PER_PAGE_MAX), 1)
+  const topics: TopicResponse[] = []
+  for (const name of namesFrom(dependencies, requested, cursor)) {
+    if (remaining === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
     if (!dependencies.access.isAllowed('DESCRIBE', 'TOPIC', name)) {
       topics.push(failed(name, Errors.TOPIC_AUTHORIZATION_FAILED.code))
       continue
@@ -72,34 +72,38 @@ function page(
       continue
     }
     const from = name === cursor?.topicName ? cursor.partitionIndex : 0
-    const partitions = topic.partitions.slice(from, from + left)
+    const partitions = topic.partitions.slice(from, from + remaining)
     topics.push(describe(dependencies, topic, partitions))
-    left -= partitions.length
+    remaining -= partitions.length
     const next = from + partitions.length
     if (next < topic.partitions.length) return { topics, nextCursor: { topicName: name, partitionIndex: next } }
   }
   return { topics, nextCursor: null }
 }
 
-/** Names to describe, in order, from the cursor's on. */
-function namesFrom({ image, access }: Viewed, asked: ReadonlySet<string>, cursor: Cursor | null): string[] {
+/** The sorted names of the topics to describe, starting at the cursor. */
+function namesFrom(
+  { image, access }: DescribeContext,
+  requested: ReadonlySet<string>,
+  cursor: Cursor | null
+): string[] {
   const all = (): string[] => [...image.topics()].map(({ name }) => name)
-  const names = asked.size > 0 ? [...asked] : all().filter(name => access.wouldAllow('DESCRIBE', 'TOPIC', name))
+  const names = requested.size > 0 ? [...requested] : all().filter(name => access.wouldAllow('DESCRIBE', 'TOPIC', name))
   return names.filter(name => cursor === null || name >= cursor.topicName).sort()
 }
 
 function describe(
-  { image, isOffline, access }: Viewed,
+  { image, isOffline, access }: DescribeContext,
   { name, id }: TopicImage,
   partitions: readonly PartitionImage[]
-): TopicAnswer {
+): TopicResponse {
   return {
     errorCode: Errors.NONE.code,
     name,
     topicId: id,
     isInternal: INTERNAL_TOPICS.has(name),
     partitions: partitions.map(partition => describePartition(image, partition, isOffline(name, partition.index))),
-    topicAuthorizedOperations: operationsOn(access, 'TOPIC', name)
+    topicAuthorizedOperations: authorizedOperationsOf(access, 'TOPIC', name)
   }
 }
 
@@ -107,23 +111,23 @@ function describePartition(
   { brokers }: Pick<MetadataImage, 'brokers'>,
   partition: PartitionImage,
   isOffline: boolean
-): PartitionAnswer {
-  const isGone = partition.leader < 0 || isOffline
-  const away = partition.replicas.filter(id => brokers.get(id)?.isFenced !== false)
+): PartitionResponse {
+  const isLeaderless = partition.leader < 0 || isOffline
+  const offline = partition.replicas.filter(id => brokers.get(id)?.isFenced !== false)
   return {
-    errorCode: (isGone ? Errors.LEADER_NOT_AVAILABLE : Errors.NONE).code,
+    errorCode: (isLeaderless ? Errors.LEADER_NOT_AVAILABLE : Errors.NONE).code,
     partitionIndex: partition.index,
-    leaderId: isGone ? -1 : partition.leader,
+    leaderId: isLeaderless ? -1 : partition.leader,
     leaderEpoch: partition.leaderEpoch,
     replicaNodes: [...partition.replicas],
     isrNodes: [...partition.isr],
     // Null is allowed by the protocol and fatal to Kafka's Java client.
     eligibleLeaderReplicas: [...(partition.eligible ?? [])],
     lastKnownElr: [],
-    offlineReplicas: isGone && away.length === 0 ? [...partition.replicas] : away
+    offlineReplicas: isLeaderless && offline.length === 0 ? [...partition.replicas] : offline
   }
 }
 
-function failed(name: string, errorCode: number): TopicAnswer {
+function failed(name: string, errorCode: number): TopicResponse {
   return { errorCode, name, topicId: ZERO_UUID, partitions: [] }
 }

@@ -10,10 +10,10 @@ import { namedAssignment } from '../coordinator/group/describe.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { OPERATIONS_NOT_ASKED, operationsOn } from './authorized-operations.ts'
+import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
 import { coordinatorErrorFields, type ErrorFields, errorFields, GROUP_DENIED, NO_ERROR } from './group-errors.ts'
 import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './one-by-one.ts'
 
 const HIDDEN_TOPICS = errorFields(
   'TOPIC_AUTHORIZATION_FAILED',
@@ -51,18 +51,18 @@ export function shareGroupDescribeHandler({
       assignmentEpoch: epoch,
       assignorName: assignor,
       members,
-      authorizedOperations: withOperations ? operationsOn(access, 'GROUP', groupId) : OPERATIONS_NOT_ASKED
+      authorizedOperations: withOperations ? authorizedOperationsOf(access, 'GROUP', groupId) : OPERATIONS_OMITTED
     }
   }
   return {
     api: shareGroupDescribeApi,
     async handle({ groupIds, includeAuthorizedOperations }, { apiVersion: version, access }) {
-      const described = await eachInTurns(clock, groupIds, groupId =>
+      const described = await mapConcurrently(clock, groupIds, groupId =>
         describe(groupId, access, includeAuthorizedOperations).catch((error: unknown) =>
           failure(groupId, coordinatorErrorFields(error))
         )
       )
-      return encodedInTurns(clock, { response: shareGroupDescribeApi.response, version }, { groups: described })
+      return encodeSliced(clock, { response: shareGroupDescribeApi.response, version }, { groups: described })
     }
   }
 }

@@ -27,7 +27,7 @@ export function addRaftVoterHandler(
 ): Handler<AddRaftVoterRequest, AddRaftVoterResponse> {
   return {
     api: addRaftVoterApi,
-    handle: (request, { access }) => answer(dependencies, { ...request, kind: 'add' }, access)
+    handle: (request, { access }) => changeVoter(dependencies, { ...request, kind: 'add' }, access)
   }
 }
 
@@ -36,11 +36,11 @@ export function removeRaftVoterHandler(
 ): Handler<RemoveRaftVoterRequest, RemoveRaftVoterResponse> {
   return {
     api: removeRaftVoterApi,
-    handle: (request, { access }) => answer(dependencies, { ...request, kind: 'remove' }, access)
+    handle: (request, { access }) => changeVoter(dependencies, { ...request, kind: 'remove' }, access)
   }
 }
 
-async function answer(
+async function changeVoter(
   { quorumAdmin, image }: VoterDependencies,
   {
     kind,

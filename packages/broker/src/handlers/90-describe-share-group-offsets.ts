@@ -15,7 +15,7 @@ import type { ShareProgress } from '../rpc/share-state.ts'
 import type { Access } from '../security/access.ts'
 import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './group-errors.ts'
 import type { Handler } from './handler.ts'
-import { eachInTurns, encodedInTurns } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './one-by-one.ts'
 
 const LAG_VERSION = 1
 /** After this time without a response from a partition's leader, its lag is unknown. */
@@ -41,12 +41,12 @@ export function describeShareGroupOffsetsHandler(
   return {
     api: describeShareGroupOffsetsApi,
     async handle({ groups }, { apiVersion: version, access }) {
-      const described = await eachInTurns(clock, groups, group =>
+      const described = await mapConcurrently(clock, groups, group =>
         describeGroup(dependencies, group, access, version >= LAG_VERSION).catch((error: unknown) => {
           return { ...coordinatorErrorFields(error), groupId: group.groupId, topics: [] }
         })
       )
-      return encodedInTurns(clock, { response: describeShareGroupOffsetsApi.response, version }, { groups: described })
+      return encodeSliced(clock, { response: describeShareGroupOffsetsApi.response, version }, { groups: described })
     }
   }
 }
@@ -80,7 +80,7 @@ async function describeGroup(
     })
     return { topicName, topicId, partitions: described }
   }
-  return { ...NO_ERROR, groupId, topics: await eachInTurns(clock, requested, describeTopic) }
+  return { ...NO_ERROR, groupId, topics: await mapConcurrently(clock, requested, describeTopic) }
 }
 
 /** High watermarks by partition, without those whose leader is unavailable. */

@@ -5,8 +5,9 @@ import type { Commands, ConfigAlteration, Refusal } from '../controller/controll
 import { invalidConfig } from './config-changes.ts'
 import { invalid, type NamedResource, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import type { RequestContext } from './handler.ts'
-import { oneByOne } from './one-by-one.ts'
+import { mapSequentially } from './one-by-one.ts'
 
+/** Each command costs one fsync of the metadata log, and planning it blocks the event loop. */
 const RESOURCES_PER_COMMAND = 200
 
 export interface AlterConfigsDependencies {
@@ -17,7 +18,7 @@ export interface AlterConfigsDependencies {
   readonly localProblem?: ((change: ConfigAlteration) => Promise<string | null>) | undefined
 }
 
-/** An answer to one resource, in the shape both requests share. */
+/** The response for one resource, which has the same fields in both APIs. */
 export interface AlteredResource {
   readonly resourceType: number
   readonly resourceName: string
@@ -25,41 +26,38 @@ export interface AlteredResource {
   readonly errorMessage: string | null
 }
 
-/**
- * Changes every resource by its own, in order; one that is refused leaves the others alone. `read` says what a request
- * asks for.
- */
+/** Alters the resources in order and independently: a rejected one does not affect the others. */
 export async function alterResources<R extends NamedResource>(
   dependencies: AlterConfigsDependencies & Pick<RequestContext, 'access'>,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
-  read: (request: R) => Pick<ConfigAlteration, 'operations' | 'isReplacement'> | Refusal
+  parse: (request: R) => Pick<ConfigAlteration, 'operations' | 'isReplacement'> | Refusal
 ): Promise<AlteredResource[]> {
   const { controller, nodeId, clock, access } = dependencies
-  const resolving = { image: controller.image, nodeId, access, operation: 'ALTER_CONFIGS' } as const
+  const resolveOptions = { image: controller.image, nodeId, access, operation: 'ALTER_CONFIGS' } as const
   const repeated = repeatedResources(resources)
-  const some = async (requests: readonly R[]): Promise<AlteredResource[]> => {
+  const alterBatch = async (requests: readonly R[]): Promise<AlteredResource[]> => {
     const alterations = requests.map((request): ConfigAlteration | Refusal => {
       if (repeated.has(resourceKey(request))) return invalid('the resource appears twice in the request')
-      const target = resolveResource(request, resolving)
+      const target = resolveResource(request, resolveOptions)
       if ('errorCode' in target) return target
-      const asked = read(request)
-      return 'errorCode' in asked ? asked : { ...target, ...asked, validateOnly }
+      const change = parse(request)
+      return 'errorCode' in change ? change : { ...target, ...change, validateOnly }
     })
     for (const [at, each] of alterations.entries()) {
       if ('errorCode' in each || each.resource !== 'broker') continue
       const problem = (await dependencies.localProblem?.(each)) ?? null
       if (problem !== null) alterations[at] = invalidConfig(problem)
     }
-    const possible = alterations.filter((each): each is ConfigAlteration => !('errorCode' in each))
-    const altered = (await controller.alterAllConfigs(possible)).values()
+    const valid = alterations.filter((each): each is ConfigAlteration => !('errorCode' in each))
+    const altered = (await controller.alterAllConfigs(valid)).values()
     return requests.map(({ resourceType, resourceName }, i) => {
-      const asked = alterations[i] as (typeof alterations)[number]
-      const { errorCode, errorMessage } = 'errorCode' in asked ? asked : (altered.next().value as Refusal)
+      const change = alterations[i] as (typeof alterations)[number]
+      const { errorCode, errorMessage } = 'errorCode' in change ? change : (altered.next().value as Refusal)
       const isDone = errorCode === Errors.NONE.code
       return { resourceType, resourceName, errorCode, errorMessage: isDone ? null : errorMessage }
     })
   }
-  return (await oneByOne(clock, partsOf(resources), some)).flat()
+  return (await mapSequentially(clock, partsOf(resources), alterBatch)).flat()
 }
 
 /** Each part is one sync of the metadata, and nobody else is served while it is decided. */

@@ -2,7 +2,7 @@
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { CLUSTER_NAME, OPERATION_CODES, type Operation } from '../security/acl/terms.ts'
 
-/** What can be done to each type of resource. */
+/** The operations that apply to each resource type. */
 const OPERATIONS = {
   CLUSTER: ['CREATE', 'ALTER', 'DESCRIBE', 'CLUSTER_ACTION', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'IDEMPOTENT_WRITE'],
   TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
@@ -17,15 +17,17 @@ const bits = (operations: readonly Operation[]): number =>
 
 const ALL = { CLUSTER: bits(OPERATIONS.CLUSTER), TOPIC: bits(OPERATIONS.TOPIC), GROUP: bits(OPERATIONS.GROUP) }
 
-/** The client did not ask. */
-export const OPERATIONS_NOT_ASKED = -2147483648
+/** Kafka's value for a request that does not ask for the authorized operations. */
+export const OPERATIONS_OMITTED = -2147483648
 
-export function operationsOn(access: Access, kind: Kind, name: string): number {
+export function authorizedOperationsOf(access: Access, kind: Kind, name: string): number {
   if (access === OPEN_ACCESS) return ALL[kind]
   return bits(OPERATIONS[kind].filter(operation => access.wouldAllow(operation, kind, name)))
 }
 
-/** Who may not describe the cluster is told of nothing. */
+/** A client without Describe on the cluster gets no operations. */
 export function clusterOperations(access: Access): number {
-  return access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME) ? operationsOn(access, 'CLUSTER', CLUSTER_NAME) : 0
+  return access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME)
+    ? authorizedOperationsOf(access, 'CLUSTER', CLUSTER_NAME)
+    : 0
 }

@@ -9,37 +9,37 @@ export const STRING_TYPE = 2
 /** Kafka's `ConfigType` code of lists, the only type that can be appended to. */
 export const LIST_TYPE = 7
 
-/** What the admin handlers need to know of settings: every key there is, and what may be set. */
+/** Describes and validates settings. `overrides` are the dynamic settings that are stored for a resource. */
 export interface ConfigCatalogue {
-  /** Every topic setting, in force for a topic with these settings of its own. `topic`: for computed defaults. */
-  describeTopic(own: ReadonlyMap<string, string>, topic?: TopicImage): readonly DescribedSetting[]
+  /** The effective value of every topic setting. `topic` is needed for computed defaults. */
+  describeTopic(overrides: ReadonlyMap<string, string>, topic?: TopicImage): readonly DescribedSetting[]
   /** Every setting of this broker. */
   describeBroker(): readonly DescribedSetting[]
-  /** Every setting that a group may have of its own, in force for one with these. */
-  describeGroup(own: ReadonlyMap<string, string>): readonly DescribedSetting[]
+  /** The effective value of every group setting. */
+  describeGroup(overrides: ReadonlyMap<string, string>): readonly DescribedSetting[]
   /**
-   * Why a topic, a broker or a group cannot have exactly these settings of its own; null when it can. Names key, value
-   * and what is allowed. Unknown keys and, for brokers, keys that are read only at start are problems. `changes`: the
-   * entries of `own` that are being set; default: all.
+   * Validates the complete overrides of a resource, and returns null or a message with the key, its value and the
+   * allowed values. Unknown keys and static broker settings are invalid. `changes` are the overrides that are being
+   * set, by default all.
    */
   problem(
     resource: ConfigResource,
-    own: ReadonlyMap<string, string>,
+    overrides: ReadonlyMap<string, string>,
     changes?: ReadonlyMap<string, string>
   ): string | null
 }
 
-/** Every setting of a resource that has these of its own. */
-export function rowsOf(
+/** Describes every setting of a resource. */
+export function describeSettings(
   configs: ConfigCatalogue,
   resource: ConfigResource,
-  own: ReadonlyMap<string, string>
+  overrides: ReadonlyMap<string, string>
 ): readonly DescribedSetting[] {
   switch (resource) {
     case 'topic':
-      return configs.describeTopic(own)
+      return configs.describeTopic(overrides)
     case 'group':
-      return configs.describeGroup(own)
+      return configs.describeGroup(overrides)
     case 'broker':
       return configs.describeBroker()
   }

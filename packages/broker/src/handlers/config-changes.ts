@@ -4,16 +4,16 @@ import type { DescribedSetting } from '../config/describe.ts'
 import { storedText } from '../config/stored-text.ts'
 import type { ConfigAlteration, ConfigChanges, ConfigOperation, Refusal } from '../controller/controller.ts'
 import type { ConfigResource } from '../metadata/records.ts'
-import { type ConfigCatalogue, LIST_TYPE, rowsOf } from './config-catalogue.ts'
+import { type ConfigCatalogue, describeSettings, LIST_TYPE } from './config-catalogue.ts'
 
-/** `current`: what the resource has of its own. */
+/** `current` has the resource's overrides before the change. */
 export function configChanges(
   configs: ConfigCatalogue,
   { resource, operations, isReplacement }: ConfigAlteration,
   current: ReadonlyMap<string, string>
 ): ConfigChanges {
   const rows = operations.some(each => each.do === 'append' || each.do === 'subtract')
-    ? new Map(rowsOf(configs, resource, current).map(row => [row.name, row]))
+    ? new Map(describeSettings(configs, resource, current).map(row => [row.name, row]))
     : null
   const changes = new Map<string, string | null>()
   for (const operation of operations) {
@@ -23,34 +23,34 @@ export function configChanges(
     changes.set(name, value)
   }
   if (isReplacement) for (const key of current.keys()) if (!changes.has(key)) changes.set(key, null)
-  return checked({ configs, resource }, current, changes)
+  return validateChanges({ configs, resource }, current, changes)
 }
 
 export function invalidConfig(errorMessage: string): Refusal {
   return { errorCode: Errors.INVALID_CONFIG.code, errorMessage }
 }
 
-/** The key's new value, null to take it back, or what is wrong. `own` is the value the resource itself has. */
+/** Returns the key's new value, null to delete it, or an error. `override` is its stored value. */
 function resultOf(
   operation: ConfigOperation,
   row: DescribedSetting | undefined,
-  own: string | undefined
+  override: string | undefined
 ): string | null | Refusal {
   const { name } = operation
-  // Also of a setting that does not exist: tools take back what newer or older brokers know, among changes that matter.
+  // Deleting an unknown setting succeeds: tools delete settings of other Kafka versions along with real changes.
   if (operation.do === 'delete') return null
   if (operation.do === 'set') return operation.value
   if (row === undefined) return invalidConfig(`${name} is not a setting of this resource`)
   if (row.type !== LIST_TYPE) return invalidConfig(`${name} is not a list; only set (0) and delete (1) can change it`)
-  const present = items(own ?? row.value ?? '')
+  const present = items(override ?? row.value ?? '')
   const named = items(operation.value)
   const result =
     operation.do === 'append' ? [...new Set([...present, ...named])] : present.filter(item => !named.includes(item))
   return result.join(',')
 }
 
-/** `changes` when the resource can have what results from them, otherwise why not. */
-function checked(
+/** Returns the normalized `changes` if the resulting settings are valid, and an error otherwise. */
+function validateChanges(
   { configs, resource }: { readonly configs: ConfigCatalogue; readonly resource: ConfigResource },
   current: ReadonlyMap<string, string>,
   changes: ReadonlyMap<string, string | null>

@@ -25,7 +25,7 @@ export interface ResolveOptions {
   readonly image: MetadataImage
   readonly nodeId: number
   readonly access: Access
-  /** What the client wants to do with the settings. */
+  /** The operation to authorize. */
   readonly operation: 'DESCRIBE_CONFIGS' | 'ALTER_CONFIGS'
 }
 
@@ -33,7 +33,7 @@ export interface ResolveOptions {
 export function resolveResource(request: NamedResource, options: ResolveOptions): ConfigTarget | Refusal {
   const { resourceType, resourceName: name } = request
   const { image, nodeId } = options
-  const denied = notAllowed(request, options)
+  const denied = authorizationError(request, options)
   if (denied !== null) return denied
   if (resourceType === ResourceTypes.TOPIC) {
     if (image.topicByName(name) !== undefined) return { resource: 'topic', name }
@@ -53,30 +53,30 @@ export function resolveResource(request: NamedResource, options: ResolveOptions)
   return invalid(`resource type ${resourceType} is not supported; only topics (2), brokers (4) and groups (32) are`)
 }
 
-/** Settings of brokers and of what is not listed belong to the cluster. */
-const RIGHTS: ReadonlyMap<number, { readonly type: 'TOPIC' | 'GROUP'; readonly error: ErrorName }> = new Map([
+/** The ACL resource type for each config resource type. All other types are authorized on the cluster. */
+const ACL_RESOURCES: ReadonlyMap<number, { readonly type: 'TOPIC' | 'GROUP'; readonly error: ErrorName }> = new Map([
   [ResourceTypes.TOPIC, { type: 'TOPIC', error: 'TOPIC_AUTHORIZATION_FAILED' }],
   [ResourceTypes.GROUP, { type: 'GROUP', error: 'GROUP_AUTHORIZATION_FAILED' }]
 ])
 
-/** Asked before anybody looks for the resource: a refusal does not tell whether it exists. */
-function notAllowed(
+/** Runs before the resource is looked up, so that a denial does not reveal whether it exists. */
+function authorizationError(
   { resourceType, resourceName }: NamedResource,
   { access, operation }: ResolveOptions
 ): Refusal | null {
-  const right = RIGHTS.get(resourceType)
+  const acl = ACL_RESOURCES.get(resourceType)
   const isAllowed =
-    right === undefined
+    acl === undefined
       ? access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)
-      : access.isAllowed(operation, right.type, resourceName)
+      : access.isAllowed(operation, acl.type, resourceName)
   if (isAllowed) return null
   return {
-    errorCode: Errors[right?.error ?? 'CLUSTER_AUTHORIZATION_FAILED'].code,
+    errorCode: Errors[acl?.error ?? 'CLUSTER_AUTHORIZATION_FAILED'].code,
     errorMessage: 'Authorization failed.'
   }
 }
 
-/** The same for requests that change: there each resource may appear once, or the outcome would depend on order. */
+/** The keys of the resources that appear more than once. The result of altering them would depend on the order. */
 export function repeatedResources(resources: readonly NamedResource[]): ReadonlySet<string> {
   const seen = new Set<string>()
   const repeated = new Set<string>()

@@ -2,7 +2,7 @@
 import { Errors } from '@streambus/protocol'
 import type { Leadership } from '../replica/leadership.ts'
 
-/** A partition's response that is only true if `leader` has not been replaced. */
+/** A partition's response that is valid only if `leader` is still the current leader. */
 export interface Unconfirmed {
   readonly leader: Leadership
   readonly response: { readonly errorCode: number }

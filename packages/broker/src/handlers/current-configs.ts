@@ -5,7 +5,7 @@ import {
   describeGroup,
   describeTopic,
   describeTopicDefaults,
-  ownSettingsProblem
+  overridesProblem
 } from '../config/describe.ts'
 import { ConfigSource, type DynamicLayers, dynamicLayers, effectiveValues } from '../config/dynamic.ts'
 import { groupConfigsProblem } from '../config/group.ts'
@@ -33,23 +33,27 @@ export function currentConfigs(options: { readonly config: Config; readonly imag
   const defaultsOf = (topic: TopicImage): readonly DescribedSetting[] =>
     topicDefaults().map(row => (row.name === MIN_IN_SYNC ? inheritedMinInSync(row, topic) : row))
   return {
-    describeTopic: (own, topic) => describeTopic(topic === undefined ? topicDefaults() : defaultsOf(topic), own),
+    describeTopic: (overrides, topic) =>
+      describeTopic(topic === undefined ? topicDefaults() : defaultsOf(topic), overrides),
     describeBroker: () => describeBroker(config, layers()),
-    describeGroup: own => describeGroup(config, layers(), own),
-    problem(resource, own, changes = own) {
-      if (resource !== 'group') return ownSettingsProblem(resource, own)
+    describeGroup: overrides => describeGroup(config, layers(), overrides),
+    problem(resource, overrides, changes = overrides) {
+      if (resource !== 'group') return overridesProblem(resource, overrides)
       const broker = effectiveValues(config, layers())
-      return groupConfigsProblem(own, broker) ?? deadLetterSettingProblem(changes, broker, image)
+      return groupConfigsProblem(overrides, broker) ?? deadLetterSettingProblem(changes, broker, image)
     }
   }
 }
 
 /** `row`: the broker's setting. */
 function inheritedMinInSync(row: DescribedSetting, topic: TopicImage): DescribedSetting {
-  const ofBroker = row.source === ConfigSource.default ? null : Number(row.value)
-  const setting = topic.automatic?.has(MIN_IN_SYNC) === true ? minInSyncOfTopic(topic, ofBroker) : ofBroker
-  const most = topic.partitions.reduce((count, partition) => Math.max(count, replicationFactorOf(partition)), 0)
-  const value = String(setting ?? defaultMinInSync(most))
+  const brokerValue = row.source === ConfigSource.default ? null : Number(row.value)
+  const setting = topic.automatic?.has(MIN_IN_SYNC) === true ? minInSyncOfTopic(topic, brokerValue) : brokerValue
+  const replicationFactor = topic.partitions.reduce(
+    (count, partition) => Math.max(count, replicationFactorOf(partition)),
+    0
+  )
+  const value = String(setting ?? defaultMinInSync(replicationFactor))
   const source = ConfigSource.default
   return value === row.value ? row : { ...row, value, source, synonyms: [{ name: row.name, value, source }] }
 }

@@ -5,14 +5,17 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { Session } from '../security/session.ts'
 import { addressOf } from './broker-address.ts'
 
-const MOVED: ReadonlySet<number> = new Set([Errors.NOT_LEADER_OR_FOLLOWER.code, Errors.FENCED_LEADER_EPOCH.code])
+const NOT_LEADER_CODES: ReadonlySet<number> = new Set([
+  Errors.NOT_LEADER_OR_FOLLOWER.code,
+  Errors.FENCED_LEADER_EPOCH.code
+])
 
-/** To be asked first: nearly no answer has anything to tell. */
-export function isMoved({ errorCode }: { readonly errorCode: number }): boolean {
-  return errorCode !== Errors.NONE.code && MOVED.has(errorCode)
+/** Whether the error means that another broker may be the leader. This cheap check is false for most responses. */
+export function isNotLeaderError({ errorCode }: { readonly errorCode: number }): boolean {
+  return errorCode !== Errors.NONE.code && NOT_LEADER_CODES.has(errorCode)
 }
 
-export interface LeaderName {
+export interface LeaderIdAndEpoch {
   readonly leaderId: number
   readonly leaderEpoch: number
 }
@@ -24,23 +27,27 @@ export interface NodeEndpoint {
   readonly rack: string | null
 }
 
-/** The new leader hears of it at the same time as whoever refuses: a client that comes at once would come too early. */
-const HEARD_MS = 10
+/** The new leader learns of its election at the same time as this broker, so an immediate retry would be too early. */
+const LEADER_HINT_DELAY_MS = 10
 
 interface Partitions {
   /** '' when the client asks by id. */
   readonly name: string
   readonly topicId: string
-  readonly answers: readonly { readonly index: number; readonly errorCode: number; tell(leader: LeaderName): void }[]
+  readonly answers: readonly {
+    readonly index: number
+    readonly errorCode: number
+    tell(leader: LeaderIdAndEpoch): void
+  }[]
 }
 
-/** `answer`, a moment later if it sends its client to another broker. */
-export function whenHeard<T extends { readonly nodeEndpoints?: readonly unknown[] | undefined }>(
-  answer: T,
+/** Delays `response` briefly if it redirects the client to another broker. */
+export function delayLeaderHint<T extends { readonly nodeEndpoints?: readonly unknown[] | undefined }>(
+  response: T,
   clock: Clock
 ): T | Promise<T> {
-  if ((answer.nodeEndpoints?.length ?? 0) === 0) return answer
-  return new Promise(resolve => void clock.after(HEARD_MS, () => resolve(answer)))
+  if ((response.nodeEndpoints?.length ?? 0) === 0) return response
+  return new Promise(resolve => void clock.after(LEADER_HINT_DELAY_MS, () => resolve(response)))
 }
 
 /** Returns the address of each broker that `tell` received as a leader; nothing if no client needs redirecting. */
@@ -50,8 +57,8 @@ export function tellLeaders(image: Pick<MetadataImage, 'brokers' | 'topicByName'
   return (topics: readonly Partitions[], session: Session): NodeEndpoint[] => {
     const told = new Map<number, NodeEndpoint>()
     for (const { name, topicId, answers } of topics) {
-      for (const { index, tell, ...answer } of answers) {
-        if (!isMoved(answer)) continue
+      for (const { index, tell, ...response } of answers) {
+        if (!isNotLeaderError(response)) continue
         const topic = name === '' ? image.topicById(topicId) : image.topicByName(name)
         const { leader: leaderId = -1, leaderEpoch = -1 } = topic?.partitions[index] ?? {}
         const broker = image.brokers.get(leaderId)

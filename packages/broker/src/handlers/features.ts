@@ -27,13 +27,13 @@ export const SHARE: Feature = { name: 'share.version', minVersion: 0, maxVersion
 
 export const FEATURES: readonly Feature[] = [METADATA, GROUPS, SHARE, TRANSACTIONS]
 
-/** The versions in force that can change. */
+/** The current values of the versions that can change at run time. */
 export interface Versions {
   readonly transactionVersion: number
   readonly protocolVersion: number
 }
 
-/** The level in force; 0: the feature is off. */
+/** The finalized level of a feature. 0 means that it is disabled. */
 export function levelOf(feature: Feature, { transactionVersion, protocolVersion }: Versions): number {
   if (feature === METADATA) return metadataLevelOf(protocolVersion)
   if (feature === SHARE) return protocolVersion >= SHARE_GROUP_VERSION ? SHARE.maxVersion : 0

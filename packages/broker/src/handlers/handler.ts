@@ -3,7 +3,7 @@ import type { AnyApi, ApiSchema, Input } from '@streambus/protocol'
 import type { Access } from '../security/access.ts'
 import type { Session } from '../security/session.ts'
 
-/** Expired: time was up before there was what was waited for. */
+/** How a delayed request ended: its condition was met, or it timed out. */
 export type WaitResult = 'satisfied' | 'expired'
 
 /** What a handler may know about the request besides its body. One fixed shape for all requests. */
@@ -12,36 +12,33 @@ export interface RequestContext {
   /** Empty when the client sent null. */
   readonly clientId: string
   readonly session: Session
-  /** What the client may do. Every handler asks for what `rights.ts` says of its API. */
+  /** The client's permissions. test/handlers/required-acls.ts lists those that each API requires. */
   readonly access: Access
   /**
-   * Asked before so many partitions are created or deleted. False: the client has changed more than its quota allows,
-   * and is told so. `isErrorKnown`: an older client is not refused; it waits when it has its answer.
+   * Charges the controller mutation quota before partitions are created or deleted. Returns false if the quota is
+   * exceeded and `isStrict`. Older versions are not strict: the change succeeds, and the client is throttled after it.
    */
-  mayChange(partitionCount: number, isErrorKnown: boolean): boolean
-  /** The most bytes of records that the client's quota lets it have at once. */
+  mayChange(partitionCount: number, isStrict: boolean): boolean
+  /** The maximum bytes of records in one response that the client's quota allows. */
   readonly fetchBytesMax: number
   /** Bytes of a response's records that may be read into memory now. The rest is read while the response is sent. */
   readonly bytesAtOnce: number
-  /** Set by a handler that waited for something: whether it came, or time was up. */
+  /** Set by a handler that delayed its response. */
   waitResult: WaitResult | null
-  /**
-   * The request has waited on purpose (long poll) since `handle` returned: that is no latency, what follows is. At most
-   * once.
-   */
+  /** Ends a long poll: the time since `handle` returned does not count as latency. Call it at most once. */
   unpark(): void
   /** Makes the connection's later requests wait for this one, although the handler is pipelined. */
   holdBack(): void
-  /** The connection ends when the answer has left. `detail` is for the log. */
+  /** Closes the connection after the response is sent. `detail` is for the log. */
   endConnection(detail: string): void
-  /** `run` is called once, after the answer's bytes have left (or never will): pooled buffers go back then. */
+  /** Calls `run` once, after the response is written or the connection has closed, to release pooled buffers. */
   afterWrite(run: () => void): void
 }
 
-/** To a request that must not be answered (acks=0): what would have been said, for who watches the broker. */
+/** The result of a request that gets no response (acks=0). Only metrics, logs and traces see `body`. */
 export class Unanswered<Res> {
   readonly body: Res
-  /** It failed: the end of its connection is the only sign that its client can notice. */
+  /** True if the request failed. Closing the connection is the only way to signal that to the client. */
   readonly closesConnection: boolean
 
   constructor(body: Res, closesConnection: boolean) {
@@ -50,7 +47,7 @@ export class Unanswered<Res> {
   }
 }
 
-/** An answer that its handler has encoded already, because that takes long. */
+/** A large response that its handler has already encoded, in time slices. */
 export class Encoded<Res> {
   readonly body: Res
   /** The body's bytes. */
@@ -65,9 +62,9 @@ export class Encoded<Res> {
 export type Answer<Res> = Res | Unanswered<Res> | Encoded<Res>
 
 /**
- * One API. Byte slices inside `request` are valid only until `handle` returns or first awaits: the connection
- * reuses its read buffer. Whatever must live longer is copied by the handler.
- * A returned promise holds back later requests of the same connection unless `pipelined` is set.
+ * The handler of one API. Byte slices inside `request` are valid only until `handle` returns or first awaits: the
+ * connection reuses its read buffer. Whatever must live longer is copied by the handler. A returned promise holds back
+ * later requests of the same connection unless `pipelined` is set.
  */
 export interface Handler<Req, Res> {
   readonly api: ApiSchema<Req, Res>
@@ -75,7 +72,7 @@ export interface Handler<Req, Res> {
   handle(request: Req, context: RequestContext): Answer<Input<Res>> | Promise<Answer<Input<Res>>>
 }
 
-/** Handlers of different messages side by side; each is called only with what its own codec decoded. */
+/** A handler of any API. The pipeline calls it only with requests that its own codec has decoded. */
 export interface AnyHandler {
   readonly api: AnyApi
   readonly pipelined?: boolean

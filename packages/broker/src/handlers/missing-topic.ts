@@ -2,7 +2,7 @@
 import { Errors } from '@streambus/protocol'
 import { nameProblem } from '../metadata/topic-names.ts'
 
-/** Java clients ask again for ever after the first one, and tell their program of the second. */
+/** Java clients retry UNKNOWN_TOPIC_OR_PARTITION forever, but report INVALID_TOPIC_EXCEPTION to the application. */
 export function missingTopicError(name: string): number {
   return (nameProblem(name) === null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION).code
 }

@@ -11,53 +11,53 @@ import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { RequestContext } from './handler.ts'
 
 type TopicRequest = OffsetCommitRequest['topics'][number]
-type TopicAnswer = Input<OffsetCommitResponse>['topics'][number]
+type TopicResponse = Input<OffsetCommitResponse>['topics'][number]
 
-export interface AskedCommits {
+export interface ParsedCommits {
   /** Commits for the partitions that exist and that the client may read. */
   readonly commits: readonly Commit[]
-  /** With the errors of all others. */
-  readonly topics: readonly TopicAnswer[]
-  /** `errors`: one for each of the commits. */
-  fail(errors: readonly ErrorName[]): void
+  /** The response's topics, in which all other partitions already have their errors. */
+  readonly topics: readonly TopicResponse[]
+  /** Writes the result of each of `commits` into `topics`. */
+  setErrors(errors: readonly ErrorName[]): void
 }
 
-export interface AskedOptions extends Pick<RequestContext, 'access'> {
+export interface ParseOptions extends Pick<RequestContext, 'access'> {
   readonly image: MetadataImage
-  /** The version of the request has ids of topics, not names. */
+  /** Whether the request's version identifies topics by id. */
   readonly isById: boolean
-  /** Why the client may not commit anything; null: it may. */
-  readonly refusal: ErrorName | null
+  /** An error that every partition gets, or null. */
+  readonly requestError: ErrorName | null
 }
 
-export function askedCommits(asked: readonly TopicRequest[], options: AskedOptions): AskedCommits {
+export function parseCommits(requested: readonly TopicRequest[], options: ParseOptions): ParsedCommits {
   const commits: Commit[] = []
-  const answered: { partitionIndex: number; errorCode: number }[] = []
-  const topics = asked.map(({ name, topicId, partitions }): TopicAnswer => {
-    const topic = options.refusal ?? find({ name, topicId }, options)
-    const answers = partitions.map(partition => {
-      const answer = { partitionIndex: partition.partitionIndex, errorCode: Errors.NONE.code }
-      if (typeof topic === 'string') answer.errorCode = Errors[topic].code
+  const pending: { partitionIndex: number; errorCode: number }[] = []
+  const topics = requested.map(({ name, topicId, partitions }): TopicResponse => {
+    const topic = options.requestError ?? resolveTopic({ name, topicId }, options)
+    const responses = partitions.map(partition => {
+      const response = { partitionIndex: partition.partitionIndex, errorCode: Errors.NONE.code }
+      if (typeof topic === 'string') response.errorCode = Errors[topic].code
       else if (topic.partitions[partition.partitionIndex] === undefined) {
-        answer.errorCode = Errors.UNKNOWN_TOPIC_OR_PARTITION.code
+        response.errorCode = Errors.UNKNOWN_TOPIC_OR_PARTITION.code
       } else {
         commits.push(commitOf(topic, partition))
-        answered.push(answer)
+        pending.push(response)
       }
-      return answer
+      return response
     })
-    return { ...(options.isById ? { topicId } : { name }), partitions: answers }
+    return { ...(options.isById ? { topicId } : { name }), partitions: responses }
   })
-  const fail = (errors: readonly ErrorName[]): void => {
-    for (const [i, answer] of answered.entries()) answer.errorCode = Errors[errors[i] ?? 'NONE'].code
+  const setErrors = (errors: readonly ErrorName[]): void => {
+    for (const [i, response] of pending.entries()) response.errorCode = Errors[errors[i] ?? 'NONE'].code
   }
-  return { commits, topics, fail }
+  return { commits, topics, setErrors }
 }
 
-/** The topic that is meant, or why its offsets cannot be committed. */
-function find(
+/** Returns the requested topic, or the error for its partitions. */
+function resolveTopic(
   { name, topicId }: Pick<TopicRequest, 'name' | 'topicId'>,
-  { image, isById, access }: AskedOptions
+  { image, isById, access }: ParseOptions
 ): TopicImage | ErrorName {
   const topic = isById ? image.topicById(topicId) : image.topicByName(name)
   if (topic === undefined && isById) return 'UNKNOWN_TOPIC_ID'

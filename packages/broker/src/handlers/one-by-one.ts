@@ -7,44 +7,48 @@ import { Encoded } from './handler.ts'
 /** Time budget per event loop turn. */
 const TURN_MS = 5
 
-/** `ask` for every item, in order, each when the one before it is answered: the controller does no two at once. */
-export async function oneByOne<T, R>(clock: Clock, items: Iterable<T>, ask: (item: T) => R | Promise<R>): Promise<R[]> {
-  const answers: R[] = []
+/** Maps the items in order, and awaits each result before the next: the controller runs one command at a time. */
+export async function mapSequentially<T, R>(
+  clock: Clock,
+  items: Iterable<T>,
+  action: (item: T) => R | Promise<R>
+): Promise<R[]> {
+  const results: R[] = []
   const pause = turnKeeper(clock, TURN_MS)
   for (const item of items) {
-    const answer = ask(item)
-    answers.push(answer instanceof Promise ? await answer : answer)
+    const result = action(item)
+    results.push(result instanceof Promise ? await result : result)
     const next = pause()
     if (next !== null) await next
   }
-  return answers
+  return results
 }
 
 /**
- * `ask` for every item, in order, as many as a turn has time for; the rest in further turns. One request may name as
- * many groups as fit in a frame, and none of them should keep the heartbeats of others waiting.
+ * Starts `action` for the items in order and time-sliced, and then awaits all results. A request may name as many
+ * groups as fit in a frame, and must not delay the heartbeats of other clients.
  */
-export async function eachInTurns<T, R>(
+export async function mapConcurrently<T, R>(
   clock: Clock,
   items: readonly T[],
-  ask: (item: T) => R | Promise<R>
+  action: (item: T) => R | Promise<R>
 ): Promise<R[]> {
-  const answers: (R | Promise<R>)[] = []
+  const results: (R | Promise<R>)[] = []
   function* work(): Generator<void, void> {
     for (const item of items) {
-      const answer = ask(item)
-      answers.push(answer)
-      // One that fails before all are asked for would end the process: nobody waits for it yet.
-      if (answer instanceof Promise) answer.catch(() => {})
+      const result = action(item)
+      results.push(result)
+      // A rejection before Promise.all is reached would be unhandled, and would crash the process.
+      if (result instanceof Promise) result.catch(() => {})
       yield
     }
   }
   await runSliced(clock, work(), TURN_MS)
-  return Promise.all(answers)
+  return Promise.all(results)
 }
 
-/** The answer in its bytes: of thousands of topics they take as long as finding out what to say. */
-export async function encodedInTurns<Res>(
+/** Encodes a response in time slices. With thousands of topics, encoding takes as long as building it. */
+export async function encodeSliced<Res>(
   clock: Clock,
   { response, version }: { readonly response: MessageCodec<Res>; readonly version: number },
   body: Input<Res>

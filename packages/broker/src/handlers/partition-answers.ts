@@ -1,25 +1,25 @@
 // Groups per-partition results by topic for a response, with their error codes and messages.
 import { type ErrorName, Errors } from '@streambus/protocol'
 
-export interface PartitionAnswer {
+export interface PartitionResponse {
   readonly errorCode: number
   /** Null when all is well. */
   readonly errorMessage: string | null
 }
 
-/** Partitions of a topic that does not exist have no topic id to ask for. */
-export function answerOf(error: ErrorName = 'UNKNOWN_SERVER_ERROR'): PartitionAnswer {
+/** Converts the controller's result for a partition. The client sent a topic name, so it expects no topic id error. */
+export function partitionErrorFields(error: ErrorName = 'UNKNOWN_SERVER_ERROR'): PartitionResponse {
   const { code, message } = Errors[error === 'UNKNOWN_TOPIC_ID' ? 'UNKNOWN_TOPIC_OR_PARTITION' : error]
   return { errorCode: code, errorMessage: error === 'NONE' ? null : message }
 }
 
-/** Topics in the order in which they come first. */
-export function byTopic<T>(items: readonly { readonly topic: string; readonly answer: T }[]): [string, T[]][] {
+/** Groups partition responses by topic, in the order of each topic's first appearance. */
+export function byTopic<T>(items: readonly { readonly topic: string; readonly response: T }[]): [string, T[]][] {
   const topics = new Map<string, T[]>()
-  for (const { topic, answer } of items) {
-    const answers = topics.get(topic)
-    if (answers === undefined) topics.set(topic, [answer])
-    else answers.push(answer)
+  for (const { topic, response } of items) {
+    const responses = topics.get(topic)
+    if (responses === undefined) topics.set(topic, [response])
+    else responses.push(response)
   }
   return [...topics]
 }

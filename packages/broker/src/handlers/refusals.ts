@@ -2,13 +2,13 @@
 import { Errors } from '@streambus/protocol'
 import type { Refusal } from '../controller/controller.ts'
 
-/** The client has no right to it. */
-export const NOT_ALLOWED: Refusal = {
+/** The client may not create or alter the topic. */
+export const TOPIC_CHANGE_DENIED: Refusal = {
   errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code,
   errorMessage: 'Authorization failed.'
 }
 
-/** The client has created or deleted more partitions than its quota allows, and may ask again. */
+/** The client has exceeded its controller mutation quota, and may retry. */
 export const THROTTLED: Refusal = {
   errorCode: Errors.THROTTLING_QUOTA_EXCEEDED.code,
   errorMessage: 'The throttling quota has been exceeded.'

@@ -10,7 +10,7 @@ export interface AdvertisedRange {
   readonly maxVersion: number
 }
 
-/** The explicit list of what this broker answers. ApiVersions reads from here and nowhere else, so it cannot lie. */
+/** The APIs that this broker serves. ApiVersions advertises exactly these. */
 export class HandlerRegistry {
   readonly #byKey: (AnyHandler | undefined)[] = Array.from({ length: API_KEY_MAX + 1 })
 

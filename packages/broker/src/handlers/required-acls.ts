@@ -1,13 +1,13 @@
-// The table of the ACL permissions that each API requires, used by the tests and the manual.
+// The table of the ACL permissions that each API requires.
 import type { Operation, ResourceType } from '../security/acl/terms.ts'
 
-export type Right = `${Operation} ${ResourceType}`
+export type Permission = `${Operation} ${ResourceType}`
 
-/** Each has to be there; of a list in the list any one is enough. Resources are those that the request names. */
-type Needs = readonly (Right | readonly Right[])[]
+/** All entries are required, and any one permission of a nested list. They apply to the resources in the request. */
+type Requirements = readonly (Permission | readonly Permission[])[]
 
-/** Every API that is served has a row, or the tests fail. Handlers ask for these, one resource at a time. */
-export const RIGHTS = {
+/** Every API that the broker serves must have a row. */
+export const REQUIRED_ACLS = {
   Produce: ['WRITE TOPIC'],
   Fetch: ['READ TOPIC'],
   ListOffsets: ['DESCRIBE TOPIC'],
@@ -74,11 +74,10 @@ export const RIGHTS = {
   DeleteShareGroupOffsets: ['DELETE GROUP', 'READ TOPIC'],
   ExportMetadata: ['CLUSTER_ACTION CLUSTER'],
   HoldCommits: ['CLUSTER_ACTION CLUSTER']
-} as const satisfies Readonly<Record<string, Needs>>
+} as const satisfies Readonly<Record<string, Requirements>>
 
-export type ServedApi = keyof typeof RIGHTS
+export type ServedApi = keyof typeof REQUIRED_ACLS
 
-/** What an API needs, by its name in the protocol. */
-export function rightsFor(api: ServedApi): Needs {
-  return RIGHTS[api]
+export function requiredAclsOf(api: ServedApi): Requirements {
+  return REQUIRED_ACLS[api]
 }

@@ -4,10 +4,16 @@ import { AppendRefused } from '@streambus/storage-log'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 
-/** `isFencedKnown`: older versions have INVALID_PRODUCER_EPOCH for it. Throws what is no refusal: a bug. */
-export function transactionErrorOf(error: unknown, { isFencedKnown }: { readonly isFencedKnown: boolean }): ErrorName {
-  // No producer id could be had: the disk is full now and may have room again.
+/**
+ * Maps a transaction coordinator's error. Versions without PRODUCER_FENCED get INVALID_PRODUCER_EPOCH. Rethrows any
+ * other error, which is a bug.
+ */
+export function transactionErrorOf(
+  error: unknown,
+  { supportsProducerFenced }: { readonly supportsProducerFenced: boolean }
+): ErrorName {
+  // No producer id could be allocated. The error is retriable, because a full disk may get free space again.
   if (error instanceof AppendRefused || error instanceof ProposalRefused) return 'COORDINATOR_NOT_AVAILABLE'
   if (!(error instanceof CoordinatorError)) throw error
-  return error.errorName === 'PRODUCER_FENCED' && !isFencedKnown ? 'INVALID_PRODUCER_EPOCH' : error.errorName
+  return error.errorName === 'PRODUCER_FENCED' && !supportsProducerFenced ? 'INVALID_PRODUCER_EPOCH' : error.errorName
 }

@@ -5,18 +5,21 @@ import type { ProducerName } from '../coordinator/transaction/transaction.ts'
 import type { TransactionStarts } from '../coordinator/transaction/transaction-starts.ts'
 import type { Replica } from '../replica/replica.ts'
 
-/** From here on partitions join their transaction by themselves (KIP-890). */
+/** From this Produce version on, partitions are added to the transaction implicitly (KIP-890). */
 const IMPLICIT_SINCE = 12
 
-export type StartedTransactions = Pick<TransactionStarts, 'verify' | 'addPartitions'>
+export type TransactionVerifier = Pick<TransactionStarts, 'verify' | 'addPartitions'>
 
 /** Partitions that one producer adds in the same turn of the event loop. */
-interface Joining extends ProducerName {
+interface PartitionBatch extends ProducerName {
   readonly partitions: Map<string, Set<number>>
-  readonly joined: Promise<void>
+  readonly added: Promise<void>
 }
 
-/** Also while the one before is open here: its producer may go on before all partitions know the end (KIP-890). */
+/**
+ * Whether the batch is its transaction's first in this partition. The previous transaction may still be open here,
+ * because a producer can continue before all markers are written (KIP-890).
+ */
 export function beginsTransaction({ log }: Replica, batch: Buffer): boolean {
   if (!isTransactional(batch, 0)) return false
   const { firstOffset, producerEpoch } = log.transactionOf(readProducerId(batch, 0))
@@ -24,26 +27,30 @@ export function beginsTransaction({ log }: Replica, batch: Buffer): boolean {
 }
 
 /**
- * Calls `ask` until no marker has come while the coordinator was asked, which may have meant the transaction before
- * that one. Resolves with the admission.
+ * Calls the coordinator, and repeats the call if a marker was appended meanwhile, because its response may then refer
+ * to the previous transaction. Resolves with the admission: a number that changes with each marker, like Kafka's
+ * verification guard.
  */
-export async function admitted(admission: () => number, ask: () => Promise<void>): Promise<number> {
+export async function verifyWithCoordinator(
+  admission: () => number,
+  callCoordinator: () => Promise<void>
+): Promise<number> {
   for (;;) {
     const before = admission()
-    await ask()
+    await callCoordinator()
     if (admission() === before) return before
   }
 }
 
 /** Registers the partitions of one produce request with its transaction. */
 export class TransactionStart {
-  readonly #transactions: StartedTransactions
+  readonly #transactions: TransactionVerifier
   readonly #transactionalId: string
   readonly #isImplicit: boolean
-  #joining: Joining | null = null
+  #pending: PartitionBatch | null = null
 
   constructor(
-    transactions: StartedTransactions,
+    transactions: TransactionVerifier,
     { transactionalId, apiVersion }: { readonly transactionalId: string; readonly apiVersion: number }
   ) {
     this.#transactions = transactions
@@ -52,28 +59,28 @@ export class TransactionStart {
   }
 
   /**
-   * The coordinator has to know that the transaction is to end in this partition, too. Resolves with the admission of
-   * the batch, which is the first one there. Rejects with CoordinatorError or AppendRefused.
+   * Verifies or adds the partition at the coordinator, so that it will get the transaction's marker. Resolves with the
+   * admission for `batch`. Rejects with CoordinatorError or AppendRefused.
    */
   admit(replica: Replica, batch: Buffer): Promise<number> {
     const producerId = readProducerId(batch, 0)
-    return admitted(
+    return verifyWithCoordinator(
       () => replica.log.transactionOf(producerId).admission,
-      () => this.#ask(replica, batch)
+      () => this.#verifyOrAdd(replica, batch)
     )
   }
 
-  async #ask({ topic, index, log }: Replica, batch: Buffer): Promise<void> {
+  async #verifyOrAdd({ topic, index, log }: Replica, batch: Buffer): Promise<void> {
     const producer = { producerId: readProducerId(batch, 0), producerEpoch: readProducerEpoch(batch, 0) }
     const { producerEpoch: knownEpoch } = log.transactionOf(producer.producerId)
     const baseSequence = readBaseSequence(batch, 0)
     if (!this.#isImplicit) {
       await this.#transactions.verify(this.#transactionalId, producer, new Map([[topic, new Set([index])]]))
     } else if (baseSequence === 0 || knownEpoch === producer.producerEpoch) {
-      // The second is a client that has just changed to this protocol: franz-go goes on with its epoch and sequences.
-      await this.#join(producer, topic, index)
+      // An unchanged epoch means that the client has just switched to this protocol: franz-go keeps its sequences.
+      await this.#addPartition(producer, topic, index)
     } else if (producer.producerEpoch < knownEpoch) {
-      // Of a transaction that somebody else has ended. Only this error lets clients abort it and go on.
+      // The transaction was ended without its producer. Only this error lets clients abort and continue.
       const message = `epoch ${producer.producerEpoch} is older than ${knownEpoch}: the transaction has ended`
       throw new AppendRefused('INVALID_PRODUCER_EPOCH', message)
     } else {
@@ -82,26 +89,26 @@ export class TransactionStart {
     }
   }
 
-  /** All that the request begins at once is one record of the coordinator. */
-  #join(producer: ProducerName, topic: string, index: number): Promise<void> {
+  /** Batches the partitions of one request, so that the coordinator writes a single record for them. */
+  #addPartition(producer: ProducerName, topic: string, index: number): Promise<void> {
     const { producerId, producerEpoch } = producer
-    const present = this.#joining
-    const isSame = present?.producerId === producerId && present.producerEpoch === producerEpoch
-    const joining = isSame ? present : this.#begin(producer)
-    const indexes = joining.partitions.get(topic) ?? new Set()
-    joining.partitions.set(topic, indexes.add(index))
-    return joining.joined
+    const current = this.#pending
+    const isSame = current?.producerId === producerId && current.producerEpoch === producerEpoch
+    const pending = isSame ? current : this.#startBatch(producer)
+    const indexes = pending.partitions.get(topic) ?? new Set()
+    pending.partitions.set(topic, indexes.add(index))
+    return pending.added
   }
 
-  #begin(producer: ProducerName): Joining {
+  #startBatch(producer: ProducerName): PartitionBatch {
     const partitions = new Map<string, Set<number>>()
-    // Not at once: the request goes on to name partitions.
-    const joined = Promise.resolve().then(() => {
-      if (this.#joining === joining) this.#joining = null
+    // Deferred by a microtask, so that the request's other partitions can join the batch.
+    const added = Promise.resolve().then(() => {
+      if (this.#pending === pending) this.#pending = null
       return this.#transactions.addPartitions(this.#transactionalId, producer, { partitions, version: 2 })
     })
-    const joining: Joining = { ...producer, partitions, joined }
-    this.#joining = joining
-    return joining
+    const pending: PartitionBatch = { ...producer, partitions, added }
+    this.#pending = pending
+    return pending
   }
 }

@@ -14,15 +14,15 @@ export function adopt(accepted: net.Socket, onread: ReadInto): net.Socket {
 }
 
 /**
- * A socket that was read from goes on reading into `into`, if it is a plain one. Any other emits its data as before,
- * perhaps several times before whoever awaits them gets a turn.
+ * Makes a plaintext socket that is already in use read into `into`. Any other socket keeps emitting 'data' events,
+ * possibly several before an awaiting caller resumes.
  */
-export function readInto(given: net.Socket, into: ReadInto): net.Socket {
-  if (given.constructor !== net.Socket) return given
-  return adopt(given, { buffer: () => into.buffer(), callback: count => into.callback(count) })
+export function readInto(socket: net.Socket, into: ReadInto): net.Socket {
+  if (socket.constructor !== net.Socket) return socket
+  return adopt(socket, { buffer: () => into.buffer(), callback: count => into.callback(count) })
 }
 
-/** The accepted socket is destroyed, its connection is not. Null: that was gone before. */
+/** Detaches the handle and destroys the socket object, leaving the connection open. Null if it was already closed. */
 export function takeHandle(accepted: net.Socket): object | null {
   const internals = accepted as unknown as { _handle: object | null }
   const handle = internals._handle

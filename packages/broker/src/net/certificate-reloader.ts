@@ -44,7 +44,7 @@ export class CertificateReloader {
     this.#probe = options.probe
     this.#state = this.#initialState()
     this.#isProvisional = options.image() === null
-    this.door = tls.createDoor(this.#state, this.#probe)
+    this.door = tls.createAcceptor(this.#state, this.#probe)
     this.#probe.certificates(this.#state.expiries)
     this.#scheduleReload()
   }
@@ -94,7 +94,7 @@ export class CertificateReloader {
     const { broker, clusterDefault } = dynamicLayers(this.#options.config, this.#options.image())
     const usable = (layers: DynamicLayers): TlsState => {
       const state = this.#tls.read(this.#settings(layers))
-      this.#tls.createDoor(state)
+      this.#tls.createAcceptor(state)
       return state
     }
     try {
@@ -126,7 +126,7 @@ export class CertificateReloader {
   }
 }
 
-/** Loads the TLS code, which other brokers do not need. */
+/** Loads the TLS code lazily, because a broker without TLS does not need it. */
 export async function listenerTls(
   listener: string,
   { config, disk, clock }: Pick<CertificateReloaderOptions, 'config' | 'disk' | 'clock'>

@@ -2,7 +2,7 @@
 import tls from 'node:tls'
 import { TlsProblem } from '../security/tls/material.ts'
 
-/** The fastest first: a processor without AES instructions is rare among brokers. */
+/** The default TLS 1.3 suites, fastest first on CPUs with AES instructions, which nearly all brokers have. */
 const PREFERRED = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 /** Java lists it among the cipher suites, but it only signals secure renegotiation. */
 const RENEGOTIATION_SIGNAL = 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV'

@@ -3,10 +3,10 @@ import type { Session } from '../security/session.ts'
 import type { ConnectionEnd } from './connection.ts'
 import type { RejectReason } from './connection-probe.ts'
 
-/** Hears of every connection of a listener, for the operator's log. Must not throw. */
+/** Logs the connections of a listener. Its methods must not throw. */
 export interface ConnectionLog {
   opened(session: Session): void
   closed(session: Session, end: ConnectionEnd): void
-  /** It was closed before anything was read of it. */
+  /** The connection was closed on accept, before any read. */
   rejected(host: string, reason: RejectReason): void
 }

@@ -11,7 +11,7 @@ export interface ConnectionProbe {
   bytesIn(count: number): void
   /** Bytes of responses that were completely written to the socket. */
   bytesOut(count: number): void
-  /** A complete frame was taken off a socket. */
+  /** A complete request frame was read. */
   requestFramed(): void
   /** Counts `streambus_network_errors_total`; never a Kafka error code and never a clean close. */
   networkError(reason: NetworkErrorReason): void

@@ -1,8 +1,7 @@
 // One client connection: reads requests, sends responses in order, and pauses reading when necessary.
 
 import type net from 'node:net'
-import type { BufferPool, Clock, Timer } from '@streambus/base'
-import { microtask } from '@streambus/base'
+import { type BufferPool, type Clock, microtask, type Timer } from '@streambus/base'
 import type { Session } from '../security/session.ts'
 import type { Door } from './acceptor.ts'
 import { adopt } from './adopt.ts'
@@ -10,19 +9,19 @@ import type { ConnectionProbe } from './connection-probe.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import { Outbox, type OutboxOwner } from './outbox.ts'
-import type { Execute, NetworkErrorReason, OrderlyEnd, RequestName } from './pipeline/exchange.ts'
+import type { Execute, NetworkErrorReason, OrderlyEnd, RequestIdentity } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
 import type { ResponseMemoryLimit } from './response-memory-limit.ts'
 import type { Turns } from './turns.ts'
 
-/** In the detail of an end that was the client's own. */
+/** The `detail` of a connection that the client closed. */
 export const CLOSED_BY_PEER = 'closed by the peer'
 
 export interface ConnectionEnd {
   readonly reason: NetworkErrorReason | OrderlyEnd
   readonly detail: string
-  /** The request that ended it, if one did. */
-  readonly request: RequestName | null
+  /** The request that caused the close, if any. */
+  readonly request: RequestIdentity | null
 }
 
 export interface ConnectionOptions {
@@ -45,11 +44,9 @@ export interface ConnectionOptions {
 }
 
 /**
- * One client socket: frames in, answers out in the order of the requests.
- *
- * Reading stops while (a) an answer that holds back later requests is pending, (b) too many answers are pending,
- * (c) the peer does not take its answers, (d) the memory budget has no room, (e) others have their turn, or (f) the
- * peer has used more than its quota. It goes on when none of them holds.
+ * One client socket: reads request frames, and sends the responses in request order. Reading pauses while (a) a request
+ * that blocks later ones is pending, (b) too many requests are in flight, (c) the client does not read its responses,
+ * (d) the memory budget is exhausted, (e) the connection has used its time slice, or (f) it is throttled.
  */
 export class Connection implements OutboxOwner {
   readonly #socket: net.Socket
@@ -57,7 +54,7 @@ export class Connection implements OutboxOwner {
   readonly #reader: FrameReader
   readonly #outbox: Outbox
   #isInRead = false
-  #isFlushPlanned = false
+  #isFlushScheduled = false
   #isReadStopped = false
   #isWaitingForBudget = false
   #isWaitingForTurn = false
@@ -68,7 +65,7 @@ export class Connection implements OutboxOwner {
   #isClosed = false
   #lastActivityMs: number
   readonly #openedMs: number
-  #isEntering = false
+  #isHandshaking = false
 
   /** Takes over the accepted socket's handle, so that reads go into our own buffers instead of a fresh 64 KiB each. */
   constructor(accepted: net.Socket, options: ConnectionOptions) {
@@ -76,7 +73,7 @@ export class Connection implements OutboxOwner {
     this.#lastActivityMs = options.clock.arrive()
     const { authentication = null } = options.session
     this.#reader = new FrameReader({
-      // Whoever has not said who he is has nothing large to say.
+      // An unauthenticated client may send only small requests.
       frameBytesMax: () => (authentication?.isPending === true ? authentication.frameBytesMax : options.frameBytesMax),
       scratch: options.scratch,
       pool: options.pool,
@@ -84,7 +81,7 @@ export class Connection implements OutboxOwner {
       onFrame: frame => this.#onFrame(frame)
     })
     this.#openedMs = this.#lastActivityMs
-    this.#socket = this.#enter(accepted)
+    this.#socket = this.#openSocket(accepted)
     this.#outbox = new Outbox({
       socket: this.#socket,
       owner: this,
@@ -95,7 +92,7 @@ export class Connection implements OutboxOwner {
     })
     this.#socket.setNoDelay(true)
     this.#socket.on('end', () => this.#onPeerEnd())
-    this.#socket.on('drain', () => this.#readAgain())
+    this.#socket.on('drain', () => this.#resumeReading())
     this.#socket.on('error', error => this.close('reset', error.message))
     this.#socket.on('close', () => this.close(this.#isFinishing ? 'shutdown' : 'client', CLOSED_BY_PEER))
   }
@@ -104,71 +101,70 @@ export class Connection implements OutboxOwner {
     return this.#options.session
   }
 
-  /** When the peer has sent or taken something. */
+  /** When the client last sent or read data. */
   get lastActivityMs(): number {
-    return Math.max(this.#lastActivityMs, this.#outbox.lastTakenMs)
+    return Math.max(this.#lastActivityMs, this.#outbox.lastWriteMs)
   }
 
-  /** When it came, if it has not proved yet what it has to; null once it has. */
-  get enteringSinceMs(): number | null {
-    const isEntering = this.#isEntering || this.session.authentication?.isPending === true
-    return isEntering ? this.#openedMs : null
+  /** When the connection was opened, or null once the TLS handshake and authentication are complete. */
+  get unauthenticatedSinceMs(): number | null {
+    const isUnauthenticated = this.#isHandshaking || this.session.authentication?.isPending === true
+    return isUnauthenticated ? this.#openedMs : null
   }
 
   get isMidFrame(): boolean {
     return this.#reader.isMidFrame
   }
 
-  /** Requests whose answers have not been handed to the socket. */
+  /** The number of requests whose responses have not been written to the socket. */
   get pendingCount(): number {
     return this.#outbox.pendingCount
   }
 
-  /** Answers that are ready and wait for an earlier one. */
+  /** The number of responses that are ready and wait for an earlier one. */
   get queuedCount(): number {
     return this.#outbox.queuedCount
   }
 
-  /** A request is being worked on. */
-  get owesAnswer(): boolean {
-    return this.#outbox.owesAnswer
+  /** Whether a handler is still working on a request. */
+  get isHandlingRequest(): boolean {
+    return this.#outbox.isHandlingRequest
   }
 
-  /** For how long deleted files have been kept for an answer under way; to be asked now and then. */
-  keepsDeletedMs(nowMs: number): number {
-    return this.#outbox.keepsDeletedMs(nowMs)
+  /** How long unsent responses have kept deleted segment files open. Must be polled. */
+  deletedFilesPinnedMs(nowMs: number): number {
+    return this.#outbox.deletedFilesPinnedMs(nowMs)
   }
 
-  /** Bytes of answers that the socket has not taken yet. */
+  /** The response bytes in the socket's write buffer. */
   get outputBytes(): number {
     return this.#socket.writableLength
   }
 
-  /** Not read, because its peer does not take its answers. */
+  /** Whether reading is paused because the client does not read its responses. */
   get isBackpressured(): boolean {
     return this.#isReadStopped && this.#outbox.isFull
   }
 
-  /** Called by an exchange when its answer is there. */
-  answered(): void {
-    if (this.#isInRead || this.#isFlushPlanned || this.#isClosed) return
-    // Group commit completes many answers in one turn; one microtask later they leave in one write.
-    this.#isFlushPlanned = true
+  onResponseReady(): void {
+    if (this.#isInRead || this.#isFlushScheduled || this.#isClosed) return
+    // A group commit completes many responses in one turn. A microtask later, they are sent in one write.
+    this.#isFlushScheduled = true
     microtask(() => {
-      this.#isFlushPlanned = false
+      this.#isFlushScheduled = false
       this.#options.clock.read()
       this.#flush()
-      this.#readAgain()
+      this.#resumeReading()
     })
   }
 
-  /** The answer that says so leaves at once; what the peer sends meanwhile stays in its socket (KIP-219). */
+  /** Mutes the connection. The response with the throttle time is still sent immediately (KIP-219). */
   throttle(durationMs: number): void {
     this.#throttle?.cancel()
     this.#throttle = this.#options.after(durationMs, () => {
       this.#throttle = null
       this.#sliceBeganMs = this.#options.clock.arrive()
-      this.#readAgain()
+      this.#resumeReading()
     })
   }
 
@@ -176,12 +172,12 @@ export class Connection implements OutboxOwner {
     return this.#throttle !== null
   }
 
-  onRoom(): void {
+  onDrained(): void {
     this.#endIfDone()
-    this.#readAgain()
+    this.#resumeReading()
   }
 
-  /** No new requests; answers under way still leave; then the socket ends. */
+  /** Closes gracefully: stops reading requests, sends the pending responses, and then closes the socket. */
   finish(): void {
     this.#isFinishing = true
     this.#hasPeerEnded = true
@@ -189,26 +185,26 @@ export class Connection implements OutboxOwner {
     this.#endIfDone()
   }
 
-  close(reason: NetworkErrorReason | OrderlyEnd, detail: string, request: RequestName | null = null): void {
+  close(reason: NetworkErrorReason | OrderlyEnd, detail: string, request: RequestIdentity | null = null): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    if (!isOrderly(reason)) this.#options.probe.networkError(reason)
+    if (!isNormalClose(reason)) this.#options.probe.networkError(reason)
     this.#throttle?.cancel()
     this.#socket.destroy()
     this.#reader.release()
     this.#outbox.close()
     this.session.onEnded?.()
-    this.#options.onClosed(this, { reason, detail: isOrderly(reason) ? detail : `${reason}: ${detail}`, request })
+    this.#options.onClosed(this, { reason, detail: isNormalClose(reason) ? detail : `${reason}: ${detail}`, request })
   }
 
-  #enter(accepted: net.Socket): net.Socket {
-    const { door, session } = this.#options
+  #openSocket(accepted: net.Socket): net.Socket {
+    const { session } = this.#options
     const read = { buffer: () => this.#reader.target(), callback: (count: number) => this.#onRead(count) }
-    if (door === null) return adopt(accepted, read)
-    this.#isEntering = true
-    return door.open(accepted, read, {
+    if (this.#options.door === null) return adopt(accepted, read)
+    this.#isHandshaking = true
+    return this.#options.door.open(accepted, read, {
       entered: principal => {
-        this.#isEntering = false
+        this.#isHandshaking = false
         if (principal !== null) session.principal = principal
       },
       refused: reason => this.close('tls', reason)
@@ -219,49 +215,49 @@ export class Connection implements OutboxOwner {
     this.#lastActivityMs = this.#sliceBeganMs = this.#options.clock.arrive()
     this.#options.probe.bytesIn(count)
     if (this.#isReadStopped) {
-      // TLS decrypts what it has read, whether or not anybody wants it now.
-      this.#reader.hold(count)
+      // A TLS socket delivers what it has already read, even while it is paused.
+      this.#reader.addToBacklog(count)
       return false
     }
     if (!this.#consume(() => this.#reader.advance(count))) return false
-    if (!this.#mustStop()) return true
+    if (!this.#mustPause()) return true
     this.#isReadStopped = true
     return false
   }
 
-  /** Runs one step of the reader, sends what it answered at once; false when the connection is gone. */
+  /** Runs one step of the frame reader, and sends the responses that are ready. Returns false if the socket closed. */
   #consume(step: () => void): boolean {
     this.#isInRead = true
     try {
       step()
     } catch (error) {
-      this.#refuse(error)
+      this.#rejectFrame(error)
     } finally {
       this.#isInRead = false
     }
     if (this.#isClosed) return false
     if (this.#reader.isStarved) this.#waitForBudget()
     this.#flush()
-    // Answers that were ready at once have made room for the frames behind them.
-    return this.#reader.hasHeld && !this.#mustStop() ? this.#goOn() : true
+    // Sending those responses may have unblocked the buffered frames.
+    return this.#reader.hasBacklog && !this.#mustPause() ? this.#processBuffered() : true
   }
 
-  /** False when the connection is gone. */
-  #goOn(): boolean {
-    // What held the frames back has taken time.
+  /** Processes the buffered frames. Returns false if the socket closed. */
+  #processBuffered(): boolean {
+    // Time has passed while the frames were buffered.
     this.#options.clock.read()
-    return this.#consume(() => this.#reader.goOn())
+    return this.#consume(() => this.#reader.resume())
   }
 
   #onFrame(frame: Buffer): boolean {
     this.#options.probe.requestFramed()
-    // What was held back came with the last read at the latest: nothing is read while requests wait.
-    const answer = this.#outbox.expect(this.#lastActivityMs)
-    this.#options.execute(frame, this.#options.session, answer)
+    // A buffered frame arrived with the last read at the latest, because the socket is not read while frames wait.
+    const exchange = this.#outbox.enqueue(this.#lastActivityMs)
+    this.#options.execute(frame, this.#options.session, exchange)
     if (this.#isClosed) return false
     const { clock, turns } = this.#options
     if (clock.since(this.#sliceBeganMs) > turns.sliceMs) this.#waitForTurn()
-    return !this.#mustStop()
+    return !this.#mustPause()
   }
 
   #waitForTurn(): void {
@@ -270,16 +266,16 @@ export class Connection implements OutboxOwner {
     this.#options.turns.next(() => {
       this.#isWaitingForTurn = false
       this.#sliceBeganMs = this.#options.clock.arrive()
-      this.#readAgain()
+      this.#resumeReading()
     })
   }
 
-  #refuse(error: unknown): void {
+  #rejectFrame(error: unknown): void {
     if (!(error instanceof Error) || error.name !== 'FrameError') throw error
     this.close('frame-size', error.message)
   }
 
-  #mustStop(): boolean {
+  #mustPause(): boolean {
     return (
       this.#isWaitingForBudget ||
       this.#isWaitingForTurn ||
@@ -295,7 +291,7 @@ export class Connection implements OutboxOwner {
     this.#isWaitingForBudget = true
     this.#options.budget.wait(() => {
       this.#isWaitingForBudget = false
-      this.#readAgain()
+      this.#resumeReading()
     })
   }
 
@@ -304,15 +300,15 @@ export class Connection implements OutboxOwner {
     this.#socket.pause()
   }
 
-  #readAgain(): void {
-    if (this.#isClosed || !this.#isReadStopped || this.#isInRead || this.#mustStop()) return
-    if (!this.#goOn()) return
-    if (this.#mustStop() || this.#hasPeerEnded) return
+  #resumeReading(): void {
+    if (this.#isClosed || !this.#isReadStopped || this.#isInRead || this.#mustPause()) return
+    if (!this.#processBuffered()) return
+    if (this.#mustPause() || this.#hasPeerEnded) return
     this.#isReadStopped = false
     this.#socket.resume()
   }
 
-  /** In the turn of a reading of the clock. */
+  /** The caller must have read the request clock in this event loop turn. */
   #flush(): void {
     this.#outbox.flush()
     this.#endIfDone()
@@ -325,11 +321,11 @@ export class Connection implements OutboxOwner {
   }
 
   #endIfDone(): void {
-    // Not `end`: nobody reads this socket any more, so the peer's own end would never be seen.
+    // `end()` would wait for the client's FIN, which is never seen because the socket is no longer read.
     if (this.#hasPeerEnded && this.#outbox.pendingCount === 0 && !this.#isClosed) this.#socket.destroySoon()
   }
 }
 
-function isOrderly(reason: NetworkErrorReason | OrderlyEnd): reason is OrderlyEnd {
+function isNormalClose(reason: NetworkErrorReason | OrderlyEnd): reason is OrderlyEnd {
   return reason === 'policy' || reason === 'client' || reason === 'idle' || reason === 'shutdown'
 }

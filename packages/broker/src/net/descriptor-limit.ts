@@ -1,13 +1,13 @@
 // Calculates how many client connections and segment files fit within the limit on open files.
 import fs from 'node:fs'
 
-/** Log segments, the admin port, timers' pipes and room for a reload of every file: never given to client sockets. */
+/** Descriptors that client sockets never get: for segments, the admin port, internal pipes and reloaded files. */
 const RESERVED_MIN = 64
 const RESERVED_SHARE = 0.25
-/** More would save nothing: opening a file again costs a few microseconds. */
+/** A larger cache of open files would not help, because reopening a file takes a few microseconds. */
 const SEGMENT_FILES_MAX = 16_384
 
-/** The soft limit on open files of this process; null where /proc does not tell. */
+/** The soft limit on open files of this process; null if /proc is unavailable. */
 export function openFilesMax(): number | null {
   try {
     const row = /^Max open files\s+(\d+)/m.exec(fs.readFileSync('/proc/self/limits', 'latin1'))
@@ -18,15 +18,15 @@ export function openFilesMax(): number | null {
 }
 
 /**
- * How many client sockets fit below the descriptor limit. Node accepts and closes on EMFILE without telling anyone,
- * and a log that cannot open its next segment is worse than a refused client: so clients are refused first.
+ * How many client sockets fit below the descriptor limit. On EMFILE, Node silently accepts and closes connections, and
+ * a log cannot roll its segment. Rejecting clients earlier does less harm.
  */
 export function connectionsThatFit(configuredMax: number, filesMax: number | null): number {
   if (filesMax === null) return configuredMax
   return Math.max(1, Math.min(configuredMax, filesMax - reserved(filesMax)))
 }
 
-/** How many segment files may be open at once: the reserved share without what start, stop and the admin port need. */
+/** How many segment files may be open: the reserved descriptors, minus some for startup, shutdown and admin port. */
 export function segmentFilesThatFit(filesMax: number | null): number {
   if (filesMax === null) return SEGMENT_FILES_MAX
   return Math.min(SEGMENT_FILES_MAX, reserved(filesMax) - RESERVED_MIN / 2)
@@ -36,13 +36,13 @@ function reserved(filesMax: number): number {
   return Math.max(RESERVED_MIN, Math.ceil(filesMax * RESERVED_SHARE))
 }
 
-/** Descriptors this process holds now; null where /proc does not tell. */
+/** The number of open file descriptors of this process; null if /proc is unavailable. */
 export function countDescriptors(): number | null {
   try {
-    // What Linux says since 6.2; to list thousands of them takes milliseconds.
+    // Since Linux 6.2, the directory's size is the count. Listing thousands of entries takes milliseconds.
     const { size } = fs.statSync('/proc/self/fd')
     if (size > 0) return size
-    // One of them is the listing itself.
+    // The listing itself uses one descriptor.
     return fs.readdirSync('/proc/self/fd').length - 1
   } catch {
     return null

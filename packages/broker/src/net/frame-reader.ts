@@ -5,45 +5,42 @@ import type { MemoryBudget } from './memory-budget.ts'
 
 const LENGTH_BYTES = 4
 /**
- * What a frame may hold before anything has been heard of it but its length. Not charged to the budget: it is bounded
- * by the connection limit.
+ * The most that a frame's length field alone can allocate. It is not charged to the memory budget, because the
+ * connection limit bounds it.
  */
 const UNTRUSTED_BYTES = 64 * 1024
 const TRUSTED_BYTES_MAX = 8 * 1024 * 1024
 
 export interface FrameReaderOptions {
   readonly frameBytesMax: () => number
-  /** Shared by all connections: what it holds is consumed before the read callback returns. */
+  /** The read buffer that all connections share. Its content is consumed before the read callback returns. */
   readonly scratch: Buffer
   readonly pool: BufferPool
   readonly budget: MemoryBudget
-  /**
-   * One request without its length, a view that is valid only during the call. False: hold the next ones until `goOn`.
-   */
+  /** Gets a frame without its length field, valid only during the call. Returning false pauses until `resume`. */
   readonly onFrame: (frame: Buffer) => boolean
 }
 
 /**
- * Takes frames off a byte stream with at most one partial copy per frame.
- *
- * Bytes land in the shared scratch buffer. Whole frames are handed out from there, in place. The head of a frame that
- * is not complete moves to a buffer of its own (`#own`), and the socket then reads straight into that one, exactly up
- * to the frame's end. Its size follows what has arrived (doubling), or the largest frame this connection has completed
- * before: a length field alone never allocates more than 64 KiB (CVE class: allocation by announced length).
+ * Splits a byte stream into frames, with at most one partial copy per frame. Reads go into the shared scratch buffer,
+ * and complete frames are passed on in place. An incomplete frame is copied to a dedicated buffer (`#partial`), into
+ * which the socket then reads up to the frame's end. That buffer doubles as data arrives, or starts at the size of the
+ * connection's largest frame so far. So a forged length field cannot allocate more than 64 KiB.
  */
 export class FrameReader {
   readonly #options: FrameReaderOptions
-  #own: Buffer | null = null
-  #ownBytes = 0
+  #partial: Buffer | null = null
+  #partialBytes = 0
   #chargedBytes = 0
   #largestFrameBytes = 0
-  #held: Buffer | null = null
-  /** What came after it: joined once, or each piece would copy all before it. */
-  #late: Buffer[] = []
-  #lateBytes = 0
-  /** What the budget knows of it. */
-  #heldBytes = 0
-  #isTargetOwn = false
+  /** The bytes that were read but not processed, because the reader is paused. */
+  #backlog: Buffer | null = null
+  /** Chunks that arrived after `#backlog`. They are concatenated once, to avoid quadratic copying. */
+  #backlogTail: Buffer[] = []
+  #backlogTailBytes = 0
+  /** The bytes of the backlog that are charged to the memory budget. */
+  #backlogBytes = 0
+  #isTargetPartial = false
   #isStarved = false
   #isReleased = false
 
@@ -53,108 +50,109 @@ export class FrameReader {
 
   /** Where the next socket read must go. */
   target(): Buffer {
-    const own = this.#held === null ? this.#own : null
-    this.#isTargetOwn = own !== null && this.#ownBytes < own.length && this.#ownBytes >= LENGTH_BYTES
-    if (own === null || !this.#isTargetOwn) return this.#options.scratch
-    return own.subarray(this.#ownBytes, Math.min(own.length, frameTotalBytes(own)))
+    const partial = this.#backlog === null ? this.#partial : null
+    this.#isTargetPartial =
+      partial !== null && this.#partialBytes < partial.length && this.#partialBytes >= LENGTH_BYTES
+    if (partial === null || !this.#isTargetPartial) return this.#options.scratch
+    return partial.subarray(this.#partialBytes, Math.min(partial.length, frameTotalBytes(partial)))
   }
 
   /** True while a frame has begun and not ended. */
   get isMidFrame(): boolean {
-    return this.#own !== null
+    return this.#partial !== null
   }
 
-  /** True when the memory budget refused the next buffer: stop reading, and call `goOn` when it has room. */
+  /** Whether the memory budget denied a larger buffer. Stop reading, and call `resume` when memory is released. */
   get isStarved(): boolean {
     return this.#isStarved
   }
 
-  /** True when frames that were read wait for `goOn`: the socket must not be read before. */
-  get hasHeld(): boolean {
-    return this.#held !== null
+  /** Whether buffered frames wait for `resume`. The socket must not be read until then. */
+  get hasBacklog(): boolean {
+    return this.#backlog !== null
   }
 
-  /**
-   * `count` bytes were read into the last `target()`. Throws FrameError for an illegal length; then the connection is
-   * useless.
-   */
+  /** Processes `count` bytes that were read into `target()`. Throws FrameError, which is fatal, for a bad length. */
   advance(count: number): void {
-    if (this.#isTargetOwn) {
-      this.#ownBytes += count
-      this.#completeOwn()
+    if (this.#isTargetPartial) {
+      this.#partialBytes += count
+      this.#completePartial()
     } else this.#consume(this.#options.scratch, count, false)
-    if (this.#held !== null) this.#settleHeld()
+    if (this.#backlog !== null) this.#chargeBacklog()
   }
 
-  /** The same for bytes that come although nobody reads: they wait for `goOn`, behind those that wait already. */
-  hold(count: number): void {
-    const own = this.#own
-    const source = this.#isTargetOwn && own !== null ? own.subarray(this.#ownBytes) : this.#options.scratch
-    const late = Buffer.from(source.subarray(0, count))
-    if (this.#held === null) this.#held = late
+  /** Buffers `count` bytes that were read into `target()` while the reader is paused. */
+  addToBacklog(count: number): void {
+    const partial = this.#partial
+    const source =
+      this.#isTargetPartial && partial !== null ? partial.subarray(this.#partialBytes) : this.#options.scratch
+    const chunk = Buffer.from(source.subarray(0, count))
+    if (this.#backlog === null) this.#backlog = chunk
     else {
-      this.#late.push(late)
-      this.#lateBytes += count
+      this.#backlogTail.push(chunk)
+      this.#backlogTailBytes += count
     }
-    this.#settleHeld()
+    this.#chargeBacklog()
   }
 
-  /**
-   * Goes on where a refused frame or a spent budget stopped it. Read the socket again only if it is not starved after
-   * this.
-   */
-  goOn(): void {
+  /** Continues after a pause or an exhausted budget. Read the socket again only if `isStarved` is then false. */
+  resume(): void {
     this.#isStarved = false
-    const held = this.#held === null || this.#lateBytes === 0 ? this.#held : Buffer.concat([this.#held, ...this.#late])
-    this.#forgetHeld()
-    if (held !== null) this.#consume(held, held.length, true)
-    else if (this.#own !== null && this.#ownBytes === this.#own.length) this.#grow()
-    this.#settleHeld()
+    const backlog =
+      this.#backlog === null || this.#backlogTailBytes === 0
+        ? this.#backlog
+        : Buffer.concat([this.#backlog, ...this.#backlogTail])
+    this.#clearBacklog()
+    if (backlog !== null) this.#consume(backlog, backlog.length, true)
+    else if (this.#partial !== null && this.#partialBytes === this.#partial.length) this.#grow()
+    this.#chargeBacklog()
   }
 
   release(): void {
-    if (this.#own !== null) this.#options.pool.give(this.#own)
-    this.#own = null
-    this.#ownBytes = 0
+    if (this.#partial !== null) this.#options.pool.give(this.#partial)
+    this.#partial = null
+    this.#partialBytes = 0
     this.#isReleased = true
-    this.#forgetHeld()
-    this.#settleHeld()
+    this.#clearBacklog()
+    this.#chargeBacklog()
     this.#uncharge()
   }
 
-  #forgetHeld(): void {
-    this.#held = null
-    if (this.#lateBytes === 0) return
-    this.#late = []
-    this.#lateBytes = 0
+  #clearBacklog(): void {
+    this.#backlog = null
+    if (this.#backlogTailBytes === 0) return
+    this.#backlogTail = []
+    this.#backlogTailBytes = 0
   }
 
   /**
-   * Counts what is held now. A rest of it keeps all of its memory. Only a real decrease is given back: each gift wakes
-   * all who wait, and readers that gave and took the same bytes would wake each other for ever.
+   * Charges the backlog to the budget. A partly consumed backlog still occupies its whole buffer. Only a net decrease
+   * is released: a release wakes all waiters, so readers that released and reacquired bytes would wake each other
+   * forever.
    */
-  #settleHeld(): void {
-    const heldBytes = this.#held === null ? 0 : Math.max(this.#heldBytes, this.#held.length + this.#lateBytes)
-    const change = heldBytes - this.#heldBytes
-    this.#heldBytes = heldBytes
+  #chargeBacklog(): void {
+    const backlogBytes =
+      this.#backlog === null ? 0 : Math.max(this.#backlogBytes, this.#backlog.length + this.#backlogTailBytes)
+    const change = backlogBytes - this.#backlogBytes
+    this.#backlogBytes = backlogBytes
     if (change > 0) this.#options.budget.take(change)
     else if (change < 0) this.#options.budget.give(-change)
   }
 
-  /** `isHeld`: the buffer is ours, and has waited before. */
-  #consume(buffer: Buffer, end: number, isHeld: boolean): void {
+  /** `isBacklog` means that `buffer` is this reader's backlog, not the shared scratch buffer. */
+  #consume(buffer: Buffer, end: number, isBacklog: boolean): void {
     let at = 0
     while (at < end && !this.#isReleased) {
-      if (this.#own !== null) {
-        const own: Buffer = this.#own
-        if (this.#ownBytes === own.length && !this.#grow()) break
-        at += this.#fillOwn(buffer, at, end)
-        if (!this.#completeOwn()) break
+      if (this.#partial !== null) {
+        const partial: Buffer = this.#partial
+        if (this.#partialBytes === partial.length && !this.#grow()) break
+        at += this.#fillPartial(buffer, at, end)
+        if (!this.#completePartial()) break
         continue
       }
       const frameEnd = end - at < LENGTH_BYTES ? end + 1 : at + this.#checkedTotalBytes(buffer, at)
       if (frameEnd > end) {
-        this.#begin(buffer, at, end)
+        this.#beginPartial(buffer, at, end)
         return
       }
       const start = at + LENGTH_BYTES
@@ -163,45 +161,46 @@ export class FrameReader {
     }
     if (at === end || this.#isReleased) return
     const rest = buffer.subarray(at, end)
-    // The scratch belongs to the next reader, so what may not be consumed yet is copied: once.
-    this.#held = isHeld ? rest : Buffer.from(rest)
+    // The next read of any connection overwrites the scratch buffer, so unconsumed bytes are copied.
+    this.#backlog = isBacklog ? rest : Buffer.from(rest)
   }
 
-  #fillOwn(buffer: Buffer, start: number, end: number): number {
-    const own = this.#own as Buffer
-    const wantedBytes = this.#ownBytes < LENGTH_BYTES ? LENGTH_BYTES : Math.min(own.length, frameTotalBytes(own))
-    const count = Math.min(end - start, wantedBytes - this.#ownBytes)
-    buffer.copy(own, this.#ownBytes, start, start + count)
-    this.#ownBytes += count
+  #fillPartial(buffer: Buffer, start: number, end: number): number {
+    const partial = this.#partial as Buffer
+    const wantedBytes =
+      this.#partialBytes < LENGTH_BYTES ? LENGTH_BYTES : Math.min(partial.length, frameTotalBytes(partial))
+    const count = Math.min(end - start, wantedBytes - this.#partialBytes)
+    buffer.copy(partial, this.#partialBytes, start, start + count)
+    this.#partialBytes += count
     return count
   }
 
-  #begin(buffer: Buffer, start: number, end: number): void {
-    const haveBytes = end - start
-    const totalBytes = haveBytes < LENGTH_BYTES ? LENGTH_BYTES : frameTotalBytes(buffer, start)
-    const trustedBytes = Math.max(UNTRUSTED_BYTES, haveBytes, this.#largestFrameBytes)
-    let ownBytes = Math.min(totalBytes, trustedBytes)
-    // A refused start falls back to what is free of charge; the rest is asked for when it has arrived.
-    if (!this.#charge(ownBytes)) ownBytes = Math.min(ownBytes, Math.max(UNTRUSTED_BYTES, haveBytes))
-    this.#own = this.#options.pool.take(ownBytes)
-    buffer.copy(this.#own, 0, start, end)
-    this.#ownBytes = haveBytes
+  #beginPartial(buffer: Buffer, start: number, end: number): void {
+    const receivedBytes = end - start
+    const totalBytes = receivedBytes < LENGTH_BYTES ? LENGTH_BYTES : frameTotalBytes(buffer, start)
+    const trustedBytes = Math.max(UNTRUSTED_BYTES, receivedBytes, this.#largestFrameBytes)
+    let bufferBytes = Math.min(totalBytes, trustedBytes)
+    // If the budget is exhausted, start with the uncharged size, and grow when more data arrives.
+    if (!this.#charge(bufferBytes)) bufferBytes = Math.min(bufferBytes, Math.max(UNTRUSTED_BYTES, receivedBytes))
+    this.#partial = this.#options.pool.take(bufferBytes)
+    buffer.copy(this.#partial, 0, start, end)
+    this.#partialBytes = receivedBytes
   }
 
-  /** True when the reader may go on with what follows. */
-  #completeOwn(): boolean {
-    const own = this.#own as Buffer
-    if (this.#ownBytes < LENGTH_BYTES) return true
-    const totalBytes = this.#checkedTotalBytes(own, 0)
-    if (this.#ownBytes < totalBytes) return this.#ownBytes < own.length || this.#grow()
+  /** Emits the partial frame if it is now complete. Returns whether the reader may continue. */
+  #completePartial(): boolean {
+    const partial = this.#partial as Buffer
+    if (this.#partialBytes < LENGTH_BYTES) return true
+    const totalBytes = this.#checkedTotalBytes(partial, 0)
+    if (this.#partialBytes < totalBytes) return this.#partialBytes < partial.length || this.#grow()
     // Detached first: the handler may close the connection, which releases the reader.
-    this.#own = null
-    this.#ownBytes = 0
+    this.#partial = null
+    this.#partialBytes = 0
     this.#largestFrameBytes = Math.min(Math.max(this.#largestFrameBytes, totalBytes), TRUSTED_BYTES_MAX)
     try {
-      return this.#options.onFrame(own.subarray(LENGTH_BYTES, totalBytes))
+      return this.#options.onFrame(partial.subarray(LENGTH_BYTES, totalBytes))
     } finally {
-      this.#options.pool.give(own)
+      this.#options.pool.give(partial)
       this.#uncharge()
     }
   }
@@ -213,19 +212,19 @@ export class FrameReader {
   }
 
   #grow(): boolean {
-    const own = this.#own as Buffer
-    const wantedBytes = Math.min(frameTotalBytes(own), own.length * 2)
+    const partial = this.#partial as Buffer
+    const wantedBytes = Math.min(frameTotalBytes(partial), partial.length * 2)
     this.#isStarved = !this.#charge(wantedBytes)
     if (this.#isStarved) return false
     const larger = this.#options.pool.take(wantedBytes)
-    own.copy(larger, 0, 0, this.#ownBytes)
-    this.#options.pool.give(own)
-    this.#own = larger
+    partial.copy(larger, 0, 0, this.#partialBytes)
+    this.#options.pool.give(partial)
+    this.#partial = larger
     return true
   }
 
-  #charge(ownBytes: number): boolean {
-    const wantedBytes = Math.max(0, ownBytes - UNTRUSTED_BYTES)
+  #charge(bufferBytes: number): boolean {
+    const wantedBytes = Math.max(0, bufferBytes - UNTRUSTED_BYTES)
     if (wantedBytes <= this.#chargedBytes) return true
     if (!this.#options.budget.tryTake(wantedBytes - this.#chargedBytes, this.#chargedBytes)) return false
     this.#chargedBytes = wantedBytes
@@ -240,7 +239,7 @@ export class FrameReader {
   }
 }
 
-/** The frame that begins at `at`, its length field included. */
+/** The size of the frame that begins at `at`, including its length field. */
 function frameTotalBytes(buffer: Buffer, at = 0): number {
   return LENGTH_BYTES + buffer.readInt32BE(at)
 }

@@ -10,9 +10,9 @@ import { certificatesIn, readMaterial, TlsProblem } from '../security/tls/materi
 import { principalMapper } from '../security/tls/principal-mapping.ts'
 import type { HandshakeProbe } from './acceptor.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from './tls-acceptor.ts'
-import type { Expiries } from './tls-probe.ts'
+import type { CertificateExpiries } from './tls-probe.ts'
 
-/** A keystore and a truststore, before and after a change. */
+/** Enough for a keystore and a truststore, before and after a change. */
 const CACHED_STORES_MAX = 4
 const NO_PROBE: HandshakeProbe = { ended() {}, connections() {} }
 
@@ -20,7 +20,7 @@ export interface TlsState {
   readonly options: TlsAcceptorOptions
   /** Changes whenever the configuration does. */
   readonly fingerprint: string
-  readonly expiries: Expiries
+  readonly expiries: CertificateExpiries
 }
 
 /** All methods throw TlsProblem. */
@@ -39,15 +39,15 @@ export class ListenerTls {
   }
 
   read(settings: ListenerValues): TlsState {
-    return this.#explained(() => this.#read(settings))
+    return this.#withErrorContext(() => this.#read(settings))
   }
 
-  createDoor({ options }: TlsState, probe: HandshakeProbe = NO_PROBE): TlsAcceptor {
-    return this.#explained(() => new TlsAcceptor(options, probe, this.#host.clock))
+  createAcceptor({ options }: TlsState, probe: HandshakeProbe = NO_PROBE): TlsAcceptor {
+    return this.#withErrorContext(() => new TlsAcceptor(options, probe, this.#host.clock))
   }
 
-  update(door: TlsAcceptor, { options }: TlsState): void {
-    this.#explained(() => door.replace(options))
+  update(acceptor: TlsAcceptor, { options }: TlsState): void {
+    this.#withErrorContext(() => acceptor.replace(options))
   }
 
   #read(settings: ListenerValues): TlsState {
@@ -88,7 +88,7 @@ export class ListenerTls {
   }
 
   /** OpenSSL's errors name neither the listener nor a remedy. */
-  #explained<T>(run: () => T): T {
+  #withErrorContext<T>(run: () => T): T {
     try {
       return run()
     } catch (error) {

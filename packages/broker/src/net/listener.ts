@@ -16,13 +16,13 @@ import type { Turns } from './turns.ts'
 
 const SWEEP_MS = 1_000
 /**
- * Shared by all connections. Several frames of a busy producer fit: with 64 KiB, which most frames just miss, each
- * frame cost two reads and a copy (0.42× the bare ceiling instead of 0.55×).
+ * The size of the shared read buffer, which holds several frames of a busy producer. With 64 KiB, most frames need two
+ * reads and a copy, and throughput falls from 0.55 to 0.42 times that of a bare socket.
  */
 const SCRATCH_BYTES = 256 * 1024
 const BACKLOG = 1_024
-/** So long a slow reader may keep the space of a file that retention, compaction or a deletion has taken. */
-const DELETED_KEPT_MS = 60_000
+/** How long a slow consumer may keep a deleted segment file open, and thereby its disk space in use. */
+const DELETED_FILE_PIN_MS_MAX = 60_000
 
 export interface ListenerLimits {
   readonly connectionsMax: number
@@ -32,21 +32,18 @@ export interface ListenerLimits {
   readonly idleMs: number
   /** How long a frame may make no progress. */
   readonly frameStallMs: number
-  /** For the TLS handshake and the authentication together. */
+  /** The timeout for the TLS handshake and authentication together. */
   readonly entryMs: number
 }
 
 export interface ListenerOptions {
   readonly name: string
   readonly host: string
-  /** 0 takes a free port; null: it has none, and is given connections that another port has accepted. */
+  /** 0 picks a free port. With null, the listener binds nothing and gets connections that another port accepted. */
   readonly port: number | null
-  /**
-   * What clients of this listener are told to connect to; null: the bound address. Without a host each is told the
-   * address at which it has reached this one.
-   */
+  /** The advertised address, or null for the bound one. An empty host means the address that the client used. */
   readonly advertised: { readonly host: string; readonly port: number } | null
-  /** Another number for every connection of the broker. */
+  /** Returns an id that is unique among the broker's connections. */
   readonly nextConnectionId: () => number
   readonly limits: ListenerLimits
   readonly execute: Execute
@@ -62,26 +59,25 @@ export interface ListenerOptions {
   readonly log: ConnectionLog
   /** Null: it speaks without TLS. */
   readonly door: Door | null
-  /** Null: clients need not say who they are. */
+  /** Creates the SASL state of a connection. Null if the listener does not use SASL. */
   readonly authenticate: ((session: Session) => Authentication) | null
 }
 
 /** The connections of a listener at one moment. */
 export interface SocketTotals {
   connections: number
-  /** Not read, because their peers do not take their answers. */
+  /** Connections that are paused because their clients do not read the responses. */
   backpressured: number
-  /** Not read, because their peers have used more than their quotas. */
+  /** Connections that are muted because their clients exceeded a quota. */
   throttled: number
-  /** Bytes of answers that sockets have not taken yet. */
+  /** The response bytes in the sockets' write buffers. */
   outputBytes: number
-  /** Answers that wait for an earlier one of their connection. */
+  /** Responses that wait for an earlier response on their connection. */
   queuedAnswers: number
-  /** What their clients say they are, one entry for each connection that does. */
+  /** The client software of each connection that has reported it. */
   readonly software: ClientSoftware[]
 }
 
-/** Accepts client connections within limits and closes those that stall. */
 export class Listener {
   readonly #options: ListenerOptions
   readonly #server: net.Server
@@ -89,10 +85,10 @@ export class Listener {
   readonly #countByIp = new Map<string, number>()
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES)
   #advertised: { readonly host: string; readonly port: number } = { host: '', port: 0 }
-  #isReachedAddressTold = false
+  #advertisesLocalAddress = false
   #sweep: Timer | null = null
   #onEmpty: (() => void) | null = null
-  #isGiven = false
+  #acceptsHandoffs = false
   #onlyBrokerIds: ReadonlySet<number> | null = null
 
   constructor(options: ListenerOptions) {
@@ -106,21 +102,21 @@ export class Listener {
   }
 
   get isListening(): boolean {
-    return this.#server.listening || this.#isGiven
+    return this.#server.listening || this.#acceptsHandoffs
   }
 
   get advertised(): { readonly host: string; readonly port: number } {
     return this.#advertised
   }
 
-  /** Requests that were decoded and whose answer has not been handed to the socket. */
+  /** The number of requests whose responses have not been written to the socket. */
   get pendingCount(): number {
     let count = 0
     for (const connection of this.#connections) count += connection.pendingCount
     return count
   }
 
-  /** Looks at every connection. */
+  /** Computes the totals by visiting every connection. */
   sockets(): SocketTotals {
     const totals: SocketTotals = {
       connections: this.#connections.size,
@@ -145,39 +141,37 @@ export class Listener {
   start(): Promise<{ host: string; port: number }> {
     const { host, port, advertised } = this.#options
     if (port === null) {
-      this.#isGiven = true
+      this.#acceptsHandoffs = true
       this.#advertised = advertised ?? { host, port: 0 }
-      this.#planSweep()
+      this.#scheduleSweep()
       return Promise.resolve(this.#advertised)
     }
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
       this.#server.listen({ host, port, backlog: BACKLOG }, () => {
         this.#server.off('error', reject)
-        // Accept errors (EMFILE and kin) are libuv's to retry; without a listener they would end the process.
+        // libuv retries accept errors such as EMFILE. Without an 'error' listener, they would crash the process.
         this.#server.on('error', () => this.#options.probe.rejected('descriptors'))
         const bound = this.#server.address() as net.AddressInfo
-        const told = this.#options.advertised ?? { host, port: 0 }
-        this.#advertised = { host: told.host || hostname(), port: told.port || bound.port }
-        this.#isReachedAddressTold = told.host === ''
-        this.#planSweep()
+        const configured = this.#options.advertised ?? { host, port: 0 }
+        this.#advertised = { host: configured.host || hostname(), port: configured.port || bound.port }
+        this.#advertisesLocalAddress = configured.host === ''
+        this.#scheduleSweep()
         resolve({ host: bound.address, port: bound.port })
       })
     })
   }
 
-  /** A connection of another broker. */
+  /** Adopts a connection from another broker, which the inter-broker port has accepted. */
   take(socket: net.Socket, brokerId: number): void {
-    if (this.#isGiven) this.#onConnection(socket, brokerId)
+    if (this.#acceptsHandoffs) this.#onConnection(socket, brokerId)
     else socket.destroy()
   }
 
-  /**
-   * No new connections or requests; pending answers leave. Resolves when all connections are gone or after `graceMs`.
-   */
+  /** Stops gracefully, sending pending responses. Resolves when all connections have closed, or after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
     this.#sweep?.cancel()
-    this.#isGiven = false
+    this.#acceptsHandoffs = false
     const closed = new Promise<void>(resolve => this.#server.close(() => resolve()))
     for (const connection of this.#connections) connection.finish()
     if (this.#connections.size > 0) {
@@ -193,7 +187,7 @@ export class Listener {
     await closed
   }
 
-  /** Ends all connections, also those that wait for an answer. Clients may come again. */
+  /** Closes all connections, even those with pending requests. Clients may reconnect. */
   dismiss(): void {
     for (const connection of this.#connections)
       connection.close('policy', 'this broker lost contact with the active controller')
@@ -211,7 +205,7 @@ export class Listener {
     return this.#onlyBrokerIds?.has(brokerId ?? -1) === false
   }
 
-  /** Closes port and connections before it returns; answers under way are lost. */
+  /** Closes the port and all connections synchronously. Pending responses are lost. */
   disconnect(): void {
     this.#server.close()
     for (const connection of this.#connections) connection.close('shutdown', 'broker is exiting')
@@ -221,14 +215,14 @@ export class Listener {
     if (this.#isExcluded(brokerId)) return void socket.destroy()
     const host = socket.remoteAddress
     const { limits, probe, log } = this.#options
-    const fromHere = this.#countByIp.get(host ?? '') ?? 0
-    const isOverAll = this.#connections.size >= limits.connectionsMax
-    if (host === undefined || isOverAll || fromHere >= limits.connectionsPerIpMax) {
-      if (host !== undefined) this.#reject(host, isOverAll ? 'connections-max' : 'connections-per-ip')
+    const countFromHost = this.#countByIp.get(host ?? '') ?? 0
+    const isAtLimit = this.#connections.size >= limits.connectionsMax
+    if (host === undefined || isAtLimit || countFromHost >= limits.connectionsPerIpMax) {
+      if (host !== undefined) this.#reject(host, isAtLimit ? 'connections-max' : 'connections-per-ip')
       socket.destroy()
       return
     }
-    this.#countByIp.set(host, fromHere + 1)
+    this.#countByIp.set(host, countFromHost + 1)
     probe.opened()
     const session: Session = {
       connectionId: this.#options.nextConnectionId(),
@@ -240,7 +234,7 @@ export class Listener {
       authentication: null,
       software: null,
       onEnded: null,
-      advertised: this.#isReachedAddressTold ? reached(socket, this.#advertised) : this.#advertised
+      advertised: this.#advertisesLocalAddress ? localAddressOf(socket, this.#advertised) : this.#advertised
     }
     const { authenticate } = this.#options
     if (authenticate !== null) session.authentication = authenticate(session)
@@ -281,38 +275,44 @@ export class Listener {
     if (this.#connections.size === 0) this.#onEmpty?.()
   }
 
-  #planSweep(): void {
+  #scheduleSweep(): void {
     this.#sweep = this.#options.clock.after(SWEEP_MS, () => {
       this.#closeStalled()
-      this.#planSweep()
+      this.#scheduleSweep()
     })
   }
 
   #closeStalled(): void {
     const { limits, budget, clock } = this.#options
     const nowMs = clock.monotonicMs()
-    // When others wait for memory, a frame that does not grow has to make room sooner.
+    // While other connections wait for memory, a stalled frame times out sooner.
     const stallMs = budget.isContended ? limits.frameStallMs / 3 : limits.frameStallMs
     for (const connection of this.#connections) {
       if (connection.isThrottled) continue
-      const quietMs = nowMs - connection.lastActivityMs
-      const entryMs = nowMs - (connection.enteringSinceMs ?? nowMs)
+      const inactiveMs = nowMs - connection.lastActivityMs
+      const unauthenticatedMs = nowMs - (connection.unauthenticatedSinceMs ?? nowMs)
       const isReading = connection.pendingCount === 0 && !connection.isBackpressured
-      if (entryMs > limits.entryMs) {
+      if (unauthenticatedMs > limits.entryMs) {
         connection.close('timeout', `the client did not authenticate within ${limits.entryMs} ms`)
-      } else if (connection.isMidFrame && isReading && quietMs > stallMs) {
-        connection.close('timeout', `a request stayed incomplete for ${Math.round(quietMs)} ms`)
-      } else if (connection.keepsDeletedMs(nowMs) > DELETED_KEPT_MS) {
-        connection.close('timeout', `a response from a deleted segment was not read within ${DELETED_KEPT_MS} ms`)
-      } else if (!connection.owesAnswer && quietMs > limits.idleMs) {
-        connection.close('idle', `idle for ${Math.round(quietMs)} ms`)
+      } else if (connection.isMidFrame && isReading && inactiveMs > stallMs) {
+        connection.close('timeout', `a request stayed incomplete for ${Math.round(inactiveMs)} ms`)
+      } else if (connection.deletedFilesPinnedMs(nowMs) > DELETED_FILE_PIN_MS_MAX) {
+        connection.close(
+          'timeout',
+          `a response from a deleted segment was not read within ${DELETED_FILE_PIN_MS_MAX} ms`
+        )
+      } else if (!connection.isHandlingRequest && inactiveMs > limits.idleMs) {
+        connection.close('idle', `idle for ${Math.round(inactiveMs)} ms`)
       }
     }
   }
 }
 
-/** The address that the client has used, unless it means nothing without the name of an interface. */
-function reached({ localAddress = '' }: net.Socket, advertised: { host: string; port: number }): typeof advertised {
+/** The address that the client connected to, unless it is link-local and so useless without an interface name. */
+function localAddressOf(
+  { localAddress = '' }: net.Socket,
+  advertised: { host: string; port: number }
+): typeof advertised {
   const host = localAddress.replace(/^::ffff:(?=[\d.]+$)/i, '')
   return host === '' || /^fe80:/i.test(host) ? advertised : { host, port: advertised.port }
 }

@@ -2,8 +2,8 @@
 import { assert } from '@streambus/base'
 
 /**
- * Bytes that requests under way may hold, over all connections. Nothing is taken for what a length field announces,
- * only for what has to be stored next; who gets nothing waits in line and stops reading its socket.
+ * The memory for incoming requests, across all connections. It is charged as data arrives, not by a frame's length
+ * field. A connection that is denied memory stops reading its socket and waits.
  */
 export class MemoryBudget {
   readonly #bytesMax: number
@@ -11,7 +11,7 @@ export class MemoryBudget {
   #usedBytes = 0
 
   constructor(bytesMax: number) {
-    assert(bytesMax > 0, 'a budget allows something')
+    assert(bytesMax > 0, 'a memory budget is positive')
     this.#bytesMax = bytesMax
   }
 
@@ -24,8 +24,8 @@ export class MemoryBudget {
   }
 
   /**
-   * False when it does not fit now. `heldBytes` is what the caller holds already: whoever holds everything may grow
-   * past the budget, or a single request above it could never end.
+   * Returns false if `bytes` do not fit. `heldBytes` is what the caller already holds. The only holder may exceed the
+   * budget, or a request larger than the budget could never complete.
    */
   tryTake(bytes: number, heldBytes = 0): boolean {
     if (this.#usedBytes > heldBytes && this.#usedBytes + bytes > this.#bytesMax) return false
@@ -33,7 +33,7 @@ export class MemoryBudget {
     return true
   }
 
-  /** For bytes that are here already and cannot be refused; whoever asks next finds the budget spent. */
+  /** Charges bytes that are already in memory, even if they exceed the budget. */
   take(bytes: number): void {
     this.#usedBytes += bytes
   }
@@ -42,12 +42,12 @@ export class MemoryBudget {
     this.#usedBytes -= bytes
     assert(this.#usedBytes >= 0, 'no more is given back than was taken')
     if (bytes === 0) return
-    // Everyone in line tries again once; whoever is refused again gets in line again, behind.
+    // Every waiter retries once, and queues again if it is denied.
     const waiting = this.#waiting.splice(0)
     for (const retry of waiting) retry()
   }
 
-  /** `retry` runs once, after something was given back. */
+  /** Calls `retry` once, after the next release of memory. */
   wait(retry: () => void): void {
     this.#waiting.push(retry)
   }

@@ -2,28 +2,27 @@
 import type net from 'node:net'
 import { AssertionError } from '@streambus/base'
 import type { MessagePart } from '@streambus/protocol'
-import { PieceWriter } from './piece-writer.ts'
-import type { Exchange, NetworkErrorReason, RequestName, SentListener } from './pipeline/exchange.ts'
+import { ChunkWriter } from './piece-writer.ts'
+import type { Exchange, NetworkErrorReason, RequestIdentity, SentListener } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
-import { ANSWER_BYTES_MIN, type AnswerHolder, type ResponseMemoryLimit } from './response-memory-limit.ts'
+import { type Evictable, RESPONSE_BYTES_MIN, type ResponseMemoryLimit } from './response-memory-limit.ts'
 import type { Turns } from './turns.ts'
 
-/** Above this a peer that does not read its answers is not asked for more requests. */
+/** With more unsent response bytes than this, the connection stops reading requests. */
 const OUTPUT_BYTES_HIGH = 256 * 1024
-/** What a quick reader is given at once: a single read and a single write are the cheapest way to send records. */
-const BYTES_AT_ONCE_MAX = 4 * 1024 * 1024
-/** An answer, or a piece of one, that takes longer to leave is no sign of a quick reader. */
+/** The most that is buffered for a fast client: one read and one write are the cheapest way to send records. */
+const BUFFERED_BYTES_MAX = 4 * 1024 * 1024
+/** A client counts as slow if writing a response or a chunk takes longer than this. */
 const SLOW_MS = 1_000
 
 /** The connection, as its outbox sees it. */
 export interface OutboxOwner {
-  /** Nothing more is to be read from the peer for so long. */
+  /** Stops reading from the client for `durationMs`. */
   throttle(durationMs: number): void
-  close(reason: NetworkErrorReason | 'policy', detail: string, request?: RequestName): void
-  /** An answer is there. */
-  answered(): void
-  /** The socket has taken an answer that may have kept the outbox full, or was the last one. */
-  onRoom(): void
+  close(reason: NetworkErrorReason | 'policy', detail: string, request?: RequestIdentity): void
+  onResponseReady(): void
+  /** A streamed response has been written, so the outbox may no longer be full, or may be empty. */
+  onDrained(): void
 }
 
 export interface OutboxOptions {
@@ -32,20 +31,20 @@ export interface OutboxOptions {
   readonly budget: ResponseMemoryLimit
   readonly turns: Turns
   readonly clock: RequestClock
-  /** Hears of the bytes of answers that the socket has taken whole. */
+  /** Reports the bytes of responses that were completely written. */
   readonly bytesOut: (count: number) => void
 }
 
-class PendingAnswer implements Exchange {
+class PendingResponse implements Exchange {
   holdsBack = false
   afterWrite: (() => void) | null = null
   onSent: SentListener | null = null
   parts: readonly MessagePart[] | null = null
   bytes = 0
-  /** The memory that it keeps until it has left. */
+  /** The memory that the response occupies until it is sent. */
   heldBytes = 0
-  /** Some of it is read only when it leaves. */
-  isLate = false
+  /** Whether some records are read from disk only while the response is sent. */
+  isStreamed = false
   readonly arrivedMs: number
   readonly #outbox: Outbox
 
@@ -67,13 +66,13 @@ class PendingAnswer implements Exchange {
     this.holdsBack = false
     for (const part of parts) {
       this.bytes += part.length
-      if (!Buffer.isBuffer(part)) this.isLate = true
+      if (!Buffer.isBuffer(part)) this.isStreamed = true
     }
-    this.heldBytes = this.isLate ? this.bytesAtOnce : this.bytes
+    this.heldBytes = this.isStreamed ? this.bytesAtOnce : this.bytes
     this.#outbox.ready(this)
   }
 
-  close(reason: NetworkErrorReason | 'policy', detail: string, request?: RequestName): void {
+  close(reason: NetworkErrorReason | 'policy', detail: string, request?: RequestIdentity): void {
     this.#outbox.owner.close(reason, detail, request)
   }
 
@@ -85,27 +84,27 @@ class PendingAnswer implements Exchange {
 }
 
 /**
- * Sends answers in the order of their requests. What is in memory goes to the socket as soon as it is its turn, with
- * its neighbours in one write. An answer with a source in it is sent alone: each piece is read when the socket has
- * taken the one before, so that its peer decides how fast, and how little is in memory.
+ * Sends responses in request order. Consecutive responses that are in memory share one write. A response with a
+ * ByteSource is streamed on its own: each chunk is read after the previous one is written, so that a slow client
+ * occupies little memory.
  */
-export class Outbox implements AnswerHolder {
+export class Outbox implements Evictable {
   readonly owner: OutboxOwner
   readonly #options: OutboxOptions
-  readonly #pending: PendingAnswer[] = []
+  readonly #pending: PendingResponse[] = []
   /** Bytes of responses that are ready but not yet written to the socket, including byte sources. */
   #readyBytes = 0
-  /** What the budget knows of. */
+  /** The bytes that are charged to the response memory limit. */
   #heldBytes = 0
-  /** The latest answer that has left; 0 when it has not done so quickly. */
-  #takenBytes = 0
-  /** What was asked for at most when this peer has read the answer, by what it was: whole batches, so a little less. */
-  #provenBytes = 0
+  /** The size of the last completed write, or 0 if it was slow. */
+  #lastWriteBytes = 0
+  /** The size that this client has been seen to read quickly, rounded up: whole batches fall short of its limit. */
+  #fastReadBytes = 0
   #isSlow = false
-  /** Sends the first pending answer piece by piece. */
-  #late: PieceWriter | null = null
-  #lastTakenMs = 0
-  #keptSinceMs = -1
+  /** The writer of the first pending response, while that is being streamed. */
+  #chunkWriter: ChunkWriter | null = null
+  #lastWriteMs = 0
+  #pinnedSinceMs = -1
   #isClosed = false
 
   constructor(options: OutboxOptions) {
@@ -113,95 +112,96 @@ export class Outbox implements AnswerHolder {
     this.owner = options.owner
   }
 
-  /** Requests whose answers have not been handed to the socket. */
+  /** The number of requests whose responses have not been written to the socket. */
   get pendingCount(): number {
     return this.#pending.length
   }
 
-  /** Answers that are ready and wait for an earlier one. */
+  /** The number of responses that are ready and wait for an earlier one. */
   get queuedCount(): number {
     let count = 0
     for (const { parts } of this.#pending) if (parts !== null) count++
     return count
   }
 
-  /** Some request has no answer yet. */
-  get owesAnswer(): boolean {
+  /** Whether a handler is still working on a request. */
+  get isHandlingRequest(): boolean {
     return this.queuedCount < this.#pending.length
   }
 
-  /** The next request must wait for the answer to the latest one. */
+  /** Whether the next request must wait for the response to the latest one. */
   get holdsBack(): boolean {
     return this.#pending.at(-1)?.holdsBack ?? false
   }
 
-  /** The peer has to take answers before more of them are made. */
+  /** Whether the client must read responses before more requests are handled. */
   get isFull(): boolean {
     return this.#readyBytes + this.#options.socket.writableLength > OUTPUT_BYTES_HIGH
   }
 
-  /** For how long deleted files have been kept for an answer under way, as far as somebody asked; 0: there are none. */
-  keepsDeletedMs(nowMs: number): number {
-    const isKeeping = this.#pending.some(answer => answer.isLate && answer.parts?.some(isLastUser))
-    if (!isKeeping) this.#keptSinceMs = -1
-    else if (this.#keptSinceMs < 0) this.#keptSinceMs = nowMs
-    return isKeeping ? nowMs - this.#keptSinceMs : 0
+  /** How long unsent responses have kept deleted segment files open, since the first call that saw it; otherwise 0. */
+  deletedFilesPinnedMs(nowMs: number): number {
+    const isPinning = this.#pending.some(response => response.isStreamed && response.parts?.some(isLastUser))
+    if (!isPinning) this.#pinnedSinceMs = -1
+    else if (this.#pinnedSinceMs < 0) this.#pinnedSinceMs = nowMs
+    return isPinning ? nowMs - this.#pinnedSinceMs : 0
   }
 
-  /** When the socket has taken something; 0: never. */
-  get lastTakenMs(): number {
-    return this.#lastTakenMs
+  /** When a write last completed, or 0 if none has. */
+  get lastWriteMs(): number {
+    return this.#lastWriteMs
   }
 
   get bytesAtOnce(): number {
     const { shareBytes } = this.#options.budget
-    return Math.floor(Math.max(ANSWER_BYTES_MIN, Math.min(this.#provenBytes, shareBytes, BYTES_AT_ONCE_MAX)))
+    return Math.floor(Math.max(RESPONSE_BYTES_MIN, Math.min(this.#fastReadBytes, shareBytes, BUFFERED_BYTES_MAX)))
   }
 
-  /** The place of a request's answer. */
-  expect(arrivedMs: number): Exchange {
-    // Kernels take megabytes for a peer that reads nothing; one that asks again afterwards has read.
-    if (this.#takenBytes > this.#provenBytes && arrivedMs >= this.#lastTakenMs) {
-      this.#provenBytes = 2 ** Math.ceil(Math.log2(this.#takenBytes))
+  /** Reserves the slot for the response to a new request. */
+  enqueue(arrivedMs: number): Exchange {
+    // The kernel buffers megabytes for a client that reads nothing. Only its next request shows that it has read.
+    if (this.#lastWriteBytes > this.#fastReadBytes && arrivedMs >= this.#lastWriteMs) {
+      this.#fastReadBytes = 2 ** Math.ceil(Math.log2(this.#lastWriteBytes))
     }
-    const answer = new PendingAnswer(this, arrivedMs)
-    this.#pending.push(answer)
-    return answer
+    const response = new PendingResponse(this, arrivedMs)
+    this.#pending.push(response)
+    return response
   }
 
-  /** Called by an answer when it is there. */
-  ready(answer: PendingAnswer): void {
-    if (this.#isClosed) return answer.release()
-    this.#readyBytes += answer.bytes
-    this.#hold(answer.heldBytes)
-    this.owner.answered()
+  /** Called by a pending response once it is encoded. */
+  ready(response: PendingResponse): void {
+    if (this.#isClosed) return response.release()
+    this.#readyBytes += response.bytes
+    this.#charge(response.heldBytes)
+    this.owner.onResponseReady()
   }
 
-  /** Sends what is ready and has its turn. In the turn of a reading of the clock. */
+  /** Sends the ready responses at the head of the queue. The request clock must have been read in this turn. */
   flush(): void {
-    if (this.#late !== null || this.#isClosed) return
+    if (this.#chunkWriter !== null || this.#isClosed) return
     let count = 0
-    while (this.#isPlain(this.#pending[count])) count++
+    while (this.#isBuffered(this.#pending[count])) count++
     const next = this.#pending[count]
-    const late = next?.isLate === true ? next : null
-    if (count === 0 && late === null) return
+    const streamed = next?.isStreamed === true ? next : null
+    if (count === 0 && streamed === null) return
     const { socket, clock, budget } = this.#options
     const flushedMs = clock.latestMs
     socket.cork()
-    if (count > 0) this.#writePlain(this.#pending.splice(0, count), flushedMs)
-    if (late !== null) this.#beginLate(late, flushedMs)
+    if (count > 0) this.#writeBuffered(this.#pending.splice(0, count), flushedMs)
+    if (streamed !== null) this.#beginStream(streamed, flushedMs)
     socket.uncork()
-    if (socket.writableLength > 0) budget.waits(this, flushedMs)
+    if (socket.writableLength > 0) budget.markBlocked(this, flushedMs)
   }
 
-  /** Nothing is sent any more. */
+  /** Discards the unsent responses. */
   close(): void {
     this.#isClosed = true
-    this.#options.budget.isDone(this)
-    this.#hold(-this.#heldBytes)
-    // What is with the kernel is let go of when its write has ended, with an error as a rule.
-    for (const answer of this.#pending.splice(this.#late === null ? 0 : 1)) if (answer.parts !== null) answer.release()
-    this.#late?.close()
+    this.#options.budget.markUnblocked(this)
+    this.#charge(-this.#heldBytes)
+    // A response that is being written is released when its write completes, usually with an error.
+    for (const response of this.#pending.splice(this.#chunkWriter === null ? 0 : 1))
+      if (response.parts !== null) response.release()
+    this.#chunkWriter?.close()
   }
 
   evict(): void {
@@ -211,106 +211,106 @@ export class Outbox implements AnswerHolder {
     )
   }
 
-  #isPlain(answer: PendingAnswer | undefined): boolean {
-    return answer !== undefined && answer.parts !== null && !answer.isLate
+  #isBuffered(response: PendingResponse | undefined): boolean {
+    return response !== undefined && response.parts !== null && !response.isStreamed
   }
 
-  #hold(bytes: number): void {
+  #charge(bytes: number): void {
     this.#heldBytes += bytes
     if (bytes > 0) this.#options.budget.take(bytes)
     else this.#options.budget.give(-bytes)
   }
 
-  #writePlain(ready: readonly PendingAnswer[], flushedMs: number): void {
-    // Behind it there is nothing to write.
+  #writeBuffered(ready: readonly PendingResponse[], flushedMs: number): void {
+    // The last non-empty response gets the write callback.
     const last = ready.findLastIndex(({ parts }) => parts?.length !== 0)
     for (let i = 0; i < ready.length; i++) {
-      const answer = ready[i] as PendingAnswer
-      this.#readyBytes -= answer.bytes
-      this.#write(answer, i === last ? error => this.#sent(ready, flushedMs, error) : null)
+      const response = ready[i] as PendingResponse
+      this.#readyBytes -= response.bytes
+      this.#write(response, i === last ? error => this.#onBatchWritten(ready, flushedMs, error) : null)
     }
   }
 
-  /** `taken` hears when the socket has taken this answer, which has some bytes, and with it all before it. */
-  #write(answer: PendingAnswer, taken: ((error?: Error | null) => void) | null): void {
+  /** Calls `onWritten` when this response, which must then be non-empty, and all earlier ones are written. */
+  #write(response: PendingResponse, onWritten: ((error?: Error | null) => void) | null): void {
     const { socket } = this.#options
-    const parts = answer.parts as readonly Buffer[]
+    const parts = response.parts as readonly Buffer[]
     for (let i = 0; i < parts.length; i++) {
       const part = parts[i] as Buffer
-      if (i < parts.length - 1 || (answer.afterWrite === null && taken === null)) socket.write(part)
+      if (i < parts.length - 1 || (response.afterWrite === null && onWritten === null)) socket.write(part)
       else
         socket.write(part, error => {
-          answer.release()
-          taken?.(error)
+          response.release()
+          onWritten?.(error)
         })
     }
-    if (parts.length === 0) answer.release()
+    if (parts.length === 0) response.release()
   }
 
-  #sent(answers: readonly PendingAnswer[], flushedMs: number, error?: Error | null): void {
+  #onBatchWritten(responses: readonly PendingResponse[], flushedMs: number, error?: Error | null): void {
     if (error || this.#isClosed) return
     const { clock, bytesOut } = this.#options
     const sentMs = clock.read()
     let bytes = 0
-    for (const answer of answers) {
-      if (answer.bytes === 0) continue
-      bytes += answer.bytes
-      this.#hold(-answer.heldBytes)
-      answer.onSent?.sent(flushedMs, sentMs)
+    for (const response of responses) {
+      if (response.bytes === 0) continue
+      bytes += response.bytes
+      this.#charge(-response.heldBytes)
+      response.onSent?.sent(flushedMs, sentMs)
     }
     bytesOut(bytes)
-    this.#taken(sentMs - flushedMs)
-    this.#answerTaken(bytes)
+    this.#onWriteCompleted(sentMs - flushedMs)
+    this.#onResponseWritten(bytes)
   }
 
-  #answerTaken(bytes: number): void {
-    this.#takenBytes = this.#isSlow ? 0 : bytes
+  #onResponseWritten(bytes: number): void {
+    this.#lastWriteBytes = this.#isSlow ? 0 : bytes
     this.#isSlow = false
   }
 
-  #taken(tookMs: number): void {
+  #onWriteCompleted(tookMs: number): void {
     const { socket, budget, clock } = this.#options
-    this.#lastTakenMs = clock.latestMs
+    this.#lastWriteMs = clock.latestMs
     if (tookMs > SLOW_MS) {
       this.#isSlow = true
-      this.#provenBytes = 0
+      this.#fastReadBytes = 0
     }
-    if (socket.writableLength > 0) budget.waits(this, this.#lastTakenMs)
-    else budget.isDone(this)
+    if (socket.writableLength > 0) budget.markBlocked(this, this.#lastWriteMs)
+    else budget.markUnblocked(this)
   }
 
-  #beginLate(answer: PendingAnswer, flushedMs: number): void {
+  #beginStream(response: PendingResponse, flushedMs: number): void {
     const { socket, turns, clock } = this.#options
-    this.#late = new PieceWriter({
+    this.#chunkWriter = new ChunkWriter({
       socket,
       turns,
       clock,
-      parts: answer.parts ?? [],
-      onTaken: tookMs => this.#taken(tookMs),
-      onEnd: error => this.#endLate(answer, flushedMs, error),
+      parts: response.parts ?? [],
+      onChunkWritten: tookMs => this.#onWriteCompleted(tookMs),
+      onEnd: error => this.#endStream(response, flushedMs, error),
       onFailure: error => {
         if (error instanceof AssertionError) throw error
-        // The length is promised, so the answer cannot end any earlier.
+        // The frame length is already sent, so the response cannot be shortened.
         this.owner.close('write', `the records of a response cannot be read: ${(error as Error).message}`)
       }
     })
-    this.#late.goOn()
+    this.#chunkWriter.resume()
   }
 
-  #endLate(answer: PendingAnswer, flushedMs: number, error: Error | null): void {
-    this.#late = null
+  #endStream(response: PendingResponse, flushedMs: number, error: Error | null): void {
+    this.#chunkWriter = null
     this.#pending.shift()
-    answer.release()
+    response.release()
     if (error !== null) this.owner.close('reset', error.message)
     if (this.#isClosed) return
     const { clock, bytesOut } = this.#options
-    this.#readyBytes -= answer.bytes
-    this.#hold(-answer.heldBytes)
-    this.#answerTaken(answer.bytes)
-    bytesOut(answer.bytes)
-    answer.onSent?.sent(flushedMs, clock.latestMs)
+    this.#readyBytes -= response.bytes
+    this.#charge(-response.heldBytes)
+    this.#onResponseWritten(response.bytes)
+    bytesOut(response.bytes)
+    response.onSent?.sent(flushedMs, clock.latestMs)
     this.flush()
-    this.owner.onRoom()
+    this.owner.onDrained()
   }
 }
 

@@ -1,40 +1,39 @@
-// Sends a large response piece by piece, and reads each piece only when the client has taken the last.
+// Streams a large response in chunks, and reads each chunk only after the previous one is written.
 import type net from 'node:net'
 import type { MessagePart } from '@streambus/protocol'
 import type { RequestClock } from './pipeline/request-clock.ts'
 import type { Turns } from './turns.ts'
 
-export interface PieceWriterOptions {
+export interface ChunkWriterOptions {
   readonly socket: net.Socket
   readonly parts: readonly MessagePart[]
   readonly turns: Turns
   readonly clock: RequestClock
-  /** The socket has taken a piece within this time. */
-  readonly onTaken: (tookMs: number) => void
-  /** The socket has taken all, or will take nothing any more, maybe with an error. No part is used after it. Once. */
+  /** Called after each chunk, with the duration of its write. */
+  readonly onChunkWritten: (tookMs: number) => void
+  /** Called once, when all parts are written or the socket has closed. No part is used afterwards. */
   readonly onEnd: (error: Error | null) => void
-  /** The next piece cannot be read: the answer stays incomplete. */
+  /** Called if the next chunk cannot be read. The response stays incomplete. */
   readonly onFailure: (error: unknown) => void
 }
 
-/** Writes up to one piece of a source, and goes on when the socket has taken it. */
-export class PieceWriter {
-  readonly #options: PieceWriterOptions
-  #next = 0
+export class ChunkWriter {
+  readonly #options: ChunkWriterOptions
+  #partIndex = 0
   /** Bytes already written from the next source. */
-  #givenBytes = 0
+  #partOffset = 0
   #writtenMs = 0
   #sliceBeganMs = 0
   #isWriting = false
   #isClosed = false
 
-  constructor(options: PieceWriterOptions) {
+  constructor(options: ChunkWriterOptions) {
     this.#options = options
     this.#sliceBeganMs = options.clock.latestMs
   }
 
-  /** Writes what can be written now. */
-  readonly goOn = (): void => {
+  /** Writes the parts up to and including the next chunk. */
+  readonly resume = (): void => {
     if (this.#isClosed) return
     const { socket, clock, onFailure } = this.#options
     this.#writtenMs = clock.latestMs
@@ -48,48 +47,48 @@ export class PieceWriter {
     }
   }
 
-  /** Its connection is gone. */
+  /** Called when the connection has closed. */
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    // Else the write under way ends first.
+    // If a write is in flight, its callback calls `onEnd`.
     if (!this.#isWriting) this.#options.onEnd(null)
   }
 
-  /** One part that is there, or one piece. Waits for the socket behind a piece, and behind the last part. */
+  /** Writes one buffer, or one chunk of a ByteSource. After a chunk or the last part, it waits for the callback. */
   #writeNext(): void {
     const { socket, parts } = this.#options
-    const part = parts[this.#next] as MessagePart
+    const part = parts[this.#partIndex] as MessagePart
     const bytes = Buffer.isBuffer(part) ? part : part.next()
-    this.#givenBytes += bytes.length
-    const isPartOver = this.#givenBytes === part.length
-    this.#isWriting = !Buffer.isBuffer(part) || this.#next === parts.length - 1
-    if (isPartOver) {
-      this.#next++
-      this.#givenBytes = 0
+    this.#partOffset += bytes.length
+    const isPartComplete = this.#partOffset === part.length
+    this.#isWriting = !Buffer.isBuffer(part) || this.#partIndex === parts.length - 1
+    if (isPartComplete) {
+      this.#partIndex++
+      this.#partOffset = 0
     }
     if (!this.#isWriting) socket.write(bytes)
-    else socket.write(bytes, error => this.#taken(isPartOver ? part : null, error))
+    else socket.write(bytes, error => this.#onWritten(isPartComplete ? part : null, error))
   }
 
-  #taken(over: MessagePart | null, error?: Error | null): void {
+  #onWritten(completedPart: MessagePart | null, error?: Error | null): void {
     this.#isWriting = false
-    const { parts, turns, clock, onTaken, onEnd } = this.#options
+    const { parts, turns, clock, onChunkWritten, onEnd } = this.#options
     if (error) this.#isClosed = true
     if (this.#isClosed) return onEnd(error ?? null)
-    if (over !== null && !Buffer.isBuffer(over)) over.release()
+    if (completedPart !== null && !Buffer.isBuffer(completedPart)) completedPart.release()
     const nowMs = clock.arrive()
-    onTaken(nowMs - this.#writtenMs)
-    // Somebody may have needed its memory more.
+    onChunkWritten(nowMs - this.#writtenMs)
+    // The response memory limit may just have evicted this connection.
     if (this.#isClosed) return
-    if (this.#next === parts.length) {
+    if (this.#partIndex === parts.length) {
       this.#isClosed = true
       onEnd(null)
-    } else if (nowMs - this.#sliceBeganMs < turns.sliceMs) this.goOn()
+    } else if (nowMs - this.#sliceBeganMs < turns.sliceMs) this.resume()
     else
       turns.next(() => {
         this.#sliceBeganMs = clock.arrive()
-        this.goOn()
+        this.resume()
       })
   }
 }

@@ -1,25 +1,25 @@
 // Limits the memory of unsent responses by closing the connection that has read nothing for longest.
 
-/** What each connection may hold, however many there are. */
-export const ANSWER_BYTES_MIN = 64 * 1024
-/** No answer takes more than this part of what is left. */
-const SHARE = 16
-/** Whoever has taken something so lately is not closed for it. */
-const PATIENCE_MS = 1_000
+/** The bytes that a response may always buffer, however many connections there are. */
+export const RESPONSE_BYTES_MIN = 64 * 1024
+/** A response may buffer at most the free memory divided by this. */
+const FREE_MEMORY_DIVISOR = 16
+/** A connection whose client has read data within this time is not evicted. */
+const EVICTION_GRACE_MS = 1_000
 
-export interface AnswerHolder {
-  /** Closes its connection and gives back what it took from the budget, at once. */
+export interface Evictable {
+  /** Closes the connection and releases its memory synchronously. */
   evict(): void
 }
 
 /**
- * Bytes of answers that sockets have not taken yet, over all connections. Answers are there before anybody can ask for
- * room, so nobody is refused: beyond the limit the connection goes that has taken nothing for the longest time.
+ * Counts the bytes of unsent responses across all connections. A response already exists when it is counted, so it
+ * cannot be denied. Above the limit, the connection that has been blocked longest is closed.
  */
 export class ResponseMemoryLimit {
   readonly #bytesMax: number
-  /** Those whose peers have to read before they can go on, the longest first, and since when. */
-  readonly #waiting = new Map<AnswerHolder, number>()
+  /** The connections with unsent data and the time of their last progress, oldest first. */
+  readonly #blocked = new Map<Evictable, number>()
   #usedBytes = 0
 
   constructor(bytesMax: number) {
@@ -30,9 +30,9 @@ export class ResponseMemoryLimit {
     return this.#usedBytes
   }
 
-  /** What a further answer may hold in memory. */
+  /** The bytes that the next response may buffer. */
   get shareBytes(): number {
-    return Math.max(ANSWER_BYTES_MIN, (this.#bytesMax - this.#usedBytes) / SHARE)
+    return Math.max(RESPONSE_BYTES_MIN, (this.#bytesMax - this.#usedBytes) / FREE_MEMORY_DIVISOR)
   }
 
   take(bytes: number): void {
@@ -43,18 +43,18 @@ export class ResponseMemoryLimit {
     this.#usedBytes -= bytes
   }
 
-  /** The peer of `holder` has taken something, or is given something, at `nowMs`, and has not taken all. */
-  waits(holder: AnswerHolder, nowMs: number): void {
-    this.#waiting.delete(holder)
-    this.#waiting.set(holder, nowMs)
-    for (const [longest, sinceMs] of this.#waiting) {
-      if (this.#usedBytes <= this.#bytesMax || nowMs - sinceMs < PATIENCE_MS) return
+  /** Records that a write of `holder` began or completed at `nowMs` and left unsent data. Evicts if over the limit. */
+  markBlocked(holder: Evictable, nowMs: number): void {
+    this.#blocked.delete(holder)
+    this.#blocked.set(holder, nowMs)
+    for (const [longest, sinceMs] of this.#blocked) {
+      if (this.#usedBytes <= this.#bytesMax || nowMs - sinceMs < EVICTION_GRACE_MS) return
       longest.evict()
     }
   }
 
-  /** It has taken all, or is gone. */
-  isDone(holder: AnswerHolder): void {
-    this.#waiting.delete(holder)
+  /** Records that `holder` has sent everything or has closed. */
+  markUnblocked(holder: Evictable): void {
+    this.#blocked.delete(holder)
   }
 }

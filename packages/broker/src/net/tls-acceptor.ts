@@ -1,12 +1,11 @@
 // The TLS acceptor of a listener: holds its reloadable certificate and authenticates client certificates.
-import type { X509Certificate } from 'node:crypto'
-import { constants } from 'node:crypto'
+import { constants, type X509Certificate } from 'node:crypto'
 import type net from 'node:net'
 import tls from 'node:tls'
 import type { Clock, ReadInto } from '@streambus/base'
-import type { Door, HandshakeProbe, Visitor } from './acceptor.ts'
+import type { Door, HandshakeListener, HandshakeProbe } from './acceptor.ts'
 import { cipherOptions } from './cipher-suites.ts'
-import { handshakeProblem, type Shown, silentRefusal } from './tls-problems.ts'
+import { explainSilentClose, type HandshakeDetails, handshakeProblem } from './tls-problems.ts'
 import { TlsSocket, type TlsSocketOptions, tlsStream, verifyProblem } from './tls-socket.ts'
 
 export interface TlsAcceptorOptions {
@@ -16,109 +15,110 @@ export interface TlsAcceptorOptions {
   readonly ca?: readonly string[]
   readonly clientAuth: 'none' | 'requested' | 'required'
   readonly protocols: readonly string[]
-  /** In OpenSSL's or in IANA's names; empty: all that are sound. */
+  /** OpenSSL or IANA names. An empty list selects the secure defaults. */
   readonly cipherSuites: readonly string[]
   /** The principal of a client with this certificate. Null: no mapping rule matches, and the client is rejected. */
   readonly principalOf: (certificate: X509Certificate) => string | null
 }
 
-type DoorClock = Pick<Clock, 'monotonicMs' | 'wallMs'>
+type AcceptorClock = Pick<Clock, 'monotonicMs' | 'wallMs'>
 
-/** One connection, until somebody is in. */
+/** The state of one connection's TLS handshake. */
 interface Handshake {
-  readonly isOver: () => boolean
-  readonly shown: () => Shown
-  readonly refuse: (reason: string) => void
+  readonly isComplete: () => boolean
+  readonly details: () => HandshakeDetails
+  readonly reject: (reason: string) => void
 }
 
 export class TlsAcceptor implements Door {
   readonly #probe: HandshakeProbe
-  readonly #clock: DoorClock
+  readonly #clock: AcceptorClock
   #options: TlsAcceptorOptions
   #context: tls.SecureContext
 
-  /** Throws what OpenSSL says about key and certificates. */
-  constructor(options: TlsAcceptorOptions, probe: HandshakeProbe, clock: DoorClock) {
+  /** Throws OpenSSL's error if the key or a certificate is unusable. */
+  constructor(options: TlsAcceptorOptions, probe: HandshakeProbe, clock: AcceptorClock) {
     this.#probe = probe
     this.#clock = clock
     this.#options = options
     this.#context = contextOf(options)
   }
 
-  /** For connections from now on. Throws like the constructor, and changes nothing then. */
+  /** Applies `options` to new connections. If it throws, as the constructor may, nothing changes. */
   replace(options: TlsAcceptorOptions): void {
     this.#context = contextOf(options)
     this.#options = options
   }
 
-  open(accepted: net.Socket, read: ReadInto, visitor: Visitor): net.Socket {
-    return this.#receive(accepted, options => new TlsSocket(accepted, options, read), visitor)
+  open(accepted: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
+    return this.#handshake(accepted, options => new TlsSocket(accepted, options, read), listener)
   }
 
-  /** The same for who reads streams, such as an HTTP server. */
-  openStream(accepted: net.Socket, visitor: Visitor): net.Socket {
-    return this.#receive(accepted, options => tlsStream(accepted, options), visitor)
+  /** Like `open`, for callers that read the socket as a stream, such as an HTTP server. */
+  openStream(accepted: net.Socket, listener: HandshakeListener): net.Socket {
+    return this.#handshake(accepted, options => tlsStream(accepted, options), listener)
   }
 
-  #receive<Socket extends tls.TLSSocket>(
+  #handshake<Socket extends tls.TLSSocket>(
     { localAddress: address = '' }: net.Socket,
-    make: (options: TlsSocketOptions) => Socket,
-    visitor: Visitor
+    createSocket: (options: TlsSocketOptions) => Socket,
+    listener: HandshakeListener
   ): Socket {
     const { clientAuth, principalOf, cert: certificate } = this.#options
     const beganMs = this.#clock.monotonicMs()
     let name: string | null = null
-    const shown = (): Shown => ({ certificate, name, address, nowMs: this.#clock.wallMs() })
+    const details = (): HandshakeDetails => ({ certificate, name, address, nowMs: this.#clock.wallMs() })
     const requestCert = clientAuth !== 'none'
     const rejectUnauthorized = clientAuth === 'required'
-    const onName = (given: string): void => {
-      name = given
+    const onServerName = (serverName: string): void => {
+      name = serverName
     }
-    const socket = make({ secureContext: this.#context, requestCert, rejectUnauthorized, onName })
-    let isOver = false
+    const socket = createSocket({ secureContext: this.#context, requestCert, rejectUnauthorized, onServerName })
+    let isComplete = false
     const end = (reason: string | null): void => {
-      if (isOver) return
-      isOver = true
+      if (isComplete) return
+      isComplete = true
       this.#probe.ended(reason === null ? 'success' : 'failure', this.#clock.monotonicMs() - beganMs)
-      if (reason !== null) visitor.refused(reason)
+      if (reason !== null) listener.refused(reason)
     }
     socket.once('secure', () => {
-      const own = requestCert ? socket.getPeerX509Certificate() : undefined
-      const problem = own === undefined ? null : verifyProblem(socket)
+      const peerCertificate = requestCert ? socket.getPeerX509Certificate() : undefined
+      const problem = peerCertificate === undefined ? null : verifyProblem(socket)
       if (problem !== null) return end(`the client's certificate is rejected: ${problem}`)
-      if (own === undefined && rejectUnauthorized) return end('the client has no certificate, but one is required')
-      const principal = own === undefined ? null : principalOf(own)
-      if (own !== undefined && principal === null) {
+      if (peerCertificate === undefined && rejectUnauthorized)
+        return end('the client has no certificate, but one is required')
+      const principal = peerCertificate === undefined ? null : principalOf(peerCertificate)
+      if (peerCertificate !== undefined && principal === null) {
         return end("the client's certificate is rejected: its subject matches no rule of ssl.principal.mapping.rules")
       }
       end(null)
-      this.#count(socket)
-      visitor.entered(principal)
+      this.#trackConnection(socket)
+      listener.entered(principal)
     })
-    this.#explain(socket, {
-      isOver: () => isOver,
-      shown,
-      refuse: reason => (isOver ? visitor.refused(reason) : end(reason))
+    this.#reportFailures(socket, {
+      isComplete: () => isComplete,
+      details,
+      reject: reason => (isComplete ? listener.refused(reason) : end(reason))
     })
     return socket
   }
 
-  /** The end of the connection is reported by whoever uses it; here it is explained. */
-  #explain(socket: tls.TLSSocket, { isOver, shown, refuse }: Handshake): void {
-    // Clients in Node.js look at the certificate on their own, and leave without a word if they do not like it.
-    const hasLeftSilently = (): boolean =>
-      socket.bytesRead === 0 && (isOver() || socket.getCipher()?.name !== undefined)
+  /** Gives the reason for a failed handshake. The socket's owner reports the close itself. */
+  #reportFailures(socket: tls.TLSSocket, { isComplete, details, reject }: Handshake): void {
+    // Node.js clients verify the certificate after the handshake, and disconnect without an alert if they reject it.
+    const hasClosedSilently = (): boolean =>
+      socket.bytesRead === 0 && (isComplete() || socket.getCipher()?.name !== undefined)
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      const isOfTls = error.code?.startsWith('ERR_SSL_') === true
-      if (!isOfTls && hasLeftSilently()) refuse(silentRefusal(shown()))
-      else if (isOfTls || !isOver()) refuse(handshakeProblem(error, shown()))
+      const isTlsError = error.code?.startsWith('ERR_SSL_') === true
+      if (!isTlsError && hasClosedSilently()) reject(explainSilentClose(details()))
+      else if (isTlsError || !isComplete()) reject(handshakeProblem(error, details()))
     })
     socket.once('end', () => {
-      if (hasLeftSilently()) refuse(silentRefusal(shown()))
+      if (hasClosedSilently()) reject(explainSilentClose(details()))
     })
   }
 
-  #count(socket: tls.TLSSocket): void {
+  #trackConnection(socket: tls.TLSSocket): void {
     const protocol = socket.getProtocol() ?? ''
     const { name } = socket.getCipher()
     this.#probe.connections(protocol, name, 1)

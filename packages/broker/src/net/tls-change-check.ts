@@ -37,7 +37,7 @@ export async function tlsChangeProblem(options: TlsChangeOptions, change: Config
     if (JSON.stringify(settings) === JSON.stringify(resolveListener(config, before, listener))) continue
     const tls = await listenerTls(listener, options)
     try {
-      tls.createDoor(tls.read(settings))
+      tls.createAcceptor(tls.read(settings))
     } catch (error) {
       if (!(error instanceof TlsProblem)) throw error
       return error.message

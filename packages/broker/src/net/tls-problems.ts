@@ -1,33 +1,33 @@
 // Explains why a TLS handshake failed, for the operator's log.
 import { X509Certificate } from 'node:crypto'
 
-/** What is known when a client does not like the certificate that it was shown. */
-export interface Shown {
-  /** PEM; undefined: it was in a PKCS12 file, and nothing is known of it. */
+/** The facts from which to guess why a client rejected the broker's certificate. */
+export interface HandshakeDetails {
+  /** The broker's certificate as PEM, if it is known. */
   readonly certificate: string | undefined
-  /** What the client calls this broker; null: it has not said so, as those that connect to an address do. */
+  /** The server name (SNI). It is null if the client sent none, as when it connects to an IP address. */
   readonly name: string | null
-  /** That the client has reached. */
+  /** The local address that the client connected to. */
   readonly address: string
   readonly nowMs: number
 }
 
-const REFUSED = "the client rejected this broker's certificate"
-const LEFT = "the client disconnected after receiving this broker's certificate, without sending a request"
+const REJECTED = "the client rejected this broker's certificate"
+const DISCONNECTED = "the client disconnected after receiving this broker's certificate, without sending a request"
 
-/** For clients that say that they refuse the certificate, in whatever words. */
-function refusal(shown: Shown): string {
-  return `${REFUSED}: ${whyDistrusted(shown)}`
+/** The message for a client that rejects the certificate with a TLS alert. */
+function explainAlert(details: HandshakeDetails): string {
+  return `${REJECTED}: ${whyDistrusted(details)}`
 }
 
-/** Clients in Node.js leave without a word. */
-export function silentRefusal(shown: Shown): string {
-  return `${LEFT}: most likely ${whyDistrusted(shown)}`
+/** The message for a client that disconnects without an alert, as Node.js clients do. */
+export function explainSilentClose(details: HandshakeDetails): string {
+  return `${DISCONNECTED}: most likely ${whyDistrusted(details)}`
 }
 
-function whyDistrusted({ certificate: pem, name, address, nowMs }: Shown): string {
-  const needsAuthority = 'it lacks the CA that signed it (ssl.ca.location, ssl.truststore.location)'
-  if (pem === undefined) return `${needsAuthority}, or uses another host name, or the certificate has expired`
+function whyDistrusted({ certificate: pem, name, address, nowMs }: HandshakeDetails): string {
+  const lacksCa = 'it lacks the CA that signed it (ssl.ca.location, ssl.truststore.location)'
+  if (pem === undefined) return `${lacksCa}, or uses another host name, or the certificate has expired`
   const certificate = new X509Certificate(pem)
   const endMs = Date.parse(certificate.validTo)
   if (nowMs > endMs) return `it expired on ${certificate.validTo}`
@@ -35,12 +35,12 @@ function whyDistrusted({ certificate: pem, name, address, nowMs }: Shown): strin
   if (name !== null && certificate.checkHost(name) === undefined) {
     return `it is for ${names}, and the client connects to ${name}`
   }
-  if (name !== null || certificate.checkIP(address) !== undefined) return needsAuthority
-  // Between them there may be a router that replaces addresses.
-  return `${needsAuthority}, or connects to ${address}, while the certificate is for ${names}`
+  if (name !== null || certificate.checkIP(address) !== undefined) return lacksCa
+  // With NAT, the client may have used another address than the local one.
+  return `${lacksCa}, or connects to ${address}, while the certificate is for ${names}`
 }
 
-/** By the name of OpenSSL's error. */
+/** Explanations by OpenSSL error code. */
 const PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/PEER_DID_NOT_RETURN_A_CERTIFICATE/, 'the client has no certificate, but ssl.client.auth is required'],
   [
@@ -59,9 +59,9 @@ export function isAboutClient(problem: string): boolean {
   return /the client('s certificate is rejected| has no certificate)/.test(problem)
 }
 
-export function handshakeProblem({ code = '', message }: NodeJS.ErrnoException, shown: Shown): string {
+export function handshakeProblem({ code = '', message }: NodeJS.ErrnoException, details: HandshakeDetails): string {
   if (/ALERT_(UNKNOWN_CA|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED|(BAD|UNSUPPORTED)_CERTIFICATE)/.test(code)) {
-    return refusal(shown)
+    return explainAlert(details)
   }
   const known = PROBLEMS.find(([pattern]) => pattern.test(code))
   if (known !== undefined) return known[1]

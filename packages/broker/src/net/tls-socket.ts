@@ -1,4 +1,4 @@
-// The broker's end of a TLS connection: one that reads into the caller's buffer as a plain one does, or a stream.
+// Server-side TLS sockets, which either read into the caller's buffer or are ordinary streams.
 import type net from 'node:net'
 import tls from 'node:tls'
 import type { ReadInto } from '@streambus/base'
@@ -6,27 +6,27 @@ import { takeHandle } from './adopt.ts'
 
 export interface TlsSocketOptions {
   readonly secureContext: tls.SecureContext
-  /** Asks the client for a certificate. Whether it is any good says `verifyProblem`. */
+  /** Requests a client certificate. `verifyProblem` reports whether it is valid. */
   readonly requestCert: boolean
-  /** One without any is refused during the handshake, so that it hears why. */
+  /** Rejects a client without a certificate during the handshake, so that it gets a TLS alert. */
   readonly rejectUnauthorized: boolean
-  /** Hears how the client calls this server, if it says so. */
-  readonly onName: (name: string) => void
+  /** Called with the server name (SNI), if the client sends one. */
+  readonly onServerName: (name: string) => void
 }
 
-/** As Node has it: there is one certificate for all names. */
-function ofNode({ onName, ...given }: TlsSocketOptions): tls.TLSSocketOptions {
+/** Converts to Node's options. One certificate serves all server names. */
+function nodeOptions({ onServerName, ...tlsOptions }: TlsSocketOptions): tls.TLSSocketOptions {
   return {
-    ...given,
+    ...tlsOptions,
     isServer: true,
     SNICallback(name, done) {
-      onName(name)
+      onServerName(name)
       done(null)
     }
   }
 }
 
-/** What TLSSocket has and does not document. tls-socket.test.ts is what a Node upgrade would break first. */
+/** Undocumented members of TLSSocket. If a Node upgrade changes them, tls-acceptor.test.ts fails. */
 interface Internals {
   _handle: { verifyError(): NodeJS.ErrnoException | null } | null
   _tlsOptions: { readonly acceptedHandle: object | null }
@@ -34,25 +34,25 @@ interface Internals {
   _releaseControl(): boolean
 }
 
-/** Without a handle it makes one that is not connected, so that everything fails in order. */
+/** Without a handle, Node creates an unconnected one, so that the socket fails with ordinary errors. */
 type WrapHandle = (wrap: null, handle: object | null, isWriting: boolean) => object
 
 const { _wrapHandle: wrapHandle } = tls.TLSSocket.prototype as unknown as { readonly _wrapHandle: WrapHandle }
 
 /**
- * Node takes `onread` only for TLS sockets that it connects itself, as for plain ones (see `adopt`). So this one is
- * made as if it were to be connected, and gets the handle of the accepted socket instead of a new one.
+ * Node supports `onread` only on sockets that it connects itself (see `adopt`). So this socket is constructed like an
+ * outgoing one, but gets the accepted socket's handle instead of a new one.
  */
 export class TlsSocket extends tls.TLSSocket {
-  constructor(accepted: net.Socket, given: TlsSocketOptions, onread: ReadInto) {
-    const options = { ...ofNode(given), allowHalfOpen: true, onread }
+  constructor(accepted: net.Socket, tlsOptions: TlsSocketOptions, onread: ReadInto) {
+    const options = { ...nodeOptions(tlsOptions), allowHalfOpen: true, onread }
     super(
       undefined as unknown as net.Socket,
       { ...options, acceptedHandle: takeHandle(accepted) } as tls.TLSSocketOptions
     )
     const internals = this as unknown as Internals
     internals.connecting = false
-    // From then on errors are emitted as those of any socket.
+    // After the handshake, errors are emitted as on any other socket.
     this.once('secure', () => internals._releaseControl())
   }
 
@@ -63,14 +63,14 @@ export class TlsSocket extends tls.TLSSocket {
   }
 }
 
-/** The same as a stream. Bytes that were read of the accepted socket, and put back, are part of the handshake. */
-export function tlsStream(accepted: net.Socket, given: TlsSocketOptions): tls.TLSSocket {
-  const socket = new tls.TLSSocket(accepted, ofNode(given))
+/** Wraps `accepted` in a TLS stream. Bytes that were read from it and unshifted are part of the handshake. */
+export function tlsStream(accepted: net.Socket, tlsOptions: TlsSocketOptions): tls.TLSSocket {
+  const socket = new tls.TLSSocket(accepted, nodeOptions(tlsOptions))
   socket.once('secure', () => (socket as unknown as Internals)._releaseControl())
   return socket
 }
 
-/** Why the client's certificate counts for nothing, in OpenSSL's words; null when it is good. After the handshake. */
+/** OpenSSL's reason why the client certificate is invalid, or null if it is valid. Call it after the handshake. */
 export function verifyProblem(socket: tls.TLSSocket): string | null {
   const { _handle } = socket as unknown as Internals
   return _handle === null ? 'the connection is closed' : (_handle.verifyError()?.message ?? null)

@@ -2,15 +2,12 @@
 import type { Clock } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
 
-/** What one connection may do before others have their turn; and all that wait, together, as long as it can be had. */
+/** The bounds of one connection's time slice. Within them, the waiting connections share `SHARED_MS`. */
 const SLICE_MS_MAX = 4
 const SLICE_MS_MIN = 0.1
 const SHARED_MS = 8
 
-/**
- * The turns of the event loop as connections share them. Whoever has worked for its slice goes on in the next turn,
- * after the sockets have been asked for what came meanwhile.
- */
+/** A connection that has used its time slice resumes in the next event loop turn, after the sockets are polled. */
 export class Turns {
   readonly #clock: Pick<Clock, 'nextTurn'>
   #waitingCount = 0
@@ -19,17 +16,17 @@ export class Turns {
     this.#clock = clock
   }
 
-  /** How long a connection may work at a time, in ms: less when many have more to do. */
+  /** The current time slice, which shrinks as more connections wait. */
   get sliceMs(): number {
     return Math.max(SLICE_MS_MIN, Math.min(SLICE_MS_MAX, SHARED_MS / (this.#waitingCount + 1)))
   }
 
-  /** Runs `goOn` in the next turn. */
-  next(goOn: () => void): void {
+  /** Runs `resume` in the next turn. */
+  next(resume: () => void): void {
     this.#waitingCount++
     afterTurn(this.#clock, () => {
       this.#waitingCount--
-      goOn()
+      resume()
     })
   }
 }

@@ -1,19 +1,19 @@
 // The authorization interface that request handlers use for the principal of a request.
 import type { Operation, ResourceType } from './acl/terms.ts'
 
-/** The rights of one client. */
+/** The permissions of one client. */
 export interface Access {
-  /** Decisions hold until this changes. */
+  /** Callers may cache decisions until this number changes. */
   readonly version: number
-  /** Asked for what the client wants to do: a no is a refusal, which is counted and noted. */
+  /** Authorizes an operation that the client requests. A denial is counted and logged. */
   isAllowed(operation: Operation, type: ResourceType, name: string): boolean
-  /** Asked for what the client is to see or is told of: a no is nothing that anybody has to know. */
+  /** Like `isAllowed`, but a denial is not counted or logged. Use it to filter what a response shows. */
   wouldAllow(operation: Operation, type: ResourceType, name: string): boolean
-  /** Whether there can be a resource of the type to which the client may do it. */
+  /** Whether the operation is allowed on any resource of the type, like Kafka's authorizeByResourceType. */
   allowsSomewhere(operation: Operation, type: ResourceType): boolean
 }
 
-/** Without an authorizer everybody may do everything. */
+/** Allows every operation, for a broker without an authorizer. */
 export const OPEN_ACCESS: Access = {
   version: 0,
   isAllowed: () => true,

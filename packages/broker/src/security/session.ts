@@ -1,33 +1,33 @@
 // The per-connection state that requests share.
 import type { Authentication } from './sasl/authentication.ts'
 
-/** What a client says it is (KIP-511). */
+/** The software name and version that a client reports in ApiVersions (KIP-511). */
 export interface ClientSoftware {
   readonly name: string
   readonly version: string
 }
 
-/** Whoever has not proved to be somebody. */
+/** The principal of an unauthenticated client. */
 export const ANONYMOUS = 'User:ANONYMOUS'
 
 /** One object per connection. */
 export interface Session {
-  /** Counts the connections of this broker's life. */
+  /** Unique among the connections since the broker started. */
   readonly connectionId: number
   /** The name of the listener to which the client has connected. */
   readonly listener: string
   /** The client's address. */
   readonly host: string
   readonly port: number
-  /** Whom the client has proved to be, in the form of Kafka's access rules: `User:alice`. */
+  /** The authenticated principal, as ACLs name it: `User:alice`. */
   principal: string
-  /** The broker of this cluster that it is; null and not there: a client. */
+  /** The peer's node id if it is a broker of this cluster. Null or absent for a client. */
   readonly brokerId?: number | null
   /** ACLs do not apply. Only code inside the broker's process sets this. */
   readonly isUnrestricted?: boolean
   /** The SASL state, if the listener requires authentication. */
   authentication?: Authentication | null
-  /** Null until its client has said so. */
+  /** Null until the client reports it in ApiVersions. */
   software: ClientSoftware | null
   /** Called, possibly twice, when no further request can come. Responses may still be pending. */
   onEnded?: (() => void) | null

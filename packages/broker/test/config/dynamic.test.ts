@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { describeBroker, describeTopic, describeTopicDefaults, ownSettingsProblem } from '../../src/config/describe.ts'
+import { describeBroker, describeTopic, describeTopicDefaults, overridesProblem } from '../../src/config/describe.ts'
 import { type DynamicLayers, dynamicProblem, effectiveValues } from '../../src/config/dynamic.ts'
 import { type Config, loadConfig } from '../../src/config/load.ts'
 import { SETTING_NAMES } from '../../src/config/schema.ts'
@@ -46,10 +46,10 @@ describe('what may change at run time', () => {
   })
 
   test('all settings of a resource are judged together', () => {
-    expect(ownSettingsProblem('broker', new Map([['log.retention.ms', '5']]))).toBeNull()
-    expect(ownSettingsProblem('broker', new Map([['node.id', '5']]))).toContain('cannot be changed')
-    expect(ownSettingsProblem('topic', new Map([['retention.ms', '5']]))).toBeNull()
-    expect(ownSettingsProblem('topic', new Map([['node.id', '5']]))).toContain('is not a topic setting')
+    expect(overridesProblem('broker', new Map([['log.retention.ms', '5']]))).toBeNull()
+    expect(overridesProblem('broker', new Map([['node.id', '5']]))).toContain('cannot be changed')
+    expect(overridesProblem('topic', new Map([['retention.ms', '5']]))).toBeNull()
+    expect(overridesProblem('topic', new Map([['node.id', '5']]))).toContain('is not a topic setting')
   })
 })
 

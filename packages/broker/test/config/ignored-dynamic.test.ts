@@ -4,7 +4,7 @@ import {
   describeTopic,
   describeTopicDefaults,
   isShownSetting,
-  ownSettingsProblem
+  overridesProblem
 } from '../../src/config/describe.ts'
 import { ConfigSource } from '../../src/config/dynamic.ts'
 import { isSecret } from '../../src/config/kafka-settings.ts'
@@ -32,7 +32,7 @@ test.each([
     }
   ]
 ] as const)('a %s accepts %j', (resource, settings) => {
-  expect(ownSettingsProblem(resource, mapOf(settings))).toBeNull()
+  expect(overridesProblem(resource, mapOf(settings))).toBeNull()
 })
 
 test.each([
@@ -54,7 +54,7 @@ test.each([
   ['topic', 'message.timestamp.difference.max.ms', '5', 'is not enforced'],
   ['topic', 'confluent.placement.constraints', '{}', 'is not a topic setting']
 ] as const)('a %s rejects %s=%s', (resource, name, text, problem) => {
-  expect(ownSettingsProblem(resource, mapOf({ [name]: text }))).toContain(problem)
+  expect(overridesProblem(resource, mapOf({ [name]: text }))).toContain(problem)
 })
 
 test('a broker describes them with their layers, as having no effect, and hides secrets', async () => {

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { ConfigErrors } from '../../src/config/errors.ts'
 import { type Config, type ConfigInput, loadConfig } from '../../src/config/load.ts'
-import { plainPath } from '../../src/config/paths.ts'
+import { expandPath } from '../../src/config/paths.ts'
 import { storedText } from '../../src/config/stored-text.ts'
 
 async function problemOf(input: ConfigInput): Promise<string> {
@@ -119,5 +119,5 @@ test.each([
   ['file:///C:/kafka', 'C:/kafka'],
   ['~\\kafka', 'D:\\ann/kafka']
 ])('on Windows, the path %s means %s', (text, path) => {
-  expect(plainPath(text, { home: 'D:\\ann', isWindows: true })).toEqual({ path })
+  expect(expandPath(text, { home: 'D:\\ann', isWindows: true })).toEqual({ path })
 })

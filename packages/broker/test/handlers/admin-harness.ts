@@ -1,7 +1,7 @@
 // Calls handlers that need only a controller and no partitions, for tests.
 import { assert } from '@streambus/base'
 import { type ApiSchema, type Input, WireReader, WireWriter } from '@streambus/protocol'
-import { ownSettingsProblem } from '../../src/config/describe.ts'
+import { overridesProblem } from '../../src/config/describe.ts'
 import { type Config, loadConfig } from '../../src/config/load.ts'
 import type { ConfigCatalogue } from '../../src/handlers/config-catalogue.ts'
 import { configChanges } from '../../src/handlers/config-changes.ts'
@@ -14,7 +14,7 @@ import { openController, wish } from '../controller/harness.ts'
 export async function openAdmin(flags: Record<string, string> = {}) {
   const config: Config = await loadConfig({ flags: { 'node.id': '1', ...flags } })
   const { controller, cluster, log, clock } = await openController({
-    configProblem: own => ownSettingsProblem('topic', own),
+    configProblem: own => overridesProblem('topic', own),
     configChanges: (alteration, current) => configChanges(configs, alteration, current)
   })
   const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })

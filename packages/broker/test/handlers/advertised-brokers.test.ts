@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { ImageListener } from '../../src/controller/quorum/metadata-store.ts'
-import { ToldBrokers } from '../../src/handlers/advertised-brokers.ts'
+import { AdvertisedBrokers } from '../../src/handlers/advertised-brokers.ts'
 import { tellLeaders } from '../../src/handlers/current-leaders.ts'
 import type { RegisteredBroker } from '../../src/metadata/image.ts'
 
@@ -14,7 +14,7 @@ test('clients are told of a broker for some seconds after it went, and of none t
   const brokers = new Map([broker(1), broker(2), broker(3, true)].map(each => [each.nodeId, each]))
   const listeners: ImageListener[] = []
   const image = { brokers } as never
-  const told = new ToldBrokers({ image, onImage: listener => void listeners.push(listener) }, clock)
+  const told = new AdvertisedBrokers({ image, onImage: listener => void listeners.push(listener) }, clock)
   const ids = (name: string | null = null, isAlone = true) => {
     const software = name === null ? null : { name, version: '1' }
     return told.listFor({ software }, isAlone).map(({ nodeId }) => nodeId)

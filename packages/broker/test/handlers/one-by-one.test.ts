@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { createTopicsHandler } from '../../src/handlers/19-create-topics.ts'
 import { describeConfigsHandler } from '../../src/handlers/32-describe-configs.ts'
 import { incrementalAlterConfigsHandler } from '../../src/handlers/44-incremental-alter-configs.ts'
-import { eachInTurns, oneByOne } from '../../src/handlers/one-by-one.ts'
+import { mapConcurrently, mapSequentially } from '../../src/handlers/one-by-one.ts'
 import { BusyClock } from '../busy-clock.ts'
 import { wish } from '../controller/harness.ts'
 import { call, openAdmin } from './admin-harness.ts'
@@ -30,13 +30,13 @@ test('answers are in order, and each item waits for the one before it', async ()
     expect(began.at(-1)).toBe(item)
     return `answer ${item}`
   }
-  const answers = oneByOne(clock, [3, 1, 2], ask)
+  const answers = mapSequentially(clock, [3, 1, 2], ask)
   await turnsOf(clock, answers)
   expect(await answers).toEqual(['answer 3', 'answer 1', 'answer 2'])
 })
 
 test('what is thrown ends it', async () => {
-  const failing = oneByOne(new ManualClock(), [1, 2], item => {
+  const failing = mapSequentially(new ManualClock(), [1, 2], item => {
     throw new Error(`planted ${item}`)
   })
   await expect(failing).rejects.toThrow('planted 1')
@@ -45,7 +45,7 @@ test('what is thrown ends it', async () => {
 test('what is thrown for one while others are still asked for ends the request, and nothing else', async () => {
   const clock = new BusyClock(new ManualClock())
   const items = Array.from({ length: 100 }, (_, i) => i)
-  const failing = eachInTurns(clock, items, async item => {
+  const failing = mapConcurrently(clock, items, async item => {
     if (item === 0) throw new Error('planted')
   })
   await turnsOf(clock, expect(failing).rejects.toThrow('planted'))

@@ -9,7 +9,7 @@ import {
 } from '@streambus/protocol'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { expect, test } from 'vitest'
-import { RIGHTS, rightsFor, type ServedApi } from '../../src/handlers/required-acls.ts'
+import { REQUIRED_ACLS, requiredAclsOf, type ServedApi } from '../../src/handlers/required-acls.ts'
 import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES } from '../../src/security/acl/terms.ts'
 import { APIS, codesFor, codesIn, DENIALS, questionsOf, REQUESTS } from './rights-questions.ts'
 
@@ -28,11 +28,11 @@ const LAST: ServedApi = 'ConsumerGroupHeartbeat'
 /** Comma separated, for a few of them. Default: all. */
 const WANTED = process.env['STREAMBUS_ACL_APIS']?.split(',')
 
-const QUESTIONS = (Object.keys(RIGHTS) as ServedApi[])
+const QUESTIONS = (Object.keys(REQUIRED_ACLS) as ServedApi[])
   .filter(api => api !== 'ExportMetadata' && api !== 'HoldCommits')
   // These need g to be a share group, and in Kafka it is a classic group throughout.
   .filter(api => !api.includes('Share'))
-  .filter(api => rightsFor(api).length > 0 && (WANTED?.includes(api) ?? true))
+  .filter(api => requiredAclsOf(api).length > 0 && (WANTED?.includes(api) ?? true))
   .sort((a, b) => Number(a === LAST) - Number(b === LAST))
   .flatMap(api => questionsOf(api).map(question => ({ api, ...question })))
 

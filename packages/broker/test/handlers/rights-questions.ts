@@ -4,7 +4,7 @@ import * as protocol from '@streambus/protocol'
 import { type AnyApi, Errors } from '@streambus/protocol'
 import { expect } from 'vitest'
 import { createAcls } from '../../src/controller/acl-commands.ts'
-import { type Right, rightsFor, type ServedApi } from '../../src/handlers/required-acls.ts'
+import { type Permission, requiredAclsOf, type ServedApi } from '../../src/handlers/required-acls.ts'
 import type { AclRule } from '../../src/security/acl/rule.ts'
 import type { Operation, ResourceType } from '../../src/security/acl/terms.ts'
 import { accessWith } from '../access-harness.ts'
@@ -207,7 +207,7 @@ export const APIS = new Map(
   })
 )
 
-function ruleFor(right: Right, permission: AclRule['permission'] = 'ALLOW'): AclRule {
+function ruleFor(right: Permission, permission: AclRule['permission'] = 'ALLOW'): AclRule {
   const [operation, resourceType] = right.split(' ') as [Operation, ResourceType]
   const resource = { resourceType, resourceName: NAMES[resourceType], patternType: 'LITERAL' } as const
   return { ...resource, principal: 'User:ann', host: '*', operation, permission }
@@ -275,7 +275,7 @@ export interface Question {
 
 /** With all rights of the API, without each of them, with each in another way, and with each denied. */
 export function questionsOf(api: ServedApi): Question[] {
-  const needs = rightsFor(api).map(need => (typeof need === 'string' ? [need] : [...need]))
+  const needs = requiredAclsOf(api).map(need => (typeof need === 'string' ? [need] : [...need]))
   const all = needs.flatMap(([first]) => (first === undefined ? [] : [ruleFor(first)]))
   const questions: Question[] = [{ rules: all, isDenied: false }]
   if (FILTERED.has(api)) return questions

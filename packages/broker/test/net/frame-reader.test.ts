@@ -75,7 +75,7 @@ test('frames that are held back come later, in order, and none is lost', () => {
       feed(reader, framed(sent), cuts, () => {
         while (isHeld) {
           isHeld = false
-          reader.goOn()
+          reader.resume()
         }
       })
       expect(frames.map(frame => frame.toString('hex'))).toEqual(sent.map(body => Buffer.from(body).toString('hex')))
@@ -110,7 +110,7 @@ test('a frame grows with what arrives, waits for the budget, and goes on when th
   expect(reader.isStarved).toBe(true)
   expect(frames).toEqual([])
   budget.give(150_000)
-  reader.goOn()
+  reader.resume()
   // 300 kB do not fit beside anything else in 200 kB: alone they do.
   pump()
   expect(frames.length === 1 ? frames[0]?.equals(body) : frames.length).toBe(true)
@@ -145,7 +145,7 @@ test('many starved readers with bytes in hand cost one try each when something i
     expect(reader.isStarved).toBe(true)
     const retry = (): void => {
       tries++
-      reader.goOn()
+      reader.resume()
       if (reader.isStarved) budget.wait(retry)
     }
     budget.wait(retry)

@@ -3,7 +3,7 @@ import type { ByteSource } from '@streambus/base'
 import { expect, test } from 'vitest'
 import type { Execute } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
-import { type AnswerHolder, ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
+import { type Evictable, ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import { ANSWER_BYTES_MAX, connect, frame, listen, until } from './listening.ts'
 
 const PIECE_BYTES = 64 * 1024
@@ -145,7 +145,7 @@ test('above the limit the connection is closed that has waited longest', async (
 test('whoever has just taken something is not closed, and small answers stay possible', () => {
   const budget = new ResponseMemoryLimit(1_000_000)
   const evicted: string[] = []
-  const holder = (name: string): AnswerHolder => ({
+  const holder = (name: string): Evictable => ({
     evict() {
       evicted.push(name)
       budget.isDone(this)

@@ -13,7 +13,6 @@ const DATA_PATHS: Readonly<Record<string, readonly string[]>> = {
 /** Evidence of Kafka in a log directory that lacks `meta.properties.copy`, which only StreamBus writes. */
 const KAFKA_FILES = ['bootstrap.checkpoint', 'replication-offset-checkpoint', '__cluster_metadata-0/quorum-state']
 
-/** `exists`: whether a file exists. */
 export function holdsKafkaData(directory: string, exists: (path: string) => boolean): boolean {
   return !exists(`${directory}/meta.properties.copy`) && KAFKA_FILES.some(name => exists(`${directory}/${name}`))
 }
@@ -27,34 +26,34 @@ export interface DirectoryInput {
   readonly readFile: ReadFile
 }
 
-/** Kafka's data counts as data: the broker then refuses the directory, instead of starting empty beside it. */
+/** Kafka's data counts as data: the broker then rejects the directory, instead of starting empty beside it. */
 export function chooseDataDirectory(image: ImageVariables, input: DirectoryInput): void {
   const { preset, hasKafkaFile, lookup, readFile } = input
   const hasData = (directory: string): boolean => image.exists(`${directory}/meta.properties`)
   const hasOwnData = (path: string): boolean => hasData(path) && !holdsKafkaData(path, file => image.exists(file))
-  const directoriesInForce = (): readonly string[] =>
+  const effectiveDirectories = (): readonly string[] =>
     (lookup('log.dirs') || lookup('log.dir') || preset).split(',').map(path => path.trim().replace(/(?<=.)\/+$/, ''))
   const mounts = mountPoints(readFile)
   const volumes = Object.entries(DATA_PATHS)
     .filter(([path, parents]) => hasData(path) || [path, ...parents].some(each => mounts.has(each)))
     .map(([path]) => path)
-  if (hasOwnData(preset) && !directoriesInForce().some(hasOwnData)) {
+  if (hasOwnData(preset) && !effectiveDirectories().some(hasOwnData)) {
     // Earlier releases ignored the variables and Kafka's file, and their data must stay in use.
     for (const name of ['log.dirs', 'log.dir']) image.settings.delete(name)
     if (hasKafkaFile) image.set('log.dirs', preset)
-    if (directoriesInForce().includes(preset))
+    if (effectiveDirectories().includes(preset))
       image.notes.push(`${preset} already has data, so it stays the log directory`)
   }
   // The images of Confluent and Bitnami set log.dirs, which overrides log.dir.
-  const hasImageVolume = volumes.some(path => !path.startsWith('/tmp/') && !directoriesInForce().includes(path))
-  if (hasImageVolume && !directoriesInForce().some(hasData)) image.settings.delete('log.dir')
+  const hasImageVolume = volumes.some(path => !path.startsWith('/tmp/') && !effectiveDirectories().includes(path))
+  if (hasImageVolume && !effectiveDirectories().some(hasData)) image.settings.delete('log.dir')
   if (lookup('log.dirs') === '' && lookup('log.dir') === '' && !hasData(preset)) {
     const chosen = volumes.find(hasData) ?? volumes[0]
     if (chosen !== undefined) image.setDefault('log.dirs', chosen)
   }
-  for (const path of volumes.filter(each => !directoriesInForce().includes(each))) {
+  for (const path of volumes.filter(each => !effectiveDirectories().includes(each))) {
     const what = holdsKafkaData(path, file => image.exists(file)) ? 'holds Apache Kafka data' : 'is a data volume'
-    image.notes.push(`${path} ${what}, but is not used: log.dirs is ${directoriesInForce().join(',')}`)
+    image.notes.push(`${path} ${what}, but is not used: log.dirs is ${effectiveDirectories().join(',')}`)
   }
 }
 

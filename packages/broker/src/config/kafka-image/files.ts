@@ -1,9 +1,9 @@
 // Finds the files that users mount into the Kafka images.
 
-/** Throws the system's errors. */
+/** Reads a file, and throws Node's system errors. */
 export type ReadFile = (path: string) => Uint8Array
 
-/** The first overrides the second. */
+/** Bitnami's configuration directories, in order of precedence. */
 export const BITNAMI_CONFIG = ['/bitnami/kafka/config', '/opt/bitnami/kafka/config'] as const
 export const MOUNTED_PROPERTIES = ['/mnt/shared/config', ...BITNAMI_CONFIG].map(path => `${path}/server.properties`)
 

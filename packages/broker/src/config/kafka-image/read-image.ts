@@ -1,6 +1,6 @@
 // Reads the configuration of a container that was set up for the Apache, Confluent or Bitnami image of Kafka.
 import { listenerNamesIn } from '../listeners.ts'
-import { ALIASES, type Findings, type Settings, sortEntries, textIn } from '../sort-entries.ts'
+import { ALIASES, classifyEntries, type Diagnostics, type Settings, textIn } from '../sort-entries.ts'
 import type { Environment } from '../sources.ts'
 import { chooseDataDirectory } from './data-directory.ts'
 import type { ReadFile } from './files.ts'
@@ -19,14 +19,14 @@ export interface ImageInput {
   readonly file: Settings
   /** The file is mounted where a Kafka image expects it. */
   readonly hasKafkaFile: boolean
-  /** `STREAMBUS_*` variables and flags, weakest first. */
+  /** `STREAMBUS_*` variables and flags, lowest precedence first. */
   readonly overrides: readonly Settings[]
 }
 
 export interface ImageSettings {
-  /** Weaker than the configuration file. */
+  /** The image's defaults, which the configuration file overrides. */
   readonly defaults: Settings
-  /** Stronger than the configuration file. */
+  /** The settings from variables, which override the configuration file. */
   readonly variables: Settings
   /** Lines in the format of `scram.users.file`. */
   readonly scramUsers: readonly string[]
@@ -36,7 +36,7 @@ export interface ImageSettings {
 const QUORUM_SETTINGS = /^(process\.roles|controller\.(listener\.names|quorum\.(voters|bootstrap\.servers)))$/
 const LOCAL_ADMIN = '127.0.0.1:8080'
 
-export function readKafkaImage(input: ImageInput, findings: Findings): ImageSettings {
+export function readKafkaImage(input: ImageInput, diagnostics: Diagnostics): ImageSettings {
   const { environment, readFile, preset, file, hasKafkaFile, overrides } = input
   const image = new ImageVariables(environment, readFile)
   const overriding = (name: string): string | undefined => textIn(overrides, ALIASES.get(name)?.name ?? name)
@@ -61,14 +61,17 @@ export function readKafkaImage(input: ImageInput, findings: Findings): ImageSett
   // An overridden value is not checked, so that a STREAMBUS_ variable can replace an unsupported one.
   const settings = [...image.settings.values()].filter(({ name }) => overriding(name) === undefined)
   const defaults = [...image.defaults.values()].filter(({ name, text }) => lookup(name) === text)
-  const rules = { isLastInForce: true }
-  const layers = { defaults: sortEntries(defaults, rules, findings), variables: sortEntries(settings, rules, findings) }
+  const rules = { allowsDuplicates: true }
+  const layers = {
+    defaults: classifyEntries(defaults, rules, diagnostics),
+    variables: classifyEntries(settings, rules, diagnostics)
+  }
   const effective = settings.filter(({ name }) => !layers.variables.ignored.has(name) || QUORUM_SETTINGS.test(name))
   const used = new Set([...image.used, ...[...effective, ...defaults].flatMap(({ variables }) => variables)])
   const overridden = [...image.settings.values()].filter(entry => !settings.includes(entry))
-  findings.problems.push(...new Set(image.problems))
-  findings.notes.push(...report(image.names, used, new Set(overridden.flatMap(({ variables }) => variables))))
-  findings.notes.push(...image.notes)
+  diagnostics.problems.push(...new Set(image.problems))
+  diagnostics.notes.push(...report(image.names, used, new Set(overridden.flatMap(({ variables }) => variables))))
+  diagnostics.notes.push(...image.notes)
   return { ...layers, scramUsers }
 }
 
@@ -97,7 +100,7 @@ function readSecurity(image: ImageVariables, lookup: Lookup, { preset, hasKafkaF
   return readSasl(image, using('SASL'), lookup)
 }
 
-/** Names only: any value may be a secret. */
+/** Lists the used, overridden and ignored variables, by name only, because any value may be a secret. */
 function report(names: readonly string[], used: ReadonlySet<string>, overridden: ReadonlySet<string>): string[] {
   const groups = Object.groupBy(names, name => {
     if (overridden.has(name)) return 'overridden'

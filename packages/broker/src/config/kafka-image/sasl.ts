@@ -7,7 +7,7 @@ const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const LOGIN_CONFIG = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/
 
 /**
- * `listeners`: the names of those with SASL. Returns the initial SCRAM users, as lines in the format of
+ * `listeners`: the names of the SASL listeners. Returns the initial SCRAM users, as lines in the format of
  * `scram.users.file`.
  */
 export function readSasl(image: ImageVariables, listeners: readonly string[], lookup: Lookup): readonly string[] {

@@ -8,7 +8,7 @@ import { ALIASES } from '../sort-entries.ts'
 import type { ImageVariables } from './variables.ts'
 
 /** StreamBus settings that Kafka lacks. A variable such as KAFKA_LOG_LEVEL is meant for another program. */
-const NOT_OF_KAFKA =
+const STREAMBUS_ONLY =
   /^(environment$|log\.(level|format)$|cluster\.(?!id$)|(admin|audit|console|metrics|schema|scram|tracing)\.)/
 const SECURITY = /^(listener\.(name|security)\.|ssl\.|sasl\.|authoriz|super\.user|allow\.everyone)/
 /** Client settings, which reach a broker through a shared `env_file`, and the variables that tls.ts reads. */
@@ -33,13 +33,13 @@ export function readSettings(image: ImageVariables, listeners: readonly string[]
         image.problems.push(`${other.variables[0]} and ${variable} set ${name} to different values: remove one`)
       }
       image.set(name, text, variable)
-    } else if (asksForSecurity(name, text)) {
+    } else if (isSecuritySetting(name, text)) {
       image.problems.push(`environment variable ${variable} is an unknown security setting: correct or remove it`)
     }
   }
 }
 
-function asksForSecurity(name: string, text: string): boolean {
+function isSecuritySetting(name: string, text: string): boolean {
   return SECURITY.test(name) && text !== 'PLAINTEXT' && !NO_BROKER_SECURITY.some(pattern => pattern.test(name))
 }
 
@@ -51,6 +51,6 @@ function settingName(variable: string, listeners: readonly string[]): string {
 }
 
 function isKnown(name: string): boolean {
-  if (isSettingName(name)) return !NOT_OF_KAFKA.test(name)
+  if (isSettingName(name)) return !STREAMBUS_ONLY.test(name)
   return ALIASES.has(name) || listenerSetting(name) !== null || isKafkaSetting(name)
 }

@@ -4,7 +4,7 @@ import type { ImageVariables } from './variables.ts'
 
 const SECRETS = '/etc/kafka/secrets'
 
-/** `listeners`: the names of those with TLS. */
+/** `listeners`: the names of the TLS listeners. */
 export function readTls(image: ImageVariables, listeners: readonly string[]): void {
   dropObsoleteProtocols(image)
   if (listeners.length === 0) return

@@ -11,7 +11,7 @@ export interface VariableEntry extends Entry {
 const UNPREFIXED = /^(CLUSTER_ID|ALLOW_PLAINTEXT_LISTENER|EXTRA_ARGS|JMX_PORT|BROKER_ID_COMMAND|CONFLUENT_\w+)$/
 
 export class ImageVariables {
-  /** In alphabetical order. */
+  /** The names of the image's variables that are set, sorted. */
   readonly names: readonly string[]
   /** Settings that variables ask for, by name. They override configuration files. */
   readonly settings = new Map<string, VariableEntry>()

@@ -1,11 +1,11 @@
 // Definitions of the settings for access control and the audit log.
 import { boolean, int, long, string } from '../setting.ts'
 
-/** What Kafka's users have in their files; both mean the same rules. */
+/** Kafka's KRaft and ZooKeeper authorizer classes. Both enable the same authorizer here. */
 const AUTHORIZERS =
   /^(|org\.apache\.kafka\.metadata\.authorizer\.StandardAuthorizer|kafka\.security\.authorizer\.AclAuthorizer)$/
 
-/** Kafka's names and meanings. */
+/** The authorization settings have Kafka's names and meanings. */
 export const ACCESS_SETTINGS = {
   'authorizer.class.name': string({
     default: '',

@@ -9,7 +9,7 @@ export const ADMIN_TOKEN = {
   allowed: '16 to 256 letters, digits and - . _ ~ + /'
 } as const
 
-/** The admin port beside its address. None of them is Kafka's. */
+/** Kafka has none of these settings. The port's address, admin.listener, is in server.ts. */
 export const ADMIN_SETTINGS = {
   'admin.tokens': secrets({
     default: [],

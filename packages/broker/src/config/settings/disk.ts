@@ -5,7 +5,7 @@ const GIB = 1024 * 1024 * 1024
 const INT_MAX = 2 ** 31 - 1
 const dynamic = 'cluster'
 
-/** When a log directory counts as slow, stuck or full, and what time retention believes. None of them is Kafka's. */
+/** Kafka has none of these settings. */
 export const DISK_SETTINGS = {
   'log.dir.stall.warn.ms': int({
     default: 5_000,

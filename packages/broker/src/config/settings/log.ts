@@ -6,7 +6,7 @@ const MIB = 1024 * 1024
 const dynamic = 'cluster'
 const NEVER = { default: LONG_MAX, dynamic } as const
 
-/** Where and how records are kept. Most are what topics start from; a topic's own setting wins (see topic.ts). */
+/** Most of these settings are defaults that a topic can override (see topic.ts). */
 export const LOG_SETTINGS = {
   'log.dirs': list({ default: ['./data'], doc: 'Log directories. Partitions are distributed across them.' }),
   'log.dirs.lost': list({

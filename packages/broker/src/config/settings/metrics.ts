@@ -1,10 +1,7 @@
 // Definitions of the settings for metrics, such as how many series one scrape may return.
 import { boolean, int, pattern } from '../setting.ts'
 
-/**
- * How much one scrape may hold, and what divides good from bad in it. What is beyond a limit is added up in series with
- * the label `__other__`.
- */
+/** Cardinality limits and SLO thresholds. Series beyond a limit are aggregated under the label `__other__`. */
 export const METRICS_SETTINGS = {
   'metrics.enabled': boolean({
     default: true,

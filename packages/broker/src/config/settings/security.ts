@@ -6,7 +6,7 @@ import { boolean, int, list, listOf, long, oneOf, password, type Setting, string
 const JAAS_EXAMPLE = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="secret"'
 const STORE_TYPES = ['PEM', 'PKCS12', 'JKS'] as const
 
-/** Kafka's names. Each may be given for one listener alone: `listener.name.internal.ssl.keystore.location`. */
+/** Kafka's TLS settings. Each may have a listener prefix: `listener.name.internal.ssl.keystore.location`. */
 export const TLS_SETTINGS = {
   'ssl.keystore.type': oneOf({
     values: STORE_TYPES,
@@ -80,7 +80,7 @@ export const TLS_SETTINGS = {
   })
 } as const
 
-/** Kafka's names, for all listeners or for one, as above. */
+/** Kafka's SASL settings. Each may have a listener prefix. */
 export const SASL_SETTINGS = {
   'sasl.enabled.mechanisms': listOf({
     values: ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'],
@@ -135,8 +135,8 @@ export const SASL_SETTINGS = {
   })
 } as const
 
-/** Not Kafka's. */
-export const ENTRY_SETTINGS = {
+/** Authentication settings that Kafka does not have. */
+export const AUTHENTICATION_SETTINGS = {
   'scram.users.file': string({
     default: '',
     doc: 'File with the initial SCRAM users, one per line, in the format of kafka-storage --add-scram. Each line is applied once, and only while the cluster has no users.'
@@ -175,11 +175,11 @@ function jaas(doc: string): Setting<string> {
 }
 
 const LOGIN_MODULES = ['PlainLoginModule', 'ScramLoginModule', 'OAuthBearerLoginModule']
-/** Options that would decide about clients or about the connection to the identity provider. */
+/** JAAS options that cannot be ignored: they affect token validation or the connection to the identity provider. */
 const UNSUPPORTED_OPTION =
   /^unsecuredValidator\w+$|^ssl\.(?!truststore\.(location|password|type|certificates)$)[a-z.]+$/
 
-/** What the value must be instead, without quoting it; null: it is valid. `mechanism`: the prefix that it has. */
+/** Returns what an invalid value must be instead, without quoting it, or null. `mechanism` is the setting's prefix. */
 export function jaasProblem(text: string, mechanism: string | null): string | null {
   if (text.trim() === '') return null
   const entry = parseJaas(text)

@@ -1,12 +1,11 @@
 // Definitions of the settings for sending traces to OpenTelemetry.
 import { double, string } from '../setting.ts'
 
-/** Before an @ and behind a ? is where people put secrets. */
+/** The user info and the query of a URL may contain secrets. */
 function withoutSecrets(url: string): string {
   return url.includes('@') ? '…@…' : url.replace(/[?#].*$/s, '?…')
 }
 
-/** Spans for OpenTelemetry. */
 export const TRACING_SETTINGS = {
   'tracing.otlp.endpoint': string({
     default: '',

@@ -29,9 +29,9 @@ const UNRESOLVED = 'NOT_LEADER_OR_FOLLOWER'
 export class FetchPartition implements FetchWatcher {
   readonly topic: FetchTopic
   request: PartitionRequest
-  /** Or the error that says why this broker has none. Replace it with `readFrom`. */
+  /** The replica to read from, or the error if this broker has none. Replace it with `readFrom`. */
   reader: ReplicaReader | ErrorName = UNRESOLVED
-  /** −1: none. */
+  /** The broker that the consumer should fetch from instead, or −1 (KIP-392). */
   preferredReadReplica = -1
   #listener: PartitionListener | null = null
 
@@ -51,7 +51,7 @@ export class FetchPartition implements FetchWatcher {
     this.readFrom(UNRESOLVED)
   }
 
-  /** Lasts until `unwatch`, or until the reader is replaced. */
+  /** Notifies `listener` of changes until `unwatch` is called or the reader is replaced. */
   watch(listener: PartitionListener): void {
     if (this.#listener === null && typeof this.reader !== 'string') this.reader.watch(this)
     this.#listener = listener

@@ -10,11 +10,11 @@ export interface ParkedFetch extends PartitionListener {
 }
 
 export interface FetchScope {
-  /** 0: no session. */
+  /** 0 for a fetch without a session. */
   readonly sessionId: number
   /** There is no partition to wait for. */
   readonly isEmpty: boolean
-  /** In the order in which they share the response's byte limit. */
+  /** The partitions to read, in the order in which they share the response's byte limit. */
   partitions(): readonly FetchPartition[]
   park(fetch: ParkedFetch): void
   unpark(): void

@@ -14,7 +14,7 @@ export function nextEpoch(epoch: number): number {
   return epoch === EPOCH_MAX ? 1 : epoch + 1
 }
 
-/** Has the offsets that the consumer last received. */
+/** A partition of a session, with the offsets that the consumer last received. */
 class CachedPartition extends FetchPartition {
   /** −1: the next response includes the partition. */
   highWatermark = -1
@@ -46,7 +46,7 @@ export class FetchSession implements FetchScope, PartitionListener {
   partitionCount = 0
   readonly #clock: Clock
   readonly #topics = new Map<string, CachedTopic>()
-  /** In read order. */
+  /** The partitions that the next request reads, in read order. */
   readonly #pending = new Set<FetchPartition>()
   #accessVersion = -1
   #isolation: Isolation = 'uncommitted'
@@ -141,7 +141,7 @@ export class FetchSession implements FetchScope, PartitionListener {
     }
     const hasRecords = response.records?.length !== 0
     if (hasRecords) {
-      // It moves behind the partitions that got no share of the byte limit (KAFKA-12330).
+      // The partition moves behind the partitions that got no share of the byte limit (KAFKA-12330).
       this.#pending.delete(partition)
       this.#pending.add(partition)
     } else if (partition.request.fetchOffset >= (this.#isolation === 'committed' ? lastStableOffset : highWatermark)) {

@@ -5,13 +5,13 @@ import type { RequestContext } from '../handler.ts'
 import { FetchSession, type TopicRequest } from './fetch-session.ts'
 import { usesTopicIds } from './reader-lookup.ts'
 
-/** In all sessions together. */
+/** The maximum number of partitions in all sessions together. */
 export const CACHED_PARTITIONS_MAX = 50_000
 /** Some clients open a session with every request and never close one. */
 export const SESSIONS_PER_CONNECTION_MAX = 4
 /** As in Kafka, a session is safe from other consumers until it has been idle, or has existed, for this long. */
 export const EVICTABLE_MS = 120_000
-/** An idle session is removed after this time even if the cache has room. */
+/** An idle session is removed after this time even if the cache is not full. */
 export const EXPIRY_MS = 600_000
 const SWEEP_MS = 60_000
 /** The longest topic name or rack id that is cached. No valid topic name is longer. */
@@ -27,7 +27,7 @@ export type EvictionReason = (typeof EVICTION_REASONS)[number]
 export interface FetchSessionProbe {
   resized(sessionCount: number, partitionCount: number): void
   evicted(reason: EvictionReason): void
-  /** A consumer asked for a session, and the cache had no room. */
+  /** A consumer requested a session, but the cache was full. */
   rejected(): void
 }
 
@@ -77,7 +77,7 @@ export class FetchSessions {
     for (const session of this.#sessions.values()) this.#remove(session)
   }
 
-  /** The session of another principal does not exist for this one. */
+  /** A principal can find only its own sessions. */
   #find({ sessionId }: FetchRequest, context: RequestContext): FetchSession | undefined {
     const session = this.#sessions.get(sessionId)
     return session !== undefined && session.principal === context.session.principal ? session : undefined
@@ -99,7 +99,7 @@ export class FetchSessions {
       this.#remove(session)
       return null
     }
-    if (hasShortNames(request) && (this.#partitionCount <= this.#partitionsMax || this.#makeRoom(0, 0))) return session
+    if (hasShortNames(request) && (this.#partitionCount <= this.#partitionsMax || this.#evictIdle(0, 0))) return session
     this.#evict(session, 'cache_full')
     return 'FETCH_SESSION_ID_NOT_FOUND'
   }
@@ -109,7 +109,7 @@ export class FetchSessions {
     const partitionCount = request.topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
     if (slots === 0 || this.#isClosed || partitionCount === 0 || !hasShortNames(request)) return null
     this.#limitConnection(context.session.connectionId)
-    if (!this.#makeRoom(1, partitionCount) && !this.#evictSmaller(partitionCount)) {
+    if (!this.#evictIdle(1, partitionCount) && !this.#evictSmaller(partitionCount)) {
       probe.rejected()
       return null
     }
@@ -134,8 +134,8 @@ export class FetchSessions {
     for (const session of own.slice(0, excess)) this.#evict(session, 'connection_limit')
   }
 
-  /** Evicts idle sessions until the additional sessions and partitions fit. False: they do not. */
-  #makeRoom(sessionCount: number, partitionCount: number): boolean {
+  /** Evicts idle sessions until the additional sessions and partitions fit. Returns whether they fit. */
+  #evictIdle(sessionCount: number, partitionCount: number): boolean {
     const fits = (): boolean =>
       this.#sessions.size + sessionCount <= this.#options.slots &&
       this.#partitionCount + partitionCount <= this.#partitionsMax

@@ -2,17 +2,17 @@
 import type { ByteSource } from '@streambus/base'
 import { RecordCounter } from '@streambus/protocol/records'
 
-/** Reports what goes to the consumer piece by piece, as it is read. */
-export class LateRecords implements ByteSource {
+/** Wraps records that are read from disk while the response is sent, and reports each chunk to the metrics. */
+export class MeteredRecords implements ByteSource {
   readonly length: number
   readonly #source: ByteSource
-  readonly #onPiece: (records: number, bytes: number) => void
+  readonly #onChunk: (records: number, bytes: number) => void
   readonly #counter = new RecordCounter()
 
-  constructor(source: ByteSource, onPiece: (records: number, bytes: number) => void) {
+  constructor(source: ByteSource, onChunk: (records: number, bytes: number) => void) {
     this.length = source.length
     this.#source = source
-    this.#onPiece = onPiece
+    this.#onChunk = onChunk
   }
 
   get isLastUser(): boolean {
@@ -20,9 +20,9 @@ export class LateRecords implements ByteSource {
   }
 
   next(): Buffer {
-    const piece = this.#source.next()
-    this.#onPiece(this.#counter.add(piece), piece.length)
-    return piece
+    const chunk = this.#source.next()
+    this.#onChunk(this.#counter.add(chunk), chunk.length)
+    return chunk
   }
 
   release(): void {

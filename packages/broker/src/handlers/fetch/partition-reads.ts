@@ -11,7 +11,7 @@ import type { Isolation, Replica } from '../../replica/replica.ts'
 import type { StorageErrorListener } from '../storage-error.ts'
 import { divergence, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
 import type { PartitionResponse } from './fetch-scope.ts'
-import { LateRecords } from './late-records.ts'
+import { MeteredRecords } from './late-records.ts'
 
 /** Clients expect records of length 0, never null. */
 const NO_RECORDS = Buffer.alloc(0)
@@ -26,7 +26,7 @@ export interface PartitionReadDependencies {
 export interface ReadLimits {
   readonly isolation: Isolation
   readonly bytesMax: number
-  /** See RequestContext. */
+  /** The bytes that may be read into memory now. The rest is streamed from disk. */
   readonly bytesAtOnce: number
 }
 
@@ -119,7 +119,7 @@ export class PartitionReads {
       probe.consumed(countRecords(buffer), buffer.length, ageMs)
       return buffer
     }
-    return new LateRecords(late, (records, bytes) => {
+    return new MeteredRecords(late, (records, bytes) => {
       probe.consumed(records, bytes, ageMs)
       ageMs = -1
     })

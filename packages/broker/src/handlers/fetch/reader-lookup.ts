@@ -16,7 +16,7 @@ export interface LookupDependencies {
   readonly nearest?: (leader: Leadership, rack: string, fetchOffset: number) => number
 }
 
-/** v15 moved the field. */
+/** Fetch v15 moved the replica id into `replicaState`. */
 export function replicaIdOf({ replicaState, replicaId }: FetchRequest): number {
   return replicaState.replicaId === -1 ? replicaId : replicaState.replicaId
 }

@@ -6,7 +6,7 @@ import { Leadership } from '../../replica/leadership.ts'
 import type { PartitionProbe } from '../../replica/partition-probe.ts'
 import type { Replica } from '../../replica/replica.ts'
 import { confirmLeaders, type Unconfirmed } from '../confirm-leaders.ts'
-import { isMoved, type LeaderName, type TellLeaders, whenHeard } from '../current-leaders.ts'
+import { delayLeaderHint, isNotLeaderError, type LeaderIdAndEpoch, type TellLeaders } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
 import type { FetchPartition, FetchTopic } from './fetch-partition.ts'
 import type { FetchScope, PartitionResponse } from './fetch-scope.ts'
@@ -18,7 +18,7 @@ const TURN_MS = 5
 /** The work between two clock readings, in idle partitions. One with records or an error costs more. */
 const STEP_COST = 512
 const BUSY_COST = 16
-const LEADERS_SINCE = 16
+const LEADER_HINT_SINCE = 16
 const NO_DIVERGENCE = { divergingEpoch: { epoch: -1, endOffset: -1 } }
 
 export interface ResponseDependencies extends PartitionReadDependencies {
@@ -63,12 +63,12 @@ export class ResponseBuilder {
     const { clock } = this.#dependencies
     const response = resultSoon(clock, this.#steps(), TURN_MS)
     // A time-sliced read may find missing records in a later slice.
-    if (response instanceof Promise || this.#unconfirmed.length > 0) return this.#confirmed(response)
-    return whenHeard(response, clock)
+    if (response instanceof Promise || this.#unconfirmed.length > 0) return this.#confirmLeadership(response)
+    return delayLeaderHint(response, clock)
   }
 
   /** After OFFSET_OUT_OF_RANGE or a diverging epoch a consumer resets its position, and skips or repeats records. */
-  async #confirmed(built: Input<FetchResponse> | Promise<Input<FetchResponse>>): Promise<Input<FetchResponse>> {
+  async #confirmLeadership(built: Input<FetchResponse> | Promise<Input<FetchResponse>>): Promise<Input<FetchResponse>> {
     const response = await built
     await confirmLeaders(this.#unconfirmed, NO_DIVERGENCE)
     return response
@@ -104,8 +104,8 @@ export class ResponseBuilder {
 
   #add(partition: FetchPartition, response: PartitionResponse): void {
     const { topic, reader } = partition
-    if (reportsMissing(response)) this.#doubt(partition, response)
-    this.#hasMovedLeaders ||= isMoved(response)
+    if (reportsMissing(response)) this.#verifyMissing(partition, response)
+    this.#hasMovedLeaders ||= isNotLeaderError(response)
     if (typeof reader !== 'string') reader.replica.probe.fetchResponded(response.errorCode)
     const present = this.#topics.get(topic)
     if (present !== undefined) present.partitions.push(response)
@@ -113,7 +113,7 @@ export class ResponseBuilder {
   }
 
   /** Only the current leader knows that records are missing. A follower knows only which ones were deleted. */
-  #doubt({ reader, request }: FetchPartition, response: PartitionResponse): void {
+  #verifyMissing({ reader, request }: FetchPartition, response: PartitionResponse): void {
     if (reader instanceof Leadership) {
       if (reader.inSync !== null) this.#unconfirmed.push({ leader: reader, response })
     } else if (typeof reader !== 'string' && request.fetchOffset >= deletedBelow(reader.replica)) {
@@ -124,14 +124,14 @@ export class ResponseBuilder {
   #currentLeaders(responses: readonly TopicResponse[]): Pick<Input<FetchResponse>, 'nodeEndpoints'> {
     const { tellLeaders } = this.#dependencies
     const { apiVersion, session } = this.#fetch.context
-    if (tellLeaders === undefined || apiVersion < LEADERS_SINCE) return {}
+    if (tellLeaders === undefined || apiVersion < LEADER_HINT_SINCE) return {}
     const topics = responses.map(({ topic: name, topicId, partitions }) => ({
       name,
       topicId,
       answers: partitions.map(response => ({
         index: response.partitionIndex,
         errorCode: response.errorCode,
-        tell: (leader: LeaderName) => void Object.assign(response, { currentLeader: leader })
+        tell: (leader: LeaderIdAndEpoch) => void Object.assign(response, { currentLeader: leader })
       }))
     }))
     return { nodeEndpoints: tellLeaders(topics, session) }

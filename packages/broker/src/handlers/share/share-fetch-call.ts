@@ -20,7 +20,7 @@ export interface ShareFetchDependencies extends ShareDependencies {
 
 export interface Fetched {
   readonly id: SharePartitionId
-  /** A grant is committed. */
+  /** The acquired records, whose locks are committed, or an error. */
   readonly result: Grant | ShareError
 }
 

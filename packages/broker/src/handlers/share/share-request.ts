@@ -5,7 +5,13 @@ import type { PartitionSet } from '../../replica/replica-manager.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import { type AcknowledgementBatch, malformed, type ShareError } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
-import { isMoved, type LeaderName, type NodeEndpoint, type TellLeaders, whenHeard } from '../current-leaders.ts'
+import {
+  delayLeaderHint,
+  isNotLeaderError,
+  type LeaderIdAndEpoch,
+  type NodeEndpoint,
+  type TellLeaders
+} from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
 import type { ShareSession } from './share-session.ts'
 import { CLOSE_EPOCH, type ShareSessions } from './share-sessions.ts'
@@ -31,7 +37,7 @@ export interface Acknowledged {
   readonly error: ShareError | null
 }
 
-export const NO_LEADER: LeaderName = { leaderId: -1, leaderEpoch: -1 }
+export const NO_LEADER: LeaderIdAndEpoch = { leaderId: -1, leaderEpoch: -1 }
 
 export function topicError(
   { partitions }: ShareDependencies,
@@ -89,7 +95,7 @@ export function codeOf(error: ShareError | null): { errorCode: number; errorMess
 interface PartitionResponse {
   readonly partitionIndex: number
   readonly errorCode: number
-  currentLeader: LeaderName
+  currentLeader: LeaderIdAndEpoch
 }
 
 interface ShareResponse<Partition> {
@@ -117,15 +123,15 @@ export function shareResponse<Partition extends PartitionResponse>(
   const moved = responses.map(({ topicId, partitions: all }) => ({
     name: '',
     topicId,
-    answers: all.filter(isMoved).map(response => ({
+    answers: all.filter(isNotLeaderError).map(response => ({
       index: response.partitionIndex,
       errorCode: response.errorCode,
-      tell: (leader: LeaderName) => {
+      tell: (leader: LeaderIdAndEpoch) => {
         response.currentLeader = leader
       }
     }))
   }))
   const nodeEndpoints = tellLeaders?.(moved, context.session) ?? []
   const acquisitionLockTimeoutMs = shares.settingsOf(session.groupId).lockDurationMs
-  return whenHeard({ ...codeOf(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
+  return delayLeaderHint({ ...codeOf(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
 }

@@ -9,7 +9,7 @@ import type { SharePartitions } from '../../share/share-partitions.ts'
 
 export interface SessionPartition {
   readonly id: SharePartitionId
-  /** Null until it is opened. */
+  /** The share partition, or null until it is opened. */
   queue: SharePartition | null
 }
 
@@ -73,7 +73,7 @@ export class ShareSession {
     if (this.#partitions.delete(key)) this.#partitions.set(key, partition)
   }
 
-  /** Nothing is acquired in this session any more. */
+  /** Stops the session from acquiring records. */
   close(): void {
     this.isClosed = true
     this.interrupt?.()

@@ -10,9 +10,9 @@ import { ShareSession } from './share-session.ts'
 export const OPEN_EPOCH = 0
 export const CLOSE_EPOCH = -1
 const EPOCH_MAX = 2 ** 31 - 1
-/** In one session or request, because each request visits all of them in one turn of the event loop. */
+/** The limit for one session or request, because a request visits all its partitions in one event loop turn. */
 const SESSION_PARTITIONS_MAX = 10_000
-/** In all sessions together. */
+/** The limit for all sessions together. */
 const PARTITIONS_MAX = 500_000
 
 type SessionRequest = Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'shareSessionEpoch' | 'topics'>
@@ -46,8 +46,8 @@ export class ShareSessions {
   /** Continues the session, or with CLOSE_EPOCH closes it. The caller then releases its locks. */
   next(request: SessionRequest, context: RequestContext): ShareSession | ShareError {
     const { shareSessionEpoch: epoch } = request
-    const refusal = refusalOf(request, context)
-    if (refusal !== null) return refusal
+    const error = validateRequest(request, context)
+    if (error !== null) return error
     if (epoch === OPEN_EPOCH) return wrongEpoch('only a ShareFetch request opens a share session')
     const session = this.#sessions.get(memberKey(request))
     if (session === undefined) return { errorName: 'SHARE_SESSION_NOT_FOUND', message: 'open a new one with epoch 0' }
@@ -61,8 +61,8 @@ export class ShareSessions {
 
   /** The member keeps the locks of a session that this one replaces. */
   #open(request: ShareFetchRequest, context: RequestContext): ShareSession | ShareError {
-    const refusal = refusalOf(request, context)
-    if (refusal !== null) return refusal
+    const error = validateRequest(request, context)
+    if (error !== null) return error
     if (request.topics.some(({ partitions }) => partitions.some(each => each.acknowledgementBatches.length > 0))) {
       return invalidRequest('the request that opens a share session cannot acknowledge records')
     }
@@ -101,7 +101,7 @@ function memberKey({ groupId, memberId }: SessionRequest): string {
   return `${memberId?.length} ${memberId}${groupId}`
 }
 
-function refusalOf({ groupId, memberId, topics }: SessionRequest, { access }: RequestContext): ShareError | null {
+function validateRequest({ groupId, memberId, topics }: SessionRequest, { access }: RequestContext): ShareError | null {
   if (groupId === null || groupId === '') return invalidRequest('the group id is missing')
   if (!access.isAllowed('READ', 'GROUP', groupId)) return { errorName: 'GROUP_AUTHORIZATION_FAILED', message: null }
   if (topics.reduce((sum, { partitions }) => sum + Math.max(1, partitions.length), 0) > SESSION_PARTITIONS_MAX) {

@@ -22,7 +22,7 @@ export interface ContextOptions {
   readonly clock: RequestClock
 }
 
-/** The one shape of a request's context. Handlers see the RequestContext part of it, probes the RequestTrack. */
+/** The state of one request. Handlers see it as a `RequestContext`, and probes as a `RequestTrack`. */
 export class PipelineContext implements RequestContext, RequestTrack, SentListener {
   readonly apiKey: number
   readonly apiVersion: number
@@ -37,7 +37,7 @@ export class PipelineContext implements RequestContext, RequestTrack, SentListen
   readonly #probe: RequestProbe
   readonly #clock: RequestClock
   readonly #quotas: Quotas | null
-  /** The client has to wait so long for what it wanted to change. */
+  /** The throttle time from the controller mutation quota. */
   throttledMs = 0
   responseBytes = 0
   handledMs = -1
@@ -71,12 +71,12 @@ export class PipelineContext implements RequestContext, RequestTrack, SentListen
     return this.#quotas?.fetchBytesMax(this) ?? Number.POSITIVE_INFINITY
   }
 
-  mayChange(partitionCount: number, isErrorKnown: boolean): boolean {
+  mayChange(partitionCount: number, isStrict: boolean): boolean {
     if (this.#quotas === null) return true
-    const options = { isRefusable: isErrorKnown, nowMs: this.#clock.arrive() }
-    const waitMs = this.#quotas.chargeChange(this, partitionCount, options)
+    const options = { isStrict: isStrict, nowMs: this.#clock.arrive() }
+    const waitMs = this.#quotas.chargeMutation(this, partitionCount, options)
     this.throttledMs = Math.max(this.throttledMs, waitMs)
-    return waitMs === 0 || !isErrorKnown
+    return waitMs === 0 || !isStrict
   }
 
   holdBack(): void {

@@ -2,7 +2,7 @@
 import type { MessagePart } from '@streambus/protocol'
 import type { Session } from '../../security/session.ts'
 
-/** Why a connection was ended without an answer. */
+/** The errors for which a connection is closed without a response. */
 export type NetworkErrorReason =
   | 'reset'
   | 'frame-size'
@@ -13,43 +13,40 @@ export type NetworkErrorReason =
   | 'memory'
   | 'tls'
 
-/** An orderly end of a connection, which counts as no network error. */
+/** The reasons for closing a connection that do not count as network errors. */
 export type OrderlyEnd = 'policy' | 'client' | 'idle' | 'shutdown'
 
-/** Told once when the socket has taken an answer, unless the connection broke first. */
+/** Called once when a response has been written, unless the connection closed first. */
 export interface SentListener {
   sent(flushedMs: number, sentMs: number): void
 }
 
-/** Whose fault the end of a connection was. */
-export interface RequestName {
+/** Identifies the request that caused a connection to be closed. */
+export interface RequestIdentity {
   readonly api: string
   readonly correlationId: number
   readonly clientId: string
 }
 
-/**
- * One request's place in the order of answers. The pipeline answers it; the connection sends answers in order of
- * arrival.
- */
+/** A request's slot in its connection's response queue. The pipeline fills it, and the connection sends it. */
 export interface Exchange {
   /** Monotonic time of the read that completed the frame. */
   readonly arrivedMs: number
-  /** How much of an answer this client is likely to take at once: what is larger had better be a source. */
+  /** How many response bytes this client is likely to read promptly. More should be streamed from a ByteSource. */
   readonly bytesAtOnce: number
-  /** Set by the pipeline while the answer is pending and later requests of this connection must not start. */
+  /** Set by the pipeline while the response is pending and later requests of this connection must not start. */
   holdsBack: boolean
-  /** Runs once after the bytes have left for the socket or the connection is gone: buffers may be reused then. */
+  /** Runs once after the response is written or the connection has closed. Its buffers may then be reused. */
   afterWrite: (() => void) | null
-  /** Set by the pipeline with the answer. */
+  /** Set by the pipeline together with the response. */
   onSent: SentListener | null
-  /** The client has used more than it may: nothing more is read from it for a while. Before `respond`. */
+  /** Mutes the connection because the client has exceeded a quota. Call it before `respond`. */
   throttle(durationMs: number): void
-  /** `parts` are written one after the other, uncopied. Empty: the request has no answer (acks=0). */
+  /** Writes `parts` in order, without copying them. An empty list sends no response (acks=0). */
   respond(parts: readonly MessagePart[]): void
-  /** Ends the connection without an answer. 'policy' is an ordinary end and counts as no network error. */
-  close(reason: NetworkErrorReason | 'policy', detail: string, request?: RequestName): void
+  /** Closes the connection without a response. The reason 'policy' does not count as a network error. */
+  close(reason: NetworkErrorReason | 'policy', detail: string, request?: RequestIdentity): void
 }
 
-/** What the network layer does with a request. `frame` has no length in front and is valid only during the call. */
+/** Passes a request to the pipeline. `frame` excludes the length field, and is valid only during the call. */
 export type Execute = (frame: Buffer, session: Session, exchange: Exchange) => void

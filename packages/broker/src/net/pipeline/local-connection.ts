@@ -40,7 +40,7 @@ interface LocalConnectionOptions {
   readonly nextCorrelationId: () => number
 }
 
-/** For admin APIs, whose responses contain no records. */
+/** An in-process connection. It supports only admin APIs, whose responses contain no records. */
 export class LocalConnection {
   readonly #options: LocalConnectionOptions
 

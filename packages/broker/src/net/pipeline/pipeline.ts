@@ -17,8 +17,8 @@ import { type Access, OPEN_ACCESS } from '../../security/access.ts'
 import type { Quotas } from '../../security/quota/quotas.ts'
 import type { Session } from '../../security/session.ts'
 import { PipelineContext } from './context.ts'
-import type { Exchange, RequestName } from './exchange.ts'
-import { answerRawToken } from './raw-token.ts'
+import type { Exchange, RequestIdentity } from './exchange.ts'
+import { handleRawSaslToken } from './raw-token.ts'
 import type { RequestClock } from './request-clock.ts'
 import type { RequestProbe, RequestTrack } from './request-probe.ts'
 import { throttleMsOf, withThrottle } from './throttle.ts'
@@ -30,21 +30,20 @@ export interface PipelineOptions {
   readonly registry: HandlerRegistry
   readonly probe: RequestProbe
   readonly clock: RequestClock
-  /** The rights of a client. Default: everybody may do everything. */
+  /** Returns a client's permissions. By default, every operation is allowed. */
   readonly accessOf?: ((session: Session) => Access) | null
-  /** Default: nobody has to wait. */
+  /** By default, no client is throttled. */
   readonly quotas?: Quotas | null
   /**
-   * A handler threw what no rule expects: a bug. The connection is closed; the process goes on unless it is an
-   * assertion.
+   * Reports a handler's unexpected exception, after its connection is closed. An AssertionError is rethrown instead.
    */
   readonly onBug: (apiName: string, error: unknown, track: RequestTrack) => void
 }
 
 /**
- * The stages of a request, in order, once: header → route → body → handler → encode → exchange. The only try/catch
- * around handlers is here. Malformed input closes the connection (never a guessed answer), and so does an unknown key
- * or version, except of ApiVersions, which is answered in v0 (KIP-511). Bytes behind a whole request are ignored.
+ * Runs the stages of a request: header → route → body → handler → encode → exchange. It has the only try/catch around
+ * handlers. Malformed input or an unknown API key or version closes the connection, except that ApiVersions gets a v0
+ * response (KIP-511). Trailing bytes after a request are ignored.
  */
 export class Pipeline {
   readonly #options: PipelineOptions
@@ -56,13 +55,13 @@ export class Pipeline {
   }
 
   /**
-   * `frame` is one request without its length field, valid only during the call. Its turn came with the latest reading
-   * of the clock: its own arrival, or the end of the work on the request before it.
+   * `frame` is one request without its length field, valid only during the call. The latest clock reading is its start
+   * time: either its arrival, or the end of the work on the previous request.
    */
   execute(frame: Buffer, session: Session, exchange: Exchange): void {
     const receivedMs = this.#options.clock.latestMs
     const { authentication = null } = session
-    if (authentication?.isRaw === true) return answerRawToken(frame, authentication, exchange)
+    if (authentication?.isRaw === true) return handleRawSaslToken(frame, authentication, exchange)
     let header: RequestHeader | null = null
     let handler: AnyHandler | undefined
     let request: unknown
@@ -70,33 +69,33 @@ export class Pipeline {
       const reader = new WireReader(frame)
       header = decodeRequestHeader(reader)
       handler = this.#options.registry.find(header.apiKey)
-      const refusal = authentication === null ? null : authentication.refusalOf(header.apiKey)
-      if (refusal !== null) return exchange.close('policy', refusal, nameOf(header, handler?.api.name ?? ''))
+      const rejection = authentication === null ? null : authentication.rejectionOf(header.apiKey)
+      if (rejection !== null) return exchange.close('policy', rejection, identityOf(header, handler?.api.name ?? ''))
       if (handler === undefined) {
         this.#options.probe.refused('unknown-api')
         const reason = `API key ${header.apiKey} is not supported`
-        return exchange.close('unsupported', reason, nameOf(header, `key ${header.apiKey}`))
+        return exchange.close('unsupported', reason, identityOf(header, `key ${header.apiKey}`))
       }
       const { accepted, request: codec } = handler.api
       if (header.apiVersion < accepted.min || header.apiVersion > accepted.max) {
-        return this.#refuseVersion(header, handler, exchange)
+        return this.#rejectVersion(header, handler, exchange)
       }
       request = codec.decode(reader, header.apiVersion)
-      // librdkafka sends some with its Metadata requests. Kafka's parser does not look at them either.
+      // librdkafka sends trailing bytes with its Metadata requests. Kafka ignores them too.
       if (reader.remaining > 0) {
         this.#options.probe.surplus({ api: handler.api.name, byteCount: reader.remaining, software: session.software })
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       this.#options.probe.refused('malformed')
-      const requestName = header === null ? undefined : nameOf(header, handler?.api.name ?? `key ${header.apiKey}`)
-      return exchange.close('malformed', error.message, requestName)
+      const identity = header === null ? undefined : identityOf(header, handler?.api.name ?? `key ${header.apiKey}`)
+      return exchange.close('malformed', error.message, identity)
     }
     const context = new PipelineContext({
       apiKey: header.apiKey,
       apiVersion: header.apiVersion,
       correlationId: header.correlationId,
-      clientId: shortened(header.clientId ?? ''),
+      clientId: truncateClientId(header.clientId ?? ''),
       session,
       access: this.#accessOf(session),
       quotas: this.#options.quotas ?? null,
@@ -120,26 +119,26 @@ export class Pipeline {
 
   #run(handler: ErasedHandler, request: unknown, context: PipelineContext): void {
     this.#options.probe.started(context, request as object)
-    let answer: Answer<object> | Promise<Answer<object>>
+    let result: Answer<object> | Promise<Answer<object>>
     try {
-      answer = handler.handle(request, context)
+      result = handler.handle(request, context)
     } catch (error) {
       return this.#fail(handler, context, error)
     }
-    if (!(answer instanceof Promise)) return this.#finish(handler, context, answer)
+    if (!(result instanceof Promise)) return this.#finish(handler, context, result)
     context.handledMs = this.#options.clock.read()
     context.exchange.holdsBack = handler.pipelined !== true || context.holdsBack
-    answer.then(
-      late => this.#finish(handler, context, late),
+    result.then(
+      resolved => this.#finish(handler, context, resolved),
       error => this.#fail(handler, context, error)
     )
   }
 
   /** Exactly one of `finished` and `failed` is reported for each request that was started. */
-  #finish(handler: ErasedHandler, context: PipelineContext, answer: Answer<object>): void {
+  #finish(handler: ErasedHandler, context: PipelineContext, result: Answer<object>): void {
     let parts: readonly MessagePart[]
     try {
-      parts = encode(handler, context, answer)
+      parts = encode(handler, context, result)
     } catch (error) {
       return this.#fail(handler, context, error)
     }
@@ -152,17 +151,17 @@ export class Pipeline {
     if (throttleMs > 0) {
       parts = withThrottle(handler.api, context.apiVersion, {
         throttleMs,
-        answer,
+        result,
         parts,
         encode: changed => encode(handler, context, changed)
       })
       exchange.throttle(throttleMs)
     }
-    const isUnanswered = answer instanceof Unanswered
-    this.#options.probe.finished(context, isUnanswered || answer instanceof Encoded ? answer.body : answer)
-    if (isUnanswered && answer.closesConnection) {
+    const hasNoResponse = result instanceof Unanswered
+    this.#options.probe.finished(context, hasNoResponse || result instanceof Encoded ? result.body : result)
+    if (hasNoResponse && result.closesConnection) {
       const { name } = handler.api
-      exchange.close('policy', `${name} failed, and the client expects no response (acks=0)`, nameOf(context, name))
+      exchange.close('policy', `${name} failed, and the client expects no response (acks=0)`, identityOf(context, name))
     } else {
       exchange.onSent = context
       exchange.respond(parts)
@@ -174,37 +173,37 @@ export class Pipeline {
     context.readyMs = this.#options.clock.read()
     if (context.handledMs < 0) context.handledMs = context.readyMs
     this.#options.probe.failed(context)
-    context.exchange.close('policy', `${name} failed`, nameOf(context, name))
+    context.exchange.close('policy', `${name} failed`, identityOf(context, name))
     if (error instanceof AssertionError) throw error
     this.#options.onBug(name, error, context)
   }
 
-  #refuseVersion(header: RequestHeader, { api }: AnyHandler, exchange: Exchange): void {
+  #rejectVersion(header: RequestHeader, { api }: AnyHandler, exchange: Exchange): void {
     this.#options.probe.refused('unsupported-version')
     if (isApiVersionsAboveMax(header)) return exchange.respond(encodeApiVersionsFallback(header.correlationId))
     const range = `${api.versions.min}…${api.versions.max}`
     const reason = `${api.name} version ${header.apiVersion} is outside ${range}`
-    exchange.close('unsupported', reason, nameOf(header, api.name))
+    exchange.close('unsupported', reason, identityOf(header, api.name))
   }
 }
 
-/** What is kept of a client id: in groups, logs and traces. The header may carry 32 KiB. */
+/** Client ids are truncated to this length for groups, logs and traces. The header may carry 32 KiB. */
 const CLIENT_ID_LENGTH_MAX = 255
 
-function shortened(clientId: string): string {
+function truncateClientId(clientId: string): string {
   return clientId.length <= CLIENT_ID_LENGTH_MAX ? clientId : clientId.slice(0, CLIENT_ID_LENGTH_MAX).toWellFormed()
 }
 
-function nameOf(
+function identityOf(
   { correlationId, clientId }: { readonly correlationId: number; readonly clientId: string | null },
   api: string
-): RequestName {
-  return { api, correlationId, clientId: shortened(clientId ?? '') }
+): RequestIdentity {
+  return { api, correlationId, clientId: truncateClientId(clientId ?? '') }
 }
 
-function encode({ api }: ErasedHandler, context: PipelineContext, answer: Answer<object>): readonly MessagePart[] {
-  if (answer instanceof Unanswered) return []
+function encode({ api }: ErasedHandler, context: PipelineContext, result: Answer<object>): readonly MessagePart[] {
+  if (result instanceof Unanswered) return []
   const { apiVersion: version, correlationId } = context
-  if (answer instanceof Encoded) return encodeResponseAround(answer.chunks, { api, version, correlationId })
-  return encodeResponseParts({ api, version, correlationId, body: answer })
+  if (result instanceof Encoded) return encodeResponseAround(result.chunks, { api, version, correlationId })
+  return encodeResponseParts({ api, version, correlationId, body: result })
 }

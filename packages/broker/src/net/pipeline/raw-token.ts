@@ -2,8 +2,11 @@
 import type { Authentication } from '../../security/sasl/authentication.ts'
 import type { Exchange } from './exchange.ts'
 
-/** The answer is a token, too: a refused client gets none, and its connection ends. */
-export function answerRawToken(token: Buffer, authentication: Authentication, exchange: Exchange): void {
+/**
+ * Handles a SASL token without a request header, as clients before Kafka 1.0 send it. The response is a raw token too,
+ * so a failure can only close the connection.
+ */
+export function handleRawSaslToken(token: Buffer, authentication: Authentication, exchange: Exchange): void {
   exchange.holdsBack = true
   const close = (): void => exchange.close('policy', 'authentication failed')
   authentication.authenticate(Buffer.from(token)).then(outcome => {

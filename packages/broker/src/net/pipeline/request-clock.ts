@@ -1,14 +1,14 @@
 // The clock for request times; requests in one turn of the event loop share readings to save cost.
 /**
- * The time of requests. A reading costs as much as many counters, so one serves for everything until something has
- * taken time since: who begins a turn of the event loop reads, who follows in the same turn looks at the latest.
+ * Caches the monotonic time, because a reading costs as much as updating many counters. Code that starts an event loop
+ * turn or has done slow work reads the clock, and other code uses `latestMs`.
  */
 export class RequestClock {
   readonly #clock: { monotonicMs(): number }
   readonly #isTimed: boolean
   #latestMs = 0
 
-  /** Not timed: nobody asks how long requests take, so only their arrival is read. */
+  /** `isTimed` is false if request latencies are not measured. The clock is then read only when necessary. */
   constructor(clock: { monotonicMs(): number }, isTimed: boolean) {
     this.#clock = clock
     this.#isTimed = isTimed
@@ -19,17 +19,17 @@ export class RequestClock {
     return this.#latestMs
   }
 
-  /** A reading that is taken in any case: something has arrived. */
+  /** Reads the clock unconditionally, for example when data has arrived. */
   arrive(): number {
     return (this.#latestMs = this.#clock.monotonicMs())
   }
 
-  /** What was spent since an earlier reading, up to the end of the latest request. */
+  /** The time from `earlierMs` to the end of the latest request. */
   since(earlierMs: number): number {
     return (this.#isTimed ? this.#latestMs : this.arrive()) - earlierMs
   }
 
-  /** A reading for what is reported of requests. */
+  /** Reads the clock if latencies are measured, and otherwise returns the cached time. */
   read(): number {
     return this.#isTimed ? this.arrive() : this.#latestMs
   }

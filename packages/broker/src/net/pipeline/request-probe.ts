@@ -2,65 +2,59 @@
 import type { WaitResult } from '../../handlers/handler.ts'
 import type { ClientSoftware, Session } from '../../security/session.ts'
 
-/**
- * One request on its way, as probes see it. Times are of the monotonic clock in ms; one object per request, filled in
- * as the request goes on, so nothing of it may be kept beyond `sent`.
- */
+/** The sizes and monotonic timestamps of one request, filled in as it advances. Do not keep it after `sent`. */
 export interface RequestTrack {
-  /** Has been checked: a handler for it exists. */
+  /** Always the key of a supported API. */
   readonly apiKey: number
   readonly apiVersion: number
   readonly correlationId: number
   readonly clientId: string
-  /** Its `connectionId` and the correlation id name the request. */
+  /** The session's `connectionId` and the correlation id identify the request. */
   readonly session: Session
-  /** Without the length field. */
+  /** The request size, excluding the length field. */
   readonly requestBytes: number
-  /** With it; 0 when there is no answer. */
+  /** The response size, including the length field; 0 if there is no response. */
   readonly responseBytes: number
-  /** The read that completed its frame. */
+  /** When the socket read completed the request's frame. */
   readonly arrivedMs: number
-  /** Its turn came. Later than `arrivedMs` when an earlier request of the connection held it back. */
+  /** When processing began. It is later than `arrivedMs` if an earlier request of the connection blocked this one. */
   readonly receivedMs: number
-  /** The handler had done what it could do at once. */
+  /** When the synchronous part of the handler returned. */
   readonly handledMs: number
-  /** The part between `handledMs` and `readyMs` that a long poll waited on purpose. */
+  /** The time between `handledMs` and `readyMs` that was spent in a long poll. */
   readonly parkedMs: number
   /** How the handler's wait ended, if it waited and reports it. */
   readonly waitResult: WaitResult | null
-  /** The answer was ready. */
+  /** When the response was encoded. */
   readonly readyMs: number
-  /** Whatever a probe keeps with the request; null at first. */
+  /** State that a probe attaches to the request; initially null. */
   note: object | null
 }
 
-/** Why a request got no further than its header. */
+/** Why a request was rejected before it reached a handler. */
 export type ParseErrorReason = 'malformed' | 'unknown-api' | 'unsupported-version'
 
-/** Bytes between the end of a request and the end of its frame, which mean nothing. */
+/** Ignored bytes between the end of a request and the end of its frame. */
 export interface Surplus {
   readonly api: string
   readonly byteCount: number
-  /** Null: the client has not said what it is. */
+  /** Null if the client has not reported its software. */
   readonly software: ClientSoftware | null
 }
 
 /** What the pipeline reports, once per request. */
 export interface RequestProbe {
-  /** Comes before `started`, of the few requests that have some. */
+  /** Called before `started` if the request has trailing bytes. */
   surplus(surplus: Surplus): void
-  /** It will not be handled: the connection is closed, unless an ApiVersions request is newer than we are. */
+  /** The request is not handled. Its connection is closed, unless it is an ApiVersions request of a newer version. */
   refused(reason: ParseErrorReason): void
-  /** `request` is the decoded body; its bytes are there during the call only. */
+  /** `request` is the decoded body, whose buffers are valid only during the call. */
   started(track: RequestTrack, request: object): void
-  /** `answer` is what was encoded, or would have been: `responseBytes` is 0 when none was wanted (acks=0). */
-  finished(request: RequestTrack, answer: object): void
+  /** The handler has returned `response`. With acks=0 it is not sent, and `responseBytes` is 0. */
+  finished(request: RequestTrack, response: object): void
   /** The handler threw; the connection is closed. */
   failed(track: RequestTrack): void
-  /**
-   * Follows `finished` when there was an answer and its socket has taken it: handed over at `flushedMs`, after the
-   * earlier answers of its connection, and taken whole at `sentMs`.
-   */
+  /** Follows `finished` once the response is written. The write began at `flushedMs`, and completed at `sentMs`. */
   sent(request: RequestTrack, flushedMs: number, sentMs: number): void
 }
 

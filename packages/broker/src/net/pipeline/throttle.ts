@@ -11,7 +11,7 @@ import { type Answer, Encoded, Unanswered } from '../../handlers/handler.ts'
 import type { Quotas } from '../../security/quota/quotas.ts'
 import type { PipelineContext } from './context.ts'
 
-/** How long the client has to wait after its answer, which is ready; 0: not at all. */
+/** Charges a completed request to its client's quotas, and returns the throttle time, which may be 0. */
 export function throttleMsOf(quotas: Quotas, context: PipelineContext, nowMs: number): number {
   if (!quotas.isActive) return context.throttledMs
   const { apiKey, requestBytes, responseBytes, handledMs, receivedMs } = context
@@ -23,29 +23,29 @@ export function throttleMsOf(quotas: Quotas, context: PipelineContext, nowMs: nu
   return longestMs
 }
 
-export interface ReadyAnswer {
+export interface ThrottledResponse {
   readonly throttleMs: number
-  readonly answer: Answer<object>
-  /** The answer without a word about it. */
+  readonly result: Answer<object>
+  /** The encoded response, without a throttle time. */
   readonly parts: readonly MessagePart[]
-  readonly encode: (answer: object) => readonly MessagePart[]
+  readonly encode: (result: object) => readonly MessagePart[]
 }
 
-const FIELD = 'throttleTimeMs'
+const THROTTLE_FIELD = 'throttleTimeMs'
 
-/** The same answer, which tells the client to wait, if its version has a place for that. */
+/** Encodes the response again with the throttle time, if its version has that field. */
 export function withThrottle(
   { response }: AnyApi,
   version: number,
-  { throttleMs, answer, parts, encode }: ReadyAnswer
+  { throttleMs, result, parts, encode }: ThrottledResponse
 ): readonly MessagePart[] {
   const fields = response.fields.filter(({ versions }) => includes(versions, version))
-  if (answer instanceof Unanswered || !fields.some(({ name }) => name === FIELD)) return parts
-  if (!(answer instanceof Encoded)) return encode({ ...answer, [FIELD]: throttleMs })
-  const [first] = answer.chunks
-  // It is there in bytes already, and all such answers begin with this number.
-  if (fields[0]?.name === FIELD && first !== undefined) first.writeInt32BE(throttleMs, 0)
-  return encode(answer)
+  if (result instanceof Unanswered || !fields.some(({ name }) => name === THROTTLE_FIELD)) return parts
+  if (!(result instanceof Encoded)) return encode({ ...result, [THROTTLE_FIELD]: throttleMs })
+  const [first] = result.chunks
+  // The body is already encoded, and all such responses begin with the throttle time.
+  if (fields[0]?.name === THROTTLE_FIELD && first !== undefined) first.writeInt32BE(throttleMs, 0)
+  return encode(result)
 }
 
 function includes({ min, max }: VersionRange, version: number): boolean {

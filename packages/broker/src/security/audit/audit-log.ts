@@ -2,7 +2,7 @@
 import { type Clock, type Disk, DiskError, type DiskFile, parentOf, type Timer } from '@streambus/base'
 import { type AuditFields, claimedHash, NO_HASH, seal } from './chain.ts'
 
-/** What was written is on disk after so long: each event by itself would make a refused client expensive. */
+/** The delay before an fsync. One fsync per event would make denied requests expensive for the broker. */
 const SYNC_MS = 1_000
 /** After a failure the file is tried again at most this often. */
 const RETRY_MS = 1_000
@@ -17,14 +17,14 @@ export interface AuditLogOptions {
   readonly clock: Clock
   /** Maximum size of one file. */
   readonly bytesMax: number
-  /** Beside the current one; the oldest goes first. */
+  /** The number of rotated files to keep. The oldest is deleted first. */
   readonly filesMax: number
   readonly probe: AuditProbe
 }
 
 export interface AuditProbe {
   logged(): void
-  /** All that was logged is on disk. */
+  /** All logged events have been fsynced. */
   synced(): void
   /** An event was lost. */
   dropped(): void
@@ -44,19 +44,19 @@ export class AuditLog {
   /** Throws DiskError when the file cannot be written: a broker that should keep an audit log must not start then. */
   constructor(options: AuditLogOptions) {
     this.#options = options
-    this.#begin()
+    this.#open()
   }
 
   /**
-   * What cannot be written is lost, counted, and said in the next line that can: the broker goes on serving, because a
-   * full disk must not stop it.
+   * Drops an event that cannot be written, because a full disk must not stop the broker. The next successful write
+   * records how many were dropped.
    */
   write(event: string, fields: AuditFields): void {
     const { clock, probe } = this.#options
     try {
       if (this.#file === null) {
-        if (clock.monotonicMs() < this.#retryMs) return this.#lose()
-        this.#begin()
+        if (clock.monotonicMs() < this.#retryMs) return this.#dropEvent()
+        this.#open()
       }
       if (this.#lostCount > 0) this.#append('events_lost', { count: this.#lostCount })
       this.#lostCount = 0
@@ -67,7 +67,7 @@ export class AuditLog {
       probe.failed(error)
       this.#close()
       this.#retryMs = clock.monotonicMs() + RETRY_MS
-      this.#lose()
+      this.#dropEvent()
     }
   }
 
@@ -81,7 +81,7 @@ export class AuditLog {
     this.#close()
   }
 
-  #lose(): void {
+  #dropEvent(): void {
     this.#lostCount++
     this.#options.probe.dropped()
   }
@@ -93,20 +93,20 @@ export class AuditLog {
     this.#file = null
   }
 
-  /** Goes on behind what is there. A line that a crash has cut short was no event yet. */
-  #begin(): void {
+  /** Opens the file and continues its hash chain. Truncates a last line that a crash left incomplete. */
+  #open(): void {
     const { disk, path } = this.#options
     const next = `${path}${NEXT_SUFFIX}`
-    const isThere = disk.exists(path)
-    // A crash has come between the two names of a rotation.
-    if (!isThere && disk.exists(next)) disk.rename(next, path)
+    const fileExists = disk.exists(path)
+    // The broker crashed between the two renames of a rotation.
+    if (!fileExists && disk.exists(next)) disk.rename(next, path)
     const file = disk.open(path, { create: true })
     this.#file = file
-    if (!isThere) disk.syncDirectory(parentOf(path))
-    const { wholeBytes, lastLine } = endOf(file)
-    const tornBytes = file.sizeBytes() - wholeBytes
-    if (tornBytes > 0) file.truncate(wholeBytes)
-    this.#sizeBytes = wholeBytes
+    if (!fileExists) disk.syncDirectory(parentOf(path))
+    const { validBytes, lastLine } = readTail(file)
+    const tornBytes = file.sizeBytes() - validBytes
+    if (tornBytes > 0) file.truncate(validBytes)
+    this.#sizeBytes = validBytes
     if (lastLine !== null) {
       this.#hash = claimedHash(lastLine) ?? NO_HASH
       this.#sequence = sequenceOf(lastLine)
@@ -132,8 +132,8 @@ export class AuditLog {
   }
 
   /**
-   * `audit.log` becomes `audit.log.1`, that `audit.log.2`, and so on. The next file has its first line before that, or
-   * a crash in between would leave a chain that seems to have been cut.
+   * Renames `audit.log` to `audit.log.1`, that to `audit.log.2`, and so on. The new file gets its first line before the
+   * renames, or a crash could leave a chain that looks truncated.
    */
   #rotate(): void {
     const { disk, path, filesMax } = this.#options
@@ -160,19 +160,19 @@ export class AuditLog {
   }
 }
 
-function endOf(
+function readTail(
   file: DiskFile,
   tailBytes = TAIL_BYTES
-): { readonly wholeBytes: number; readonly lastLine: string | null } {
+): { readonly validBytes: number; readonly lastLine: string | null } {
   const sizeBytes = file.sizeBytes()
   const from = Math.max(0, sizeBytes - tailBytes)
   const tail = Buffer.alloc(sizeBytes - from)
   const text = tail.subarray(0, file.read(tail, from))
   const end = text.lastIndexOf(0x0a)
   const begin = text.subarray(0, Math.max(0, end)).lastIndexOf(0x0a) + 1
-  if (begin === 0 && from > 0) return endOf(file, 2 * tailBytes)
-  if (end < 0) return { wholeBytes: 0, lastLine: null }
-  return { wholeBytes: from + end + 1, lastLine: text.toString('utf8', begin, end) }
+  if (begin === 0 && from > 0) return readTail(file, 2 * tailBytes)
+  if (end < 0) return { validBytes: 0, lastLine: null }
+  return { validBytes: from + end + 1, lastLine: text.toString('utf8', begin, end) }
 }
 
 function sequenceOf(line: string): number {

@@ -3,26 +3,26 @@ import { createHash } from 'node:crypto'
 
 export type AuditFields = Readonly<Record<string, string | number | boolean | null | readonly string[]>>
 
-/** Where a chain begins that has no past. */
+/** The previous hash of the first line of a new chain. */
 export const NO_HASH = '0'.repeat(64)
 
 const SEAL = /^(.*),"hash":"([0-9a-f]{64})"\}$/s
 
-export interface Sealed {
-  /** Without the line end. */
+export interface SealedLine {
+  /** The line, without a trailing newline. */
   readonly line: string
   readonly hash: string
 }
 
-/** One JSON object in one line: whatever clients have sent cannot begin another one. */
-export function seal(fields: AuditFields, previousHash: string): Sealed {
+/** Serializes an event with its hash. JSON escapes newlines, so client input cannot forge a line. */
+export function seal(fields: AuditFields, previousHash: string): SealedLine {
   const body = JSON.stringify(fields).slice(0, -1)
   const hash = hashOf(previousHash, body)
   return { line: `${body},"hash":"${hash}"}`, hash }
 }
 
-/** The hash of a line and what it says; null when it has no seal, or another one than it should. */
-export function open(
+/** Returns the hash and fields of a line, or null if its hash is missing or wrong. */
+export function verifyLine(
   line: string,
   previousHash: string
 ): { readonly hash: string; readonly fields: AuditFields } | null {
@@ -31,7 +31,7 @@ export function open(
   return { hash, fields: JSON.parse(`${body}}`) as AuditFields }
 }
 
-/** The hash that a line claims, for who goes on behind it. */
+/** The hash stored in a line, unverified, from which the writer continues the chain. */
 export function claimedHash(line: string): string | null {
   return SEAL.exec(line)?.[2] ?? null
 }

@@ -4,37 +4,37 @@ import type { Clock, Timer } from '@streambus/base'
 import type { AuditFields } from './chain.ts'
 
 const PERIOD_MS = 60_000
-/** What is longer is not kept to be told again: it stands in the line of the first one. */
-const OWN_LENGTH_MAX = 2_000
+/** Longer details are not kept for the summary line. They appear only in the first line. */
+const DETAILS_LENGTH_MAX = 2_000
 
 export interface Occurrence {
-  /** What it may have in common with thousands: the address that it comes from, the reason. */
+  /** Fields that many occurrences may share, such as the client address or the reason. They define a group. */
   readonly common: AuditFields
-  /** What tells those apart: the name that was tried. */
+  /** Fields that distinguish occurrences within a group, such as the username. */
   readonly own: AuditFields
   /** Fields unique to this occurrence, such as the request id. */
   readonly id: AuditFields
-  /** A user that there is: the first attempt in a minute is told, whatever else happens. */
+  /** An existing user, whose first occurrence in each minute is logged regardless of the limits. */
   readonly user?: string | null
 }
 
 export interface RepetitionLimits {
-  /** So many different ones are told by themselves in a minute; the others are counted. */
+  /** The number of distinct events that are logged individually per minute. The rest are only counted. */
   readonly tellMax: number
-  /** The same of those that have something in common. */
+  /** The same limit for the events of one group. */
   readonly alikeMax: number
 }
 
-interface Told {
+interface Entry {
   readonly event: string
   readonly outcome: string
   readonly fields: AuditFields
   /** The group of related events; null if this entry aggregates many. */
   readonly group: string | null
-  /** Since the last line. */
-  more: number
-  /** It was there a period ago. */
-  isOld: boolean
+  /** The number of occurrences since this entry's last line. */
+  repeatCount: number
+  /** Whether the last period had no repetition. After a second such period, the entry is removed. */
+  isIdle: boolean
 }
 
 type Write = (event: string, outcome: string, fields: AuditFields) => void
@@ -43,11 +43,11 @@ export class Repetitions {
   readonly #write: Write
   readonly #clock: Pick<Clock, 'after'>
   readonly #limits: RepetitionLimits
-  readonly #told = new Map<string, Told>()
-  /** How many of `#told` have the same in common. */
-  readonly #alike = new Map<string, number>()
-  /** Those that are only counted: of a group, or of an event when there are too many groups. */
-  readonly #counted = new Map<string, Told>()
+  readonly #logged = new Map<string, Entry>()
+  /** The number of `#logged` entries in each group. */
+  readonly #groupSizes = new Map<string, number>()
+  /** The events over the limits, counted by group, or by event name if there are too many groups. */
+  readonly #counted = new Map<string, Entry>()
   readonly #users = new Set<string>()
   #timer: Timer | null = null
 
@@ -59,37 +59,36 @@ export class Repetitions {
 
   note(event: string, outcome: string, { common, own, id, user = null }: Occurrence): void {
     const group = JSON.stringify([event, outcome, common])
-    const ownText = JSON.stringify(own)
-    const isLong = ownText.length > OWN_LENGTH_MAX
-    const key = group + (isLong ? createHash('sha256').update(ownText).digest('base64') : ownText)
-    const known = this.#told.get(key)
+    const detailsText = JSON.stringify(own)
+    const isLong = detailsText.length > DETAILS_LENGTH_MAX
+    const key = group + (isLong ? createHash('sha256').update(detailsText).digest('base64') : detailsText)
+    const known = this.#logged.get(key)
     if (known !== undefined) {
-      known.more++
-      // The last to happen is the last to be told: of two settings that alternate it is the one that holds.
-      this.#told.delete(key)
-      this.#told.set(key, known)
+      known.repeatCount++
+      // Summaries follow the order of the last occurrence, so that the last line shows a setting's current value.
+      this.#logged.delete(key)
+      this.#logged.set(key, known)
       return
     }
-    this.#timer ??= this.#clock.after(PERIOD_MS, () => this.#tell())
-    const alike = this.#alike.get(group) ?? 0
+    this.#timer ??= this.#clock.after(PERIOD_MS, () => this.#endPeriod())
+    const groupSize = this.#groupSizes.get(group) ?? 0
     const fields = { ...common, ...own, ...id }
-    const { tellMax, alikeMax } = this.#limits
-    if (this.#told.size < tellMax && alike < alikeMax) {
-      const again = isLong ? { ...common, ...id } : fields
-      this.#told.set(key, { event, outcome, fields: again, group, more: 0, isOld: false })
-      this.#alike.set(group, alike + 1)
+    if (this.#logged.size < this.#limits.tellMax && groupSize < this.#limits.alikeMax) {
+      const summaryFields = isLong ? { ...common, ...id } : fields
+      this.#logged.set(key, { event, outcome, fields: summaryFields, group, repeatCount: 0, isIdle: false })
+      this.#groupSizes.set(group, groupSize + 1)
       return this.#write(event, outcome, fields)
     }
     if (user !== null && this.#isFirstOf(event, user)) return this.#write(event, outcome, fields)
-    this.#count({ event, outcome, fields: common, group: null, more: 0, isOld: false }, group)
+    this.#count({ event, outcome, fields: common, group: null, repeatCount: 0, isIdle: false }, group)
   }
 
-  /** Tells what is still held back, and plans nothing more. */
+  /** Writes the pending summaries and stops the timer. */
   flush(): void {
     this.#timer?.cancel()
     this.#timer = null
-    for (const told of [...this.#told.values(), ...this.#counted.values()]) this.#tellAgain(told)
-    for (const map of [this.#told, this.#alike, this.#counted, this.#users]) map.clear()
+    for (const entry of [...this.#logged.values(), ...this.#counted.values()]) this.#writeSummary(entry)
+    for (const map of [this.#logged, this.#groupSizes, this.#counted, this.#users]) map.clear()
   }
 
   #isFirstOf(event: string, user: string): boolean {
@@ -99,41 +98,41 @@ export class Repetitions {
     return isFirst
   }
 
-  #count(first: Told, group: string): void {
-    const hasRoom = this.#counted.has(group) || this.#counted.size < this.#limits.tellMax
-    const key = hasRoom ? group : `${first.event} ${first.outcome}`
-    const counted = this.#counted.get(key) ?? (hasRoom ? first : { ...first, fields: {} })
-    counted.more++
+  #count(first: Entry, group: string): void {
+    const fits = this.#counted.has(group) || this.#counted.size < this.#limits.tellMax
+    const key = fits ? group : `${first.event} ${first.outcome}`
+    const counted = this.#counted.get(key) ?? (fits ? first : { ...first, fields: {} })
+    counted.repeatCount++
     this.#counted.set(key, counted)
   }
 
-  #tell(): void {
+  #endPeriod(): void {
     this.#timer = null
     this.#users.clear()
-    for (const map of [this.#told, this.#counted]) {
-      for (const [key, told] of map) {
-        if (this.#tellAgain(told)) continue
-        if (told.isOld) this.#forget(map, key, told)
-        told.isOld = true
+    for (const map of [this.#logged, this.#counted]) {
+      for (const [key, entry] of map) {
+        if (this.#writeSummary(entry)) continue
+        if (entry.isIdle) this.#forget(map, key, entry)
+        entry.isIdle = true
       }
     }
-    if (this.#told.size + this.#counted.size > 0) this.#timer = this.#clock.after(PERIOD_MS, () => this.#tell())
+    if (this.#logged.size + this.#counted.size > 0) this.#timer = this.#clock.after(PERIOD_MS, () => this.#endPeriod())
   }
 
-  #tellAgain(told: Told): boolean {
-    const { event, outcome, fields, more } = told
-    if (more === 0) return false
-    told.more = 0
-    told.isOld = false
-    this.#write(event, outcome, { ...fields, repeated: more })
+  #writeSummary(entry: Entry): boolean {
+    const { event, outcome, fields, repeatCount } = entry
+    if (repeatCount === 0) return false
+    entry.repeatCount = 0
+    entry.isIdle = false
+    this.#write(event, outcome, { ...fields, repeated: repeatCount })
     return true
   }
 
-  #forget(map: Map<string, Told>, key: string, { group }: Told): void {
+  #forget(map: Map<string, Entry>, key: string, { group }: Entry): void {
     map.delete(key)
     if (group === null) return
-    const alike = (this.#alike.get(group) ?? 1) - 1
-    if (alike === 0) this.#alike.delete(group)
-    else this.#alike.set(group, alike)
+    const groupSize = (this.#groupSizes.get(group) ?? 1) - 1
+    if (groupSize === 0) this.#groupSizes.delete(group)
+    else this.#groupSizes.set(group, groupSize)
   }
 }

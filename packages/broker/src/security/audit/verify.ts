@@ -1,12 +1,12 @@
 // Checks the hash chain of audit log files.
-import { type AuditFields, NO_HASH, open } from './chain.ts'
+import { type AuditFields, NO_HASH, verifyLine } from './chain.ts'
 
 export interface AuditReport {
   readonly lines: number
-  /** Number of the last event, and its hash: note both elsewhere, and a cut end will be noticed as well. */
+  /** The sequence number and hash of the last event. Store both elsewhere to detect a later truncation. */
   readonly lastSequence: number
   readonly lastHash: string
-  /** Null: everything is as it was written. */
+  /** Null if the hash chain is intact. */
   readonly problem: string | null
 }
 
@@ -15,7 +15,7 @@ export interface AuditFile {
   readonly lines: Iterable<string>
 }
 
-/** Files in the order in which they were written. The first one is believed where it says what came before it. */
+/** Verifies `files`, oldest first. The previous hash in the first line is taken on trust. */
 export function verifyAudit(files: Iterable<AuditFile>): AuditReport {
   let hash: string | null = null
   let sequence = 0
@@ -27,12 +27,12 @@ export function verifyAudit(files: Iterable<AuditFile>): AuditReport {
     let number = 0
     for (const line of lines) {
       number++
-      const opened = open(line, hash ?? previousOf(line))
-      if (opened === null) return report(`${name}:${number} was changed, or lines before it are missing`)
-      const next = Number(opened.fields['seq'])
+      const verified = verifyLine(line, hash ?? previousHashOf(line))
+      if (verified === null) return report(`${name}:${number} was changed, or lines before it are missing`)
+      const next = Number(verified.fields['seq'])
       if (hash !== null && next !== sequence + 1)
         return report(`${name}:${number} is event ${next}, not ${sequence + 1}`)
-      hash = opened.hash
+      hash = verified.hash
       sequence = next
       count++
     }
@@ -40,8 +40,8 @@ export function verifyAudit(files: Iterable<AuditFile>): AuditReport {
   return report(count === 0 ? 'there are no events' : null)
 }
 
-/** Every file begins with the hash that it follows. */
-function previousOf(line: string): string {
+/** The first line of every file has the hash of the line before it. */
+function previousHashOf(line: string): string {
   try {
     const { previous_hash: previous } = JSON.parse(line) as AuditFields
     return typeof previous === 'string' ? previous : NO_HASH

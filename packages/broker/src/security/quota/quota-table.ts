@@ -1,6 +1,6 @@
 // Stores all quotas, and resolves the one that applies to a client.
 
-/** Kafka's names. */
+/** Kafka's names of the quotas. */
 export const QUOTA_KEYS = [
   'producer_byte_rate',
   'consumer_byte_rate',
@@ -9,7 +9,7 @@ export const QUOTA_KEYS = [
 ] as const
 export type QuotaKey = (typeof QUOTA_KEYS)[number]
 
-/** Whom quotas are for. A null name is the default: everybody who has no quota by name. Absent: it does not matter. */
+/** The user and client id of a quota. Null is Kafka's default entity, and an absent field matches every client. */
 export interface QuotaEntity {
   readonly user?: string | null
   readonly clientId?: string | null
@@ -17,12 +17,12 @@ export interface QuotaEntity {
 
 export interface QuotaLimit {
   readonly limit: number
-  /** Clients with the same one share the quota. */
+  /** Clients with the same key share the quota. */
   readonly sharedBy: string
 }
 
-/** Who may be asked for in which order, as Kafka has it: names before defaults, users before client ids. */
-const ORDER = [
+/** Kafka's precedence of [user, client id] entities: names before defaults, users before client ids. */
+const PRECEDENCE = [
   ['name', 'name'],
   ['name', 'default'],
   ['name', 'any'],
@@ -33,7 +33,7 @@ const ORDER = [
   ['any', 'default']
 ] as const
 
-type Match = (typeof ORDER)[number][number]
+type Match = (typeof PRECEDENCE)[number][number]
 
 interface Row {
   readonly entity: QuotaEntity
@@ -48,7 +48,7 @@ export class QuotaTable {
     return this.#rows.size
   }
 
-  /** Another one after every change. */
+  /** Increases with every change. */
   get version(): number {
     return this.#version
   }
@@ -57,7 +57,7 @@ export class QuotaTable {
     yield* this.#rows.values()
   }
 
-  /** Null takes the quota back. */
+  /** A null `limit` removes the quota. */
   set(entity: QuotaEntity, key: QuotaKey, limit: number | null): void {
     this.#version++
     const rowKey = keyOf(entity.user, entity.clientId)
@@ -76,14 +76,14 @@ export class QuotaTable {
     this.#version++
   }
 
-  /** The quota that holds for a client; null: none. */
+  /** The quota that applies to a client, or null if it has none. */
   limitOf(user: string, clientId: string, key: QuotaKey): QuotaLimit | null {
     if (this.#rows.size === 0) return null
-    for (const [ofUser, ofClient] of ORDER) {
-      const row = this.#rows.get(keyOf(nameFor(ofUser, user), nameFor(ofClient, clientId)))
+    for (const [userMatch, clientMatch] of PRECEDENCE) {
+      const row = this.#rows.get(keyOf(nameFor(userMatch, user), nameFor(clientMatch, clientId)))
       const limit = row?.values.get(key)
       if (limit === undefined) continue
-      const sharedBy = keyOf(ofUser === 'any' ? undefined : user, ofClient === 'any' ? undefined : clientId)
+      const sharedBy = keyOf(userMatch === 'any' ? undefined : user, clientMatch === 'any' ? undefined : clientId)
       return { limit, sharedBy }
     }
     return null

@@ -3,38 +3,37 @@ import type { Session } from '../session.ts'
 import type { QuotaKey, QuotaLimit, QuotaTable } from './quota-table.ts'
 import { TokenBucket } from './token-bucket.ts'
 
-/** What a quota allows in so many seconds may be used at once: Kafka's numbers. */
+/** A client may use this many seconds of its quota in one burst. The values are Kafka's. */
 const BURST_SECONDS = 10
-const CHANGES_BURST_SECONDS = 11
+const MUTATION_BURST_SECONDS = 11
 /** Maximum number of quota buckets. Clients choose their ids freely, so the number must be bounded. */
 const BUCKETS_MAX = 10_000
 /** A quota that was set too low by mistake must not stop a client until it is restarted. */
 const THROTTLE_MS_MAX = 300_000
 const REQUEST_THROTTLE_MS_MAX = 1_000
 
-/** Who uses something. */
-export interface Consumer {
+/** The client that a quota is charged to. */
+export interface QuotaClient {
   readonly session: Pick<Session, 'principal'>
   readonly clientId: string
 }
 
-export type Meter = 'produce' | 'fetch' | 'request'
+export type QuotaType = 'produce' | 'fetch' | 'request'
 
-const KEYS: Readonly<Record<Meter, QuotaKey>> = {
+const KEYS: Readonly<Record<QuotaType, QuotaKey>> = {
   produce: 'producer_byte_rate',
   fetch: 'consumer_byte_rate',
   request: 'request_percentage'
 }
 
 export interface QuotaProbe {
-  /** A client has to wait. */
-  throttled(quota: Meter | 'controller', durationMs: number): void
+  throttled(quota: QuotaType | 'controller', durationMs: number): void
 }
 
 export class Quotas {
   readonly #table: QuotaTable
   readonly #probe: QuotaProbe
-  /** In order of use. */
+  /** The token buckets, least recently used first. */
   readonly #buckets = new Map<string, TokenBucket>()
 
   constructor(table: QuotaTable, probe: QuotaProbe) {
@@ -47,47 +46,47 @@ export class Quotas {
     return this.#table.size > 0
   }
 
-  /** Bytes for 'produce' and 'fetch', percent of a second for 'request'. Returns how long the client has to wait. */
-  charge(meter: Meter, consumer: Consumer, amount: number, nowMs: number): number {
-    const quota = this.#table.limitOf(nameOf(consumer), consumer.clientId, KEYS[meter])
+  /** Returns the throttle time. `amount` is bytes for 'produce' and 'fetch', and percent of a second for 'request'. */
+  charge(quotaType: QuotaType, client: QuotaClient, amount: number, nowMs: number): number {
+    const quota = this.#table.limitOf(userOf(client), client.clientId, KEYS[quotaType])
     if (quota === null) return 0
-    const bucket = this.#bucketOf(meter, quota, nowMs)
+    const bucket = this.#bucketOf(quotaType, quota, nowMs)
     bucket.take(amount, quota.limit, nowMs)
-    const longestMs = meter === 'request' ? REQUEST_THROTTLE_MS_MAX : THROTTLE_MS_MAX
+    const longestMs = quotaType === 'request' ? REQUEST_THROTTLE_MS_MAX : THROTTLE_MS_MAX
     const durationMs = Math.min(bucket.debtMs(quota.limit, nowMs), longestMs)
-    if (durationMs > 0) this.#probe.throttled(meter, durationMs)
+    if (durationMs > 0) this.#probe.throttled(quotaType, durationMs)
     return durationMs
   }
 
-  /** The most that one answer may bring. */
-  fetchBytesMax(consumer: Consumer): number {
-    const quota = this.#table.limitOf(nameOf(consumer), consumer.clientId, KEYS.fetch)
+  /** The maximum bytes of records in one fetch response. */
+  fetchBytesMax(client: QuotaClient): number {
+    const quota = this.#table.limitOf(userOf(client), client.clientId, KEYS.fetch)
     return quota === null ? Number.POSITIVE_INFINITY : quota.limit * BURST_SECONDS
   }
 
   /**
-   * Asked before partitions are created or deleted. 0: go on, `count` of them are paid for. Else how long the client
-   * has to wait; nothing is paid for then, unless the change is carried out all the same.
+   * Charges `count` created or deleted partitions to the controller mutation quota, and returns the throttle time. With
+   * `isStrict`, a throttled change is rejected, and so is not charged.
    */
-  chargeChange(
-    consumer: Consumer,
+  chargeMutation(
+    client: QuotaClient,
     count: number,
-    options: { readonly isRefusable: boolean; readonly nowMs: number }
+    options: { readonly isStrict: boolean; readonly nowMs: number }
   ): number {
-    const { isRefusable, nowMs } = options
-    const quota = this.#table.limitOf(nameOf(consumer), consumer.clientId, 'controller_mutation_rate')
+    const { isStrict, nowMs } = options
+    const quota = this.#table.limitOf(userOf(client), client.clientId, 'controller_mutation_rate')
     if (quota === null) return 0
     const bucket = this.#bucketOf('controller', quota, nowMs)
     const debtMs = bucket.debtMs(quota.limit, nowMs)
     if (debtMs > 0) this.#probe.throttled('controller', debtMs)
-    if (debtMs === 0 || !isRefusable) bucket.take(count, quota.limit, nowMs)
+    if (debtMs === 0 || !isStrict) bucket.take(count, quota.limit, nowMs)
     return Math.min(debtMs, THROTTLE_MS_MAX)
   }
 
-  #bucketOf(meter: Meter | 'controller', { limit, sharedBy }: QuotaLimit, nowMs: number): TokenBucket {
-    const key = `${meter} ${sharedBy}`
+  #bucketOf(quotaType: QuotaType | 'controller', { limit, sharedBy }: QuotaLimit, nowMs: number): TokenBucket {
+    const key = `${quotaType} ${sharedBy}`
     const known = this.#buckets.get(key)
-    const burstSeconds = meter === 'controller' ? CHANGES_BURST_SECONDS : BURST_SECONDS
+    const burstSeconds = quotaType === 'controller' ? MUTATION_BURST_SECONDS : BURST_SECONDS
     const bucket = known ?? new TokenBucket(limit, burstSeconds, nowMs)
     if (known !== undefined) this.#buckets.delete(key)
     else if (this.#buckets.size >= BUCKETS_MAX) {
@@ -99,7 +98,7 @@ export class Quotas {
   }
 }
 
-/** Quotas are for names, whatever type of principal has them. */
-function nameOf({ session: { principal } }: Consumer): string {
+/** Quotas apply to a principal's name, without its type. */
+function userOf({ session: { principal } }: QuotaClient): string {
   return principal.slice(principal.indexOf(':') + 1)
 }

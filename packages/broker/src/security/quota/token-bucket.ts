@@ -1,12 +1,12 @@
 // A token bucket: limits usage to a steady rate and allows bursts.
 
-/** May be overdrawn: whoever does that has what it wanted, and waits until the debt is paid. */
+/** A token bucket whose balance may go negative: the request succeeds, and the client then waits for the refill. */
 export class TokenBucket {
   readonly #burstSeconds: number
   #tokens: number
   #lastMs: number
 
-  /** Full at first; holds what comes in `burstSeconds`. */
+  /** The bucket starts full, and holds the tokens of `burstSeconds`. */
   constructor(perSecond: number, burstSeconds: number, nowMs: number) {
     this.#burstSeconds = burstSeconds
     this.#tokens = perSecond * burstSeconds
@@ -18,7 +18,7 @@ export class TokenBucket {
     this.#tokens -= count
   }
 
-  /** How long until the debt is paid; 0: there is none. */
+  /** The time until the balance is no longer negative. */
   debtMs(perSecond: number, nowMs: number): number {
     this.#refill(perSecond, nowMs)
     return this.#tokens >= 0 ? 0 : Math.ceil((-this.#tokens / perSecond) * 1_000)

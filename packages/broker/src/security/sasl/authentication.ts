@@ -1,33 +1,35 @@
 // The SASL state of one connection, and the requests allowed before, during and after authentication.
-import { AuthenticationError, type Conversation, type MechanismName, type Proved } from './mechanism.ts'
+import { type AuthenticatedUser, AuthenticationError, type Conversation, type MechanismName } from './mechanism.ts'
 
 const API_VERSIONS = 18
 const HANDSHAKE = 17
 const AUTHENTICATE = 36
-/** A client needs five at most. */
+/** The limit on requests before authentication completes. A client needs at most five. */
 const REQUESTS_MAX = 20
 
-/** What a listener lets clients authenticate with; one for all of its connections. */
+/** The SASL configuration that all connections of a listener share. */
 export interface SaslRules {
   readonly mechanisms: readonly MechanismName[]
   /** Maximum request size before authentication. */
   readonly frameBytesMax: number
-  /** After it a client has to authenticate again; 0: it need not. */
+  /** The session lifetime, after which a client must re-authenticate. 0 means unlimited. */
   reauthMs(mechanism: MechanismName): number
-  /** How long a refused client waits for its answer. */
+  /** The delay before the response to a failed authentication. */
   readonly failureDelayMs: number
   begin(mechanism: MechanismName): Conversation
 }
 
-/** Hears of every authentication that ends. */
+export interface AuthenticationAttempt {
+  readonly tookMs: number
+  /** Whether it was a re-authentication (KIP-368). */
+  readonly isAgain: boolean
+}
+
+/** Reports the result of every authentication. */
 export interface AuthenticationProbe {
-  succeeded(mechanism: MechanismName, user: string, how: { readonly tookMs: number; readonly isAgain: boolean }): void
-  failed(
-    mechanism: MechanismName,
-    error: AuthenticationError,
-    how: { readonly tookMs: number; readonly isAgain: boolean }
-  ): void
-  /** A connection went on without authenticating again in time. */
+  succeeded(mechanism: MechanismName, user: string, attempt: AuthenticationAttempt): void
+  failed(mechanism: MechanismName, error: AuthenticationError, attempt: AuthenticationAttempt): void
+  /** A client sent a request after its session had expired. */
   expired(): void
 }
 
@@ -38,28 +40,30 @@ export interface AuthenticationOptions {
   readonly onProved: (principal: string) => void
 }
 
-export interface Outcome {
-  /** Null: the client is refused. */
+export interface AuthenticationResult {
+  /** The token for the client, or null if authentication failed. */
   readonly reply: Buffer | null
-  /** In which the client has to authenticate again; 0: never. */
+  /** The time within which the client must re-authenticate. 0 means unlimited. */
   readonly lifetimeMs: number
 }
 
 /**
- *   new       → chosen      SaslHandshake with a mechanism that is served
- *   chosen    → proved      the last token was right
- *   proved    → chosen      SaslHandshake again, if the proof runs out (KIP-368); the name may not change
- *   chosen    → refused     a token was wrong: the connection ends
+ * The states of a connection, and their transitions:
+ *
+ *   new           → chosen          SaslHandshake with an enabled mechanism
+ *   chosen        → authenticated   the last token was valid
+ *   authenticated → chosen          re-authentication of a session that expires (KIP-368); the user must not change
+ *   chosen        → failed          a token was invalid; the connection is closed
  */
-type State = 'new' | 'chosen' | 'proved' | 'refused'
+type State = 'new' | 'chosen' | 'authenticated' | 'failed'
 
 export class Authentication {
   readonly #options: AuthenticationOptions
   #state: State = 'new'
   #mechanism: MechanismName | null = null
-  #conversation: Conversation | null = null
+  #saslServer: Conversation | null = null
   #user: string | null = null
-  #untilMs: number | null = null
+  #expiresAtMs: number | null = null
   #beganMs = 0
   #requestCount = 0
   #isRaw = false
@@ -68,7 +72,7 @@ export class Authentication {
     this.#options = options
   }
 
-  /** Nobody has proved anything on this connection yet. */
+  /** Whether the connection has yet to complete its first authentication. */
   get isPending(): boolean {
     return this.#user === null
   }
@@ -90,56 +94,56 @@ export class Authentication {
     return this.#options.rules.mechanisms
   }
 
-  /** Why a request ends the connection; null: it may be served. Asked before its body is looked at. */
-  refusalOf(apiKey: number): string | null {
-    if (this.#state === 'proved') {
+  /** Why a request must close the connection, or null if it may be handled. Called before its body is decoded. */
+  rejectionOf(apiKey: number): string | null {
+    if (this.#state === 'authenticated') {
       if (apiKey === HANDSHAKE || apiKey === AUTHENTICATE || !this.#hasExpired()) return null
       this.#options.probe.expired()
       return 'the session has expired, and the client did not re-authenticate'
     }
     if (this.isPending && ++this.#requestCount > REQUESTS_MAX)
       return 'the client sent too many requests without completing authentication'
-    const isPart = apiKey === (this.#state === 'new' ? HANDSHAKE : AUTHENTICATE)
-    if (this.#state !== 'refused' && (isPart || apiKey === API_VERSIONS)) return null
+    const isExpected = apiKey === (this.#state === 'new' ? HANDSHAKE : AUTHENTICATE)
+    if (this.#state !== 'failed' && (isExpected || apiKey === API_VERSIONS)) return null
     return 'the client has not authenticated: it needs security.protocol=SASL_SSL or SASL_PLAINTEXT, and sasl.mechanism'
   }
 
-  /** Illegal: it is not the time for it. */
+  /** Handles SaslHandshake. Returns 'illegal' if the current state does not allow a handshake. */
   choose(name: string, version: number): 'chosen' | 'unknown' | 'illegal' {
-    const isRenewable = this.#state === 'proved' && this.#untilMs !== null
+    const isRenewable = this.#state === 'authenticated' && this.#expiresAtMs !== null
     if (this.#state !== 'new' && !isRenewable) return 'illegal'
     const { rules, clock } = this.#options
     const mechanism = rules.mechanisms.find(each => each === name)
     if (mechanism === undefined || (isRenewable && mechanism !== this.#mechanism)) return 'unknown'
     this.#mechanism = mechanism
-    this.#conversation = rules.begin(mechanism)
+    this.#saslServer = rules.begin(mechanism)
     this.#beganMs = clock.monotonicMs()
     this.#isRaw = version === 0
     this.#state = 'chosen'
     return 'chosen'
   }
 
-  /** Null: there is no handshake before it. A refusal takes its time, so that guessing does. */
-  async authenticate(token: Buffer): Promise<Outcome | null> {
-    if (this.#state !== 'chosen' || this.#conversation === null || this.#mechanism === null) return null
+  /** Processes a token, or returns null if no handshake preceded it. Failures are delayed to slow down guessing. */
+  async authenticate(token: Buffer): Promise<AuthenticationResult | null> {
+    if (this.#state !== 'chosen' || this.#saslServer === null || this.#mechanism === null) return null
     const { probe, clock, rules } = this.#options
     const isAgain = this.#user !== null
     try {
-      const { reply, proved } = await this.#conversation.next(token)
-      if (proved === null) return { reply, lifetimeMs: 0 }
-      const lifetimeMs = this.#accept(proved)
-      probe.succeeded(this.#mechanism, proved.user, { tookMs: clock.monotonicMs() - this.#beganMs, isAgain })
+      const { reply, authenticated } = await this.#saslServer.next(token)
+      if (authenticated === null) return { reply, lifetimeMs: 0 }
+      const lifetimeMs = this.#accept(authenticated)
+      probe.succeeded(this.#mechanism, authenticated.user, { tookMs: clock.monotonicMs() - this.#beganMs, isAgain })
       return { reply, lifetimeMs }
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
-      this.#state = 'refused'
+      this.#state = 'failed'
       probe.failed(this.#mechanism, error, { tookMs: clock.monotonicMs() - this.#beganMs, isAgain })
       await new Promise<void>(resolve => void clock.after(rules.failureDelayMs, resolve))
       return { reply: null, lifetimeMs: 0 }
     }
   }
 
-  #accept({ user, untilMs }: Proved): number {
+  #accept({ user, expiresAtMs }: AuthenticatedUser): number {
     if (this.#user !== null && this.#user !== user) {
       throw new AuthenticationError(
         'bad_credentials',
@@ -147,24 +151,24 @@ export class Authentication {
         user
       )
     }
-    const { rules, clock, onProved } = this.#options
+    const { rules, clock } = this.#options
     const nowMs = clock.wallMs()
     const reauthMs = rules.reauthMs(this.#mechanism as MechanismName)
-    const ends = [untilMs, reauthMs > 0 ? nowMs + reauthMs : null].filter(end => end !== null)
-    this.#untilMs = ends.length === 0 ? null : Math.min(...ends)
+    const expiries = [expiresAtMs, reauthMs > 0 ? nowMs + reauthMs : null].filter(expiry => expiry !== null)
+    this.#expiresAtMs = expiries.length === 0 ? null : Math.min(...expiries)
     this.#user = user
-    this.#state = 'proved'
-    this.#conversation = null
-    onProved(`User:${user}`)
-    return this.#untilMs === null ? 0 : Math.max(1, Math.floor(this.#untilMs - nowMs))
+    this.#state = 'authenticated'
+    this.#saslServer = null
+    this.#options.onProved(`User:${user}`)
+    return this.#expiresAtMs === null ? 0 : Math.max(1, Math.floor(this.#expiresAtMs - nowMs))
   }
 
   #hasExpired(): boolean {
-    return this.#untilMs !== null && this.#options.clock.wallMs() > this.#untilMs
+    return this.#expiresAtMs !== null && this.#options.clock.wallMs() > this.#expiresAtMs
   }
 }
 
-/** What a refused client is told: the same for a wrong password and an unknown user. */
-export function refusalText(mechanism: string): string {
+/** The message for the client, which is the same for a wrong password and an unknown user. */
+export function authenticationFailureMessage(mechanism: string): string {
   return `Authentication failed during authentication due to invalid credentials with SASL mechanism ${mechanism}`
 }

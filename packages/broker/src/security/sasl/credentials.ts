@@ -16,7 +16,7 @@ export async function checkPassword(
   known: { readonly listed: ReadonlyMap<string, string>; readonly scram: ScramUsers }
 ): Promise<boolean | null> {
   const listed = known.listed.get(user)
-  if (listed !== undefined) return isSame(listed, password)
+  if (listed !== undefined) return constantTimeEquals(listed, password)
   for (const mechanism of MECHANISMS) {
     const credential = known.scram.find(user, mechanism)
     if (credential !== undefined) return hasPassword(mechanism, credential, password)
@@ -24,7 +24,7 @@ export async function checkPassword(
   return null
 }
 
-function isSame(a: string, b: string): boolean {
+function constantTimeEquals(a: string, b: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   return timingSafeEqual(digest(a), digest(b))
 }

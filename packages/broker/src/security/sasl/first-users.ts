@@ -30,7 +30,7 @@ const OPTION_NAMES = ['name', 'password', 'salt', 'saltedpassword', 'iterations'
 const SALT_BYTES = 18
 const FORMS = `SCRAM-SHA-512=[name=…,password="…"] or [name=…,iterations=…,salt="…",saltedpassword="…"], with ${ITERATIONS_MIN} to ${ITERATIONS_MAX} iterations`
 
-/** One user and mechanism a line; empty lines and lines that begin with # do not count. Problems quote nothing. */
+/** Parses one credential per line, skipping empty lines and # comments. Errors never quote the text. */
 export async function firstUsers(text: string): Promise<readonly FirstUser[] | { readonly problem: string }> {
   const lines = text.split(/\r\n?|\n/).map(line => line.trim())
   const users: FirstUser[] = []
@@ -46,11 +46,11 @@ export async function firstUsers(text: string): Promise<readonly FirstUser[] | {
 async function parseLine(line: string): Promise<FirstUser | null> {
   const [, name, options = ''] = LINE.exec(line) ?? []
   const mechanism = name as ScramMechanism
-  const given = new Map([...options.matchAll(OPTION)].map(([, key = '', quoted, bare = '']) => [key, quoted ?? bare]))
-  const [user = '', password = '', saltText = '', salted = '', count] = OPTION_NAMES.map(key => given.get(key))
+  const values = new Map([...options.matchAll(OPTION)].map(([, key = '', quoted, bare = '']) => [key, quoted ?? bare]))
+  const [user = '', password = '', saltText = '', salted = '', count] = OPTION_NAMES.map(key => values.get(key))
   const iterations = Number(count ?? ITERATIONS_MIN)
   const isInRange = Number.isInteger(iterations) && iterations >= ITERATIONS_MIN && iterations <= ITERATIONS_MAX
-  if (user === '' || !isInRange || [...given.keys()].some(key => !OPTION_NAMES.includes(key))) return null
+  if (user === '' || !isInRange || [...values.keys()].some(key => !OPTION_NAMES.includes(key))) return null
   if (salted === '' ? password === '' : saltText === '') return null
   const salt = saltText === '' ? randomBytes(SALT_BYTES) : Buffer.from(saltText, 'base64')
   const saltedPassword =

@@ -17,7 +17,7 @@ interface Token {
 
 const SKIPPED = /^(?:\s+|\/\/[^\r\n]*|\/\*.*?\*\/)+/s
 const QUOTED = /^(["'])((?:\\.|(?!\1)[^\\\r\n])*)\1/s
-/** More than Java's words, which cannot start with a digit or contain punctuation. */
+/** An unquoted word. Unlike in Java, it may start with a digit or contain punctuation. */
 const WORD = /^[^\s=;"'/#](?:[^\s;"'/=]|\/(?![/*]))*/
 /** In a file, braces delimit the sections. */
 const FILE_WORD = /^[^\s=;"'/#{}](?:[^\s;"'/={}]|\/(?![/*]))*/

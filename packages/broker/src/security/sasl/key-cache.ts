@@ -1,7 +1,7 @@
 // Caches the signing keys of an identity provider (JWKS), and keeps the last ones while the provider is unavailable.
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose'
 
-/** Neither tokens with unknown keys nor an outage make the broker ask more often. */
+/** The minimum time between JWKS requests, even with unknown key ids or during an outage. */
 const COOLDOWN_MS = 30_000
 
 export interface KeyCacheOptions {
@@ -44,7 +44,7 @@ export class KeyCache {
   /** Resolves with the reason why the last attempt failed, or null. */
   async refresh(): Promise<Error | null> {
     const { clock, refreshMs } = this.#options
-    // Without any key nobody can log in, so each login may retry.
+    // Without keys no client can log in, so each login may retry.
     const waitMs = this.#keys === null ? 0 : Math.min(COOLDOWN_MS, refreshMs)
     if (this.#loading === null && clock.monotonicMs() - this.#attemptedMs >= waitMs) {
       this.#attemptedMs = clock.monotonicMs()

@@ -1,23 +1,22 @@
 // Interface of a SASL mechanism: a token exchange that ends with a username or an authentication error.
 
-/** Kafka's names. */
 export type MechanismName = 'PLAIN' | 'SCRAM-SHA-256' | 'SCRAM-SHA-512' | 'OAUTHBEARER'
 
-export interface Proved {
+export interface AuthenticatedUser {
   readonly user: string
-  /** Wall time at which the proof runs out; null: never. */
-  readonly untilMs: number | null
+  /** The wall-clock time at which the credential expires, or null if it does not. */
+  readonly expiresAtMs: number | null
 }
 
-export interface Step {
+export interface SaslStep {
   readonly reply: Buffer
-  /** Null: the client has more to say. */
-  readonly proved: Proved | null
+  /** Null until the token exchange is complete. */
+  readonly authenticated: AuthenticatedUser | null
 }
 
-/** One authentication. `next` gets what the client sends, and throws or rejects with AuthenticationError. */
+/** The server side of one token exchange. `next` throws or rejects with AuthenticationError. */
 export interface Conversation {
-  next(token: Buffer): Step | Promise<Step>
+  next(token: Buffer): SaslStep | Promise<SaslStep>
 }
 
 export type FailureReason =
@@ -28,11 +27,11 @@ export type FailureReason =
   | 'unsupported'
   | 'malformed'
 
-/** The message is for the operator's log. Clients hear less: not whether a user exists. */
+/** The message is only for the broker's log, because clients must not learn whether a user exists. */
 export class AuthenticationError extends Error {
   override readonly name = 'AuthenticationError'
   readonly reason: FailureReason
-  /** As the client has given it; null: it got no further. */
+  /** The username that the client sent, or null if the exchange failed before that. */
   readonly user: string | null
 
   constructor(reason: FailureReason, message: string, user: string | null = null) {
@@ -42,4 +41,4 @@ export class AuthenticationError extends Error {
   }
 }
 
-export const NOTHING = Buffer.alloc(0)
+export const EMPTY_TOKEN = Buffer.alloc(0)

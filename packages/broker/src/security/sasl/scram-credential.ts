@@ -4,17 +4,17 @@ import { promisify } from 'node:util'
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
-/** Kafka's numbers of the mechanisms. */
+/** The mechanisms by their code in the Kafka protocol. */
 export const SCRAM_CODES: ReadonlyMap<number, ScramMechanism> = new Map([
   [1, 'SCRAM-SHA-256'],
   [2, 'SCRAM-SHA-512']
 ])
 
-/** Kafka's limits. */
+/** Kafka's bounds on the iteration count. */
 export const ITERATIONS_MIN = 4_096
 export const ITERATIONS_MAX = 16_384
 
-/** Bytes as base64. Whoever has it can check a password and cannot use it to log in, but could guess it. */
+/** The salt and keys are base64. They do not suffice to log in, but allow offline guessing of the password. */
 export interface ScramCredential {
   readonly salt: string
   readonly storedKey: string
@@ -57,9 +57,9 @@ export function saltPassword(
 
 export function credentialOf(
   mechanism: ScramMechanism,
-  given: { readonly saltedPassword: Uint8Array; readonly salt: Uint8Array; readonly iterations: number }
+  input: { readonly saltedPassword: Uint8Array; readonly salt: Uint8Array; readonly iterations: number }
 ): ScramCredential {
-  const { saltedPassword, salt, iterations } = given
+  const { saltedPassword, salt, iterations } = input
   return {
     salt: Buffer.from(salt).toString('base64'),
     storedKey: digest(mechanism, hmac(mechanism, saltedPassword, 'Client Key')).toString('base64'),
@@ -68,7 +68,7 @@ export function credentialOf(
   }
 }
 
-/** For mechanisms that bring the password itself. */
+/** Checks a cleartext password, such as PLAIN sends, against a SCRAM credential. */
 export async function hasPassword(
   mechanism: ScramMechanism,
   credential: ScramCredential,

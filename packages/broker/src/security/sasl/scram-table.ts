@@ -2,7 +2,7 @@
 import type { ScramUsers } from './credentials.ts'
 import type { ScramCredential, ScramMechanism } from './scram-credential.ts'
 
-/** Names come from clients. */
+/** Uses Maps, because clients choose the usernames. */
 export class ScramTable implements ScramUsers {
   readonly #users = new Map<string, Map<ScramMechanism, ScramCredential>>()
 
@@ -32,7 +32,7 @@ export class ScramTable implements ScramUsers {
     return this.#users.get(user)?.get(mechanism)
   }
 
-  /** Null: none any more. */
+  /** A null `credential` deletes it. */
   set(user: string, mechanism: ScramMechanism, credential: ScramCredential | null): void {
     const credentials = this.#users.get(user) ?? new Map<ScramMechanism, ScramCredential>()
     if (credential === null) credentials.delete(mechanism)

@@ -1,7 +1,7 @@
 // The server's side of SASL SCRAM (RFC 5802, RFC 7677): clients prove that they know a password, and never send it.
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { ScramUsers } from './credentials.ts'
-import { AuthenticationError, type Conversation, type Step } from './mechanism.ts'
+import { AuthenticationError, type Conversation, type SaslStep } from './mechanism.ts'
 import {
   digest,
   hashBytes,
@@ -16,49 +16,49 @@ const CLIENT_FIRST = /^([ny],(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+
 const CLIENT_FINAL = /^(c=([^,]*),r=([^,]*)(?:,.*)?),p=([^,]*)$/s
 const NONCE_BYTES = 18
 
-/** Unknown users get a salt, too, and always the same one: an attempt does not tell whether a user exists. */
+/** Derives a stable fake salt for unknown users, so that an attempt does not reveal whether a user exists. */
 const SECRET = randomBytes(32)
 
-interface Opened {
+interface ExchangeState {
   readonly user: string
   readonly credential: ScramCredential | null
   readonly header: string
-  /** What the client has to repeat: its own and ours. */
+  /** The nonces that are accepted in the client-final message. */
   readonly nonces: readonly string[]
-  /** What both sides sign, up to the client's last message. */
-  readonly said: string
+  /** The start of the AuthMessage that both sides sign: the client-first and server-first messages. */
+  readonly authMessagePrefix: string
 }
 
 export function scram(mechanism: ScramMechanism, users: ScramUsers, nonce = newNonce()): Conversation {
-  let opened: Opened | null = null
-  let isOver = false
+  let state: ExchangeState | null = null
+  let isComplete = false
   return {
-    next(token): Step {
-      if (isOver)
+    next(token): SaslStep {
+      if (isComplete)
         throw new AuthenticationError('malformed', 'the client sent a message after the SCRAM exchange had completed')
-      if (opened !== null) {
-        isOver = true
-        return finish(mechanism, opened, token.toString('utf8'))
+      if (state !== null) {
+        isComplete = true
+        return handleClientFinal(mechanism, state, token.toString('utf8'))
       }
-      const begun = begin(mechanism, { users, serverNonce: nonce }, token.toString('utf8'))
-      opened = begun.opened
-      return { reply: begun.reply, proved: null }
+      const firstStep = handleClientFirst(mechanism, { users, serverNonce: nonce }, token.toString('utf8'))
+      state = firstStep.state
+      return { reply: firstStep.reply, authenticated: null }
     }
   }
 }
 
-function begin(
+function handleClientFirst(
   mechanism: ScramMechanism,
   { users, serverNonce }: { readonly users: ScramUsers; readonly serverNonce: string },
   text: string
-): { readonly opened: Opened; readonly reply: Buffer } {
-  const [, header = '', actsFor = '', bare, name = '', clientNonce = '', extensions = ''] =
+): { readonly state: ExchangeState; readonly reply: Buffer } {
+  const [, header = '', authorizationId = '', bare, name = '', clientNonce = '', extensions = ''] =
     CLIENT_FIRST.exec(text) ?? []
   const user = unescaped(name)
   if (bare === undefined || user === null) {
     throw new AuthenticationError('malformed', 'the SCRAM client-first message is malformed')
   }
-  if (actsFor !== '' && unescaped(actsFor) !== user) {
+  if (authorizationId !== '' && unescaped(authorizationId) !== user) {
     throw new AuthenticationError('bad_credentials', 'the authorization id differs from the username', user)
   }
   if (/(^|,)tokenauth=true(,|$)/i.test(extensions)) {
@@ -73,17 +73,21 @@ function begin(
   const nonce = clientNonce + serverNonce
   const first = `r=${nonce},s=${salt},i=${credential?.iterations ?? ITERATIONS_MIN}`
   return {
-    opened: { user, credential, header, nonces: [nonce, clientNonce + nonce], said: `${bare},${first}` },
+    state: { user, credential, header, nonces: [nonce, clientNonce + nonce], authMessagePrefix: `${bare},${first}` },
     reply: Buffer.from(first)
   }
 }
 
-function finish(mechanism: ScramMechanism, { user, credential, header, nonces, said }: Opened, text: string): Step {
-  const [, withoutProof = '', binding = '', theirNonce, proofText = ''] = CLIENT_FINAL.exec(text) ?? []
-  // librdkafka up to 2.6.0 has its own nonce there twice; what it signs has it, too.
+function handleClientFinal(
+  mechanism: ScramMechanism,
+  { user, credential, header, nonces, authMessagePrefix }: ExchangeState,
+  text: string
+): SaslStep {
+  const [, withoutProof = '', binding = '', receivedNonce, proofText = ''] = CLIENT_FINAL.exec(text) ?? []
+  // librdkafka up to 2.6.0 sends and signs a nonce that has the client's part twice.
   if (
-    theirNonce === undefined ||
-    !nonces.includes(theirNonce) ||
+    receivedNonce === undefined ||
+    !nonces.includes(receivedNonce) ||
     Buffer.from(binding, 'base64').toString('utf8') !== header
   ) {
     throw new AuthenticationError(
@@ -92,27 +96,27 @@ function finish(mechanism: ScramMechanism, { user, credential, header, nonces, s
       user
     )
   }
-  const signed = `${said},${withoutProof}`
+  const signed = `${authMessagePrefix},${withoutProof}`
   const proof = Buffer.from(proofText, 'base64')
   const storedKey = Buffer.from(credential?.storedKey ?? '', 'base64')
   if (proof.length !== hashBytes(mechanism)) {
     throw new AuthenticationError('malformed', 'the SCRAM client proof has the wrong length', user)
   }
-  // The same work for users that do not exist.
+  // Unknown users cost the same work, so that timing does not reveal them.
   const signature = hmac(mechanism, storedKey, signed)
   const clientKey = Buffer.from(proof.map((byte, i) => byte ^ (signature[i] as number)))
-  const theirKey = digest(mechanism, clientKey)
+  const computedKey = digest(mechanism, clientKey)
   if (credential === null) {
     const message = `the user does not exist or has no ${mechanism} credential`
     throw new AuthenticationError('unknown_user', message, user)
   }
-  if (!timingSafeEqual(theirKey, storedKey))
+  if (!timingSafeEqual(computedKey, storedKey))
     throw new AuthenticationError('bad_credentials', 'the password is wrong', user)
-  const ours = hmac(mechanism, Buffer.from(credential.serverKey, 'base64'), signed).toString('base64')
-  return { reply: Buffer.from(`v=${ours}`), proved: { user, untilMs: null } }
+  const serverSignature = hmac(mechanism, Buffer.from(credential.serverKey, 'base64'), signed).toString('base64')
+  return { reply: Buffer.from(`v=${serverSignature}`), authenticated: { user, expiresAtMs: null } }
 }
 
-/** Null: there is an equals sign that stands for nothing. */
+/** Decodes a SCRAM username. Returns null if it has an invalid escape sequence. */
 function unescaped(name: string): string | null {
   if (/=(?!2C|3D)/.test(name)) return null
   return name.replaceAll('=2C', ',').replaceAll('=3D', '=')

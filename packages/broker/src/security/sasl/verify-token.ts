@@ -1,6 +1,6 @@
 // Verifies OAUTHBEARER tokens with the issuer's keys.
 import { errors, type JWTPayload, type JWTVerifyGetKey, jwtVerify } from 'jose'
-import { AuthenticationError, type Proved } from './mechanism.ts'
+import { type AuthenticatedUser, AuthenticationError } from './mechanism.ts'
 import type { VerifyToken } from './oauth-bearer.ts'
 
 export interface TokenRules {
@@ -10,7 +10,7 @@ export interface TokenRules {
   readonly skewSeconds: number
 }
 
-/** Public keys only: a token signed with a secret, or with nothing, is none. */
+/** Only asymmetric algorithms: HMAC and unsigned tokens are rejected. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA']
 const TOKEN_LENGTH_MAX = 64 * 1024
 
@@ -25,20 +25,20 @@ export function verifierWith(keys: JWTVerifyGetKey, rules: TokenRules): VerifyTo
         clockTolerance: rules.skewSeconds,
         requiredClaims: ['exp', rules.nameClaim]
       })
-      return proved(payload, rules.nameClaim)
+      return userOf(payload, rules.nameClaim)
     } catch (error) {
       if (error instanceof AuthenticationError) throw error
       if (error instanceof errors.JWTExpired) throw new AuthenticationError('expired', 'the token has expired')
-      // Also when the keys cannot be had: nobody is let in without them.
+      // This includes a failure to load the JWKS: without it, no client is authenticated.
       throw new AuthenticationError('invalid_token', `the token cannot be accepted: ${(error as Error).message}`)
     }
   }
 }
 
-function proved(payload: JWTPayload, nameClaim: string): Proved {
+function userOf(payload: JWTPayload, nameClaim: string): AuthenticatedUser {
   const user = payload[nameClaim]
   if (typeof user !== 'string' || user === '') {
     throw new AuthenticationError('invalid_token', `the token has no username in its claim ${nameClaim}`)
   }
-  return { user, untilMs: (payload.exp ?? 0) * 1000 }
+  return { user, expiresAtMs: (payload.exp ?? 0) * 1000 }
 }

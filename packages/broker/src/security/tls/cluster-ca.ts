@@ -8,7 +8,9 @@ const CERTIFICATE = 'cluster.ssl.ca.location'
 const KEY = 'cluster.ssl.ca.key.location'
 
 export interface ClusterCa extends KeyAndCertificate {
-  /** Up to the root, which OpenSSL needs. Only `certificate` itself may have signed a broker's certificate. */
+  /**
+   * The chain up to the root, which OpenSSL needs. Only `certificate` itself may have signed a broker's certificate.
+   */
   readonly chain: string
 }
 

@@ -23,7 +23,7 @@ const TEXT: Readonly<Record<number, (content: Buffer) => string>> = {
   0x1e: content => Buffer.from(content).swap16().toString('utf16le')
 }
 
-/** From the last attribute to the first. `certificate` is DER that OpenSSL has read before. */
+/** Formats the subject, last attribute first. `certificate` is DER that OpenSSL has already parsed. */
 export function subjectOf(certificate: Buffer): string {
   return elementsOf(subjectFieldOf(certificate).content)
     .reverse()
@@ -43,7 +43,7 @@ function attribute({ content }: DerElement): string {
   return `${name}=${escaped.replaceAll(/^[ \r]+|[ \r]+$/g, blanks => blanks.replaceAll(/./gs, '\\$&'))}`
 }
 
-/** `2.5.4.5`. */
+/** Formats an OID in dotted notation, such as `2.5.4.5`. */
 function dotted(type: Buffer): string {
   const numbers: number[] = []
   let number = 0

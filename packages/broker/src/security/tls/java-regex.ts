@@ -1,7 +1,7 @@
 // Translates a regular expression from Java's syntax to JavaScript's. What has no exact translation is an error.
 
 export interface JavaRegex {
-  /** For the flag `v`. Java's group N is the named group `gN`. */
+  /** The pattern for a RegExp with the flag `v`. Java's group N is the named group `gN`. */
   readonly source: string
   readonly groupCount: number
   readonly groupNumbers: ReadonlyMap<string, number>
@@ -16,7 +16,7 @@ const LINE_TERMINATORS = String.raw`\n\r\x85\u2028\u2029`
 const END = String.raw`(?=(?:\r\n|[${LINE_TERMINATORS}])?$)`
 const SPACE = String.raw`\x20\t-\r`
 const PUNCTUATION = String.raw`\x21-\x2f\x3a-\x40\x5b-\x60\x7b-\x7e`
-/** By the letter after the backslash; its upper case is the complement. */
+/** Character classes by their escape letter. The upper-case letter is the complement. */
 const CLASSES: ReadonlyMap<string, string> = new Map([
   ['d', '0-9'],
   ['w', 'A-Za-z0-9_'],
@@ -74,7 +74,7 @@ class Translator {
     return match
   }
 
-  /** Up to the end of the enclosing group, which is also where inline flags end. */
+  /** Translates up to the end of the enclosing group, which is also where inline flags end. */
   #sequence(outer: Flags): string {
     const flags = { ...outer }
     let source = ''
@@ -93,7 +93,7 @@ class Translator {
     return mode === '+' ? this.#atomic(`(?:${atom})${count}`) : `(?:${atom})${count}${mode}`
   }
 
-  /** A lookahead never backtracks. */
+  /** Emulates an atomic group with a lookahead, which never backtracks. */
   #atomic(source: string): string {
     const name = `a${++this.#atomicCount}`
     return `(?:(?=(?<${name}>${source}))\\k<${name}>)`

@@ -15,12 +15,12 @@ export interface TlsSettings {
   readonly 'ssl.truststore.certificates': string
 }
 
-/** For `tls.createSecureContext`. */
+/** The options for `tls.createSecureContext`. */
 export interface TlsMaterial {
   readonly cert: string
   readonly key: string
   readonly passphrase?: string
-  /** Who may sign certificates of clients. */
+  /** The CAs that are trusted to sign client certificates. */
   readonly ca?: readonly string[]
 }
 
@@ -33,7 +33,7 @@ export interface TlsSources {
   readonly readKeystore: (bytes: Buffer, password: string) => Keystore
 }
 
-/** A sentence for the operator. It quotes no key and no password. */
+/** A TLS configuration error for the operator. Its message never contains a key or a password. */
 export class TlsProblem extends Error {
   override readonly name = 'TlsProblem'
 }
@@ -42,7 +42,7 @@ const FILE_BYTES_MAX = 4 * 1024 * 1024
 const DER_SEQUENCE = 0x30
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([\s\S]*?)-----END \1-----/g
 
-/** Throws TlsProblem. What a file holds is told by its content: `ssl.keystore.type` is often wrong, as Java allows. */
+/** Throws TlsProblem. Detects a file's format from its content, because Java tolerates a wrong `ssl.keystore.type`. */
 export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMaterial {
   const { disk } = sources
   const ca = readTrustAnchors(sources, settings)
@@ -64,10 +64,12 @@ export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMat
   }
   const bytes = readTlsFile(disk, 'ssl.keystore.location', location)
   if (!isPem(bytes)) {
-    const { 'ssl.keystore.password': ofStore, 'ssl.key.password': ofKey } = settings
+    const { 'ssl.keystore.password': storePassword, 'ssl.key.password': keyPassword } = settings
     const entry = inKeystore(`ssl.keystore.location ${location}`, () =>
       // An empty password opens a JKS file, whose key may have another password, but no PKCS12 file.
-      sources.readKeystore(bytes, ofStore || (bytes[0] === DER_SEQUENCE ? ofKey : '')).keyEntry(ofKey || ofStore)
+      sources
+        .readKeystore(bytes, storePassword || (bytes[0] === DER_SEQUENCE ? keyPassword : ''))
+        .keyEntry(keyPassword || storePassword)
     )
     if (entry === null) throw new TlsProblem(`ssl.keystore.location ${location} has no private key entry`)
     return { ...common, cert: entry.chain.join(''), key: entry.key }
@@ -78,7 +80,7 @@ export function readMaterial(sources: TlsSources, settings: TlsSettings): TlsMat
 
 /** The certificates of a PEM text, in its order. Throws TlsProblem. */
 export function certificatesIn(pem: string, where: string): readonly X509Certificate[] {
-  return blocks(pem, type => type.endsWith('CERTIFICATE')).map(block => {
+  return pemBlocks(pem, type => type.endsWith('CERTIFICATE')).map(block => {
     try {
       return new X509Certificate(block)
     } catch {
@@ -91,8 +93,8 @@ function keyPair(
   { cert, key, where }: { readonly cert: string; readonly key: string; readonly where: string },
   passphrase: string
 ): TlsMaterial {
-  const certificates = blocks(cert, type => type.endsWith('CERTIFICATE'))
-  const keys = blocks(key, type => type.endsWith('PRIVATE KEY'))
+  const certificates = pemBlocks(cert, type => type.endsWith('CERTIFICATE'))
+  const keys = pemBlocks(key, type => type.endsWith('PRIVATE KEY'))
   if (certificates.length === 0) throw new TlsProblem(`${where} has no certificate ("-----BEGIN CERTIFICATE-----")`)
   if (keys[0] === undefined) {
     throw new TlsProblem(
@@ -118,7 +120,7 @@ export function readTrustAnchors({ disk, readKeystore }: TlsSources, settings: T
     if (trustAnchors.length > 0) return trustAnchors
     throw new TlsProblem(`${where} has no trusted certificate entry: add one with keytool -importcert`)
   }
-  const certificates = blocks(pemText(bytes), type => type.endsWith('CERTIFICATE'))
+  const certificates = pemBlocks(pemText(bytes), type => type.endsWith('CERTIFICATE'))
   if (certificates.length === 0) throw new TlsProblem(`${name} has no certificate ("-----BEGIN CERTIFICATE-----")`)
   return certificates
 }
@@ -141,7 +143,7 @@ function inKeystore<T>(where: string, read: () => T): T {
   }
 }
 
-/** The text itself, or that of the file that it names. */
+/** Returns `text` if it is PEM, and otherwise the content of the file that it names. */
 function pemOf(disk: Disk, name: string, text: string): string {
   if (text.includes('-----BEGIN')) return text
   if (text.trim() === '') throw new TlsProblem(`${name} is not set`)
@@ -154,8 +156,8 @@ function pemOf(disk: Disk, name: string, text: string): string {
   }
 }
 
-/** Written anew: a PEM text in a properties file is often one long line. */
-function blocks(text: string, isWanted: (type: string) => boolean): readonly string[] {
+/** Extracts PEM blocks and rewraps their lines, because PEM in a properties file is often one long line. */
+function pemBlocks(text: string, isWanted: (type: string) => boolean): readonly string[] {
   return [...text.matchAll(PEM_BLOCK)]
     .filter(([, type = '']) => isWanted(type))
     .map(([whole, type = '', body = '']) => {
@@ -166,7 +168,7 @@ function blocks(text: string, isWanted: (type: string) => boolean): readonly str
     })
 }
 
-/** `name`: of the setting. Throws TlsProblem. */
+/** Reads the file that the setting `name` refers to. Throws TlsProblem. */
 export function readTlsFile(disk: Disk, name: string, path: string): Buffer {
   try {
     const sizeBytes = disk.sizeOf(path)

@@ -8,7 +8,7 @@ const DEFAULT = 'DEFAULT'
 /** Null: the rule does not match. */
 type Rule = (subject: string) => string | null
 
-/** What is wrong with the rules, as the rest of a sentence; null: nothing. */
+/** Returns the syntax error in the rules, or null if they are valid. */
 export function mappingProblem(text: string): string | null {
   try {
     principalMapper(text)
@@ -73,7 +73,7 @@ function templateOf(replacement: string, { groupCount, groupNumbers }: JavaRegex
   })
 }
 
-/** Commas separate rules, and stand in patterns: a rule ends where the next one begins. */
+/** Patterns may contain commas too, so only a comma before `RULE:` or `DEFAULT` separates rules. */
 function split(text: string): readonly string[] {
   const rules = text.split(/,\s*(?=RULE:|DEFAULT\s*(?:,|$))/).map(rule => rule.trim())
   return rules.filter(rule => rule !== '')

@@ -2,7 +2,7 @@ import { apiVersionsApi, encodeRequestFrame } from '@streambus/protocol'
 import { describe, expect, test } from 'vitest'
 import type { AnyHandler } from '../../../src/handlers/handler.ts'
 import { HandlerRegistry } from '../../../src/handlers/registry.ts'
-import type { Exchange, RequestName } from '../../../src/net/pipeline/exchange.ts'
+import type { Exchange, RequestIdentity } from '../../../src/net/pipeline/exchange.ts'
 import { Pipeline } from '../../../src/net/pipeline/pipeline.ts'
 import { RequestClock } from '../../../src/net/pipeline/request-clock.ts'
 import { type RequestTrack, SILENT_REQUEST_PROBE, type Surplus } from '../../../src/net/pipeline/request-probe.ts'
@@ -19,7 +19,7 @@ const PEER = {
 
 function setup(handle: () => unknown = () => Promise.reject(new Error('planted'))) {
   const surplus: Surplus[] = []
-  const closed: { reason: string; request: RequestName | undefined }[] = []
+  const closed: { reason: string; request: RequestIdentity | undefined }[] = []
   const bugs: { api: string; track: RequestTrack }[] = []
   const failed: RequestTrack[] = []
   const finished: RequestTrack[] = []

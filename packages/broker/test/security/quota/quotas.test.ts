@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type QuotaEntity, QuotaTable } from '../../../src/security/quota/quota-table.ts'
-import { type Meter, Quotas } from '../../../src/security/quota/quotas.ts'
+import { Quotas, type QuotaType } from '../../../src/security/quota/quotas.ts'
 import { TokenBucket } from '../../../src/security/quota/token-bucket.ts'
 
 /** As in Kafka's documentation: the first that exists holds. */
@@ -69,7 +69,7 @@ function open(limits: Partial<Record<Parameters<QuotaTable['set']>[1], number>>)
   const throttled: string[] = []
   const quotas = new Quotas(table, { throttled: (quota, ms) => void throttled.push(`${quota} ${ms}`) })
   const ann = { session: { principal: 'User:ann' }, clientId: 'app' }
-  const charge = (meter: Meter, amount: number, nowMs: number) => quotas.charge(meter, ann, amount, nowMs)
+  const charge = (meter: QuotaType, amount: number, nowMs: number) => quotas.charge(meter, ann, amount, nowMs)
   return { quotas, throttled, ann, charge }
 }
 
@@ -87,8 +87,8 @@ test('waits are those that Kafka has', () => {
 
 test('changes are refused while earlier ones are not paid for', () => {
   const { quotas, ann } = open({ controller_mutation_rate: 2 })
-  const change = (count: number, nowMs: number, isRefusable = true) =>
-    quotas.chargeChange(ann, count, { isRefusable, nowMs })
+  const change = (count: number, nowMs: number, isStrict = true) =>
+    quotas.chargeMutation(ann, count, { isStrict, nowMs })
   expect(change(32, 0)).toBe(0)
   expect(change(1, 0)).toBe(5_000)
   expect(change(1, 4_000)).toBe(1_000)

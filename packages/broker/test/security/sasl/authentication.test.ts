@@ -9,7 +9,7 @@ const [METADATA, API_VERSIONS, HANDSHAKE, AUTHENTICATE] = [3, 18, 17, 36] as con
 const byName: Conversation = {
   next(token) {
     if (String(token) === 'wrong') throw new AuthenticationError('bad_credentials', 'no')
-    return { reply: Buffer.alloc(0), proved: { user: String(token), untilMs: null } }
+    return { reply: Buffer.alloc(0), authenticated: { user: String(token), expiresAtMs: null } }
   }
 }
 
@@ -43,14 +43,14 @@ function begun(rules: Partial<SaslRules> = {}) {
 
 test('nothing is served before the name is proved but what leads to it', async () => {
   const { authentication, principals, enter } = begun()
-  expect([API_VERSIONS, HANDSHAKE].map(key => authentication.refusalOf(key))).toEqual([null, null])
+  expect([API_VERSIONS, HANDSHAKE].map(key => authentication.rejectionOf(key))).toEqual([null, null])
   for (const key of [METADATA, AUTHENTICATE, 0, 127])
-    expect(authentication.refusalOf(key)).toMatch(/has not authenticated/)
+    expect(authentication.rejectionOf(key)).toMatch(/has not authenticated/)
   expect(await authentication.authenticate(Buffer.from('ann'))).toBeNull()
   expect(authentication.choose('GSSAPI', 1)).toBe('unknown')
   expect(await enter('ann')).toEqual({ reply: Buffer.alloc(0), lifetimeMs: 0 })
   expect(principals).toEqual(['User:ann'])
-  expect(authentication.refusalOf(METADATA)).toBeNull()
+  expect(authentication.rejectionOf(METADATA)).toBeNull()
   expect(authentication.choose('PLAIN', 1)).toBe('illegal')
 })
 
@@ -63,13 +63,13 @@ test('a refused client may do nothing more, also not try again', async () => {
   expect(events).toEqual(['PLAIN bad_credentials'])
   expect(principals).toEqual([])
   for (const key of [METADATA, API_VERSIONS, HANDSHAKE, AUTHENTICATE])
-    expect(authentication.refusalOf(key)).not.toBeNull()
+    expect(authentication.rejectionOf(key)).not.toBeNull()
   expect(authentication.choose('PLAIN', 1)).toBe('illegal')
 })
 
 test('whoever asks on and on without a name is sent away', () => {
   const { authentication } = begun()
-  const answers = Array.from({ length: 21 }, () => authentication.refusalOf(API_VERSIONS))
+  const answers = Array.from({ length: 21 }, () => authentication.rejectionOf(API_VERSIONS))
   expect(answers.findIndex(answer => answer !== null)).toBe(20)
 })
 
@@ -80,10 +80,10 @@ test('a proof that runs out is renewed by the same user with the same mechanism'
   expect(authentication.choose('SCRAM-SHA-256', 1)).toBe('unknown')
   expect(await enter('ann')).toMatchObject({ lifetimeMs: 1_000 })
   clock.advance(900)
-  expect(authentication.refusalOf(METADATA)).toBeNull()
+  expect(authentication.rejectionOf(METADATA)).toBeNull()
   clock.advance(200)
-  expect(authentication.refusalOf(HANDSHAKE)).toBeNull()
-  expect(authentication.refusalOf(METADATA)).toMatch(/session has expired/)
+  expect(authentication.rejectionOf(HANDSHAKE)).toBeNull()
+  expect(authentication.rejectionOf(METADATA)).toMatch(/session has expired/)
   const other = enter('eve')
   await Promise.resolve()
   clock.advance(0)

@@ -31,15 +31,15 @@ async function enter(token: string, flag = 'n') {
   const conversation = oauthBearer(verifierWith(keys, RULES))
   const step = await conversation.next(Buffer.from(`${flag},,\x01auth=Bearer ${token}\x01\x01`))
   // A refused client is told, and ends it itself.
-  return step.proved === null ? conversation.next(Buffer.from('\x01')) : step
+  return step.authenticated === null ? conversation.next(Buffer.from('\x01')) : step
 }
 
 test('a token of the issuer names its user, until it runs out', async () => {
-  expect(await enter(await sign())).toMatchObject({ proved: { user: 'ann', untilMs: (NOW + 600) * 1000 } })
+  expect(await enter(await sign())).toMatchObject({ authenticated: { user: 'ann', expiresAtMs: (NOW + 600) * 1000 } })
 })
 
 test('a client that supports channel binding says so with the GS2 flag y', async () => {
-  expect(await enter(await sign(), 'y')).toMatchObject({ proved: { user: 'ann' } })
+  expect(await enter(await sign(), 'y')).toMatchObject({ authenticated: { user: 'ann' } })
   await expect(enter(await sign(), 'p=tls-unique')).rejects.toThrow('malformed OAUTHBEARER')
 })
 

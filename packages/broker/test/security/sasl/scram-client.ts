@@ -1,6 +1,6 @@
 // A client's side of SCRAM, to test the server's with.
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
-import type { Conversation, Step } from '../../../src/security/sasl/mechanism.ts'
+import type { Conversation, SaslStep } from '../../../src/security/sasl/mechanism.ts'
 
 export interface Login {
   readonly user: string
@@ -20,7 +20,7 @@ const escaped = (name: string): string => name.replaceAll('=', '=3D').replaceAll
 export async function login(
   conversation: Conversation,
   options: Login
-): Promise<Step & { readonly isServerRight: boolean }> {
+): Promise<SaslStep & { readonly isServerRight: boolean }> {
   const { user, password, hash, header = 'n,,', nonce = 'abc', repeatsNonce = false, change = text => text } = options
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest()
   const bare = `n=${escaped(user)},r=${nonce}`

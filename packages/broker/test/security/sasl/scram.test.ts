@@ -25,7 +25,7 @@ test('the example of RFC 7677', async () => {
     Buffer.from(`c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,${proof}`)
   )
   expect(String(last.reply)).toBe('v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=')
-  expect(last.proved).toEqual({ user: 'user', untilMs: null })
+  expect(last.authenticated).toEqual({ user: 'user', expiresAtMs: null })
 })
 
 test('whoever knows the password comes in, and nobody else', async () => {
@@ -36,7 +36,7 @@ test('whoever knows the password comes in, and nobody else', async () => {
       const users = await usersWith(user, password, mechanism)
       const hash = mechanism === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
       const right = await login(scram(mechanism, users), { user, password, hash })
-      expect(right).toMatchObject({ proved: { user }, isServerRight: true })
+      expect(right).toMatchObject({ authenticated: { user }, isServerRight: true })
       if (other === password) return
       await expect(login(scram(mechanism, users), { user, password: other, hash })).rejects.toThrow('password is wrong')
     }),
@@ -80,5 +80,5 @@ test('unknown users get a salt that does not change, and nothing is said twice',
 test('a client that supports channel binding, which the broker does not offer, is accepted', async () => {
   const users = await usersWith('ann', 'secret', 'SCRAM-SHA-256')
   const options = { user: 'ann', password: 'secret', hash: 'sha256', header: 'y,,' } as const
-  expect(await login(scram('SCRAM-SHA-256', users), options)).toMatchObject({ proved: { user: 'ann' } })
+  expect(await login(scram('SCRAM-SHA-256', users), options)).toMatchObject({ authenticated: { user: 'ann' } })
 })
