@@ -14,7 +14,7 @@ import { LazyPatterns } from '../src/coordinator/group/consumer/lazy-patterns.ts
 import { SILENT_GROUP_PROBE } from '../src/coordinator/group/group-probe.ts'
 import { shareStateHandlers } from '../src/coordinator/group/share/share-state-rpcs.ts'
 import { SILENT_TRANSACTION_PROBE } from '../src/coordinator/transaction/transaction-probe.ts'
-import { currentConfigs } from '../src/handlers/current-configs.ts'
+import { currentConfigs } from '../src/handlers/config-catalogue.ts'
 import { CACHED_PARTITIONS_MAX, FetchSessions } from '../src/handlers/fetch/fetch-sessions.ts'
 import { createRegistry } from '../src/handlers/index.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'

@@ -1,10 +1,11 @@
 // Describes broker, topic and group settings in the form that Kafka's tools show.
-import { ConfigSource, type DynamicLayers, dynamicProblem, effectiveValues, type Layer, layersOf } from './dynamic.ts'
+
+import { ConfigSource, dynamicProblem, effectiveValues, type Layer, layersOf } from './dynamic.ts'
 import { groupValue } from './group.ts'
 import { GROUP_CONFIG_NAMES, GROUP_CONFIGS, type GroupSetting, isGroupConfigName } from './group-schema.ts'
 import { isIgnoredSetting } from './ignored-dynamic.ts'
 import { isPublicKafkaSetting, isSecret, kafkaTypeCode } from './kafka-settings.ts'
-import { listenerSetting } from './listener-settings.ts'
+import { type DynamicLayers, listenerSetting } from './listener-settings.ts'
 import type { Config } from './load.ts'
 import { isSettingName, SETTING_NAMES, SETTINGS } from './schema.ts'
 import type { Setting, SettingKind } from './setting.ts'

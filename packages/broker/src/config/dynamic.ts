@@ -1,19 +1,12 @@
 // Combines settings that were changed at run time with those that the broker was started with.
+
 import { ignoredSettingProblem } from './ignored-dynamic.ts'
 import { isKafkaSetting } from './kafka-settings.ts'
-import { listenerSetting } from './listener-settings.ts'
+import { type DynamicLayers, listenerSetting } from './listener-settings.ts'
 import type { Config } from './load.ts'
 import { type ConfigValues, isSettingName, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
 import type { Setting } from './setting.ts'
 import { didYouMean } from './suggest.ts'
-
-/** Settings changed at run time, as text, from the metadata log. */
-export interface DynamicLayers {
-  /** The per-broker settings of this broker. */
-  readonly broker: ReadonlyMap<string, string>
-  /** The cluster-wide defaults. */
-  readonly clusterDefault: ReadonlyMap<string, string>
-}
 
 /** The part of the metadata image that holds the dynamic broker settings. */
 export interface DynamicConfigs {
@@ -101,4 +94,24 @@ function dynamicValue(name: SettingName, { broker, clusterDefault }: DynamicLaye
     if (parsed !== null && 'value' in parsed) return parsed.value
   }
   return null
+}
+
+/** The broker's current settings: the static configuration with the dynamic settings applied. */
+export class EffectiveSettings {
+  values: ConfigValues
+  readonly #config: Config
+
+  constructor(config: Config) {
+    this.#config = config
+    this.values = config.values
+  }
+
+  /** Applies the dynamic settings of `image`. False if the broker has never had any, so that nothing changed. */
+  update(image: DynamicConfigs): boolean {
+    const layers = dynamicLayers(this.#config, image)
+    if (layers.broker.size === 0 && layers.clusterDefault.size === 0 && this.values === this.#config.values)
+      return false
+    this.values = effectiveValues(this.#config, layers)
+    return true
+  }
 }

@@ -1,4 +1,5 @@
 // Resolves the security settings of a listener from all their spellings: global, per listener and per mechanism.
+import type { ClusterConfig } from './cluster-settings.ts'
 import type { ListenerAddress, Protocol } from './listeners.ts'
 import type { ConfigValues } from './schema.ts'
 import type { Setting, ValueOf } from './setting.ts'
@@ -19,6 +20,7 @@ export interface ListenerConfig {
   readonly ofListeners: ReadonlyMap<string, { readonly text: string }>
 }
 
+/** The dynamic settings from the metadata log: this broker's own, and the cluster-wide defaults. */
 export type DynamicLayers = Readonly<Record<'broker' | 'clusterDefault', ReadonlyMap<string, string>>>
 type HttpPorts = Readonly<Record<'adminListener' | 'schemaRegistryListener', { readonly isTls: boolean } | null>>
 
@@ -140,4 +142,71 @@ export function resolveListener(
     return other !== null && other.value !== '' && other.rank < rank ? '' : value
   }
   return Object.fromEntries(NAMES.map(name => [name, valueOf(name)])) as ListenerValues
+}
+
+/** Kafka's images write `-` as three underscores and `_` as two; one is accepted as well. */
+function variableForm(text: string): string {
+  return text.replaceAll(/[^a-z0-9]+/gi, '_').toUpperCase()
+}
+
+/**
+ * `LISTENER_NAME_SASL_SSL_PLAIN_SASL_JAAS_CONFIG` → `listener.name.sasl_ssl.plain.sasl.jaas.config`. Null: the variable
+ * has no listener prefix. `listeners`: the names of the broker's listeners, which a variable does not delimit.
+ */
+export function listenerSettingOf(variable: string, listeners: readonly string[]): string | null {
+  const [, rest] = /^LISTENER_NAME_(.+)$/.exec(variableForm(variable)) ?? []
+  if (rest === undefined) return null
+  const known = [...listeners, ...HTTP_LISTENERS]
+    .filter(name => rest.startsWith(`${variableForm(name)}_`))
+    .sort((a, b) => b.length - a.length)
+  // A listener that this broker does not have ends where a setting begins.
+  const others = Array.from(rest.matchAll(/_/g), ({ index }) => rest.slice(0, index))
+  const candidates = (names: readonly string[]) =>
+    names.map(listener => {
+      const tail = rest.slice(variableForm(listener).length + 1)
+      const mechanism = MECHANISM_PREFIXES.find(each => tail.startsWith(`${variableForm(each)}_`))
+      const plain = tail.slice(mechanism === undefined ? 0 : mechanism.length + 1).replaceAll('_', '.')
+      const name = ['listener.name', listener, mechanism, plain].filter(part => part !== undefined).join('.')
+      return { name: name.toLowerCase(), isSetting: Object.hasOwn(LISTENER_SETTINGS, plain.toLowerCase()) }
+    })
+  const found = candidates([...known, ...others]).find(({ isSetting }) => isSetting) ?? candidates(known)[0]
+  return found?.name ?? null
+}
+
+/** Warns of security settings that are valid but, as in Kafka, apply to no listener of this broker. */
+export function securityNotes(
+  config: ListenerConfig & { readonly cluster: ClusterConfig },
+  controller: ListenerAddress | null
+): readonly string[] {
+  const { values, listeners, ofListeners, cluster } = config
+  const notes: string[] = []
+  const known = new Set([...listeners.map(({ name }) => name), ...HTTP_LISTENERS].map(name => name.toLowerCase()))
+  const orphans = [...ofListeners.keys()].filter(name => !known.has(splitPrefix(name)?.listener ?? ''))
+  if (orphans.length > 0)
+    notes.push(`these settings belong to no client listener of this broker: ${orphans.join(', ')}`)
+  if (controller !== null && cluster.listener === null && values['cluster.listener'] === 'auto') {
+    notes.push(
+      `listener ${controller.name} is not opened: other brokers can join only if cluster.ssl.ca.location is set`
+    )
+  }
+  return notes
+}
+
+/** Earlier releases applied a global ssl.client.auth to SASL_SSL listeners, so an upgrade may admit more clients. */
+export function clientAuthWarnings(
+  config: ListenerConfig,
+  { broker, clusterDefault }: DynamicLayers
+): readonly string[] {
+  const plain = 'ssl.client.auth'
+  const global = broker.get(plain) ?? clusterDefault.get(plain) ?? config.values[plain]
+  if (global.toLowerCase() === 'none') return []
+  const given = [...config.ofListeners.keys(), ...broker.keys(), ...clusterDefault.keys()].map(name =>
+    name.toLowerCase()
+  )
+  return config.listeners.flatMap(({ name }, at) => {
+    const own = `listener.name.${name.toLowerCase()}.${plain}`
+    if (config.protocols[at] !== 'SASL_SSL' || given.includes(own)) return []
+    const effect = `the SASL_SSL listener ${name} does not request a client certificate`
+    return [`${effect}, because a global ${plain} does not apply to it (KIP-684): set ${own}=${global}, or =none`]
+  })
 }

@@ -1,9 +1,10 @@
 // Loads the configuration from flags, environment and files, and reports all errors together.
 import { type ClusterConfig, clusterConfig, clusterNotes } from './cluster-settings.ts'
+import { type Diagnostics, type RawValue, type Settings, textIn } from './entries.ts'
 import { ConfigErrors } from './errors.ts'
-import { MOUNTED_PROPERTIES } from './kafka-image/files.ts'
 import { readKafkaImage } from './kafka-image/read-image.ts'
-import { listenerSetting } from './listener-settings.ts'
+import { MOUNTED_PROPERTIES } from './kafka-image/variables.ts'
+import { listenerSetting, securityNotes } from './listener-settings.ts'
 import {
   type Address,
   controllerListeners,
@@ -13,11 +14,8 @@ import {
   parseAddress,
   parseListeners
 } from './listeners.ts'
-import { expandPath } from './paths.ts'
 import { type ConfigValues, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
-import { securityNotes } from './security-notes.ts'
 import type { Setting } from './setting.ts'
-import { type Diagnostics, type RawValue, type Settings, textIn } from './sort-entries.ts'
 import { type Environment, readEnvironment, readFile, readFlags, readsKafkaVariables } from './sources.ts'
 
 /** The broker's static configuration, which is immutable. */
@@ -297,4 +295,39 @@ function checkDirectories(directories: readonly string[], problems: string[]): v
     if (seen.has(plain)) problems.push(`log.dirs has ${directory} twice: list each directory once`)
     seen.add(plain)
   }
+}
+
+export interface PathContext {
+  /** The user's home directory, where it is known. */
+  readonly home: string | undefined
+  readonly isWindows: boolean
+}
+
+/** `file:///C:/data` → `C:/data`, and `~\data` → `~/data`. Windows accepts either separator. */
+function withSlashes(text: string): string {
+  return text.replace(/^file:\/\/(\/(?=[A-Za-z]:)|(?=\/))/, '').replace(/^~\\/, '~/')
+}
+
+/** Expands `~` and `file://` in a path, or returns the reason why the path is clearly mistyped. */
+export function expandPath(
+  text: string,
+  { home, isWindows }: PathContext
+): { readonly path: string } | { readonly problem: string } {
+  const path = isWindows ? withSlashes(text) : text.replace(/^file:\/\/(?=\/)/, '')
+  if (/["'“”„‘’]$|^["'“”„‘’]/u.test(path)) return { problem: 'it begins or ends with a quote: remove it' }
+  if (/^\[|\]$/.test(path))
+    return { problem: 'it begins or ends with a bracket: separate directories with commas only' }
+  if (/\p{Cc}/u.test(path)) return { problem: 'it has a line break or another control character: remove it' }
+  if (/^\$|\$\{|^%\w+%/.test(path)) return { problem: 'variables are not expanded: use the full path' }
+  if (!isWindows && /^[A-Za-z]:([\\/]|$)|^\\\\/.test(path)) {
+    return { problem: 'it is a Windows path, but this system is not Windows' }
+  }
+  if (/^\w{2,}:\/\//.test(path)) return { problem: 'it is a URL, not a local directory' }
+  if (path.includes(';') || (!isWindows && /^\/.*:\//.test(path))) {
+    return { problem: 'it looks like several paths: separate them with commas' }
+  }
+  if (path !== '~' && !path.startsWith('~/')) return { path }
+  if (home === undefined || home === '')
+    return { problem: 'the home directory is unknown (HOME is not set): use the full path' }
+  return { path: home.replace(/\/+$/, '') + path.slice(1) }
 }

@@ -1,5 +1,5 @@
 // Reads settings from Java `.properties` files, the format that Kafka uses.
-import type { Entry } from './entry.ts'
+import type { Entry } from './entries.ts'
 
 /** Returns the entries in file order. A name may occur more than once. */
 export function readProperties(path: string, text: string): readonly Entry[] {

@@ -1,7 +1,7 @@
 // Reads settings from YAML files, with nested or dotted names.
 import type * as Yaml from 'yaml'
 import type { Alias, Document, LineCounter, Pair, ParsedNode, Scalar, YAMLMap, YAMLSeq } from 'yaml'
-import { type Entry, withoutQuotes } from './entry.ts'
+import { type Entry, withoutQuotes } from './entries.ts'
 
 /** Limits on nesting and aliases, so that a malicious file cannot exhaust memory. */
 const DEPTH_MAX = 20

@@ -1,19 +1,8 @@
-/** The data of the settings reference: broker settings by subject, topic settings and group settings. */
 import { GROUP_CONFIG_NAMES, GROUP_CONFIGS, type GroupSetting } from './group-schema.ts'
+import { SETTINGS_BY_SUBJECT } from './schema.ts'
 import type { Setting, SettingKind } from './setting.ts'
-import { ACCESS_SETTINGS } from './settings/access.ts'
-import { ADMIN_SETTINGS } from './settings/admin.ts'
-import { DISK_SETTINGS } from './settings/disk.ts'
-import { GROUP_SETTINGS } from './settings/groups.ts'
-import { LOG_SETTINGS } from './settings/log.ts'
-import { METRICS_SETTINGS } from './settings/metrics.ts'
-import { REMOTE_SETTINGS } from './settings/remote.ts'
-import { AUTHENTICATION_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
-import { SERVER_SETTINGS } from './settings/server.ts'
-import { SHARE_GROUP_SETTINGS } from './settings/share-groups.ts'
-import { TRACING_SETTINGS } from './settings/tracing.ts'
-import { TRANSACTION_SETTINGS } from './settings/transactions.ts'
 import { TOPIC_SETTING_NAMES, TOPIC_SETTINGS } from './topic-schema.ts'
+/** The data of the settings reference: broker settings by subject, topic settings and group settings. */
 
 export interface ReferenceRow {
   readonly name: string
@@ -35,25 +24,9 @@ export interface SettingsReference {
   readonly group: readonly ReferenceRow[]
 }
 
-const SUBJECTS = [
-  ['Broker and network', SERVER_SETTINGS],
-  ['Access control', ACCESS_SETTINGS],
-  ['TLS', TLS_SETTINGS],
-  ['Authentication', { ...SASL_SETTINGS, ...AUTHENTICATION_SETTINGS }],
-  ['Logs', LOG_SETTINGS],
-  ['Disks and clock', DISK_SETTINGS],
-  ['Tiered storage and backup', REMOTE_SETTINGS],
-  ['Consumer groups', GROUP_SETTINGS],
-  ['Share groups', SHARE_GROUP_SETTINGS],
-  ['Transactions', TRANSACTION_SETTINGS],
-  ['Metrics', METRICS_SETTINGS],
-  ['Admin port', ADMIN_SETTINGS],
-  ['Tracing', TRACING_SETTINGS]
-] as const
-
 export function settingsReference(): SettingsReference {
   return {
-    broker: SUBJECTS.map(([title, settings]) => ({
+    broker: SETTINGS_BY_SUBJECT.map(([title, settings]) => ({
       title,
       rows: Object.entries(settings).map(([name, setting]) => row(name, setting as Setting<unknown>))
     })),

@@ -31,6 +31,23 @@ export const SETTINGS = {
   ...TRACING_SETTINGS
 } as const
 
+/** The same settings by subject, for the reference. */
+export const SETTINGS_BY_SUBJECT = [
+  ['Broker and network', SERVER_SETTINGS],
+  ['Access control', ACCESS_SETTINGS],
+  ['TLS', TLS_SETTINGS],
+  ['Authentication', { ...SASL_SETTINGS, ...AUTHENTICATION_SETTINGS }],
+  ['Logs', LOG_SETTINGS],
+  ['Disks and clock', DISK_SETTINGS],
+  ['Tiered storage and backup', REMOTE_SETTINGS],
+  ['Consumer groups', GROUP_SETTINGS],
+  ['Share groups', SHARE_GROUP_SETTINGS],
+  ['Transactions', TRANSACTION_SETTINGS],
+  ['Metrics', METRICS_SETTINGS],
+  ['Admin port', ADMIN_SETTINGS],
+  ['Tracing', TRACING_SETTINGS]
+] as const
+
 export type SettingName = keyof typeof SETTINGS
 
 /** A value for every setting, typed by the table: `values['log.segment.bytes']` is a number. */

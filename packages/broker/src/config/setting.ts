@@ -179,7 +179,7 @@ export function optional<T>(base: Setting<T>): Setting<T | null> {
 }
 
 /** Items without the spaces around them; empty ones are dropped. */
-function splitList(text: string): string[] {
+export function splitList(text: string): string[] {
   return text
     .split(',')
     .map(each => each.trim())

@@ -1,6 +1,6 @@
 // Converts the settings of a share group to the form that its coordinator and the partition leaders use.
 import { groupValue } from './group.ts'
-import { type OffsetReset, parseOffsetReset } from './offset-reset.ts'
+import { type OffsetReset, parseOffsetReset } from './group-schema.ts'
 import type { ConfigValues } from './schema.ts'
 
 export interface ShareGroupSettings {

@@ -1,10 +1,9 @@
 // Reads settings from configuration files, environment variables and command-line flags.
-import { type Entry, withoutQuotes } from './entry.ts'
-import { listenerSettingOf } from './listener-variables.ts'
+import { ALIASES, classifyEntries, type Diagnostics, type Entry, type Settings, withoutQuotes } from './entries.ts'
+import { listenerSettingOf } from './listener-settings.ts'
 import { readProperties } from './read-properties.ts'
 import { readYaml } from './read-yaml.ts'
 import { environmentName, SETTING_NAMES } from './schema.ts'
-import { ALIASES, classifyEntries, type Diagnostics, type Settings } from './sort-entries.ts'
 import { didYouMean } from './suggest.ts'
 
 /** Reads a YAML or `.properties` file. */

@@ -1,8 +1,8 @@
 // Finds the configuration files of a broker that is being started, and loads its configuration.
 import { decodeText, TextError } from '@streambus/base'
-import { withoutQuotes } from './entry.ts'
+import { withoutQuotes } from './entries.ts'
 import { ConfigErrors } from './errors.ts'
-import { mountedProperties } from './kafka-image/files.ts'
+import { mountedProperties } from './kafka-image/variables.ts'
 import { type Config, type ConfigInput, loadConfig } from './load.ts'
 import { DEFAULTS_VARIABLE, type Environment, FILE_VARIABLE, readsKafkaVariables } from './sources.ts'
 

@@ -19,7 +19,7 @@ import { RemoteMiss } from '../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../replica/replica.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Access } from '../security/access.ts'
-import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
+import { confirmLeaders, type Unconfirmed } from './current-leaders.ts'
 import type { Handler } from './handler.ts'
 import type { StorageErrorListener } from './storage-error.ts'
 

@@ -17,12 +17,11 @@ import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { AdvertisedBrokers } from './advertised-brokers.ts'
+import { AdvertisedBrokers, addressOf } from './advertised-brokers.ts'
 import { authorizedOperationsOf, clusterOperations } from './authorized-operations.ts'
-import { addressOf } from './broker-address.ts'
+import { missingTopicError } from './errors.ts'
 import type { Answer, Handler, RequestContext } from './handler.ts'
-import { missingTopicError } from './missing-topic.ts'
-import { encodeSliced, mapSequentially } from './one-by-one.ts'
+import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
 type TopicResponse = Input<MetadataResponse>['topics'][number]
 type TopicRequest = NonNullable<MetadataRequest['topics']>[number]

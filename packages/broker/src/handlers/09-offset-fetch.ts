@@ -14,7 +14,7 @@ import { errorNameOf, type FetchedOffset, type GroupCoordinator } from '../coord
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced, mapConcurrently } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const TOP_LEVEL_ERROR_VERSION = 2
 const BATCHED_VERSION = 8

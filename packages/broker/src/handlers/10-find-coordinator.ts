@@ -10,7 +10,7 @@ import {
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import { addressOf } from './broker-address.ts'
+import { addressOf } from './advertised-brokers.ts'
 import type { Handler } from './handler.ts'
 
 const GROUP = 0

@@ -3,8 +3,8 @@
 // reason. v9: a leader that need not assign (KIP-814).
 import { Errors, type JoinGroupRequest, type JoinGroupResponse, joinGroupApi } from '@streambus/protocol'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import { memberHost } from '../security/session.ts'
 import type { Handler } from './handler.ts'
-import { memberHost } from './member-host.ts'
 
 const NULLABLE_PROTOCOL_VERSION = 7
 

@@ -12,7 +12,7 @@ import {
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced, mapConcurrently } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const UNKNOWN_IS_ERROR_VERSION = 6
 

@@ -4,7 +4,7 @@ import { Errors, type ListGroupsRequest, type ListGroupsResponse, listGroupsApi 
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced } from './one-by-one.ts'
+import { encodeSliced } from './time-slicing.ts'
 
 export function listGroupsHandler({
   groups,

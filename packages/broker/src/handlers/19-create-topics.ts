@@ -10,16 +10,16 @@ import {
   type Input,
   ZERO_UUID
 } from '@streambus/protocol'
-import { storedText } from '../config/stored-text.ts'
 import type { Commands, CreatedTopic, NewTopic, PlannedBefore, Refusal } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
+import { storedText } from './config-changes.ts'
 import { invalid } from './config-resource.ts'
+import { THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
 import type { Handler, RequestContext } from './handler.ts'
-import { encodeSliced, mapSequentially } from './one-by-one.ts'
-import { THROTTLED, TOPIC_CHANGE_DENIED } from './refusals.ts'
+import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
 const CONFIGS_SINCE = 5
 /** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */

@@ -14,9 +14,9 @@ import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { invalid } from './config-resource.ts'
+import { THROTTLED } from './errors.ts'
 import type { Handler, RequestContext } from './handler.ts'
-import { mapSequentially } from './one-by-one.ts'
-import { THROTTLED } from './refusals.ts'
+import { mapSequentially } from './time-slicing.ts'
 
 const IDS_SINCE = 6
 const DISABLED_SINCE = 3

@@ -6,8 +6,8 @@ import type { ProducerIds } from '../coordinator/transaction/producer-ids.ts'
 import type { ProducerName } from '../coordinator/transaction/transaction.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { transactionErrorOf } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { transactionErrorOf } from './transaction-error.ts'
 
 const FENCED_VERSION = 4
 

@@ -13,7 +13,7 @@ import { epochEnd, whenLoaded } from '../replica/across-tiers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Access } from '../security/access.ts'
-import { confirmLeaders, type Unconfirmed } from './confirm-leaders.ts'
+import { confirmLeaders, type Unconfirmed } from './current-leaders.ts'
 import type { Handler } from './handler.ts'
 
 /** How long an epoch that ends in a remote segment waits for its index. The other partitions wait with it. */

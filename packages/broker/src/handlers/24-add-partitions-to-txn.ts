@@ -11,8 +11,8 @@ import type { TransactionCoordinator } from '../coordinator/transaction/transact
 import type { MetadataImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { Access } from '../security/access.ts'
+import { transactionErrorOf } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { transactionErrorOf } from './transaction-error.ts'
 
 const FENCED_VERSION = 2
 

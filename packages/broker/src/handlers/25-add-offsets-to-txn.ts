@@ -7,8 +7,8 @@ import {
   Errors
 } from '@streambus/protocol'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
+import { transactionErrorOf } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { transactionErrorOf } from './transaction-error.ts'
 
 const FENCED_VERSION = 2
 

@@ -2,8 +2,8 @@
 // producer gets a new epoch for its next transaction (KIP-890).
 import { type EndTxnRequest, type EndTxnResponse, Errors, endTxnApi } from '@streambus/protocol'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
+import { transactionErrorOf } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { transactionErrorOf } from './transaction-error.ts'
 
 const FENCED_VERSION = 2
 const EPOCH_VERSION = 5

@@ -15,7 +15,7 @@ import type { PartitionSet } from '../replica/replica-manager.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { Handler } from './handler.ts'
-import { mapConcurrently } from './one-by-one.ts'
+import { mapConcurrently } from './time-slicing.ts'
 
 type Marker = WriteTxnMarkersRequest['markers'][number]
 

@@ -12,9 +12,9 @@ import type { Commit } from '../coordinator/group/offsets/offset-verbs.ts'
 import type { TransactionStarts } from '../coordinator/transaction/transaction-starts.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
+import { transactionErrorOf } from './errors.ts'
 import type { Handler } from './handler.ts'
 import { parseCommits } from './offset-commits.ts'
-import { transactionErrorOf } from './transaction-error.ts'
 import { verifyWithCoordinator } from './transaction-start.ts'
 
 /** From this version on, the offsets are added to the transaction implicitly (KIP-890). */

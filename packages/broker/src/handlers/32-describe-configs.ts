@@ -15,11 +15,11 @@ import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import { type ConfigCatalogue, describeSettings, STRING_TYPE } from './config-catalogue.ts'
 import { type ConfigTarget, invalid, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced, mapSequentially } from './one-by-one.ts'
-import { PROTOCOL_VERSION } from './release-level.ts'
+import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
 /** A response has about 10 KiB per resource. Tools that describe many topics send far smaller batches. */
 const RESOURCES_MAX = 10_000
+const PROTOCOL_VERSION = { name: 'inter.broker.protocol.version', value: '4.0-IV3' } as const
 
 type ResourceRequest = DescribeConfigsRequest['resources'][number]
 type ResourceResponse = Input<DescribeConfigsResponse>['results'][number]

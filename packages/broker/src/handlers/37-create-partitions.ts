@@ -9,9 +9,9 @@ import {
 } from '@streambus/protocol'
 import { type Commands, PARTITIONS_PER_REQUEST_MAX, type Refusal } from '../controller/controller.ts'
 import { invalid } from './config-resource.ts'
+import { THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { mapSequentially } from './one-by-one.ts'
-import { THROTTLED, TOPIC_CHANGE_DENIED } from './refusals.ts'
+import { mapSequentially } from './time-slicing.ts'
 
 /** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */
 const THROTTLED_SINCE = 3

@@ -3,9 +3,9 @@
 import type { Clock } from '@streambus/base'
 import { type DeleteGroupsRequest, type DeleteGroupsResponse, deleteGroupsApi } from '@streambus/protocol'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './group-errors.ts'
+import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { mapConcurrently } from './one-by-one.ts'
+import { mapConcurrently } from './time-slicing.ts'
 
 export function deleteGroupsHandler({
   groups,

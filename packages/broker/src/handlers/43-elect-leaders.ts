@@ -9,8 +9,8 @@ import {
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { byTopic, partitionErrorFields } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { byTopic, partitionErrorFields } from './partition-answers.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1

@@ -9,8 +9,8 @@ import type { ClusterCommands, Reassignment } from '../controller/cluster-comman
 import { originalReplicas } from '../controller/reassignment.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { byTopic, type PartitionResponse, partitionErrorFields } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { byTopic, type PartitionResponse, partitionErrorFields } from './partition-answers.ts'
 
 export function alterPartitionReassignmentsHandler({
   cluster,

@@ -9,7 +9,7 @@ import {
 import type { MemberProgress, QuorumAdmin, QuorumDescription } from '../controller/quorum/quorum-admin.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { addressOf } from './broker-address.ts'
+import { addressOf } from './advertised-brokers.ts'
 import type { Handler } from './handler.ts'
 
 /** Kafka's name for the metadata log. */

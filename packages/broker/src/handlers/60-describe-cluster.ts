@@ -7,8 +7,8 @@ import {
   Errors
 } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
+import { addressOf } from './advertised-brokers.ts'
 import { clusterOperations, OPERATIONS_OMITTED } from './authorized-operations.ts'
-import { addressOf } from './broker-address.ts'
 import type { Handler } from './handler.ts'
 
 const BROKERS = 1

@@ -10,7 +10,7 @@ import {
 } from '@streambus/protocol'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced, mapSequentially } from './one-by-one.ts'
+import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
 type PartitionResponse = Input<DescribeProducersResponse>['topics'][number]['partitions'][number]
 type Partitions = Pick<PartitionSet, 'leader' | 'find'>

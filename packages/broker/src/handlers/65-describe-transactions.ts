@@ -10,9 +10,9 @@ import {
 } from '@streambus/protocol'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
 import type { Access } from '../security/access.ts'
+import { transactionErrorOf } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced, mapConcurrently } from './one-by-one.ts'
-import { transactionErrorOf } from './transaction-error.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 type TransactionResponse = Input<DescribeTransactionsResponse>['transactionStates'][number]
 

@@ -11,9 +11,9 @@ import {
 import { loadPatternCompiler } from '../coordinator/group/consumer/subscription-regex.ts'
 import { isTransactionState, type Transaction } from '../coordinator/transaction/transaction.ts'
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
+import { transactionErrorOf } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced } from './one-by-one.ts'
-import { transactionErrorOf } from './transaction-error.ts'
+import { encodeSliced } from './time-slicing.ts'
 
 /** Time budget per event loop turn: matching a pattern can take half a millisecond per id. */
 const TURN_MS = 5

@@ -9,8 +9,8 @@ import {
 import { fromList, toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import { memberHost } from '../security/session.ts'
 import type { Handler } from './handler.ts'
-import { memberHost } from './member-host.ts'
 
 export function consumerGroupHeartbeatHandler({
   groups

@@ -14,7 +14,7 @@ import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-c
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced, mapConcurrently } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const CLASSIC = 0
 const CONSUMER = 1

@@ -10,8 +10,8 @@ import {
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { authorizedOperationsOf } from './authorized-operations.ts'
+import { missingTopicError } from './errors.ts'
 import type { Handler, RequestContext } from './handler.ts'
-import { missingTopicError } from './missing-topic.ts'
 
 const PARTITIONS_PER_PAGE_MAX = 2_000
 

@@ -6,6 +6,7 @@ import {
 } from '@streambus/protocol'
 import { toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import { memberHost } from '../security/session.ts'
 import {
   coordinatorErrorFields,
   type ErrorFields,
@@ -13,9 +14,8 @@ import {
   GROUP_DENIED,
   NO_ERROR,
   TOPIC_DENIED
-} from './group-errors.ts'
+} from './errors.ts'
 import type { Handler } from './handler.ts'
-import { memberHost } from './member-host.ts'
 
 export function shareGroupHeartbeatHandler({
   groups

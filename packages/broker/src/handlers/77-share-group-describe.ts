@@ -11,9 +11,9 @@ import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
-import { coordinatorErrorFields, type ErrorFields, errorFields, GROUP_DENIED, NO_ERROR } from './group-errors.ts'
+import { coordinatorErrorFields, type ErrorFields, errorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced, mapConcurrently } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const HIDDEN_TOPICS = errorFields(
   'TOPIC_AUTHORIZATION_FAILED',

@@ -13,9 +13,9 @@ import { asOutcome } from '../partition-access/access-error.ts'
 import type { PartitionReader } from '../partition-access/partition-reader.ts'
 import type { ShareProgress } from '../rpc/share-state.ts'
 import type { Access } from '../security/access.ts'
-import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './group-errors.ts'
+import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './errors.ts'
 import type { Handler } from './handler.ts'
-import { encodeSliced, mapConcurrently } from './one-by-one.ts'
+import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const LAG_VERSION = 1
 /** After this time without a response from a partition's leader, its lag is unknown. */

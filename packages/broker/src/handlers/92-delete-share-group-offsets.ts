@@ -14,7 +14,7 @@ import {
   NO_ERROR,
   TOPIC_DENIED,
   UNKNOWN_PARTITION
-} from './group-errors.ts'
+} from './errors.ts'
 import type { Handler } from './handler.ts'
 
 const NO_STATE = errorFields('UNKNOWN_TOPIC_OR_PARTITION', 'The share group has no offsets for this topic.')

@@ -1,7 +1,8 @@
-// Selects the brokers that are advertised to clients.
+// Selects the brokers and addresses that are advertised to clients.
+
 import type { Clock } from '@streambus/base'
 import type { Commands } from '../controller/controller.ts'
-import type { MetadataImage, RegisteredBroker } from '../metadata/image.ts'
+import type { BrokerInfo, Endpoint, MetadataImage, RegisteredBroker } from '../metadata/image.ts'
 import type { Session } from '../security/session.ts'
 
 /**
@@ -53,4 +54,24 @@ export class AdvertisedBrokers {
       else if (this.#fencedAtMs.get(nodeId) === null) this.#fencedAtMs.set(nodeId, this.#clock.monotonicMs())
     }
   }
+}
+
+export interface LocalBroker {
+  /** This broker's node id. */
+  readonly nodeId: number
+  readonly image: Pick<MetadataImage, 'brokers'>
+}
+
+/**
+ * A single broker advertises the address of the client's session. In a cluster, all brokers must advertise the
+ * registered addresses, because clients disconnect from a broker whose address seems to change.
+ */
+export function addressOf(
+  broker: BrokerInfo,
+  { listener, advertised }: Session,
+  { nodeId, image }: LocalBroker
+): Endpoint {
+  const registered = broker.endpoints?.[listener] ?? broker
+  if (broker.nodeId !== nodeId) return registered
+  return image.brokers.size === 1 || registered.port <= 0 ? advertised : registered
 }

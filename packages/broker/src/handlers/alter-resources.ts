@@ -5,7 +5,7 @@ import type { Commands, ConfigAlteration, Refusal } from '../controller/controll
 import { invalidConfig } from './config-changes.ts'
 import { invalid, type NamedResource, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import type { RequestContext } from './handler.ts'
-import { mapSequentially } from './one-by-one.ts'
+import { mapSequentially } from './time-slicing.ts'
 
 /** Each command costs one fsync of the metadata log, and planning it blocks the event loop. */
 const RESOURCES_PER_COMMAND = 200

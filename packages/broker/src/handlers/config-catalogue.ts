@@ -1,7 +1,23 @@
-// Interface through which request handlers read and check settings.
-import type { DescribedSetting } from '../config/describe.ts'
-import type { TopicImage } from '../metadata/image.ts'
+// Describes and validates the current settings for the requests that show or change them.
+
+import {
+  type DescribedSetting,
+  describeBroker,
+  describeGroup,
+  describeTopic,
+  describeTopicDefaults,
+  overridesProblem
+} from '../config/describe.ts'
+import { ConfigSource, dynamicLayers, effectiveValues } from '../config/dynamic.ts'
+import { groupConfigsProblem, groupValue } from '../config/group.ts'
+import type { DynamicLayers } from '../config/listener-settings.ts'
+import type { Config } from '../config/load.ts'
+import type { ConfigValues } from '../config/schema.ts'
+import { acceptsDeadLetters } from '../config/topic.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from '../metadata/min-in-sync.ts'
 import type { ConfigResource } from '../metadata/records.ts'
+import { nameProblem } from '../metadata/topic-names.ts'
 
 /** Kafka's `ConfigType` code of strings. */
 export const STRING_TYPE = 2
@@ -43,4 +59,77 @@ export function describeSettings(
     case 'broker':
       return configs.describeBroker()
   }
+}
+
+/** Describes and validates settings for the admin APIs: the static configuration, overridden by the image. */
+export function currentConfigs(options: { readonly config: Config; readonly image: MetadataImage }): ConfigCatalogue {
+  const { config, image } = options
+  const layers = (): DynamicLayers => dynamicLayers(config, image)
+  let described = layers()
+  let defaults = describeTopicDefaults(config, described)
+  // A change of dynamic settings replaces the maps of the image; until then all topics share one description.
+  const topicDefaults = (): readonly DescribedSetting[] => {
+    const now = layers()
+    if (now.broker === described.broker && now.clusterDefault === described.clusterDefault) return defaults
+    described = now
+    defaults = describeTopicDefaults(config, now)
+    return defaults
+  }
+  /** The default of min.insync.replicas depends on the topic's replication factor. */
+  const defaultsOf = (topic: TopicImage): readonly DescribedSetting[] =>
+    topicDefaults().map(row => (row.name === MIN_IN_SYNC ? inheritedMinInSync(row, topic) : row))
+  return {
+    describeTopic: (overrides, topic) =>
+      describeTopic(topic === undefined ? topicDefaults() : defaultsOf(topic), overrides),
+    describeBroker: () => describeBroker(config, layers()),
+    describeGroup: overrides => describeGroup(config, layers(), overrides),
+    problem(resource, overrides, changes = overrides) {
+      if (resource !== 'group') return overridesProblem(resource, overrides)
+      const broker = effectiveValues(config, layers())
+      return groupConfigsProblem(overrides, broker) ?? deadLetterSettingProblem(changes, broker, image)
+    }
+  }
+}
+
+/** `row`: the broker's setting. */
+function inheritedMinInSync(row: DescribedSetting, topic: TopicImage): DescribedSetting {
+  const brokerValue = row.source === ConfigSource.default ? null : Number(row.value)
+  const setting = topic.automatic?.has(MIN_IN_SYNC) === true ? minInSyncOfTopic(topic, brokerValue) : brokerValue
+  const replicationFactor = topic.partitions.reduce(
+    (count, partition) => Math.max(count, replicationFactorOf(partition)),
+    0
+  )
+  const value = String(setting ?? defaultMinInSync(replicationFactor))
+  const source = ConfigSource.default
+  return value === row.value ? row : { ...row, value, source, synonyms: [{ name: row.name, value, source }] }
+}
+
+const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
+const DEAD_LETTER_PREFIX = 'errors.deadletterqueue.topic.name.prefix'
+
+/**
+ * Validates a group's dead-letter topic only if it is in `changes`, so that a later change of the topic or the prefix
+ * does not block the group's other settings. The topic need not exist yet.
+ */
+export function deadLetterSettingProblem(
+  changes: ReadonlyMap<string, string>,
+  broker: ConfigValues,
+  image: Pick<MetadataImage, 'topicByName'>
+): string | null {
+  const name = groupValue(DEAD_LETTER_TOPIC, changes, broker)
+  const problem =
+    name === '' ? null : (nameProblem(name) ?? deadLetterTopicProblem(name, broker[DEAD_LETTER_PREFIX], image))
+  return problem === null ? null : `${DEAD_LETTER_TOPIC} is "${name}": ${problem}`
+}
+
+function deadLetterTopicProblem(
+  name: string,
+  prefix: string,
+  image: Pick<MetadataImage, 'topicByName'>
+): string | null {
+  if (name.startsWith('__')) return 'names that begin with "__" are reserved for internal topics'
+  if (!name.startsWith(prefix)) return `must begin with "${prefix}" (${DEAD_LETTER_PREFIX})`
+  const topic = image.topicByName(name)
+  if (topic === undefined || acceptsDeadLetters(topic.configs)) return null
+  return 'that topic does not accept dead letters; set errors.deadletterqueue.group.enable=true on it first'
 }

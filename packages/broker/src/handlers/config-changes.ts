@@ -1,7 +1,11 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
+
 import { Errors } from '@streambus/protocol'
 import type { DescribedSetting } from '../config/describe.ts'
-import { storedText } from '../config/stored-text.ts'
+import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
+import { isSettingName, SETTINGS } from '../config/schema.ts'
+import { type Setting, splitList } from '../config/setting.ts'
+import { isTopicSettingName, TOPIC_SETTINGS } from '../config/topic-schema.ts'
 import type { ConfigAlteration, ConfigChanges, ConfigOperation, Refusal } from '../controller/controller.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { type ConfigCatalogue, describeSettings, LIST_TYPE } from './config-catalogue.ts'
@@ -42,8 +46,8 @@ function resultOf(
   if (operation.do === 'set') return operation.value
   if (row === undefined) return invalidConfig(`${name} is not a setting of this resource`)
   if (row.type !== LIST_TYPE) return invalidConfig(`${name} is not a list; only set (0) and delete (1) can change it`)
-  const present = items(override ?? row.value ?? '')
-  const named = items(operation.value)
+  const present = splitList(override ?? row.value ?? '')
+  const named = splitList(operation.value)
   const result =
     operation.do === 'append' ? [...new Set([...present, ...named])] : present.filter(item => !named.includes(item))
   return result.join(',')
@@ -65,9 +69,16 @@ function validateChanges(
   return new Map([...changes].map(([key, value]) => [key, value === null ? null : storedText(resource, key, value)]))
 }
 
-function items(list: string): string[] {
-  return list
-    .split(',')
-    .map(item => item.trim())
-    .filter(item => item !== '')
+/** Normalizes a value before it is stored, such as COMPACT to compact, so that every broker version can parse it. */
+export function storedText(resource: 'topic' | 'broker' | 'group', name: string, text: string): string {
+  const setting = settingOf(resource, name)
+  if (setting?.kind !== 'enum' && setting?.kind !== 'list') return text
+  const parsed = setting.parse(text)
+  return 'value' in parsed ? (setting.format(parsed.value) ?? text) : text
+}
+
+function settingOf(resource: 'topic' | 'broker' | 'group', name: string): Setting<unknown> | null {
+  if (resource === 'broker') return isSettingName(name) ? SETTINGS[name] : null
+  if (resource === 'group') return isGroupConfigName(name) ? GROUP_CONFIGS[name].setting : null
+  return isTopicSettingName(name) ? TOPIC_SETTINGS[name].setting : null
 }

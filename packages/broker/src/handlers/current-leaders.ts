@@ -1,9 +1,12 @@
-// Adds the current leader to responses from a non-leader, which saves the client a Metadata request (KIP-951).
+// Handles leader changes in responses: adds the current leader to an error, which saves the client a Metadata request
+// (KIP-951), and confirms that this broker is still the leader before it reports that records are missing.
+
 import type { Clock } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
+import type { Leadership } from '../replica/leadership.ts'
 import type { Session } from '../security/session.ts'
-import { addressOf } from './broker-address.ts'
+import { addressOf } from './advertised-brokers.ts'
 
 const NOT_LEADER_CODES: ReadonlySet<number> = new Set([
   Errors.NOT_LEADER_OR_FOLLOWER.code,
@@ -69,5 +72,24 @@ export function tellLeaders(image: Pick<MetadataImage, 'brokers' | 'topicByName'
       }
     }
     return [...told.values()]
+  }
+}
+
+/** A partition's response that is valid only if `leader` is still the current leader. */
+export interface Unconfirmed {
+  readonly leader: Leadership
+  readonly response: { readonly errorCode: number }
+}
+
+/**
+ * Overwrites the responses of stale leaders with a retriable error and the fields of `cleared`. Costs one request to
+ * the controller, however many partitions there are.
+ */
+export async function confirmLeaders(responses: readonly Unconfirmed[], cleared: object = {}): Promise<void> {
+  const replicated = responses.filter(({ leader }) => leader.inSync !== null)
+  const isUpToDate = await replicated[0]?.leader.inSync?.isUpToDate()
+  for (const { leader, response } of replicated) {
+    const error = leader.endedBy ?? (isUpToDate === true ? null : 'NOT_LEADER_OR_FOLLOWER')
+    if (error !== null) Object.assign(response, cleared, { errorCode: Errors[error].code })
   }
 }

@@ -1,5 +1,6 @@
-// Interface for the step between accepting a socket and its first request: nothing, or a TLS handshake.
-import type net from 'node:net'
+// Takes over accepted sockets, so that they read into the broker's own buffers.
+
+import net from 'node:net'
 import type { ReadInto } from '@streambus/base'
 
 /** Receives the result of the handshake. It is not called if the connection closes first. */
@@ -15,8 +16,48 @@ export interface Door {
   open(accepted: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket
 }
 
-/** Reports TLS handshakes and open TLS connections to the metrics. */
-export interface HandshakeProbe {
-  ended(result: 'success' | 'failure', tookMs: number): void
-  connections(protocol: string, cipher: string, change: 1 | -1): void
+/**
+ * Node gives `onread` (reads into the caller's buffer) only to sockets that it constructs itself, so a new socket is
+ * built around the accepted handle. `handle` is what net.Server itself passes; the option is not documented, hence
+ * the check, and the test that a Node upgrade would break first.
+ */
+export function adopt(accepted: net.Socket, onread: ReadInto): net.Socket {
+  const handle = takeHandle(accepted)
+  if (handle === null) return accepted
+  return new net.Socket({ handle, onread, allowHalfOpen: true } as unknown as net.SocketConstructorOpts)
+}
+
+/**
+ * Makes a plaintext socket that is already in use read into `into`. Any other socket keeps emitting 'data' events,
+ * possibly several before an awaiting caller resumes.
+ */
+export function readInto(socket: net.Socket, into: ReadInto): net.Socket {
+  if (socket.constructor !== net.Socket) return socket
+  return adopt(socket, { buffer: () => into.buffer(), callback: count => into.callback(count) })
+}
+
+/** Detaches the handle and destroys the socket object, leaving the connection open. Null if it was already closed. */
+export function takeHandle(accepted: net.Socket): object | null {
+  const internals = accepted as unknown as { _handle: object | null }
+  const handle = internals._handle
+  internals._handle = null
+  accepted.destroy()
+  return handle
+}
+
+/** Adopts connections that another port has accepted and already read from. Their further input is copied. */
+export const givenDoor: Door = {
+  open(socket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
+    socket.on('data', (chunk: Buffer) => {
+      for (let at = 0; at < chunk.length; ) {
+        const target = read.buffer()
+        const count = Math.min(target.length, chunk.length - at)
+        target.set(chunk.subarray(at, at + count))
+        at += count
+        if (!read.callback(count)) socket.pause()
+      }
+    })
+    listener.entered(null)
+    return socket
+  }
 }

@@ -1,13 +1,14 @@
 // Keeps the TLS configuration of one port current: applies changed files and settings while the broker runs.
+
 import type { Clock, Disk, Timer } from '@streambus/base'
-import { type DynamicLayers, dynamicLayers } from '../config/dynamic.ts'
-import { type ListenerValues, protocolOf, resolveListener } from '../config/listener-settings.ts'
+import { dynamicLayers } from '../config/dynamic.ts'
+import { type DynamicLayers, type ListenerValues, protocolOf, resolveListener } from '../config/listener-settings.ts'
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { TlsProblem } from '../security/tls/material.ts'
+import type { TlsProbe } from './connection-probe.ts'
 import type { ListenerTls, TlsState } from './listener-tls.ts'
 import type { TlsAcceptor } from './tls-acceptor.ts'
-import type { TlsProbe } from './tls-probe.ts'
 
 /** How often the files are read again. */
 const RELOAD_INTERVAL_MS = 10_000

@@ -1,4 +1,4 @@
-// Interface through which connections report traffic and errors to the metrics.
+// Interfaces through which listeners report traffic, errors, TLS handshakes and certificates to the metrics.
 import type { NetworkErrorReason, OrderlyEnd } from './pipeline/exchange.ts'
 
 export type RejectReason = 'connections-max' | 'connections-per-ip' | 'memory' | 'descriptors'
@@ -25,4 +25,22 @@ export const SILENT_CONNECTION_PROBE: ConnectionProbe = {
   bytesOut() {},
   requestFramed() {},
   networkError() {}
+}
+
+/** The earliest expiry in the keystore and in the truststore, in Unix milliseconds; null without a certificate. */
+export interface CertificateExpiries {
+  readonly server: number | null
+  readonly truststore: number | null
+}
+
+/** Reports TLS handshakes and open TLS connections to the metrics. */
+export interface HandshakeProbe {
+  ended(result: 'success' | 'failure', tookMs: number): void
+  connections(protocol: string, cipher: string, change: 1 | -1): void
+}
+
+export interface TlsProbe extends HandshakeProbe {
+  certificates(expiries: CertificateExpiries): void
+  reloaded(): void
+  reloadFailed(reason: string): void
 }

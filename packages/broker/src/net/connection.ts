@@ -3,8 +3,7 @@
 import type net from 'node:net'
 import { type BufferPool, type Clock, microtask, type Timer } from '@streambus/base'
 import type { Session } from '../security/session.ts'
-import type { Door } from './acceptor.ts'
-import { adopt } from './adopt.ts'
+import { adopt, type Door } from './acceptor.ts'
 import type { ConnectionProbe } from './connection-probe.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { MemoryBudget } from './memory-budget.ts'
@@ -24,18 +23,23 @@ export interface ConnectionEnd {
   readonly request: RequestIdentity | null
 }
 
-export interface ConnectionOptions {
+/** What a listener passes to all of its connections. */
+export interface SharedConnectionOptions {
   readonly execute: Execute
-  readonly session: Session
-  /** Null: the peer may send requests at once. */
+  /** Null for a plaintext listener, whose clients may send requests immediately. */
   readonly door: Door | null
   readonly probe: ConnectionProbe
-  readonly scratch: Buffer
   readonly pool: BufferPool
   /** The memory budget for requests. */
   readonly budget: MemoryBudget
   readonly answerBudget: ResponseMemoryLimit
+  /** Shared by all listeners of the process. */
   readonly turns: Turns
+}
+
+export interface ConnectionOptions extends SharedConnectionOptions {
+  readonly session: Session
+  readonly scratch: Buffer
   readonly frameBytesMax: number
   readonly inFlightMax: number
   readonly clock: RequestClock

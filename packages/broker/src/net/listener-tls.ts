@@ -1,4 +1,5 @@
 // Builds the TLS configuration of one listener from its settings. Loaded only by brokers that use TLS.
+
 import { createHash } from 'node:crypto'
 import type { Clock, Disk } from '@streambus/base'
 import { withoutExpiry } from '@streambus/base/certificates'
@@ -8,9 +9,8 @@ import { ANONYMOUS } from '../security/session.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { certificatesIn, readMaterial, TlsProblem } from '../security/tls/material.ts'
 import { principalMapper } from '../security/tls/principal-mapping.ts'
-import type { HandshakeProbe } from './acceptor.ts'
+import type { CertificateExpiries, HandshakeProbe } from './connection-probe.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from './tls-acceptor.ts'
-import type { CertificateExpiries } from './tls-probe.ts'
 
 /** Enough for a keystore and a truststore, before and after a change. */
 const CACHED_STORES_MAX = 4

@@ -1,18 +1,13 @@
 // Accepts client connections within limits and closes those that stall.
+
 import net from 'node:net'
 import { hostname } from 'node:os'
-import type { BufferPool, Clock, Timer } from '@streambus/base'
+import type { Clock, Timer } from '@streambus/base'
 import type { Authentication } from '../security/sasl/authentication.ts'
 import { ANONYMOUS, type ClientSoftware, type Session } from '../security/session.ts'
-import type { Door } from './acceptor.ts'
-import { Connection, type ConnectionEnd } from './connection.ts'
-import type { ConnectionLog } from './connection-log.ts'
-import type { ConnectionProbe, RejectReason } from './connection-probe.ts'
-import type { MemoryBudget } from './memory-budget.ts'
-import type { Execute } from './pipeline/exchange.ts'
+import { Connection, type ConnectionEnd, type SharedConnectionOptions } from './connection.ts'
+import type { RejectReason } from './connection-probe.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
-import type { ResponseMemoryLimit } from './response-memory-limit.ts'
-import type { Turns } from './turns.ts'
 
 const SWEEP_MS = 1_000
 /**
@@ -36,7 +31,15 @@ export interface ListenerLimits {
   readonly entryMs: number
 }
 
-export interface ListenerOptions {
+/** Logs the connections of a listener. Its methods must not throw. */
+export interface ConnectionLog {
+  opened(session: Session): void
+  closed(session: Session, end: ConnectionEnd): void
+  /** The connection was closed on accept, before any read. */
+  rejected(host: string, reason: RejectReason): void
+}
+
+export interface ListenerOptions extends SharedConnectionOptions {
   readonly name: string
   readonly host: string
   /** 0 picks a free port. With null, the listener binds nothing and gets connections that another port accepted. */
@@ -46,19 +49,9 @@ export interface ListenerOptions {
   /** Returns an id that is unique among the broker's connections. */
   readonly nextConnectionId: () => number
   readonly limits: ListenerLimits
-  readonly execute: Execute
-  readonly probe: ConnectionProbe
   readonly clock: Clock
   readonly requestClock: RequestClock
-  readonly pool: BufferPool
-  /** The memory budget for requests. */
-  readonly budget: MemoryBudget
-  readonly answerBudget: ResponseMemoryLimit
-  /** One for all listeners of the process. */
-  readonly turns: Turns
   readonly log: ConnectionLog
-  /** Null: it speaks without TLS. */
-  readonly door: Door | null
   /** Creates the SASL state of a connection. Null if the listener does not use SASL. */
   readonly authenticate: ((session: Session) => Authentication) | null
 }

@@ -2,7 +2,7 @@
 import type net from 'node:net'
 import { AssertionError } from '@streambus/base'
 import type { MessagePart } from '@streambus/protocol'
-import { ChunkWriter } from './piece-writer.ts'
+import { ChunkWriter } from './chunk-writer.ts'
 import type { Exchange, NetworkErrorReason, RequestIdentity, SentListener } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
 import { type Evictable, RESPONSE_BYTES_MIN, type ResponseMemoryLimit } from './response-memory-limit.ts'

@@ -2,7 +2,7 @@
 import type net from 'node:net'
 import tls from 'node:tls'
 import type { ReadInto } from '@streambus/base'
-import { takeHandle } from './adopt.ts'
+import { takeHandle } from './acceptor.ts'
 
 export interface TlsSocketOptions {
   readonly secureContext: tls.SecureContext

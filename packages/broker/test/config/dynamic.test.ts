@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { describeBroker, describeTopic, describeTopicDefaults, overridesProblem } from '../../src/config/describe.ts'
-import { type DynamicLayers, dynamicProblem, effectiveValues } from '../../src/config/dynamic.ts'
+import { dynamicProblem, effectiveValues } from '../../src/config/dynamic.ts'
+import type { DynamicLayers } from '../../src/config/listener-settings.ts'
 import { type Config, loadConfig } from '../../src/config/load.ts'
 import { SETTING_NAMES } from '../../src/config/schema.ts'
 

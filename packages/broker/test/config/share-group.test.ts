@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { groupConfigsProblem } from '../../src/config/group.ts'
+import { parseOffsetReset } from '../../src/config/group-schema.ts'
 import { loadConfig } from '../../src/config/load.ts'
-import { parseOffsetReset } from '../../src/config/offset-reset.ts'
 import { shareGroupSettings } from '../../src/config/share-group.ts'
 
 const mapOf = (settings: Record<string, string>): Map<string, string> => new Map(Object.entries(settings))

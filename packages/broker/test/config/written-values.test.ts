@@ -1,9 +1,8 @@
 // What people write as values, in each place where they write them, and what it has to mean.
 import { describe, expect, test } from 'vitest'
 import { ConfigErrors } from '../../src/config/errors.ts'
-import { type Config, type ConfigInput, loadConfig } from '../../src/config/load.ts'
-import { expandPath } from '../../src/config/paths.ts'
-import { storedText } from '../../src/config/stored-text.ts'
+import { type Config, type ConfigInput, expandPath, loadConfig } from '../../src/config/load.ts'
+import { storedText } from '../../src/handlers/config-changes.ts'
 
 async function problemOf(input: ConfigInput): Promise<string> {
   const error = await loadConfig(input).then(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { addressOf } from '../../src/handlers/broker-address.ts'
+import { addressOf } from '../../src/handlers/advertised-brokers.ts'
 
 const session = { listener: 'OUTSIDE', advertised: { host: '10.0.0.1', port: 9092 } } as never
 const one = { nodeId: 1, host: 'one', port: 1, rack: null, endpoints: { OUTSIDE: { host: 'one.example', port: 9092 } } }

@@ -1,8 +1,8 @@
 // Every API, asked by somebody without rights, with all that its row names, and with each of those missing.
 import { apiVersionsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { REQUIRED_ACLS, type ServedApi } from '../../src/handlers/required-acls.ts'
 import { openDataPlane } from '../data-plane.ts'
+import { REQUIRED_ACLS, type ServedApi } from './required-acls.ts'
 import { APIS, codesFor, isDenied, questionsOf } from './rights-questions.ts'
 
 test('every API that is served has a row', async () => {

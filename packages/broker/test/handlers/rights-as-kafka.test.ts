@@ -9,8 +9,8 @@ import {
 } from '@streambus/protocol'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { expect, test } from 'vitest'
-import { REQUIRED_ACLS, requiredAclsOf, type ServedApi } from '../../src/handlers/required-acls.ts'
 import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES } from '../../src/security/acl/terms.ts'
+import { REQUIRED_ACLS, requiredAclsOf, type ServedApi } from './required-acls.ts'
 import { APIS, codesFor, codesIn, DENIALS, questionsOf, REQUESTS } from './rights-questions.ts'
 
 /** With StandardAuthorizer and SASL PLAIN: the super user admin, and users q0 to q299 with the password q. */

@@ -1,6 +1,5 @@
 // Chooses the log directory of a container, so that a volume at a Kafka image's data path keeps the data.
-import type { ReadFile } from './files.ts'
-import type { ImageVariables, Lookup } from './variables.ts'
+import type { ImageVariables, Lookup, ReadFile } from './variables.ts'
 
 /** The default log directories of Confluent, Bitnami and Apache, each with the mount points that contain it. */
 const DATA_PATHS: Readonly<Record<string, readonly string[]>> = {

@@ -1,14 +1,14 @@
 // Reads the configuration of a container that was set up for the Apache, Confluent or Bitnami image of Kafka.
+
+import { ALIASES, classifyEntries, type Diagnostics, type Settings, textIn } from '../entries.ts'
 import { listenerNamesIn } from '../listeners.ts'
-import { ALIASES, classifyEntries, type Diagnostics, type Settings, textIn } from '../sort-entries.ts'
 import type { Environment } from '../sources.ts'
 import { chooseDataDirectory } from './data-directory.ts'
-import type { ReadFile } from './files.ts'
 import { readSasl } from './sasl.ts'
 import { readSettings } from './setting-names.ts'
 import { readTls } from './tls.ts'
 import { checkTopology, deriveListeners, listenerProtocols } from './topology.ts'
-import { ImageVariables, type Lookup } from './variables.ts'
+import { ImageVariables, type Lookup, type ReadFile } from './variables.ts'
 
 export interface ImageInput {
   readonly environment: Environment

@@ -1,7 +1,6 @@
 // Derives the SASL settings and users from a JAAS file or from the user lists of Bitnami's image.
 import { parseJaasFile } from '../../security/sasl/jaas.ts'
-import { BITNAMI_CONFIG } from './files.ts'
-import type { ImageVariables, Lookup } from './variables.ts'
+import { BITNAMI_CONFIG, type ImageVariables, type Lookup } from './variables.ts'
 
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const LOGIN_CONFIG = /-Djava\.security\.auth\.login\.config==?["']?(?:file:)?([^\s"']+)/

@@ -1,10 +1,10 @@
 // Converts `KAFKA_*` and `KAFKA_CFG_*` variables into the Kafka settings that they name.
+
+import { ALIASES } from '../entries.ts'
 import { isKafkaSetting } from '../kafka-settings.ts'
-import { listenerSetting } from '../listener-settings.ts'
-import { listenerSettingOf } from '../listener-variables.ts'
+import { listenerSetting, listenerSettingOf } from '../listener-settings.ts'
 import { propertyValue } from '../read-properties.ts'
 import { isSettingName } from '../schema.ts'
-import { ALIASES } from '../sort-entries.ts'
 import type { ImageVariables } from './variables.ts'
 
 /** StreamBus settings that Kafka lacks. A variable such as KAFKA_LOG_LEVEL is meant for another program. */

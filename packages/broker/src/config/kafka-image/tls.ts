@@ -1,6 +1,5 @@
 // Derives the TLS settings from the file conventions of the Apache, Confluent and Bitnami images.
-import { BITNAMI_CONFIG } from './files.ts'
-import type { ImageVariables } from './variables.ts'
+import { BITNAMI_CONFIG, type ImageVariables } from './variables.ts'
 
 const SECRETS = '/etc/kafka/secrets'
 

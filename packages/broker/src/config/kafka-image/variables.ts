@@ -1,7 +1,6 @@
-// Holds the variables of a Kafka image, collects the settings derived from them, and records which were used.
-import { type Entry, withoutQuotes } from '../entry.ts'
+// Reads the variables and mounted files of a Kafka image, and collects the settings that are derived from them.
+import { type Entry, withoutQuotes } from '../entries.ts'
 import { type Environment, isServiceVariable } from '../sources.ts'
-import { fileExists, type ReadFile } from './files.ts'
 
 export interface VariableEntry extends Entry {
   readonly variables: readonly string[]
@@ -86,3 +85,25 @@ function entryOf(name: string, text: string, variables: readonly string[]): Vari
 
 /** The value of a setting among all sources, StreamBus's defaults excepted. Empty if no source has it. */
 export type Lookup = (name: string) => string
+
+/** Reads a file, and throws Node's system errors. */
+export type ReadFile = (path: string) => Uint8Array
+
+/** Bitnami's configuration directories, in order of precedence. */
+export const BITNAMI_CONFIG = ['/bitnami/kafka/config', '/opt/bitnami/kafka/config'] as const
+export const MOUNTED_PROPERTIES = ['/mnt/shared/config', ...BITNAMI_CONFIG].map(path => `${path}/server.properties`)
+
+/** True also for a file without read permission, so that it is reported instead of skipped. */
+export function fileExists(path: string, readFile: ReadFile): boolean {
+  try {
+    readFile(path)
+    return true
+  } catch (error) {
+    return !['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')
+  }
+}
+
+/** The path of a mounted `server.properties`; empty if there is none. */
+export function mountedProperties(readFile: ReadFile): string {
+  return MOUNTED_PROPERTIES.find(path => fileExists(path, readFile)) ?? ''
+}

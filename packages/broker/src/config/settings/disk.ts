@@ -1,4 +1,5 @@
 // Definitions of the settings for slow, stuck and full disks, the scrubber, and for the clock that retention uses.
+import type { ConfigValues } from '../schema.ts'
 import { int, long } from '../setting.ts'
 
 const GIB = 1024 * 1024 * 1024
@@ -57,3 +58,24 @@ export const DISK_SETTINGS = {
     doc: 'How long a forward jump of the wall clock must persist before retention uses the new time. 0: no delay.'
   })
 } as const
+
+export interface DiskLimits {
+  /** The fsync durations at which the broker warns, rejects writes and exits. 0 disables a step. */
+  readonly warnMs: number
+  readonly refuseMs: number
+  readonly exitMs: number
+  /** The free disk space below which the broker warns and rejects writes. 0 disables a step. */
+  readonly warnBytes: number
+  readonly refuseBytes: number
+}
+
+/** When a log directory counts as stalled or short of space. */
+export function diskLimits(values: ConfigValues): DiskLimits {
+  return {
+    warnMs: values['log.dir.stall.warn.ms'],
+    refuseMs: values['log.dir.stall.refuse.ms'],
+    exitMs: values['log.dir.stall.exit.ms'],
+    warnBytes: values['log.dir.free.warn.bytes'],
+    refuseBytes: values['log.dir.free.refuse.bytes']
+  }
+}

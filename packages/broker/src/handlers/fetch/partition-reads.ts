@@ -1,8 +1,7 @@
 // Reads the partitions of one Fetch response, within the byte limit that they share.
-
 import type { ByteSource, Clock } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
-import { countRecords, readMaxTimestamp } from '@streambus/protocol/records'
+import { countRecords, RecordCounter, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, OffsetOutOfRange, type ReadResult } from '@streambus/storage-log'
 import { isLoading, localOffset, readRemote } from '../../replica/across-tiers.ts'
 import type { ReplicaReader } from '../../replica/follower-reader.ts'
@@ -11,7 +10,6 @@ import type { Isolation, Replica } from '../../replica/replica.ts'
 import type { StorageErrorListener } from '../storage-error.ts'
 import { divergence, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
 import type { PartitionResponse } from './fetch-scope.ts'
-import { MeteredRecords } from './late-records.ts'
 
 /** Clients expect records of length 0, never null. */
 const NO_RECORDS = Buffer.alloc(0)
@@ -156,5 +154,33 @@ function emptyResponse({ partition }: PartitionRequest, errorCode: number, repli
     logStartOffset: replica?.clientLogStart ?? -1,
     abortedTransactions: null,
     records: NO_RECORDS
+  }
+}
+
+/** Wraps records that are read from disk while the response is sent, and reports each chunk to the metrics. */
+export class MeteredRecords implements ByteSource {
+  readonly length: number
+  readonly #source: ByteSource
+  readonly #onChunk: (records: number, bytes: number) => void
+  readonly #counter = new RecordCounter()
+
+  constructor(source: ByteSource, onChunk: (records: number, bytes: number) => void) {
+    this.length = source.length
+    this.#source = source
+    this.#onChunk = onChunk
+  }
+
+  get isLastUser(): boolean {
+    return this.#source.isLastUser
+  }
+
+  next(): Buffer {
+    const chunk = this.#source.next()
+    this.#onChunk(this.#counter.add(chunk), chunk.length)
+    return chunk
+  }
+
+  release(): void {
+    this.#source.release()
   }
 }

@@ -5,8 +5,14 @@ import { Errors, type FetchRequest, type FetchResponse, type Input } from '@stre
 import { Leadership } from '../../replica/leadership.ts'
 import type { PartitionProbe } from '../../replica/partition-probe.ts'
 import type { Replica } from '../../replica/replica.ts'
-import { confirmLeaders, type Unconfirmed } from '../confirm-leaders.ts'
-import { delayLeaderHint, isNotLeaderError, type LeaderIdAndEpoch, type TellLeaders } from '../current-leaders.ts'
+import {
+  confirmLeaders,
+  delayLeaderHint,
+  isNotLeaderError,
+  type LeaderIdAndEpoch,
+  type TellLeaders,
+  type Unconfirmed
+} from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
 import type { FetchPartition, FetchTopic } from './fetch-partition.ts'
 import type { FetchScope, PartitionResponse } from './fetch-scope.ts'

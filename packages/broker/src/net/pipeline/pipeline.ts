@@ -1,4 +1,5 @@
 // Takes each request through its stages: header, routing, decoding, handler, encoding and response.
+
 import { AssertionError } from '@streambus/base'
 import {
   DecodeError,
@@ -15,10 +16,10 @@ import { type Answer, type AnyHandler, Encoded, type Handler, Unanswered } from 
 import type { HandlerRegistry } from '../../handlers/registry.ts'
 import { type Access, OPEN_ACCESS } from '../../security/access.ts'
 import type { Quotas } from '../../security/quota/quotas.ts'
+import type { Authentication } from '../../security/sasl/authentication.ts'
 import type { Session } from '../../security/session.ts'
 import { PipelineContext } from './context.ts'
 import type { Exchange, RequestIdentity } from './exchange.ts'
-import { handleRawSaslToken } from './raw-token.ts'
 import type { RequestClock } from './request-clock.ts'
 import type { RequestProbe, RequestTrack } from './request-probe.ts'
 import { throttleMsOf, withThrottle } from './throttle.ts'
@@ -206,4 +207,20 @@ function encode({ api }: ErasedHandler, context: PipelineContext, result: Answer
   const { apiVersion: version, correlationId } = context
   if (result instanceof Encoded) return encodeResponseAround(result.chunks, { api, version, correlationId })
   return encodeResponseParts({ api, version, correlationId, body: result })
+}
+
+/**
+ * Handles a SASL token without a request header, as clients before Kafka 1.0 send it. The response is a raw token too,
+ * so a failure can only close the connection.
+ */
+export function handleRawSaslToken(token: Buffer, authentication: Authentication, exchange: Exchange): void {
+  exchange.holdsBack = true
+  const close = (): void => exchange.close('policy', 'authentication failed')
+  authentication.authenticate(Buffer.from(token)).then(outcome => {
+    const reply = outcome?.reply ?? null
+    if (reply === null) return close()
+    const length = Buffer.alloc(4)
+    length.writeInt32BE(reply.length)
+    exchange.respond([length, reply])
+  }, close)
 }

@@ -1,2 +1,2 @@
 /** Audit log verification, which can be imported without loading the broker. */
-export { type AuditFile, type AuditReport, verifyAudit } from './verify.ts'
+export { type AuditFile, type AuditReport, verifyAudit } from './chain.ts'

@@ -1,7 +1,6 @@
 // Records each client's usage, and computes its throttle time when it exceeds its quota.
 import type { Session } from '../session.ts'
 import type { QuotaKey, QuotaLimit, QuotaTable } from './quota-table.ts'
-import { TokenBucket } from './token-bucket.ts'
 
 /** A client may use this many seconds of its quota in one burst. The values are Kafka's. */
 const BURST_SECONDS = 10
@@ -101,4 +100,35 @@ export class Quotas {
 /** Quotas apply to a principal's name, without its type. */
 function userOf({ session: { principal } }: QuotaClient): string {
   return principal.slice(principal.indexOf(':') + 1)
+}
+
+/** A token bucket whose balance may go negative: the request succeeds, and the client then waits for the refill. */
+export class TokenBucket {
+  readonly #burstSeconds: number
+  #tokens: number
+  #lastMs: number
+
+  /** The bucket starts full, and holds the tokens of `burstSeconds`. */
+  constructor(perSecond: number, burstSeconds: number, nowMs: number) {
+    this.#burstSeconds = burstSeconds
+    this.#tokens = perSecond * burstSeconds
+    this.#lastMs = nowMs
+  }
+
+  take(count: number, perSecond: number, nowMs: number): void {
+    this.#refill(perSecond, nowMs)
+    this.#tokens -= count
+  }
+
+  /** The time until the balance is no longer negative. */
+  debtMs(perSecond: number, nowMs: number): number {
+    this.#refill(perSecond, nowMs)
+    return this.#tokens >= 0 ? 0 : Math.ceil((-this.#tokens / perSecond) * 1_000)
+  }
+
+  #refill(perSecond: number, nowMs: number): void {
+    const earned = ((nowMs - this.#lastMs) / 1_000) * perSecond
+    this.#tokens = Math.min(this.#tokens + earned, perSecond * this.#burstSeconds)
+    this.#lastMs = nowMs
+  }
 }

@@ -1,5 +1,9 @@
 // SASL PLAIN (RFC 4616): sends the username and password in clear text, so it should be used only with TLS.
+
+import { createHash, timingSafeEqual } from 'node:crypto'
 import { AuthenticationError, type Conversation, EMPTY_TOKEN, type SaslStep } from './mechanism.ts'
+import { hasPassword, type ScramMechanism } from './scram-credential.ts'
+import type { ScramUsers } from './scram-table.ts'
 
 /** Whether the password is that of the user; null: there is no such user. */
 export type CheckPassword = (user: string, password: string) => Promise<boolean | null>
@@ -25,4 +29,26 @@ export function plain(check: CheckPassword): Conversation {
       return { reply: EMPTY_TOKEN, authenticated: { user, expiresAtMs: null } }
     }
   }
+}
+
+const MECHANISMS: readonly ScramMechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256']
+
+/** Whether the password is that of the user; null: there is no such user. */
+export async function checkPassword(
+  user: string,
+  password: string,
+  known: { readonly listed: ReadonlyMap<string, string>; readonly scram: ScramUsers }
+): Promise<boolean | null> {
+  const listed = known.listed.get(user)
+  if (listed !== undefined) return constantTimeEquals(listed, password)
+  for (const mechanism of MECHANISMS) {
+    const credential = known.scram.find(user, mechanism)
+    if (credential !== undefined) return hasPassword(mechanism, credential, password)
+  }
+  return null
+}
+
+function constantTimeEquals(a: string, b: string): boolean {
+  const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
+  return timingSafeEqual(digest(a), digest(b))
 }

@@ -1,6 +1,10 @@
 // The SCRAM credentials of all users.
-import type { ScramUsers } from './credentials.ts'
 import type { ScramCredential, ScramMechanism } from './scram-credential.ts'
+
+/** The SCRAM credentials of all users, as the metadata has them now. */
+export interface ScramUsers {
+  find(user: string, mechanism: ScramMechanism): ScramCredential | undefined
+}
 
 /** Uses Maps, because clients choose the usernames. */
 export class ScramTable implements ScramUsers {

@@ -1,6 +1,6 @@
 // The server's side of SASL SCRAM (RFC 5802, RFC 7677): clients prove that they know a password, and never send it.
+
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
-import type { ScramUsers } from './credentials.ts'
 import { AuthenticationError, type Conversation, type SaslStep } from './mechanism.ts'
 import {
   digest,
@@ -10,6 +10,7 @@ import {
   type ScramCredential,
   type ScramMechanism
 } from './scram-credential.ts'
+import type { ScramUsers } from './scram-table.ts'
 
 /** The GS2 header, then the first message. Flag y: the client supports channel binding, and the broker offers none. */
 const CLIENT_FIRST = /^([ny],(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)(?:,(.*))?)$/s

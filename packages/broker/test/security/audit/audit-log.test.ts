@@ -3,7 +3,7 @@ import { crashChoices, ManualClock, MemoryDisk, TraceReplay } from '@streambus/t
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AuditLog } from '../../../src/security/audit/audit-log.ts'
-import { verifyAudit } from '../../../src/security/audit/verify.ts'
+import { verifyAudit } from '../../../src/security/audit/chain.ts'
 
 function open(disk: MemoryDisk, options: { readonly bytesMax?: number; readonly filesMax?: number } = {}) {
   const counts = { logged: 0, dropped: 0, failed: 0 }

@@ -1,8 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type QuotaEntity, QuotaTable } from '../../../src/security/quota/quota-table.ts'
-import { Quotas, type QuotaType } from '../../../src/security/quota/quotas.ts'
-import { TokenBucket } from '../../../src/security/quota/token-bucket.ts'
+import { Quotas, type QuotaType, TokenBucket } from '../../../src/security/quota/quotas.ts'
 
 /** As in Kafka's documentation: the first that exists holds. */
 const PRECEDENCE: readonly QuotaEntity[] = [

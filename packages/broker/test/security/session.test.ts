@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { memberHost } from '../../src/handlers/member-host.ts'
+import { memberHost } from '../../src/security/session.ts'
 
 test.each([
   ['127.0.0.1', '/127.0.0.1'],

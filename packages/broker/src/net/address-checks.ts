@@ -1,0 +1,29 @@
+// Checks at startup whether an address can be bound, and whether an advertised address is reachable.
+import { once } from 'node:events'
+import net from 'node:net'
+import type { Clock } from '@streambus/base'
+
+const CONNECT_TIMEOUT_MS = 2_000
+
+/**
+ * Connects to an advertised address, and returns the error or null. A wrong advertised address is a common setup
+ * mistake: the bootstrap connection works, and every later one fails.
+ */
+export function unreachableBecause(address: { host: string; port: number }, clock: Clock): Promise<string | null> {
+  const { promise, resolve } = Promise.withResolvers<string | null>()
+  const socket = net.connect(address)
+  const timer = clock.after(CONNECT_TIMEOUT_MS, () => resolve(`no response within ${CONNECT_TIMEOUT_MS} ms`))
+  socket.once('connect', () => resolve(null))
+  socket.once('error', error => resolve((error as NodeJS.ErrnoException).code ?? error.message))
+  return promise.finally(() => {
+    timer.cancel()
+    socket.destroy()
+  })
+}
+
+/** Binds the port and closes it again, or rejects with the system's error. An empty host means all interfaces. */
+export async function tryBind({ host, port }: { readonly host: string; readonly port: number }): Promise<void> {
+  const server = net.createServer(socket => socket.destroy())
+  await once(server.listen({ host, port }), 'listening')
+  await once(server.close(), 'close')
+}
