@@ -1,8 +1,8 @@
-// Handles Produce v3–13: appends record batches and, if asked, waits until they are committed. Advertises 0–13:
-// librdkafka up to 2.11.0 sends uncompressed when the minimum is above 0 (KAFKA-18659). v5: log start offset. v7:
-// zstd. v8: record errors. v9: flexible. v10: who leads instead. v11: TRANSACTION_ABORTABLE.
-// v12: partitions join their transaction by themselves (KIP-890). v13: topic ids instead of names.
-import type { Clock } from '@streambus/base'
+// Handles Produce v3–13: appends record batches and, with acks=all, waits until they are committed. Advertises 0–13:
+// librdkafka up to 2.11.0 sends uncompressed when the minimum is above 0 (KAFKA-18659). v5: log start offset. v7: zstd.
+// v8: record errors. v9: flexible. v10: the current leader (KIP-951). v11: TRANSACTION_ABORTABLE. v12: partitions are
+// added to the transaction implicitly (KIP-890). v13: topic ids instead of names.
+
 import { slicedResult } from '@streambus/base/scheduling'
 import {
   type ErrorName,
@@ -22,76 +22,63 @@ import {
   UnpacksTooLarge
 } from '@streambus/protocol/records'
 import { AppendRefused } from '@streambus/storage-log'
-import type { SchemaRules } from '../config/topic.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { ProduceResult } from '../partition-access/local-writer.ts'
 import type { NotLed } from '../replica/commit-queue.ts'
 import type { Appended, Leadership } from '../replica/leadership.ts'
-import type { PartitionProbe } from '../replica/partition-probe.ts'
 import type { Replica } from '../replica/replica.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { OPEN_ACCESS } from '../security/access.ts'
-import { delayLeaderHint, isNotLeaderError, type LeaderIdAndEpoch, type TellLeaders } from './current-leaders.ts'
-import { type Answer, type Handler, type RequestContext, Unanswered } from './handler.ts'
+import { delayLeaderHint, isNotLeaderError } from './current-leaders.ts'
+import { type ErrorFields, errorFields, invalid } from './errors.ts'
+import { type Answer, type HandlerOf, type RequestContext, Unanswered } from './handler.ts'
+import type { Services } from './services.ts'
+import { TURN_MS } from './time-slicing.ts'
 import { beginsTransaction, TransactionStart, type TransactionVerifier } from './transaction-start.ts'
 
 const TIMEOUT_MS_MAX = 300_000
-
-/** Time budget per event loop turn, for a request with many partitions. */
-const TURN_MS = 5
-/** So many are appended between two looks at the clock. */
-const PARTITIONS_PER_LOOK = 32
+const PARTITIONS_PER_CLOCK_READING = 32
 /** Maximum bytes of records copied to wait for the next turn; any excess is appended immediately. */
 const POSTPONED_BYTES_MAX = 8 * 1024 * 1024
-const LEADERS_SINCE = 10
+const LEADER_HINT_SINCE = 10
 const ABORTABLE_SINCE = 11
 const CONCURRENT_SINCE = 12
 const TOPIC_ID_SINCE = 13
+const ACKS_ALL = -1
 const NO_RECORDS = Buffer.alloc(0)
-const NOT_LED: Partial<Record<ErrorName, string>> = {
-  UNKNOWN_TOPIC_OR_PARTITION: 'does not exist',
-  KAFKA_STORAGE_ERROR: "is offline: see the broker's log"
-}
 
-/** For topics whose records need a schema. */
-export interface SchemaChecks {
-  /** Throws BatchRefused. False when it takes longer: then `checkLater` does it. */
-  checkNow(topic: string, rules: SchemaRules, batch: Buffer): boolean
-  /** `batch` must not change until then. Rejects with BatchRefused. */
-  checkLater(topic: string, rules: SchemaRules, batch: Buffer): Promise<void>
-}
-
-export interface ProduceDependencies {
-  readonly schemas: SchemaChecks
-  readonly partitions: PartitionSet
-  readonly probe: PartitionProbe
-  readonly clock: Clock
+interface ProduceServices extends Services<'schemas' | 'partitions' | 'probe' | 'clock' | 'addCurrentLeaders'> {
   readonly transactions: TransactionVerifier
-  /** Default: nobody else leads. */
-  readonly tellLeaders?: TellLeaders
 }
 
-type PartitionAnswer = { -readonly [K in keyof PartitionResponse]: PartitionResponse[K] }
-type PartitionResponse = Input<ProduceResponse>['responses'][number]['partitionResponses'][number]
+type ProduceHeader = Pick<ProduceRequest, 'acks' | 'timeoutMs' | 'transactionalId'>
+type ProduceContext = Pick<RequestContext, 'apiVersion' | 'access' | 'waitResult' | 'holdBack'> &
+  Partial<Pick<RequestContext, 'session'>>
+type Response = Answer<Input<ProduceResponse>>
+type TopicResponse = Input<ProduceResponse>['responses'][number]
+type PartitionFields = TopicResponse['partitionResponses'][number]
+type PartitionResponse = { -readonly [Field in keyof PartitionFields]: PartitionFields[Field] }
+type PartitionError = ErrorFields & Pick<PartitionFields, 'recordErrors'>
+/** An append that cannot complete synchronously. It gets a copy of the batch, because the read buffer is reused. */
+type AsyncAppend = (copy: Buffer) => Promise<Appended | NotLed>
 
-export function produceHandler(dependencies: ProduceDependencies): Handler<ProduceRequest, ProduceResponse> {
+export function produceHandler(services: ProduceServices): HandlerOf<typeof produceApi> {
   return {
     api: produceApi,
     pipelined: true,
-    handle: (request, context) => new ProduceCall(dependencies, request, context).run(request.topicData)
+    handle: (request, context) => new ProduceCall(services, request, context).run(request.topicData)
   }
 }
 
 /** Appends a batch of the broker's own PartitionWriter as a request with acks=all would. The caller checks the ACLs. */
 export async function produceBatch(
-  dependencies: Omit<ProduceDependencies, 'tellLeaders'>,
+  services: ProduceServices,
   { topic, index }: { readonly topic: string; readonly index: number },
   records: Buffer,
   timeoutMs: number
 ): Promise<ProduceResult> {
   const context = { apiVersion: ABORTABLE_SINCE, access: OPEN_ACCESS, waitResult: null, holdBack() {} }
-  const call = new ProduceCall(dependencies, { acks: -1, timeoutMs, transactionalId: null }, context)
+  const call = new ProduceCall(services, { acks: ACKS_ALL, timeoutMs, transactionalId: null }, context)
   const response = await call.run([{ name: topic, topicId: '', partitionData: [{ index, records }] }])
   const result = (response as Input<ProduceResponse>).responses[0]?.partitionResponses[0] as PartitionResponse
   const { errorCode, errorMessage = null, baseOffset, logStartOffset = -1 } = result
@@ -99,263 +86,180 @@ export async function produceBatch(
   return { errorCode, errorMessage, baseOffset, isAppended: logStartOffset >= 0 }
 }
 
-type ProduceHeader = Pick<ProduceRequest, 'acks' | 'timeoutMs' | 'transactionalId'>
-type ProduceContext = Pick<RequestContext, 'apiVersion' | 'access' | 'waitResult' | 'holdBack'> &
-  Partial<Pick<RequestContext, 'session'>>
-
-/** One Produce request: appends every partition's batch at once, then waits for those that must be committed. */
+/**
+ * One Produce request. Each partition's batch is validated, appended and acknowledged, and each of these steps writes
+ * its result into the partition's response. The request is complete when no append or commit is pending.
+ */
 class ProduceCall {
-  readonly #dependencies: ProduceDependencies
-  // Not the request: its record views would keep the read buffer alive while the answer waits.
+  readonly #services: ProduceServices
+  // The request itself is not kept: its records would keep the read buffer alive while the response waits.
   readonly #acks: number
   readonly #timeoutMs: number
   readonly #transactionalId: string | null
   readonly #context: ProduceContext
-  readonly #seen = new Set<string>()
+  readonly #seenPartitions = new Set<string>()
   readonly #postponed: (() => void)[] = []
-  #start: TransactionStart | null = null
   #postponedBytes = 0
   #turnEndsMs = -1
-  #failedCount = 0
-  #waitingCount = 0
-  #hasTimedOut = false
-  #finish: (() => void) | null = null
-  #fail: ((error: unknown) => void) | null = null
+  #transactionStart: TransactionStart | null = null
+  #hasRejection = false
+  #hasFailedCommit = false
+  /** The appends and commits that the response waits for. */
+  #pendingCount = 0
+  #onComplete: (() => void) | null = null
+  #onBug: ((error: unknown) => void) | null = null
 
-  constructor(dependencies: ProduceDependencies, request: ProduceHeader, context: ProduceContext) {
-    this.#dependencies = dependencies
+  constructor(services: ProduceServices, request: ProduceHeader, context: ProduceContext) {
+    this.#services = services
     this.#acks = request.acks
     this.#timeoutMs = Math.min(Math.max(request.timeoutMs, 0), TIMEOUT_MS_MAX)
     this.#transactionalId = request.transactionalId
     this.#context = context
   }
 
-  run(
-    topicData: ProduceRequest['topicData']
-  ): Answer<Input<ProduceResponse>> | Promise<Answer<Input<ProduceResponse>>> {
-    const isById = this.#context.apiVersion >= TOPIC_ID_SINCE
-    const responses = topicData.map(({ name: givenName, topicId, partitionData }) => {
-      const partitionResponses: PartitionAnswer[] = []
-      const name = isById ? this.#dependencies.partitions.nameOf(topicId) : givenName
-      for (const { index, records } of partitionData) {
-        if (name === undefined) {
-          partitionResponses.push(this.#refused(index, Errors.UNKNOWN_TOPIC_ID.code, `no topic has the id ${topicId}`))
-          continue
-        }
-        const hasRoom = this.#postponedBytes + (records?.length ?? 0) <= POSTPONED_BYTES_MAX
-        if (hasRoom && this.#isTurnOver()) this.#postpone(partitionResponses, name, { index, records })
-        else partitionResponses.push(this.#append(name, index, records))
-      }
-      return isById ? { topicId, partitionResponses } : { name: givenName, partitionResponses }
-    })
-    if (this.#postponed.length > 0) this.#appendPostponed()
-    if (this.#waitingCount === 0) return this.#answer(responses)
+  run(topics: ProduceRequest['topicData']): Response | Promise<Response> {
+    const responses = topics.map(topic => this.#produceTopic(topic))
+    if (this.#postponed.length > 0) this.#schedulePostponed()
+    if (this.#pendingCount === 0) return this.#respond(responses)
     return new Promise((resolve, reject) => {
-      this.#fail = reject
-      this.#finish = () => {
-        this.#context.waitResult = this.#hasTimedOut ? 'expired' : 'satisfied'
-        resolve(this.#answer(responses))
+      this.#onBug = reject
+      this.#onComplete = () => {
+        this.#context.waitResult = this.#hasFailedCommit ? 'expired' : 'satisfied'
+        resolve(this.#respond(responses))
       }
     })
   }
 
-  #answer(
-    responses: Input<ProduceResponse>['responses']
-  ): Answer<Input<ProduceResponse>> | Promise<Answer<Input<ProduceResponse>>> {
-    const { probe, tellLeaders } = this.#dependencies
-    probe.produceHandled(this.#acks)
-    if (this.#acks === 0) return new Unanswered({ responses }, this.#failedCount > 0)
-    const hasMoved = responses.some(({ partitionResponses }) => partitionResponses.some(isNotLeaderError))
-    const { session, apiVersion } = this.#context
-    if (!hasMoved || tellLeaders === undefined || session === undefined || apiVersion < LEADERS_SINCE)
-      return { responses }
-    const topics = responses.map(({ name = '', topicId = '', partitionResponses }) => ({
-      name,
-      topicId,
-      answers: partitionResponses.map((answer: PartitionAnswer) => ({
-        ...answer,
-        tell: (leader: LeaderIdAndEpoch) => void Object.assign(answer, { currentLeader: leader })
-      }))
-    }))
-    const nodeEndpoints = tellLeaders(topics, session)
-    return delayLeaderHint({ responses, nodeEndpoints }, this.#dependencies.clock)
-  }
-
-  #isTurnOver(): boolean {
-    if (this.#postponed.length > 0) return true
-    if (this.#seen.size % PARTITIONS_PER_LOOK !== PARTITIONS_PER_LOOK - 1) return false
-    const nowMs = this.#dependencies.clock.monotonicMs()
-    if (this.#turnEndsMs < 0) this.#turnEndsMs = nowMs + TURN_MS
-    return nowMs >= this.#turnEndsMs
-  }
-
-  /** The read buffer is used again as soon as the first turn ends. */
-  #postpone(
-    answers: PartitionAnswer[],
-    topic: string,
-    { index, records }: { readonly index: number; readonly records: Buffer | null }
-  ): void {
-    const copy = records === null ? null : Buffer.from(records)
-    const at = answers.push({ index, errorCode: Errors.NONE.code, baseOffset: -1 }) - 1
-    this.#postponedBytes += copy?.length ?? 0
-    this.#postponed.push(() => {
-      answers[at] = this.#append(topic, index, copy)
-    })
-  }
-
-  /** What this connection sends next waits: its batches are in order. */
-  #appendPostponed(): void {
-    const postponed = this.#postponed
-    function* steps(): Generator<void, void> {
-      for (const append of postponed) yield append()
+  #produceTopic({ name, topicId, partitionData }: ProduceRequest['topicData'][number]): TopicResponse {
+    const isById = this.#context.apiVersion >= TOPIC_ID_SINCE
+    const topic = isById ? this.#services.partitions.nameOf(topicId) : name
+    const partitionResponses: PartitionResponse[] = []
+    for (const { index, records } of partitionData) {
+      const response = { index, errorCode: Errors.NONE.code, baseOffset: -1 }
+      const bytes = records ?? NO_RECORDS
+      partitionResponses.push(response)
+      if (topic === undefined) this.#reject(response, errorFields('UNKNOWN_TOPIC_ID', `no topic has the id ${topicId}`))
+      else if (this.#mustPostpone(bytes)) this.#postpone(topic, bytes, response)
+      else this.#producePartition(topic, bytes, response)
     }
-    this.#context.holdBack()
-    this.#waitingCount++
-    const done = (): void => {
-      this.#waitingCount--
-      if (this.#waitingCount === 0) this.#finish?.()
-    }
-    // Not at once: this turn is over.
-    this.#dependencies.clock.after(0, () => {
-      slicedResult(this.#dependencies.clock, steps(), TURN_MS).then(done, error => this.#fail?.(error))
-    })
+    return isById ? { topicId, partitionResponses } : { name, partitionResponses }
   }
 
-  #append(topic: string, index: number, field: Buffer | null): PartitionAnswer {
-    const records = field === null ? NO_RECORDS : withoutSurplus(field)
+  #producePartition(topic: string, records: Buffer, response: PartitionResponse): void {
+    const { index } = response
+    const requestError = this.#validateRequest(topic, index)
+    if (requestError !== null) return this.#reject(response, requestError)
+
+    const leader = this.#services.partitions.leader(topic, index)
+    if (typeof leader === 'string') return this.#reject(response, noLeaderError({ topic, index }, leader))
+
+    const batch = withoutTrailingBytes(records)
+    const writeError = this.#validateWrite(leader, batch)
+    if (writeError !== null) return this.#reject(response, writeError, leader.replica)
+
+    try {
+      const result = this.#append(leader, batch)
+      if (typeof result === 'function') this.#appendAsync(leader, batch, result, response)
+      else this.#acknowledge(leader, result, response)
+    } catch (error) {
+      this.#rejectBatch(response, error, leader.replica, batch)
+    }
+  }
+
+  /** The checks that do not need the partition. */
+  #validateRequest(topic: string, index: number): PartitionError | null {
     const acks = this.#acks
-    if (acks !== 0 && acks !== 1 && acks !== -1) {
-      return this.#refused(index, Errors.INVALID_REQUIRED_ACKS.code, `acks is ${acks}; it must be -1 (all), 0 or 1`)
+    if (acks !== 0 && acks !== 1 && acks !== ACKS_ALL) {
+      return errorFields('INVALID_REQUIRED_ACKS', `acks is ${acks}; it must be -1 (all), 0 or 1`)
     }
     const key = `${topic}/${index}`
-    if (this.#seen.has(key))
-      return this.#refused(index, Errors.INVALID_REQUEST.code, `${key} appears twice in the request`)
-    this.#seen.add(key)
+    if (this.#seenPartitions.has(key)) return invalid(`${key} appears twice in the request`)
+    this.#seenPartitions.add(key)
     if (!this.#context.access.isAllowed('WRITE', 'TOPIC', topic)) {
-      return this.#refused(index, Errors.TOPIC_AUTHORIZATION_FAILED.code, `not authorized to write to topic ${topic}`)
+      return errorFields('TOPIC_AUTHORIZATION_FAILED', `not authorized to write to topic ${topic}`)
     }
-    if (INTERNAL_TOPICS.has(topic)) {
-      return this.#refused(
-        index,
-        Errors.INVALID_TOPIC_EXCEPTION.code,
-        `${topic} is an internal topic that clients cannot write to`
-      )
-    }
-    const leader = this.#dependencies.partitions.leader(topic, index)
-    if (typeof leader === 'string') return this.#notLed({ topic, index }, leader)
-    const { replica } = leader
-    const refused = this.#refusalOf(leader, records)
-    if (refused !== null) return this.#reported(replica, refused)
-    const { schemaRules } = replica.settings
-    const { schemas } = this.#dependencies
-    try {
-      if (schemaRules !== null && !schemas.checkNow(topic, schemaRules, records)) {
-        return this.#appendLater(leader, records, async copy => {
-          await schemas.checkLater(topic, schemaRules, copy)
-          return leader.endedBy ?? this.#appendCopy(leader, copy)
-        })
-      }
-      if (beginsTransaction(replica, records)) {
-        return this.#appendLater(leader, records, copy => this.#appendCopy(leader, copy))
-      }
-      const answer = { index, errorCode: Errors.NONE.code, baseOffset: -1 }
-      const appended = leader.appendFromClient(records, this.#context.apiVersion)
-      return this.#reported(replica, this.#accepted(leader, appended, answer))
-    } catch (error) {
-      if (error instanceof UnpacksTooLarge) {
-        return this.#appendLater(leader, records, copy => leader.appendLarge(copy, this.#context.apiVersion))
-      }
-      if (isOfHistory(error) && leader.inSync !== null) {
-        return this.#appendLater(leader, records, () => Promise.reject(error))
-      }
-      return this.#rejected(replica, error, records.length)
-    }
+    if (!INTERNAL_TOPICS.has(topic)) return null
+    return errorFields('INVALID_TOPIC_EXCEPTION', `${topic} is an internal topic that clients cannot write to`)
   }
 
-  /** What waits for its commit is reported when that is decided. */
-  #reported({ probe }: Replica, answer: PartitionAnswer): PartitionAnswer {
-    const isWaiting = this.#acks === -1 && answer.errorCode === Errors.NONE.code
-    if (!isWaiting) probe.produceResponded(answer.errorCode)
-    return answer
-  }
-
-  #rejected(replica: Replica, error: unknown, byteCount: number): PartitionAnswer {
-    const answer = this.#refusedBy(error, replica.index)
-    replica.probe.rejected(errorByCode(answer.errorCode).name, byteCount)
-    return this.#reported(replica, answer)
-  }
-
-  /**
-   * The records take longer to check than others should wait, or their transaction's coordinator is asked first. What
-   * this connection sends next does wait: its batches are in order.
-   */
-  #appendLater(
-    leader: Leadership,
-    records: Buffer,
-    append: (copy: Buffer) => Promise<Appended | NotLed>
-  ): PartitionAnswer {
-    const { replica } = leader
-    const answer: PartitionAnswer = { index: replica.index, errorCode: Errors.NONE.code, baseOffset: -1 }
-    // The read buffer is used again as soon as this returns.
-    const copy = Buffer.from(records)
-    this.#context.holdBack()
-    this.#waitingCount++
-    const settle = async (): Promise<void> => {
-      try {
-        const appended = await append(copy)
-        if (typeof appended === 'string') Object.assign(answer, this.#notLed(replica, appended))
-        else this.#accepted(leader, appended, answer)
-        this.#reported(replica, answer)
-      } catch (error) {
-        const endedBy = isOfHistory(error) ? await leader.confirmLeadership() : null
-        if (endedBy === null) Object.assign(answer, this.#rejected(replica, error, copy.length))
-        else Object.assign(answer, this.#reported(replica, this.#notLed(replica, endedBy)))
-      }
-      this.#waitingCount--
-      if (this.#waitingCount === 0) this.#finish?.()
+  /** The checks of the batch header, the ISR and the disk. The records are validated during the append. */
+  #validateWrite(leader: Leadership, batch: Buffer): PartitionError | null {
+    if (batch.length < RECORDS_START) {
+      return errorFields('INVALID_RECORD', 'records are missing or shorter than a batch header')
     }
-    settle().catch(error => this.#fail?.(error))
-    return answer
-  }
-
-  /** What is wrong before anybody looks at the records; null: nothing. */
-  #refusalOf(leader: Leadership, records: Buffer): PartitionAnswer | null {
-    const { index, directory } = leader.replica
-    if (records.length < RECORDS_START) {
-      return this.#refused(index, Errors.INVALID_RECORD.code, 'records are missing or shorter than a batch header')
-    }
-    if (isTransactional(records, 0) && !this.#ownsTransaction()) {
+    if (isTransactional(batch, 0) && !this.#isTransactionAuthorized()) {
       const message =
         'a transactional batch requires a transactional id in the request, and the Write permission on that id'
-      return this.#refused(index, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code, message)
+      return errorFields('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', message)
     }
-    if (this.#acks === -1 && leader.inSyncCount < leader.minInSync) {
-      const have = `${leader.inSyncCount} in-sync replica(s), min.insync.replicas is ${leader.minInSync}`
-      return this.#refused(index, Errors.NOT_ENOUGH_REPLICAS.code, have)
+    if (this.#acks === ACKS_ALL && leader.inSyncCount < leader.minInSync) {
+      const message = `${leader.inSyncCount} in-sync replica(s), min.insync.replicas is ${leader.minInSync}`
+      return errorFields('NOT_ENOUGH_REPLICAS', message)
     }
-    const { refusal } = directory
-    return refusal === null ? null : this.#refused(index, Errors.KAFKA_STORAGE_ERROR.code, refusal)
+    const diskProblem = leader.replica.directory.refusal
+    return diskProblem === null ? null : errorFields('KAFKA_STORAGE_ERROR', diskProblem)
   }
 
-  #ownsTransaction(): boolean {
+  #isTransactionAuthorized(): boolean {
     const id = this.#transactionalId
     return id !== null && this.#context.access.isAllowed('WRITE', 'TRANSACTIONAL_ID', id)
   }
 
-  /** Only records of transactions need one. */
-  #transactionStart(): TransactionStart {
-    this.#start ??= new TransactionStart(this.#dependencies.transactions, {
-      transactionalId: this.#transactionalId ?? '',
-      apiVersion: this.#context.apiVersion
-    })
-    return this.#start
+  /** Appends the batch now, or in four slow cases returns the work that remains. Throws if the batch is rejected. */
+  #append(leader: Leadership, batch: Buffer): Appended | AsyncAppend {
+    const { replica } = leader
+    const { schemaRules } = replica.settings
+    const { schemas } = this.#services
+    try {
+      // 1. Schema validation cannot complete synchronously.
+      if (schemaRules !== null && !schemas.checkNow(replica.topic, schemaRules, batch)) {
+        return async copy => {
+          await schemas.checkLater(replica.topic, schemaRules, copy)
+          return leader.endedBy ?? this.#verifyAndAppend(leader, copy)
+        }
+      }
+      // 2. The transaction coordinator must know the partition first.
+      if (beginsTransaction(replica, batch)) return copy => this.#verifyAndAppend(leader, copy)
+      return leader.appendFromClient(batch, this.#context.apiVersion)
+    } catch (error) {
+      // 3. The batch is too large to decompress in one event loop turn.
+      if (error instanceof UnpacksTooLarge) return copy => leader.appendLarge(copy, this.#context.apiVersion)
+      // 4. The error is valid only if this broker is still the leader, which `#appendAsync` confirms.
+      if (isProducerStateError(error) && leader.inSync !== null) return () => Promise.reject(error)
+      throw error
+    }
   }
 
-  async #appendCopy(leader: Leadership, batch: Buffer): Promise<Appended | NotLed> {
+  /** Runs a slow append. The connection's later requests wait, so that a producer's batches stay in order. */
+  #appendAsync(leader: Leadership, batch: Buffer, append: AsyncAppend, response: PartitionResponse): void {
+    const { replica } = leader
+    const copy = Buffer.from(batch)
+    const run = async (): Promise<void> => {
+      try {
+        const result = await append(copy)
+        if (typeof result === 'string') this.#reject(response, noLeaderError(replica, result), replica)
+        else this.#acknowledge(leader, result, response)
+      } catch (error) {
+        const leaderError = isProducerStateError(error) ? await leader.confirmLeadership() : null
+        if (leaderError === null) this.#rejectBatch(response, error, replica, copy)
+        else this.#reject(response, noLeaderError(replica, leaderError), replica)
+      }
+      this.#endWait()
+    }
+    this.#context.holdBack()
+    this.#beginWait()
+    run().catch(error => this.#onBug?.(error))
+  }
+
+  /** Appends a batch of any size, after verifying with the coordinator any transaction that it begins. */
+  async #verifyAndAppend(leader: Leadership, batch: Buffer): Promise<Appended | NotLed> {
     const { apiVersion } = this.#context
-    const admission = beginsTransaction(leader.replica, batch)
-      ? await this.#transactionStart().admit(leader.replica, batch)
-      : undefined
+    let admission: number | undefined
+    if (beginsTransaction(leader.replica, batch)) {
+      const transactionalId = this.#transactionalId ?? ''
+      this.#transactionStart ??= new TransactionStart(this.#services.transactions, { transactionalId, apiVersion })
+      admission = await this.#transactionStart.admit(leader.replica, batch)
+    }
     if (leader.endedBy !== null) return leader.endedBy
     try {
       return leader.appendFromClient(batch, apiVersion, admission)
@@ -365,95 +269,155 @@ class ProduceCall {
     }
   }
 
-  /** `answer` says where the records are, and may still change while they wait for their commit. */
-  #accepted(leader: Leadership, appended: Appended, answer: PartitionAnswer): PartitionAnswer {
-    answer.baseOffset = appended.baseOffset
-    answer.logAppendTimeMs = appended.logAppendTimeMs
-    answer.logStartOffset = leader.replica.clientLogStart
-    if (this.#acks === -1) {
-      this.#wait(leader, appended, answer)
-      return answer
-    }
-    answer.errorCode = successOf(appended)
+  /** Completes the response of an appended batch: immediately, or with acks=all once the batch is committed. */
+  #acknowledge(leader: Leadership, appended: Appended, response: PartitionResponse): void {
+    response.baseOffset = appended.baseOffset
+    response.logAppendTimeMs = appended.logAppendTimeMs
+    response.logStartOffset = leader.replica.clientLogStart
+    if (this.#acks === ACKS_ALL) return this.#waitForCommit(leader, appended, response)
+    response.errorCode = successCodeOf(appended)
     leader.commitLater(appended)
-    return answer
+    leader.replica.probe.produceResponded(response.errorCode)
   }
 
-  #wait(leader: Leadership, appended: Appended, answer: PartitionAnswer): void {
-    this.#waitingCount++
-    const done = (): void => {
-      leader.replica.probe.produceResponded(answer.errorCode)
-      this.#waitingCount--
-      if (this.#waitingCount === 0) this.#finish?.()
+  #waitForCommit(leader: Leadership, appended: Appended, response: PartitionResponse): void {
+    const complete = (errorCode: number): void => {
+      response.errorCode = errorCode
+      leader.replica.probe.produceResponded(errorCode)
+      this.#endWait()
     }
+    this.#beginWait()
     leader.whenCommitted(appended, this.#timeoutMs, {
-      committed: () => {
-        answer.errorCode = successOf(appended)
-        done()
-      },
+      committed: () => complete(successCodeOf(appended)),
       failed: error => {
-        answer.errorCode = Errors[error].code
-        answer.baseOffset = -1
-        this.#hasTimedOut = true
-        done()
+        response.baseOffset = -1
+        this.#hasFailedCommit = true
+        complete(Errors[error].code)
       }
     })
+    if (response.errorCode !== Errors.NONE.code) leader.replica.probe.produceResponded(response.errorCode)
   }
 
-  #notLed({ topic, index }: { readonly topic: string; readonly index: number }, error: ErrorName): PartitionAnswer {
-    const why = NOT_LED[error] ?? 'is led by another broker'
-    return this.#refused(index, Errors[error].code, `partition ${index} of ${topic} ${why}`)
+  #beginWait(): void {
+    this.#pendingCount++
   }
 
-  /** Maps a coordinator's error to one that this Produce version allows. Every producer retries NOT_ENOUGH_REPLICAS. */
-  #coordinatorError(error: ErrorName): ErrorName {
-    if (error === 'INVALID_TXN_STATE' && this.#context.apiVersion >= ABORTABLE_SINCE) return 'TRANSACTION_ABORTABLE'
-    if (error === 'CONCURRENT_TRANSACTIONS' && this.#context.apiVersion >= CONCURRENT_SINCE) return error
-    if (error === 'PRODUCER_FENCED') return 'INVALID_PRODUCER_EPOCH'
-    const isFinal = error === 'INVALID_TXN_STATE' || error === 'INVALID_PRODUCER_ID_MAPPING'
-    return isFinal ? error : 'NOT_ENOUGH_REPLICAS'
+  #endWait(): void {
+    this.#pendingCount--
+    if (this.#pendingCount === 0) this.#onComplete?.()
   }
 
-  #refusedBy(error: unknown, index: number): PartitionAnswer {
-    if (error instanceof CoordinatorError) {
-      return this.#refused(index, Errors[this.#coordinatorError(error.errorName)].code, error.message)
+  #respond(responses: readonly TopicResponse[]): Response | Promise<Response> {
+    const { probe, clock, addCurrentLeaders } = this.#services
+    const { session, apiVersion } = this.#context
+    probe.produceHandled(this.#acks)
+    if (this.#acks === 0) return new Unanswered({ responses }, this.#hasRejection)
+    if (addCurrentLeaders === undefined || session === undefined || apiVersion < LEADER_HINT_SINCE) return { responses }
+    if (!responses.some(topic => topic.partitionResponses.some(isNotLeaderError))) return { responses }
+    const topics = responses.map(({ name: topic, topicId, partitionResponses: partitions }) => {
+      return { topic, topicId, partitions }
+    })
+    return delayLeaderHint({ responses, nodeEndpoints: addCurrentLeaders(topics, session) }, clock)
+  }
+
+  /** Sets the partition's error. With a `replica`, the error also counts in its topic's metrics. */
+  #reject(response: PartitionResponse, error: PartitionError, replica?: Replica): void {
+    this.#hasRejection = true
+    Object.assign(response, { baseOffset: -1, logStartOffset: -1, recordErrors: [] }, error)
+    replica?.probe.produceResponded(error.errorCode)
+  }
+
+  /** Rejects a batch whose append has thrown, and counts its bytes as rejected. */
+  #rejectBatch(response: PartitionResponse, thrown: unknown, replica: Replica, batch: Buffer): void {
+    const error = appendErrorOf(thrown, this.#context.apiVersion)
+    replica.probe.rejected(errorByCode(error.errorCode).name, batch.length)
+    this.#reject(response, error, replica)
+  }
+
+  /** Whether the request has used its time slice, so that this partition waits for a later event loop turn. */
+  #mustPostpone(records: Buffer): boolean {
+    if (this.#postponedBytes + records.length > POSTPONED_BYTES_MAX) return false
+    if (this.#postponed.length > 0) return true
+    if ((this.#seenPartitions.size + 1) % PARTITIONS_PER_CLOCK_READING !== 0) return false
+    const nowMs = this.#services.clock.monotonicMs()
+    if (this.#turnEndsMs < 0) this.#turnEndsMs = nowMs + TURN_MS
+    return nowMs >= this.#turnEndsMs
+  }
+
+  /** Copies the records, because the read buffer is reused as soon as this turn ends. */
+  #postpone(topic: string, records: Buffer, response: PartitionResponse): void {
+    const copy = Buffer.from(records)
+    this.#postponedBytes += copy.length
+    this.#postponed.push(() => this.#producePartition(topic, copy, response))
+  }
+
+  /** Produces the postponed partitions from the next turn on. The connection's later requests wait for them. */
+  #schedulePostponed(): void {
+    const { clock } = this.#services
+    const postponed = this.#postponed
+    function* steps(): Generator<void, void> {
+      for (const produce of postponed) yield produce()
     }
-    if (error instanceof AppendRefused) return this.#refused(index, Errors[error.errorName].code, error.message)
-    if (!(error instanceof BatchRefused)) throw error
-    const answer = this.#refused(index, error.error.code, error.message)
-    answer.recordErrors = error.recordErrors.map(({ index: batchIndex, message }) => ({
-      batchIndex,
-      batchIndexErrorMessage: message
-    }))
-    return answer
-  }
-
-  #refused(index: number, errorCode: number, errorMessage: string): PartitionAnswer {
-    this.#failedCount++
-    return { index, errorCode, baseOffset: -1, logStartOffset: -1, errorMessage, recordErrors: [] }
+    this.#context.holdBack()
+    this.#beginWait()
+    clock.after(0, () => {
+      slicedResult(clock, steps(), TURN_MS).then(
+        () => this.#endWait(),
+        error => this.#onBug?.(error)
+      )
+    })
   }
 }
 
-/** Kafka does not look at bytes behind a batch that are too few to begin another one. */
-function withoutSurplus(records: Buffer): Buffer {
+/** Kafka ignores bytes after a batch if they are too few to begin another batch. */
+function withoutTrailingBytes(records: Buffer): Buffer {
   if (records.length < RECORDS_START) return records
-  const endsAt = PREFIX_BYTES + readLength(records, 0)
-  const surplus = records.length - endsAt
-  return surplus > 0 && surplus < PREFIX_BYTES ? records.subarray(0, endsAt) : records
+  const batchEnd = PREFIX_BYTES + readLength(records, 0)
+  const trailingBytes = records.length - batchEnd
+  return trailingBytes > 0 && trailingBytes < PREFIX_BYTES ? records.subarray(0, batchEnd) : records
 }
 
-const OF_HISTORY: ReadonlySet<string> = new Set([
+/** A duplicate whose offset is no longer known gets DUPLICATE_SEQUENCE_NUMBER, which clients treat as success. */
+function successCodeOf({ baseOffset }: Appended): number {
+  return baseOffset < 0 ? Errors.DUPLICATE_SEQUENCE_NUMBER.code : Errors.NONE.code
+}
+
+const NO_LEADER_REASONS: Partial<Record<ErrorName, string>> = {
+  UNKNOWN_TOPIC_OR_PARTITION: 'does not exist',
+  KAFKA_STORAGE_ERROR: "is offline: see the broker's log"
+}
+
+function noLeaderError({ topic, index }: Pick<Replica, 'topic' | 'index'>, error: ErrorName): PartitionError {
+  return errorFields(error, `partition ${index} of ${topic} ${NO_LEADER_REASONS[error] ?? 'is led by another broker'}`)
+}
+
+const PRODUCER_STATE_ERRORS: ReadonlySet<string> = new Set([
   'INVALID_PRODUCER_EPOCH',
   'INVALID_TXN_STATE',
   'OUT_OF_ORDER_SEQUENCE_NUMBER'
 ])
 
-/** The records were judged by those before them: another broker may lead by now, and have more of them. */
-function isOfHistory(error: unknown): boolean {
-  return error instanceof AppendRefused && OF_HISTORY.has(error.errorName)
+/** Whether the error depends on the producer's earlier batches, of which a newer leader may have more. */
+function isProducerStateError(error: unknown): boolean {
+  return error instanceof AppendRefused && PRODUCER_STATE_ERRORS.has(error.errorName)
 }
 
-/** An error only by its name: to clients it says that the records are there, nobody knows where. */
-function successOf({ baseOffset }: Appended): number {
-  return baseOffset < 0 ? Errors.DUPLICATE_SEQUENCE_NUMBER.code : Errors.NONE.code
+/** Maps what an append has thrown to the partition's error. Rethrows any other error, which is a bug. */
+function appendErrorOf(error: unknown, apiVersion: number): PartitionError {
+  if (error instanceof CoordinatorError) return errorFields(produceErrorOf(error.errorName, apiVersion), error.message)
+  if (error instanceof AppendRefused) return errorFields(error.errorName, error.message)
+  if (!(error instanceof BatchRefused)) throw error
+  const recordErrors = error.recordErrors.map(({ index, message }) => {
+    return { batchIndex: index, batchIndexErrorMessage: message }
+  })
+  return { errorCode: error.error.code, errorMessage: error.message, recordErrors }
+}
+
+/** Maps a coordinator's error to one that this Produce version allows. Every producer retries NOT_ENOUGH_REPLICAS. */
+function produceErrorOf(error: ErrorName, apiVersion: number): ErrorName {
+  if (error === 'INVALID_TXN_STATE' && apiVersion >= ABORTABLE_SINCE) return 'TRANSACTION_ABORTABLE'
+  if (error === 'CONCURRENT_TRANSACTIONS' && apiVersion >= CONCURRENT_SINCE) return error
+  if (error === 'PRODUCER_FENCED') return 'INVALID_PRODUCER_EPOCH'
+  const isFinal = error === 'INVALID_TXN_STATE' || error === 'INVALID_PRODUCER_ID_MAPPING'
+  return isFinal ? error : 'NOT_ENOUGH_REPLICAS'
 }

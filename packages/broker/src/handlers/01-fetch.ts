@@ -1,41 +1,33 @@
 // Handles Fetch v4–18: reads records, and waits for new ones if there are not enough yet. v7: fetch sessions (KIP-227).
 // v9: current leader epoch. v12: last fetched epoch, diverging epoch. v13: topic ids. v15–18: fields for followers;
 // v16: the current leader.
-import { Errors, type FetchRequest, type FetchResponse, fetchApi, type Input } from '@streambus/protocol'
-import { FetchCall, type FetchCallDependencies } from './fetch/fetch-call.ts'
+
+import { Errors, type FetchRequest, fetchApi } from '@streambus/protocol'
+import { FetchCall } from './fetch/fetch-call.ts'
+import { replicaIdOf } from './fetch/fetch-partition.ts'
 import { type FetchScope, SessionlessScope } from './fetch/fetch-scope.ts'
 import { type FetchSessions, isIncremental, type SessionError } from './fetch/fetch-sessions.ts'
-import { replicaIdOf } from './fetch/reader-lookup.ts'
-import type { Handler, RequestContext } from './handler.ts'
+import type { FetchServices } from './fetch/response-builder.ts'
+import type { HandlerOf, RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
 
-/** Serves followers. Null: the connection is not authenticated as the broker that the request names (CVE-2018-1288). */
-export type FollowerFetches = (
-  request: FetchRequest,
-  context: RequestContext
-) => Input<FetchResponse> | Promise<Input<FetchResponse>> | null
-
-export interface FetchDependencies extends FetchCallDependencies {
-  /** Default: there are no followers. */
-  readonly followers?: FollowerFetches
-  /** Default: consumers get no sessions. */
-  readonly fetchSessions?: FetchSessions
-}
+export type FetchDependencies = FetchServices & Services<'followers' | 'fetchSessions'>
 
 type Rejection = SessionError | 'CLUSTER_AUTHORIZATION_FAILED' | 'INVALID_REQUEST'
 
-export function fetchHandler(dependencies: FetchDependencies): Handler<FetchRequest, FetchResponse> {
+export function fetchHandler(services: FetchDependencies): HandlerOf<typeof fetchApi> {
   return {
     api: fetchApi,
     // A follower reports its fsynced offsets while its previous request is parked.
     pipelined: true,
     handle: (request, context) => {
       if (request.replicaState.replicaId >= 0) {
-        const response = dependencies.followers?.(request, context) ?? null
+        const response = services.followers?.(request, context) ?? null
         if (response !== null) return response
       }
-      const scope = scopeOf(request, context, dependencies.fetchSessions)
+      const scope = scopeOf(request, context, services.fetchSessions)
       if (typeof scope === 'string') return { errorCode: Errors[scope].code, sessionId: 0, responses: [] }
-      const response = new FetchCall(dependencies, { request, context, scope }).run()
+      const response = new FetchCall(services, { request, context, scope }).run()
       if (response instanceof Promise) context.holdBack()
       return response
     }

@@ -1,7 +1,6 @@
 // Handles ListOffsets v1–11: finds the first, last or time-based offset of partitions. v2: isolation. v4: leader epoch.
 // v7: max timestamp (-3). v8: earliest local (-4). v9: latest tiered (-5). v11: earliest pending upload (-6).
 
-import type { Clock } from '@streambus/base'
 import { resultSoon } from '@streambus/base/scheduling'
 import {
   Errors,
@@ -17,11 +16,11 @@ import { DEBUGGING_REPLICA_ID, type FollowerReader } from '../replica/follower-r
 import { Leadership } from '../replica/leadership.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../replica/replica.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Access } from '../security/access.ts'
 import { confirmLeaders, type Unconfirmed } from './current-leaders.ts'
-import type { Handler } from './handler.ts'
-import type { StorageErrorListener } from './storage-error.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { TURN_MS } from './time-slicing.ts'
 
 const READ_COMMITTED = 1
 const LATEST = -1
@@ -44,8 +43,6 @@ const WAIT_MS_MAX = 5_000
 /** How long a start offset waits for the remote index that has its leader epoch. */
 const EPOCH_WAIT_MS = 500
 const REMOTE_WAIT_MS_MAX = 300_000
-/** Time budget per event loop turn, for a request with many partitions. */
-const TURN_MS = 5
 const PARTITIONS_PER_STEP = 32
 const NO_PARTITIONS: ReadonlySet<Leadership> = new Set()
 /** The first version that knows each special timestamp. */
@@ -68,19 +65,11 @@ interface TimestampAndOffset {
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number]
 type PartitionResponse = Input<ListOffsetsResponse>['topics'][number]['partitions'][number]
 
-export interface ListOffsetsDependencies {
-  readonly partitions: PartitionSet
-  readonly clock: Clock
-  readonly onStorageError: StorageErrorListener
-  /** `remote.list.offsets.request.timeout.ms`. */
-  readonly remoteWaitMs?: () => number
-}
+type ListOffsetsServices = Services<'partitions' | 'clock' | 'onStorageError' | 'settings'>
 
 /** Waits for pending commits, so that the end offset includes the records that were acknowledged with acks=1. */
-export function listOffsetsHandler(
-  dependencies: ListOffsetsDependencies
-): Handler<ListOffsetsRequest, ListOffsetsResponse> {
-  const { partitions, clock } = dependencies
+export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typeof listOffsetsApi> {
+  const { partitions, clock } = services
   return {
     api: listOffsetsApi,
     // Producers on the same connection do not wait for an fsync that only this response needs.
@@ -110,7 +99,7 @@ export function listOffsetsHandler(
           unconfirmed: [],
           downloads: []
         }
-        const response = resultSoon(clock, buildResponse(dependencies, request, lookup), TURN_MS)
+        const response = resultSoon(clock, buildResponse(services, request, lookup), TURN_MS)
         const isFinal = !(response instanceof Promise) && lookup.unconfirmed.length + lookup.downloads.length === 0
         return isFinal ? response : completeResponse(response, lookup)
       }
@@ -143,7 +132,7 @@ async function completeResponse<T>(built: T | Promise<T>, { unconfirmed, downloa
 }
 
 function* buildResponse(
-  dependencies: ListOffsetsDependencies,
+  services: ListOffsetsServices,
   request: ListOffsetsRequest,
   lookup: Lookup
 ): Generator<void, Input<ListOffsetsResponse>> {
@@ -158,10 +147,10 @@ function* buildResponse(
       try {
         found[at] = seen.has(key)
           ? errorResponse(part, Errors.INVALID_REQUEST.code)
-          : lookUp(dependencies, name, part, lookup)
+          : lookUp(services, name, part, lookup)
       } catch (error) {
         if (!(error instanceof RemoteMiss)) throw error
-        lookup.downloads.push(lookUpRemote(dependencies, name, part, lookup).then(late => void (found[at] = late)))
+        lookup.downloads.push(lookUpRemote(services, name, part, lookup).then(late => void (found[at] = late)))
       }
       seen.add(key)
     }
@@ -172,7 +161,7 @@ function* buildResponse(
 
 /** Throws RemoteMiss. */
 function lookUp(
-  { partitions, onStorageError }: ListOffsetsDependencies,
+  { partitions, onStorageError }: ListOffsetsServices,
   name: string,
   part: PartitionRequest,
   lookup: Lookup
@@ -196,20 +185,20 @@ function lookUp(
 
 /** A start offset needs the store only for its leader epoch, and is returned without it rather than late. */
 async function lookUpRemote(
-  dependencies: ListOffsetsDependencies,
+  services: ListOffsetsServices,
   name: string,
   part: PartitionRequest,
   lookup: Lookup
 ): Promise<PartitionResponse> {
-  const { clock, remoteWaitMs, onStorageError } = dependencies
+  const { clock, settings, onStorageError } = services
   const isStart = START_TIMESTAMPS.has(part.timestamp)
-  const searchWaitMs = lookup.timeoutMs > 0 ? lookup.timeoutMs : (remoteWaitMs?.() ?? WAIT_MS_MAX)
+  const searchWaitMs = lookup.timeoutMs > 0 ? lookup.timeoutMs : settings()['remote.list.offsets.request.timeout.ms']
   const waitMs = Math.min(searchWaitMs, isStart ? EPOCH_WAIT_MS : REMOTE_WAIT_MS_MAX)
   try {
-    return await whenLoaded(clock, waitMs, () => lookUp(dependencies, name, part, lookup))
+    return await whenLoaded(clock, waitMs, () => lookUp(services, name, part, lookup))
   } catch (error) {
     if (!(error instanceof RemoteMiss)) throw error
-    if (isStart) return lookUp(dependencies, name, part, { ...lookup, needsRemoteEpochs: false })
+    if (isStart) return lookUp(services, name, part, { ...lookup, needsRemoteEpochs: false })
     if (error.failure === null) return errorResponse(part, Errors.REQUEST_TIMED_OUT.code)
     onStorageError({ topic: name, index: part.partitionIndex }, error)
     return errorResponse(part, Errors.KAFKA_STORAGE_ERROR.code)

@@ -2,7 +2,7 @@
 // all topics; from v1 null does. v4: auto-creation can be declined. v10: topic ids in responses; v8: authorized
 // operations, of the cluster up to v10; v12: topics requested by id. v13: a top-level error field. Creation is finished
 // before the response.
-import type { Clock } from '@streambus/base'
+
 import {
   Errors,
   type Input,
@@ -11,8 +11,6 @@ import {
   metadataApi,
   ZERO_UUID
 } from '@streambus/protocol'
-import type { Commands } from '../controller/controller.ts'
-import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
@@ -20,7 +18,8 @@ import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { AdvertisedBrokers, addressOf } from './advertised-brokers.ts'
 import { authorizedOperationsOf, clusterOperations } from './authorized-operations.ts'
 import { missingTopicError } from './errors.ts'
-import type { Answer, Handler, RequestContext } from './handler.ts'
+import type { Answer, HandlerOf, RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
 type TopicResponse = Input<MetadataResponse>['topics'][number]
@@ -39,52 +38,43 @@ interface Call {
   readonly context: RequestContext
 }
 
-export interface MetadataDependencies {
-  /** See HandlerDependencies. */
-  readonly settled?: () => Promise<void> | null
-  readonly controller: Commands
-  readonly clock: Clock
-  readonly nodeId: number
-  readonly offsetsTopic: Pick<InternalTopic, 'ensure'>
-  readonly isAutoCreateEnabled: () => boolean
-  readonly isOffline: (topic: string, partition: number) => boolean
-  /** Some records of this broker's replica are not what was written. Default: none are. */
-  readonly isDamaged?: (topic: string, partition: number) => boolean
-}
+type MetadataServices = Services<
+  'nodeId' | 'clock' | 'settings' | 'controller' | 'settled' | 'partitions' | 'offsetsTopic'
+>
 
-interface MetadataServices extends MetadataDependencies {
+interface MetadataSources extends MetadataServices {
   readonly advertised: AdvertisedBrokers
 }
 
-export function metadataHandler(options: MetadataDependencies): Handler<MetadataRequest, MetadataResponse> {
-  const dependencies = { ...options, advertised: new AdvertisedBrokers(options.controller, options.clock) }
+export function metadataHandler(options: MetadataServices): HandlerOf<typeof metadataApi> {
+  const services = { ...options, advertised: new AdvertisedBrokers(options.controller, options.clock) }
   return {
     api: metadataApi,
     handle(request, context) {
-      const settled = dependencies.settled?.() ?? null
+      const settled = services.settled?.() ?? null
       const call = { request, context }
-      return settled === null ? respond(dependencies, call) : settled.then(() => respond(dependencies, call))
+      return settled === null ? respond(services, call) : settled.then(() => respond(services, call))
     }
   }
 }
 
-function respond(dependencies: MetadataServices, call: Call): Response | Promise<Response> {
+function respond(services: MetadataSources, call: Call): Response | Promise<Response> {
   const { topics } = call.request
   const isAll = topics === null || (topics.length === 0 && call.context.apiVersion === 0)
-  if (isAll) return describeAll(dependencies, call)
-  const missing = missingNames(dependencies, call, topics)
-  if (missing.size === 0) return describeRequested(dependencies, topics, call)
-  return createAndDescribe(dependencies, { topics, missing }, call)
+  if (isAll) return describeAll(services, call)
+  const missing = missingNames(services, call, topics)
+  if (missing.size === 0) return describeRequested(services, topics, call)
+  return createAndDescribe(services, { topics, missing }, call)
 }
 
 /** The topics to auto-create: requested by name, unknown, and allowed by the request, the broker and the ACLs. */
 function missingNames(
-  { controller, isAutoCreateEnabled }: MetadataServices,
+  { controller, settings }: MetadataSources,
   { request, context: { access } }: Call,
   topics: readonly TopicRequest[]
 ): Set<string> {
   const names = new Set<string>()
-  if (!request.allowAutoTopicCreation || !isAutoCreateEnabled()) return names
+  if (!request.allowAutoTopicCreation || !settings()['auto.create.topics.enable']) return names
   const { image } = controller
   for (const { name, topicId } of topics) {
     if (name === null || topicId !== ZERO_UUID || image.topicByName(name) !== undefined) continue
@@ -100,11 +90,11 @@ function mayCreate(access: Access, name: string): boolean {
 }
 
 async function createAndDescribe(
-  dependencies: MetadataServices,
+  services: MetadataSources,
   { topics, missing }: { topics: readonly TopicRequest[]; missing: Set<string> },
   call: Call
 ): Promise<Response> {
-  const { controller, offsetsTopic } = dependencies
+  const { controller, offsetsTopic } = services
   // The offsets topic has its own settings, and may be requested before any group exists.
   const isOffsetsTopicMissing = missing.delete(OFFSETS_TOPIC)
   const creationErrors = new Map(await controller.ensureTopics([...missing]))
@@ -112,44 +102,43 @@ async function createAndDescribe(
     const errorName = await offsetsTopic.ensure()
     if (errorName !== 'NONE') creationErrors.set(OFFSETS_TOPIC, Errors[errorName].code)
   }
-  return describeRequested(dependencies, topics, call, creationErrors)
+  return describeRequested(services, topics, call, creationErrors)
 }
 
-function describeAll(dependencies: MetadataServices, call: Call): Response | Promise<Response> {
+function describeAll(services: MetadataSources, call: Call): Response | Promise<Response> {
   const { access } = call.context
-  const all = [...dependencies.controller.image.topics()]
+  const all = [...services.controller.image.topics()]
   const topics = access === OPEN_ACCESS ? all : all.filter(({ name }) => access.wouldAllow('DESCRIBE', 'TOPIC', name))
-  return buildResponse(dependencies, call, { topics, describe: topic => describe(dependencies, topic, call) })
+  return buildResponse(services, call, { topics, describe: topic => describe(services, topic, call) })
 }
 
 /** Builds a small response synchronously, and a large one time-sliced. */
 function buildResponse<T>(
-  dependencies: MetadataServices,
+  services: MetadataSources,
   call: Call,
   { topics, describe: describeTopic }: { readonly topics: readonly T[]; readonly describe: (topic: T) => TopicResponse }
 ): Response | Promise<Response> {
-  const { clock, controller } = dependencies
-  const rest = clusterFields(dependencies, call)
+  const { clock, controller } = services
+  const rest = clusterFields(services, call)
   if (controller.image.partitionCount <= UNSLICED_PARTITIONS_MAX && topics.length <= UNSLICED_PARTITIONS_MAX) {
     return { ...rest, topics: topics.map(describeTopic) }
   }
-  const target = { response: metadataApi.response, version: call.context.apiVersion }
   return mapSequentially(clock, topics, describeTopic).then(all =>
-    encodeSliced(clock, target, { ...rest, topics: all })
+    encodeSliced(clock, metadataApi, call.context.apiVersion, { ...rest, topics: all })
   )
 }
 
 /** Describes each requested topic once. The id has precedence, because the Java client sends an empty name with it. */
 function describeRequested(
-  dependencies: MetadataServices,
+  services: MetadataSources,
   requested: readonly TopicRequest[],
   call: Call,
   creationErrors: ReadonlyMap<string, number> = new Map()
 ): Response | Promise<Response> {
-  const { controller, isAutoCreateEnabled } = dependencies
+  const { controller, settings } = services
   const { image } = controller
   const { access, apiVersion } = call.context
-  const wouldCreate = call.request.allowAutoTopicCreation && isAutoCreateEnabled()
+  const wouldCreate = call.request.allowAutoTopicCreation && settings()['auto.create.topics.enable']
   const distinct = new Map(requested.map(each => [each.topicId === ZERO_UUID ? `/${each.name}` : each.topicId, each]))
   const describeOne = ({ name, topicId }: TopicRequest): TopicResponse => {
     const isById = topicId !== ZERO_UUID
@@ -161,17 +150,17 @@ function describeRequested(
     if (!access.isAllowed('DESCRIBE', 'TOPIC', topic?.name ?? name ?? '')) {
       return unknown(isById ? null : name, topicId, Errors.TOPIC_AUTHORIZATION_FAILED.code)
     }
-    if (topic !== undefined) return describe(dependencies, topic, call)
+    if (topic !== undefined) return describe(services, topic, call)
     if (name === null) return unknown(null, topicId, Errors.UNKNOWN_TOPIC_ID.code)
     if (wouldCreate && !mayCreate(access, name)) return unknown(name, ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED.code)
     return unknown(name, ZERO_UUID, creationErrors.get(name) ?? missingTopicError(name))
   }
-  return buildResponse(dependencies, call, { topics: [...distinct.values()], describe: describeOne })
+  return buildResponse(services, call, { topics: [...distinct.values()], describe: describeOne })
 }
 
 /** All response fields but the topics. Broker addresses are those of the client's listener. */
 function clusterFields(
-  { controller, nodeId, advertised }: MetadataServices,
+  { controller, nodeId, advertised }: MetadataSources,
   { request, context: { session, access } }: Call
 ) {
   const { image } = controller
@@ -189,7 +178,7 @@ function clusterFields(
 }
 
 function describe(
-  { isOffline, isDamaged, controller, nodeId }: MetadataServices,
+  { partitions, controller, nodeId }: MetadataSources,
   topic: TopicImage,
   { request, context }: Call
 ): TopicResponse {
@@ -200,8 +189,8 @@ function describe(
     topicId: topic.id,
     isInternal: INTERNAL_TOPICS.has(topic.name),
     partitions: topic.partitions.map(partition => {
-      const isLeaderless = partition.leader < 0 || isOffline(topic.name, partition.index)
-      const isLocalCorrupt = isDamaged?.(topic.name, partition.index) === true
+      const isLeaderless = partition.leader < 0 || partitions.isOffline(topic.name, partition.index)
+      const isLocalCorrupt = partitions.find(topic.name, partition.index)?.isCorrupt === true
       const isReplicaOffline = (id: number): boolean =>
         brokers.get(id)?.isFenced !== false || (id === nodeId && isLocalCorrupt)
       const offline = partition.replicas.filter(isReplicaOffline)

@@ -1,20 +1,16 @@
 // Handles OffsetCommit v2–10: stores the offsets up to which a group has read. v5: no retention time. v6: leader
 // epochs. v7: static members. v9: members of the consumer protocol. v10: topic ids instead of names.
-import { type OffsetCommitRequest, type OffsetCommitResponse, offsetCommitApi } from '@streambus/protocol'
-import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { MetadataImage } from '../metadata/image.ts'
-import type { Handler } from './handler.ts'
+
+import { offsetCommitApi } from '@streambus/protocol'
+import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
+import type { HandlerOf } from './handler.ts'
 import { parseCommits } from './offset-commits.ts'
+import type { Services } from './services.ts'
 
 const TOPIC_ID_VERSION = 10
 
-export function offsetCommitHandler({
-  groups,
-  image
-}: {
-  readonly groups: GroupCoordinator
-  readonly image: MetadataImage
-}): Handler<OffsetCommitRequest, OffsetCommitResponse> {
+export function offsetCommitHandler(services: Services<'groups' | 'image'>): HandlerOf<typeof offsetCommitApi> {
+  const { groups, image } = services
   return {
     api: offsetCommitApi,
     async handle(request, { apiVersion, access }) {

@@ -1,19 +1,14 @@
 // Handles OffsetFetch v1–10: returns the committed offsets of groups. v2: null topics mean all offsets of the group; a
 // top-level error. v5: leader epochs. v7: require stable. v8: many groups. v9: members of the consumer protocol. v10:
 // topic ids instead of names.
-import type { Clock } from '@streambus/base'
-import {
-  type ErrorName,
-  Errors,
-  type OffsetFetchRequest,
-  type OffsetFetchResponse,
-  offsetFetchApi
-} from '@streambus/protocol'
+
+import { type ErrorName, Errors, offsetFetchApi } from '@streambus/protocol'
 import type { OffsetCaller } from '../coordinator/group/group.ts'
-import { errorNameOf, type FetchedOffset, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import { errorNameOf, type FetchedOffset } from '../coordinator/group/group-coordinator.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const TOP_LEVEL_ERROR_VERSION = 2
@@ -47,11 +42,7 @@ interface PartitionResponse {
   readonly errorCode: number
 }
 
-interface Dependencies {
-  readonly groups: GroupCoordinator
-  readonly image: MetadataImage
-  readonly clock: Clock
-}
+type OffsetFetchServices = Services<'groups' | 'image' | 'clock'>
 
 /** A requested topic: the name or id for the response, and either its resolved name or an error. */
 interface ResolvedTopic {
@@ -61,29 +52,22 @@ interface ResolvedTopic {
   readonly partitionIndexes: readonly number[]
 }
 
-export function offsetFetchHandler(dependencies: Dependencies): Handler<OffsetFetchRequest, OffsetFetchResponse> {
+export function offsetFetchHandler(services: OffsetFetchServices): HandlerOf<typeof offsetFetchApi> {
   return {
     api: offsetFetchApi,
     async handle(request, { apiVersion, access }) {
+      const { requireStable } = request
+      const fetchOne = (group: GroupRequest) => fetchGroup(services, group, { apiVersion, access, requireStable })
       if (apiVersion >= BATCHED_VERSION) {
-        const { requireStable } = request
-        const fetchOne = (group: GroupRequest) => fetchGroup(dependencies, group, { apiVersion, access, requireStable })
-        const { clock } = dependencies
-        const codec = { response: offsetFetchApi.response, version: apiVersion }
-        return encodeSliced(clock, codec, { groups: await mapConcurrently(clock, request.groups, fetchOne) })
+        const { clock } = services
+        return encodeSliced(clock, offsetFetchApi, apiVersion, {
+          groups: await mapConcurrently(clock, request.groups, fetchOne)
+        })
       }
       const { groupId } = request
       const topics =
         request.topics?.map(({ name, partitionIndexes }) => ({ name, topicId: '', partitionIndexes })) ?? null
-      const result = await fetchGroup(
-        dependencies,
-        { groupId, memberId: null, memberEpoch: -1, topics },
-        {
-          apiVersion,
-          access,
-          requireStable: request.requireStable
-        }
-      )
+      const result = await fetchOne({ groupId, memberId: null, memberEpoch: -1, topics })
       const { errorCode } = result
       if (apiVersion >= TOP_LEVEL_ERROR_VERSION) return { topics: result.topics, errorCode }
       return { topics: errorCode === Errors.NONE.code ? result.topics : failed(topics ?? [], errorCode) }
@@ -99,7 +83,7 @@ interface FetchOptions {
 }
 
 async function fetchGroup(
-  { groups, image }: Dependencies,
+  { groups, image }: OffsetFetchServices,
   { groupId, memberId, memberEpoch, topics }: GroupRequest,
   { apiVersion, access, requireStable }: FetchOptions
 ): Promise<{ groupId: string; topics: TopicResponse[]; errorCode: number }> {
@@ -153,13 +137,8 @@ function byTopic(
   all: readonly FetchedOffset[],
   topicIdOf: ((name: string) => string | undefined) | null
 ): TopicResponse[] {
-  const responses = new Map<string, PartitionResponse[]>()
-  for (const offset of all) {
-    const partitions = responses.get(offset.topic)
-    if (partitions === undefined) responses.set(offset.topic, [partitionResponse(offset)])
-    else partitions.push(partitionResponse(offset))
-  }
-  return [...responses].flatMap(([name, partitions]): TopicResponse[] => {
+  return [...Map.groupBy(all, ({ topic }) => topic)].flatMap(([name, offsets]): TopicResponse[] => {
+    const partitions = offsets.map(partitionResponse)
     if (topicIdOf === null) return [{ name, partitions }]
     const topicId = topicIdOf(name)
     return topicId === undefined ? [] : [{ topicId, partitions }]

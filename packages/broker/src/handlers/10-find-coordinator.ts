@@ -1,17 +1,12 @@
 // Handles FindCoordinator v0–6: tells clients which broker coordinates their group or transaction. v1: other types
 // than groups. v4: many keys per request. Old librdkafka enables LZ4 only when it sees this key.
-import {
-  Errors,
-  type FindCoordinatorRequest,
-  type FindCoordinatorResponse,
-  findCoordinatorApi,
-  type Input
-} from '@streambus/protocol'
+
+import { Errors, type FindCoordinatorResponse, findCoordinatorApi, type Input } from '@streambus/protocol'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
-import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { addressOf } from './advertised-brokers.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const GROUP = 0
 const TRANSACTION = 1
@@ -19,28 +14,15 @@ const NO_NODE = { nodeId: -1, host: '', port: -1 }
 const NOT_AVAILABLE = { ...NO_NODE, errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code }
 const BATCHED_VERSION = 4
 
-type Topic = Pick<InternalTopic, 'name' | 'ensure' | 'coordinatorOf'>
 type Coordinator = Omit<NonNullable<Input<FindCoordinatorResponse>['coordinators']>[number], 'key'>
 
-export interface FindCoordinatorDependencies {
-  /** See HandlerDependencies. */
-  readonly settled?: () => Promise<void> | null
-  readonly nodeId: number
-  readonly image: Pick<MetadataImage, 'brokers'>
-  readonly offsetsTopic: Topic
-  readonly transactionsTopic: Topic
-}
-
-export function findCoordinatorHandler({
-  settled,
-  nodeId,
-  image,
-  offsetsTopic,
-  transactionsTopic
-}: FindCoordinatorDependencies): Handler<FindCoordinatorRequest, FindCoordinatorResponse> {
+export function findCoordinatorHandler(
+  services: Services<'settled' | 'nodeId' | 'image' | 'offsetsTopic' | 'transactions'>
+): HandlerOf<typeof findCoordinatorApi> {
+  const { settled, nodeId, image, offsetsTopic, transactions } = services
   const topics = new Map([
     [GROUP, offsetsTopic],
-    [TRANSACTION, transactionsTopic]
+    [TRANSACTION, transactions.topic]
   ])
   return {
     api: findCoordinatorApi,
@@ -83,7 +65,7 @@ function unknownType(keyType: number): Coordinator {
 }
 
 /** Creates the coordinator's internal topic on first use. Returns an error response, or null if the topic exists. */
-async function creationProblem(topic: Topic): Promise<Coordinator | null> {
+async function creationProblem(topic: InternalTopic): Promise<Coordinator | null> {
   const error = await topic.ensure()
   return error === 'NONE' ? null : { ...NOT_AVAILABLE, errorMessage: `${topic.name} cannot be created: ${error}` }
 }

@@ -1,37 +1,21 @@
 // Handles ExportMetadata v0: the committed metadata of the cluster, for a backup.
-import {
-  type ErrorName,
-  Errors,
-  type ExportMetadataRequest,
-  type ExportMetadataResponse,
-  exportMetadataApi,
-  type Input
-} from '@streambus/protocol'
+
+import { type ErrorName, Errors, type ExportMetadataResponse, exportMetadataApi, type Input } from '@streambus/protocol'
 import { isShownSetting } from '../config/describe.ts'
-import type { ConfigValues } from '../config/schema.ts'
 import { superUsersOf } from '../config/settings/access.ts'
 import { topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const EMPTY = Buffer.alloc(0)
 
-export interface ExportMetadataDependencies {
-  readonly image: MetadataImage
-  readonly settings: () => ConfigValues
-  readonly hasAuthorizer: boolean
-  /** True once `image` has everything that was committed before the call. Default: there is only this broker. */
-  readonly isUpToDate?: (() => Promise<boolean>) | undefined
-}
-
-export function exportMetadataHandler({
-  image,
-  settings,
-  hasAuthorizer,
-  isUpToDate = async () => true
-}: ExportMetadataDependencies): Handler<ExportMetadataRequest, ExportMetadataResponse> {
+export function exportMetadataHandler(
+  services: Services<'image' | 'settings' | 'hasAuthorizer' | 'isUpToDate'>
+): HandlerOf<typeof exportMetadataApi> {
+  const { image, settings, hasAuthorizer, isUpToDate = async () => true } = services
   return {
     api: exportMetadataApi,
     async handle({ includeRecords }, { access, session }) {

@@ -1,21 +1,11 @@
 // Handles HoldCommits v0: delays this coordinator's commit markers while a backup reads end offsets.
-import {
-  type ErrorName,
-  Errors,
-  type HoldCommitsRequest,
-  type HoldCommitsResponse,
-  holdCommitsApi,
-  type Input
-} from '@streambus/protocol'
-import type { Transactions } from '../coordinator/transaction/transactions.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
 
-export function holdCommitsHandler({
-  transactions
-}: {
-  readonly transactions: Pick<Transactions, 'hold' | 'loadedShards'>
-}): Handler<HoldCommitsRequest, HoldCommitsResponse> {
+import { type ErrorName, Errors, type HoldCommitsResponse, holdCommitsApi, type Input } from '@streambus/protocol'
+import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
+
+export function holdCommitsHandler({ transactions }: Services<'transactions'>): HandlerOf<typeof holdCommitsApi> {
   const { hold } = transactions
   return {
     api: holdCommitsApi,

@@ -1,18 +1,15 @@
 // Handles JoinGroup v0–9: adds a member that uses the classic protocol to a group. v1: rebalance timeout. v4: a member
 // without an id is given one first (KIP-394). v5: static members (KIP-345). v7: protocol type in the response. v8:
 // reason. v9: a leader that need not assign (KIP-814).
-import { Errors, type JoinGroupRequest, type JoinGroupResponse, joinGroupApi } from '@streambus/protocol'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+
+import { Errors, joinGroupApi } from '@streambus/protocol'
 import { memberHost } from '../security/session.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const NULLABLE_PROTOCOL_VERSION = 7
 
-export function joinGroupHandler({
-  groups
-}: {
-  readonly groups: GroupCoordinator
-}): Handler<JoinGroupRequest, JoinGroupResponse> {
+export function joinGroupHandler({ groups }: Services<'groups'>): HandlerOf<typeof joinGroupApi> {
   return {
     api: joinGroupApi,
     async handle(request, { apiVersion, clientId, session, access }) {

@@ -1,14 +1,12 @@
 // Handles Heartbeat v0–4: keeps a classic protocol member in its group and tells it of rebalances. v3: static members
 // (KIP-345).
-import { Errors, type HeartbeatRequest, type HeartbeatResponse, heartbeatApi } from '@streambus/protocol'
-import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { Handler } from './handler.ts'
 
-export function heartbeatHandler({
-  groups
-}: {
-  readonly groups: GroupCoordinator
-}): Handler<HeartbeatRequest, HeartbeatResponse> {
+import { Errors, heartbeatApi } from '@streambus/protocol'
+import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
+
+export function heartbeatHandler({ groups }: Services<'groups'>): HandlerOf<typeof heartbeatApi> {
   return {
     api: heartbeatApi,
     async handle({ groupId, memberId, groupInstanceId, generationId }, { access }) {

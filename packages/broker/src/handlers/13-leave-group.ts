@@ -1,16 +1,14 @@
 // Handles LeaveGroup v0–5: removes members from a group. v3: many members at once, static ones by their instance ids
 // alone. v5: reason.
-import { Errors, type LeaveGroupRequest, type LeaveGroupResponse, leaveGroupApi } from '@streambus/protocol'
-import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { Handler } from './handler.ts'
+
+import { Errors, leaveGroupApi } from '@streambus/protocol'
+import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const BATCHED_VERSION = 3
 
-export function leaveGroupHandler({
-  groups
-}: {
-  readonly groups: GroupCoordinator
-}): Handler<LeaveGroupRequest, LeaveGroupResponse> {
+export function leaveGroupHandler({ groups }: Services<'groups'>): HandlerOf<typeof leaveGroupApi> {
   return {
     api: leaveGroupApi,
     async handle({ groupId, memberId, members }, { apiVersion, access }) {

@@ -1,16 +1,14 @@
 // Handles SyncGroup v0–5: gives each classic protocol member of a group its assignment. v3: static members (KIP-345).
 // v5: protocol type and name.
-import { Errors, type SyncGroupRequest, type SyncGroupResponse, syncGroupApi } from '@streambus/protocol'
-import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { Handler } from './handler.ts'
+
+import { Errors, syncGroupApi } from '@streambus/protocol'
+import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const EMPTY = Buffer.alloc(0)
 
-export function syncGroupHandler({
-  groups
-}: {
-  readonly groups: GroupCoordinator
-}): Handler<SyncGroupRequest, SyncGroupResponse> {
+export function syncGroupHandler({ groups }: Services<'groups'>): HandlerOf<typeof syncGroupApi> {
   return {
     api: syncGroupApi,
     async handle(request, { apiVersion, access }) {

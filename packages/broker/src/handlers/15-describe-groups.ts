@@ -1,30 +1,19 @@
 // Handles DescribeGroups v0–6: shows the state and members of classic groups. v3: authorized operations. v4: instance
 // ids. v6: an unknown group is an error, not a dead group.
-import type { Clock } from '@streambus/base'
-import {
-  type DescribeGroupsRequest,
-  type DescribeGroupsResponse,
-  describeGroupsApi,
-  type ErrorName,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+
+import { type DescribeGroupsResponse, describeGroupsApi, type ErrorName, Errors, type Input } from '@streambus/protocol'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const UNKNOWN_IS_ERROR_VERSION = 6
 
 type GroupResponse = Input<DescribeGroupsResponse>['groups'][number]
 
-export function describeGroupsHandler({
-  groups,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly clock: Clock
-}): Handler<DescribeGroupsRequest, DescribeGroupsResponse> {
+export function describeGroupsHandler(services: Services<'groups' | 'clock'>): HandlerOf<typeof describeGroupsApi> {
+  const { groups, clock } = services
   return {
     api: describeGroupsApi,
     async handle({ groups: groupIds, includeAuthorizedOperations }, { apiVersion, access }) {
@@ -48,8 +37,7 @@ export function describeGroupsHandler({
         return described.errorCode === Errors.NONE.code ? { ...described, ...operationsOf(groupId) } : described
       }
       const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
-      const codec = { response: describeGroupsApi.response, version: apiVersion }
-      return encodeSliced(clock, codec, { groups: described })
+      return encodeSliced(clock, describeGroupsApi, apiVersion, { groups: described })
     }
   }
 }

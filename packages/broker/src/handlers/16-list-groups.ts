@@ -1,18 +1,13 @@
 // Handles ListGroups v0–5: lists the groups that this broker coordinates. v4: filter by state. v5: filter by type.
-import type { Clock } from '@streambus/base'
-import { Errors, type ListGroupsRequest, type ListGroupsResponse, listGroupsApi } from '@streambus/protocol'
-import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+
+import { Errors, listGroupsApi } from '@streambus/protocol'
+import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced } from './time-slicing.ts'
 
-export function listGroupsHandler({
-  groups,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly clock: Clock
-}): Handler<ListGroupsRequest, ListGroupsResponse> {
+export function listGroupsHandler({ groups, clock }: Services<'groups' | 'clock'>): HandlerOf<typeof listGroupsApi> {
   return {
     api: listGroupsApi,
     async handle({ statesFilter, typesFilter }, { apiVersion: version, access }) {
@@ -30,7 +25,7 @@ export function listGroupsHandler({
           return { groupId, protocolType, groupState: state, groupType: type }
         })
         const response = { errorCode: Errors.NONE.code, groups: listed }
-        return await encodeSliced(clock, { response: listGroupsApi.response, version }, response)
+        return await encodeSliced(clock, listGroupsApi, version, response)
       } catch (error) {
         return { errorCode: Errors[errorNameOf(error)].code, groups: [] }
       }

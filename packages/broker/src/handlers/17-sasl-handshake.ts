@@ -1,7 +1,8 @@
 // Handles SaslHandshake v0–1: the client selects a SASL mechanism. After v0 its tokens come without headers, after
 // v1 in SaslAuthenticate requests (KIP-152).
-import { Errors, type SaslHandshakeRequest, type SaslHandshakeResponse, saslHandshakeApi } from '@streambus/protocol'
-import type { Handler } from './handler.ts'
+
+import { Errors, saslHandshakeApi } from '@streambus/protocol'
+import type { HandlerOf } from './handler.ts'
 
 const CODES = {
   chosen: Errors.NONE.code,
@@ -9,7 +10,7 @@ const CODES = {
   illegal: Errors.ILLEGAL_SASL_STATE.code
 } as const
 
-export const saslHandshakeHandler: Handler<SaslHandshakeRequest, SaslHandshakeResponse> = {
+export const saslHandshakeHandler: HandlerOf<typeof saslHandshakeApi> = {
   api: saslHandshakeApi,
   handle({ mechanism }, { session, apiVersion }) {
     const { authentication = null } = session

@@ -3,11 +3,12 @@
 // cluster and broker that it expects (KIP-1242). Features: metadata.version is the inter-broker protocol version;
 // group.version 1 is the consumer protocol (KIP-848), share.version 2 share groups with dead-letter topics (KIP-932,
 // KIP-1191), transaction.version 2 the protocol of KIP-890.
-import { type ApiVersionsRequest, type ApiVersionsResponse, apiVersionsApi, Errors } from '@streambus/protocol'
-import type { MetadataImage } from '../metadata/image.ts'
-import { FEATURES, levelOf, type Versions } from './features.ts'
-import type { Handler } from './handler.ts'
+
+import { type ApiVersionsRequest, apiVersionsApi, Errors } from '@streambus/protocol'
+import { FEATURES, levelOf } from './features.ts'
+import type { HandlerOf } from './handler.ts'
 import type { AdvertisedRange } from './registry.ts'
+import type { Services } from './services.ts'
 
 /** Kafka's rule for client software name and version (KIP-511). */
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$/
@@ -17,23 +18,15 @@ const MINIMUM_ZERO_VERSION = 4
 
 const NO_NODE_ID = -1
 
-export interface ApiVersionsDependencies {
-  readonly nodeId: number
-  readonly image: Pick<MetadataImage, 'clusterId'>
+export interface ApiVersionsServices extends Services<'nodeId' | 'image' | 'versions'> {
   /** The version ranges of the registered handlers. */
   readonly ranges: () => readonly AdvertisedRange[]
-  readonly versions: () => Versions
   /** Increases with every change of features. Clients use the features with the highest epoch that they have seen. */
   readonly featuresEpoch: () => number
 }
 
-export function apiVersionsHandler({
-  nodeId,
-  image,
-  ranges,
-  versions,
-  featuresEpoch
-}: ApiVersionsDependencies): Handler<ApiVersionsRequest, ApiVersionsResponse> {
+export function apiVersionsHandler(services: ApiVersionsServices): HandlerOf<typeof apiVersionsApi> {
+  const { nodeId, image, ranges, versions, featuresEpoch } = services
   return {
     api: apiVersionsApi,
     handle(request, context) {

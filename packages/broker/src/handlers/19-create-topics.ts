@@ -1,7 +1,7 @@
 // Handles CreateTopics v0–7: creates topics, or only checks whether they could be created. v1: validate_only. −1 counts
 // mean the broker's defaults: from v4 on by the protocol, before that for clients such as KafkaJS. v5: the effective
 // settings. v7: the id.
-import type { Clock } from '@streambus/base'
+
 import {
   type CreateTopicsRequest,
   type CreateTopicsResponse,
@@ -10,16 +10,16 @@ import {
   type Input,
   ZERO_UUID
 } from '@streambus/protocol'
-import type { Commands, CreatedTopic, NewTopic, PlannedBefore, Refusal } from '../controller/controller.ts'
+import type { CreatedTopic, NewTopic, PlannedBefore, Refusal } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { ConfigCatalogue } from './config-catalogue.ts'
 import { storedText } from './config-changes.ts'
-import { invalid } from './config-resource.ts'
-import { THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
-import type { Handler, RequestContext } from './handler.ts'
-import { encodeSliced, mapSequentially } from './time-slicing.ts'
+import { invalid, THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
+import type { HandlerOf, RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
+import { batchesOf, encodeSliced, mapSequentially } from './time-slicing.ts'
 
 const CONFIGS_SINCE = 5
 /** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */
@@ -33,29 +33,21 @@ type TopicEntries = readonly [TopicRequest, ...TopicRequest[]]
 type TopicResponse = Input<CreateTopicsResponse>['topics'][number]
 type ConfigResponse = NonNullable<TopicResponse['configs']>[number]
 
-export interface CreateTopicsDependencies {
-  readonly clock: Clock
-  readonly controller: Commands
-  readonly configs: ConfigCatalogue
-  /** `num.partitions`. */
-  readonly partitionCountDefault: () => number
-}
-
 /** A topic accepts records as soon as the response reports its creation. */
 export function createTopicsHandler(
-  dependencies: CreateTopicsDependencies
-): Handler<CreateTopicsRequest, CreateTopicsResponse> {
+  services: Services<'clock' | 'controller' | 'configs' | 'settings'>
+): HandlerOf<typeof createTopicsApi> {
   return {
     api: createTopicsApi,
     async handle({ topics, validateOnly }, context) {
-      const { controller, configs, clock } = dependencies
+      const { controller, configs, clock } = services
       const { access } = context
       const configsOf = configDescriber(configs, context)
       const mayCreateAny = access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME)
       const mayCreate = (name: string): boolean => mayCreateAny || access.isAllowed('CREATE', 'TOPIC', name)
       const isWithinQuota = ({ name, partitionCount, assignments }: NewTopic): boolean => {
         if (validateOnly || controller.image.topicByName(name) !== undefined) return true
-        const count = partitionCount === -1 ? dependencies.partitionCountDefault() : partitionCount
+        const count = partitionCount === -1 ? services.settings()['num.partitions'] : partitionCount
         return context.mayChange(assignments?.length ?? count, context.apiVersion >= THROTTLED_SINCE)
       }
       let before: PlannedBefore = { names: [], partitions: 0 }
@@ -79,12 +71,12 @@ export function createTopicsHandler(
           return { name: (requests[i] as TopicEntries)[0].name, ...result, configs: null }
         })
       }
-      const results = await mapSequentially(clock, partsOf([...byName(topics).values()]), createBatch)
-      return encodeSliced(
+      const results = await mapSequentially(
         clock,
-        { response: createTopicsApi.response, version: context.apiVersion },
-        { topics: results.flat() }
+        batchesOf([...byName(topics).values()], TOPICS_PER_COMMAND),
+        createBatch
       )
+      return encodeSliced(clock, createTopicsApi, context.apiVersion, { topics: results.flat() })
     }
   }
 }
@@ -103,10 +95,6 @@ function withCreated({ names, partitions }: PlannedBefore, created: readonly Cre
     names: [...names, ...topics.map(({ name }) => name)],
     partitions: topics.reduce((sum, topic) => sum + topic.partitions.length, partitions)
   }
-}
-
-function* partsOf(requests: readonly TopicEntries[]): Generator<readonly TopicEntries[], void> {
-  for (let at = 0; at < requests.length; at += TOPICS_PER_COMMAND) yield requests.slice(at, at + TOPICS_PER_COMMAND)
 }
 
 function byName(topics: readonly TopicRequest[]): ReadonlyMap<string, TopicEntries> {

@@ -1,21 +1,14 @@
 // Handles DeleteTopics v0–6: deletes topics by name or id. v3: TOPIC_DELETION_DISABLED. v5: messages. v6: topics by
 // name or id.
-import type { Clock } from '@streambus/base'
-import {
-  type DeleteTopicsRequest,
-  type DeleteTopicsResponse,
-  deleteTopicsApi,
-  Errors,
-  type Input,
-  ZERO_UUID
-} from '@streambus/protocol'
+
+import { type DeleteTopicsResponse, deleteTopicsApi, Errors, type Input, ZERO_UUID } from '@streambus/protocol'
 import type { Commands, Refusal } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { invalid } from './config-resource.ts'
-import { THROTTLED } from './errors.ts'
-import type { Handler, RequestContext } from './handler.ts'
+import { invalid, THROTTLED } from './errors.ts'
+import type { HandlerOf, RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
 
 const IDS_SINCE = 6
@@ -34,18 +27,9 @@ interface TopicRequest {
   readonly topicId: string
 }
 
-export interface DeleteTopicsDependencies {
-  readonly clock: Clock
-  readonly controller: Commands
-  /** `delete.topic.enable`. */
-  readonly isEnabled: () => boolean
-  /** See Peers.isUpToDate. Default: there is no other broker. */
-  readonly isUpToDate?: (() => Promise<boolean>) | undefined
-}
-
 export function deleteTopicsHandler(
-  dependencies: DeleteTopicsDependencies
-): Handler<DeleteTopicsRequest, DeleteTopicsResponse> {
+  services: Services<'clock' | 'controller' | 'settings' | 'isUpToDate'>
+): HandlerOf<typeof deleteTopicsApi> {
   return {
     api: deleteTopicsApi,
     async handle(request, context) {
@@ -53,14 +37,15 @@ export function deleteTopicsHandler(
         context.apiVersion >= IDS_SINCE
           ? request.topics
           : request.topicNames.map(name => ({ name, topicId: ZERO_UUID }))
-      if (!dependencies.isEnabled()) return { responses: targets.map(target => ({ ...target, ...disabled(context) })) }
-      const { image } = dependencies.controller
+      if (!services.settings()['delete.topic.enable'])
+        return { responses: targets.map(target => ({ ...target, ...disabled(context) })) }
+      const { image } = services.controller
       const find = ({ name, topicId }: TopicRequest): TopicImage | undefined =>
         name === null ? image.topicById(topicId) : image.topicByName(name)
       // Clients treat an unknown topic as deleted, and this broker may have missed its creation. A name may also belong
       // to a newer topic by now.
       const isResolved = targets.every(target => target.name === null && find(target) !== undefined)
-      const isMetadataCurrent = isResolved || (await dependencies.isUpToDate?.()) !== false
+      const isMetadataCurrent = isResolved || (await services.isUpToDate?.()) !== false
       const found = targets.map(find)
       const repeated = duplicateIndexes(targets, found)
       const deleteOne = ([i, target]: readonly [number, TopicRequest]): TopicResponse | Promise<TopicResponse> => {
@@ -71,10 +56,10 @@ export function deleteTopicsHandler(
         const count = found[i]?.partitions.length ?? 0
         const isWithinQuota = count === 0 || context.mayChange(count, context.apiVersion >= THROTTLED_SINCE)
         return isWithinQuota
-          ? remove(dependencies.controller, target, found[i], isMetadataCurrent)
+          ? remove(services.controller, target, found[i], isMetadataCurrent)
           : { ...target, ...THROTTLED }
       }
-      return { responses: await mapSequentially(dependencies.clock, targets.entries(), deleteOne) }
+      return { responses: await mapSequentially(services.clock, targets.entries(), deleteOne) }
     }
   }
 }

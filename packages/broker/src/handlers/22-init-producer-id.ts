@@ -1,23 +1,18 @@
 // Handles InitProducerId v0–5: gives producers their ids. With a transactional id it fences the previous producer. v3:
 // an existing producer sends its id and epoch (KIP-360). v4: PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH.
-import { Errors, type InitProducerIdRequest, type InitProducerIdResponse, initProducerIdApi } from '@streambus/protocol'
+
+import { Errors, initProducerIdApi } from '@streambus/protocol'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import type { ProducerIds } from '../coordinator/transaction/producer-ids.ts'
 import type { ProducerName } from '../coordinator/transaction/transaction.ts'
-import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { transactionErrorOf } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const FENCED_VERSION = 4
 
-export function initProducerIdHandler({
-  producerIds,
-  transactions
-}: {
-  readonly producerIds: ProducerIds
-  readonly transactions: TransactionCoordinator
-}): Handler<InitProducerIdRequest, InitProducerIdResponse> {
+export function initProducerIdHandler({ transactions }: Services<'transactions'>): HandlerOf<typeof initProducerIdApi> {
   return {
     api: initProducerIdApi,
     async handle(request, { apiVersion, access }) {
@@ -30,7 +25,7 @@ export function initProducerIdHandler({
           access.wouldAllow('IDEMPOTENT_WRITE', 'CLUSTER', CLUSTER_NAME) ||
           access.allowsSomewhere('WRITE', 'TOPIC') ||
           access.isAllowed('IDEMPOTENT_WRITE', 'CLUSTER', CLUSTER_NAME)
-        if (mayWrite) return initIdempotentProducer(producerIds)
+        if (mayWrite) return initIdempotentProducer(transactions.producerIds)
         return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, producerEpoch: -1 }
       }
       if (!access.isAllowed('WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
@@ -42,7 +37,10 @@ export function initProducerIdHandler({
       }
       const current: ProducerName | null = hasProducerId ? { producerId, producerEpoch } : null
       try {
-        return { errorCode: Errors.NONE.code, ...(await transactions.init(transactionalId, { timeoutMs, current })) }
+        return {
+          errorCode: Errors.NONE.code,
+          ...(await transactions.coordinator.init(transactionalId, { timeoutMs, current }))
+        }
       } catch (error) {
         const errorName = transactionErrorOf(error, { supportsProducerFenced: apiVersion >= FENCED_VERSION })
         return { errorCode: Errors[errorName].code, producerEpoch: -1 }

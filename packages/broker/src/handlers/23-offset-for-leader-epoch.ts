@@ -1,6 +1,6 @@
 // Handles OffsetForLeaderEpoch v2–4: tells clients where a leader epoch ended, so that they notice lost records. Needs
 // no more than Describe; v3 adds the replica id, which only followers set.
-import type { Clock } from '@streambus/base'
+
 import {
   type ErrorName,
   Errors,
@@ -11,10 +11,10 @@ import {
 } from '@streambus/protocol'
 import { epochEnd, whenLoaded } from '../replica/across-tiers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { Access } from '../security/access.ts'
 import { confirmLeaders, type Unconfirmed } from './current-leaders.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 /** How long an epoch that ends in a remote segment waits for its index. The other partitions wait with it. */
 const REMOTE_WAIT_MS = 1_000
@@ -23,10 +23,9 @@ type PartitionRequest = OffsetForLeaderEpochRequest['topics'][number]['partition
 type PartitionResponse = Input<OffsetForLeaderEpochResponse>['topics'][number]['partitions'][number]
 
 /** Clients use the end offset of an epoch to detect log truncation (KIP-101, KIP-320). */
-export function offsetForLeaderEpochHandler(dependencies: {
-  readonly partitions: PartitionSet
-  readonly clock: Clock
-}): Handler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> {
+export function offsetForLeaderEpochHandler(
+  services: Services<'partitions' | 'clock'>
+): HandlerOf<typeof offsetForLeaderEpochApi> {
   const lookUp = (
     access: Access,
     topic: string,
@@ -35,7 +34,7 @@ export function offsetForLeaderEpochHandler(dependencies: {
   ): PartitionResponse => {
     const { partition, currentLeaderEpoch } = request
     const leader = access.isAllowed('DESCRIBE', 'TOPIC', topic)
-      ? dependencies.partitions.leader(topic, partition, currentLeaderEpoch)
+      ? services.partitions.leader(topic, partition, currentLeaderEpoch)
       : 'TOPIC_AUTHORIZATION_FAILED'
     if (typeof leader === 'string') return failed(request, leader)
     const { epoch, endOffset } = epochEnd(leader.replica, request.leaderEpoch)
@@ -56,7 +55,7 @@ export function offsetForLeaderEpochHandler(dependencies: {
             return attempt()
           } catch (error) {
             if (!(error instanceof RemoteMiss)) throw error
-            const loaded = whenLoaded(dependencies.clock, REMOTE_WAIT_MS, attempt)
+            const loaded = whenLoaded(services.clock, REMOTE_WAIT_MS, attempt)
             downloads.push(loaded.then(result => void (partitions[at] = result), ignoreRemoteMiss))
             return failed(part, 'KAFKA_STORAGE_ERROR')
           }

@@ -1,29 +1,20 @@
 // Handles AddPartitionsToTxn v0–3: a producer names the partitions that its transaction will write to. v2:
 // PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH. Later versions are for brokers.
-import {
-  type AddPartitionsToTxnRequest,
-  type AddPartitionsToTxnResponse,
-  addPartitionsToTxnApi,
-  type ErrorName,
-  Errors
-} from '@streambus/protocol'
-import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
-import type { MetadataImage } from '../metadata/image.ts'
+
+import { addPartitionsToTxnApi, type ErrorName, Errors } from '@streambus/protocol'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { Access } from '../security/access.ts'
 import { transactionErrorOf } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const FENCED_VERSION = 2
 
 /** All partitions are added, or none. */
-export function addPartitionsToTxnHandler({
-  transactions,
-  image
-}: {
-  readonly transactions: TransactionCoordinator
-  readonly image: MetadataImage
-}): Handler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse> {
+export function addPartitionsToTxnHandler(
+  services: Services<'transactions' | 'image'>
+): HandlerOf<typeof addPartitionsToTxnApi> {
+  const { transactions, image } = services
   const errorIn = (access: Access, topic: string, index: number): ErrorName => {
     if (INTERNAL_TOPICS.has(topic) || !access.isAllowed('WRITE', 'TOPIC', topic)) return 'TOPIC_AUTHORIZATION_FAILED'
     return image.topicByName(topic)?.partitions[index] === undefined ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'NONE'
@@ -60,7 +51,11 @@ export function addPartitionsToTxnHandler({
       }
       try {
         const partitions = new Map(topics.map(topic => [topic.name, new Set(topic.partitions)]))
-        await transactions.addPartitions(transactionalId, { producerId, producerEpoch }, { partitions, version: 0 })
+        await transactions.coordinator.addPartitions(
+          transactionalId,
+          { producerId, producerEpoch },
+          { partitions, version: 0 }
+        )
         return responseWith(() => 'NONE')
       } catch (error) {
         const errorName = transactionErrorOf(error, { supportsProducerFenced: apiVersion >= FENCED_VERSION })

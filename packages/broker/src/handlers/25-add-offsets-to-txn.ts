@@ -1,22 +1,16 @@
 // Handles AddOffsetsToTxn v0–4: a producer will commit offsets of a group with its transaction. v2: PRODUCER_FENCED
 // instead of INVALID_PRODUCER_EPOCH.
-import {
-  type AddOffsetsToTxnRequest,
-  type AddOffsetsToTxnResponse,
-  addOffsetsToTxnApi,
-  Errors
-} from '@streambus/protocol'
-import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
+
+import { addOffsetsToTxnApi, Errors } from '@streambus/protocol'
 import { transactionErrorOf } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const FENCED_VERSION = 2
 
 export function addOffsetsToTxnHandler({
   transactions
-}: {
-  readonly transactions: TransactionCoordinator
-}): Handler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse> {
+}: Services<'transactions'>): HandlerOf<typeof addOffsetsToTxnApi> {
   return {
     api: addOffsetsToTxnApi,
     pipelined: true,
@@ -28,7 +22,11 @@ export function addOffsetsToTxnHandler({
         return { throttleTimeMs: 0, errorCode: Errors.GROUP_AUTHORIZATION_FAILED.code }
       }
       try {
-        await transactions.addOffsets(transactionalId, { producerId, producerEpoch }, { groupId, version: 0 })
+        await transactions.coordinator.addOffsets(
+          transactionalId,
+          { producerId, producerEpoch },
+          { groupId, version: 0 }
+        )
         return { throttleTimeMs: 0, errorCode: Errors.NONE.code }
       } catch (error) {
         const errorName = transactionErrorOf(error, { supportsProducerFenced: apiVersion >= FENCED_VERSION })

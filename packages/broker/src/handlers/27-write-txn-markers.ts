@@ -1,6 +1,7 @@
 // Handles WriteTxnMarkers v1–2: ends transactions in single partitions. Clients send it to abort a hanging transaction,
 // which its coordinator does not know. v2: whether the marker bumps the producer epoch (KIP-890).
-import { type Clock, DiskError } from '@streambus/base'
+
+import { DiskError } from '@streambus/base'
 import {
   type ErrorName,
   Errors,
@@ -10,29 +11,19 @@ import {
   writeTxnMarkersApi
 } from '@streambus/protocol'
 import { AppendRefused } from '@streambus/storage-log'
-import type { MarkerWriter } from '../coordinator/transaction/marker-writer.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
+import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { mapConcurrently } from './time-slicing.ts'
 
+type TopicPartition = Pick<Replica, 'topic' | 'index'>
 type Marker = WriteTxnMarkersRequest['markers'][number]
 
-export interface WriteTxnMarkersDependencies {
-  readonly clock: Clock
-  readonly partitions: Pick<PartitionSet, 'leader'>
-  readonly markers: Pick<MarkerWriter, 'end'>
-}
+type WriteTxnMarkersServices = Services<'clock' | 'partitions' | 'transactions'>
 
-interface TopicPartition {
-  readonly topic: string
-  readonly index: number
-}
-
-export function writeTxnMarkersHandler(
-  dependencies: WriteTxnMarkersDependencies
-): Handler<WriteTxnMarkersRequest, WriteTxnMarkersResponse> {
+export function writeTxnMarkersHandler(services: WriteTxnMarkersServices): HandlerOf<typeof writeTxnMarkersApi> {
   return {
     api: writeTxnMarkersApi,
     async handle(request, { access }) {
@@ -44,8 +35,8 @@ export function writeTxnMarkersHandler(
           partitionIndexes.map(index => ({ marker, partition: { topic, index } }))
         )
       )
-      const results = await mapConcurrently(dependencies.clock, writes, async ({ marker, partition }) => {
-        const error = isAllowed ? await write(dependencies, marker, partition) : 'CLUSTER_AUTHORIZATION_FAILED'
+      const results = await mapConcurrently(services.clock, writes, async ({ marker, partition }) => {
+        const error = isAllowed ? await write(services, marker, partition) : 'CLUSTER_AUTHORIZATION_FAILED'
         return { ...partition, producerId: marker.producerId, error }
       })
       return { markers: byProducer(results) }
@@ -54,7 +45,7 @@ export function writeTxnMarkersHandler(
 }
 
 async function write(
-  { clock, partitions, markers }: WriteTxnMarkersDependencies,
+  { clock, partitions, transactions }: WriteTxnMarkersServices,
   marker: Marker,
   partition: TopicPartition
 ): Promise<ErrorName> {
@@ -64,7 +55,7 @@ async function write(
   if (typeof leader === 'string') return leader
   try {
     const producer = { producerId, producerEpoch, endsEpoch: marker.transactionVersion >= 2 }
-    await markers.end(partition, { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() })
+    await transactions.markers.end(partition, { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() })
     return 'NONE'
   } catch (error) {
     if (error instanceof DiskError) return 'KAFKA_STORAGE_ERROR'

@@ -1,20 +1,14 @@
 // Handles TxnOffsetCommit v0–6: offsets that take effect when a transaction is committed. v3: group member and
 // generation, to fence zombie consumers (KIP-447). v5: no AddOffsetsToTxn before it (KIP-890). v6: topic ids instead of
 // names, and the errors STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND (KIP-1319).
-import {
-  type ErrorName,
-  type TxnOffsetCommitRequest,
-  type TxnOffsetCommitResponse,
-  txnOffsetCommitApi
-} from '@streambus/protocol'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+
+import { type ErrorName, type TxnOffsetCommitRequest, txnOffsetCommitApi } from '@streambus/protocol'
 import type { Commit } from '../coordinator/group/offsets/offset-verbs.ts'
-import type { TransactionStarts } from '../coordinator/transaction/transaction-starts.ts'
-import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { transactionErrorOf } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
 import { parseCommits } from './offset-commits.ts'
+import type { Services } from './services.ts'
 import { verifyWithCoordinator } from './transaction-start.ts'
 
 /** From this version on, the offsets are added to the transaction implicitly (KIP-890). */
@@ -22,26 +16,20 @@ const IMPLICIT_VERSION = 5
 const TOPIC_ID_VERSION = 6
 const STALE_EPOCH_VERSION = 6
 
-export interface TxnOffsetCommitDependencies {
-  readonly groups: GroupCoordinator
-  readonly transactions: TransactionStarts
-  readonly image: MetadataImage
-}
+type TxnOffsetCommitServices = Services<'groups' | 'transactions' | 'image'>
 
-export function txnOffsetCommitHandler(
-  dependencies: TxnOffsetCommitDependencies
-): Handler<TxnOffsetCommitRequest, TxnOffsetCommitResponse> {
+export function txnOffsetCommitHandler(services: TxnOffsetCommitServices): HandlerOf<typeof txnOffsetCommitApi> {
   return {
     api: txnOffsetCommitApi,
     pipelined: true,
     async handle(request, { apiVersion, access }) {
-      const { image } = dependencies
+      const { image } = services
       const isById = apiVersion >= TOPIC_ID_VERSION
       const requestError = authorizationError(access, request)
       const { commits, topics, setErrors } = parseCommits(request.topics, { image, access, isById, requestError })
       const isAllRejected = commits.length === 0 && topics.length > 0
       if (!isAllRejected) {
-        const errors = await commitAll(dependencies, request, { commits, apiVersion })
+        const errors = await commitAll(services, request, { commits, apiVersion })
         setErrors(errors.map(error => errorForVersion(error, apiVersion)))
       }
       return { throttleTimeMs: 0, topics }
@@ -61,7 +49,7 @@ function errorForVersion(error: ErrorName, apiVersion: number): ErrorName {
 
 /** Returns one error name for each of `commits`. */
 async function commitAll(
-  { groups, transactions }: TxnOffsetCommitDependencies,
+  { groups, transactions }: TxnOffsetCommitServices,
   request: TxnOffsetCommitRequest,
   { commits, apiVersion }: { readonly commits: readonly Commit[]; readonly apiVersion: number }
 ): Promise<readonly ErrorName[]> {
@@ -75,8 +63,8 @@ async function commitAll(
         const { firstOffset = -1, producerEpoch: knownEpoch = -1 } = producerState() ?? {}
         if (firstOffset >= 0 && knownEpoch >= producerEpoch) return
         const producer = { producerId, producerEpoch }
-        if (apiVersion < IMPLICIT_VERSION) await transactions.verifyOffsets(transactionalId, producer, groupId)
-        else await transactions.addOffsets(transactionalId, producer, { groupId, version: 2 })
+        if (apiVersion < IMPLICIT_VERSION) await transactions.starts.verifyOffsets(transactionalId, producer, groupId)
+        else await transactions.starts.addOffsets(transactionalId, producer, { groupId, version: 2 })
       }
     )
     const transaction = { producerId, producerEpoch, admission }

@@ -1,11 +1,9 @@
 // Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is no
 // access control: MirrorMaker 2 then does not sync ACLs, and user interfaces hide them.
+
 import {
   type CreateAclsRequest,
-  type CreateAclsResponse,
   createAclsApi,
-  type DeleteAclsRequest,
-  type DeleteAclsResponse,
   type DescribeAclsRequest,
   type DescribeAclsResponse,
   deleteAclsApi,
@@ -14,7 +12,7 @@ import {
   type Input
 } from '@streambus/protocol'
 import { createAcls, deleteAcls } from '../controller/acl-commands.ts'
-import type { Commands, Refusal } from '../controller/controller.ts'
+import type { Refusal } from '../controller/controller.ts'
 import type { AclRule } from '../security/acl/rule.ts'
 import { ruleFilter } from '../security/acl/rule-filter.ts'
 import {
@@ -25,82 +23,59 @@ import {
   RESOURCE_CODES,
   wordOf
 } from '../security/acl/terms.ts'
-import type { AnyHandler, Handler, RequestContext } from './handler.ts'
+import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
+import type { HandlerOf, RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
 
-export interface AclDependencies {
-  readonly controller: Commands
-  /** There is an authorizer. */
-  readonly isEnabled: boolean
-}
+type AclServices = Services<'controller' | 'hasAuthorizer'>
 
 const DISABLED: Refusal = { errorCode: Errors.SECURITY_DISABLED.code, errorMessage: 'No Authorizer is configured.' }
-const NOT_ALLOWED: Refusal = {
-  errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code,
-  errorMessage: 'Cluster authorization failed.'
-}
 
 /** Returns an error if the client is not authorized or ACLs are disabled, and null otherwise. */
-function requestError({ isEnabled }: AclDependencies, { access }: RequestContext, operation: 'DESCRIBE' | 'ALTER') {
-  if (!access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)) return NOT_ALLOWED
-  return isEnabled ? null : DISABLED
+function requestError({ hasAuthorizer }: AclServices, { access }: RequestContext, operation: 'DESCRIBE' | 'ALTER') {
+  if (!access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)) return CLUSTER_DENIED
+  return hasAuthorizer ? null : DISABLED
 }
 
-export function aclHandlers(dependencies: AclDependencies): readonly AnyHandler[] {
-  return [describeAclsHandler(dependencies), createAclsHandler(dependencies), deleteAclsHandler(dependencies)]
-}
-
-export function describeAclsHandler(dependencies: AclDependencies): Handler<DescribeAclsRequest, DescribeAclsResponse> {
+export function describeAclsHandler(services: AclServices): HandlerOf<typeof describeAclsApi> {
   return {
     api: describeAclsApi,
     handle(request, context) {
-      const error = requestError(dependencies, context, 'DESCRIBE')
+      const error = requestError(services, context, 'DESCRIBE')
       if (error !== null) return { ...error, resources: [] }
       const filter = filterOf(request)
       if (typeof filter !== 'function') return { ...filter, resources: [] }
-      const rules = [...dependencies.controller.image.acls.all()].filter(filter)
+      const rules = [...services.controller.image.acls.all()].filter(filter)
       return { errorCode: Errors.NONE.code, errorMessage: null, resources: byResource(rules) }
     }
   }
 }
 
-export function createAclsHandler(dependencies: AclDependencies): Handler<CreateAclsRequest, CreateAclsResponse> {
+export function createAclsHandler(services: AclServices): HandlerOf<typeof createAclsApi> {
   return {
     api: createAclsApi,
     async handle({ creations }, context) {
-      const error = requestError(dependencies, context, 'ALTER')
+      const error = requestError(services, context, 'ALTER')
       if (error !== null) return { results: creations.map(() => error) }
-      return { results: (await createAcls(dependencies.controller, creations.map(ruleOf))).map(shown) }
+      return { results: (await createAcls(services.controller, creations.map(ruleOf))).map(resultFields) }
     }
   }
 }
 
-export function deleteAclsHandler(dependencies: AclDependencies): Handler<DeleteAclsRequest, DeleteAclsResponse> {
+export function deleteAclsHandler(services: AclServices): HandlerOf<typeof deleteAclsApi> {
   return {
     api: deleteAclsApi,
     async handle({ filters }, context) {
-      const error = requestError(dependencies, context, 'ALTER')
+      const error = requestError(services, context, 'ALTER')
       if (error !== null) return { filterResults: filters.map(() => ({ ...error, matchingAcls: [] })) }
-      const deleted = await deleteAcls(dependencies.controller, filters.map(filterOf))
+      const deleted = await deleteAcls(services.controller, filters.map(filterOf))
       const filterResults = deleted.map(({ rules, ...result }) => ({
-        ...shown(result),
-        matchingAcls: rules.map(rule => ({
-          errorCode: Errors.NONE.code,
-          errorMessage: null,
-          ...resourceOf(rule),
-          ...entryOf(rule)
-        }))
+        ...resultFields(result),
+        matchingAcls: rules.map(rule => ({ ...NO_ERROR, ...resourceOf(rule), ...entryOf(rule) }))
       }))
       return { filterResults }
     }
   }
-}
-
-function shown({ errorCode, errorMessage }: Refusal) {
-  return { errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
-}
-
-function invalid(errorMessage: string): Refusal {
-  return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }
 
 function filterOf(request: DescribeAclsRequest): ((rule: AclRule) => boolean) | Refusal {

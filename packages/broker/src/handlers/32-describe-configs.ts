@@ -1,20 +1,20 @@
 // Handles DescribeConfigs v1–4: shows the settings of topics, brokers and groups. v1: sources and synonyms. v3: types
 // and documentation.
-import type { Clock } from '@streambus/base'
+
 import {
   type DescribeConfigsRequest,
   type DescribeConfigsResponse,
   describeConfigsApi,
-  Errors,
   type Input
 } from '@streambus/protocol'
 import type { DescribedSetting } from '../config/describe.ts'
 import { ConfigSource } from '../config/dynamic.ts'
-import type { MetadataImage } from '../metadata/image.ts'
 import { explicitConfigs } from '../metadata/min-in-sync.ts'
-import { type ConfigCatalogue, describeSettings, STRING_TYPE } from './config-catalogue.ts'
-import { type ConfigTarget, invalid, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
-import type { Handler } from './handler.ts'
+import { describeSettings, STRING_TYPE } from './config-catalogue.ts'
+import { type ConfigTarget, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
+import { invalid, NO_ERROR } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
 /** A response has about 10 KiB per resource. Tools that describe many topics send far smaller batches. */
@@ -25,21 +25,14 @@ type ResourceRequest = DescribeConfigsRequest['resources'][number]
 type ResourceResponse = Input<DescribeConfigsResponse>['results'][number]
 type ConfigResponse = ResourceResponse['configs'][number]
 
-export interface DescribeConfigsDependencies {
-  readonly clock: Clock
-  readonly nodeId: number
-  readonly image: MetadataImage
-  readonly configs: ConfigCatalogue
-}
+type DescribeConfigsServices = Services<'clock' | 'nodeId' | 'image' | 'configs'>
 
-export function describeConfigsHandler(
-  dependencies: DescribeConfigsDependencies
-): Handler<DescribeConfigsRequest, DescribeConfigsResponse> {
+export function describeConfigsHandler(services: DescribeConfigsServices): HandlerOf<typeof describeConfigsApi> {
   return {
     api: describeConfigsApi,
     async handle(request, { apiVersion: version, access }) {
       const { resources } = request
-      const { clock } = dependencies
+      const { clock, image, nodeId } = services
       // Duplicates would let a small request cause an unbounded response.
       const repeated = repeatedResources(resources)
       const describeResource = ([i, resource]: readonly [number, ResourceRequest]): ResourceResponse => {
@@ -49,24 +42,19 @@ export function describeConfigsHandler(
           ? invalid('the resource appears twice in the request')
           : i >= RESOURCES_MAX
             ? invalid(`a request may describe at most ${RESOURCES_MAX} resources; split the request`)
-            : resolveResource(resource, { ...dependencies, access, operation: 'DESCRIBE_CONFIGS' })
+            : resolveResource(resource, { image, nodeId, access, operation: 'DESCRIBE_CONFIGS' })
         if ('errorCode' in target) return { ...named, ...target, configs: [] }
-        const rows = requestedRows(rowsFor(dependencies, target), resource)
-        return {
-          ...named,
-          errorCode: Errors.NONE.code,
-          errorMessage: null,
-          configs: rows.map(row => configResponse(row, request))
-        }
+        const rows = requestedRows(rowsFor(services, target), resource)
+        return { ...named, ...NO_ERROR, configs: rows.map(row => configResponse(row, request)) }
       }
       const results = await mapSequentially(clock, resources.entries(), describeResource)
-      return encodeSliced(clock, { response: describeConfigsApi.response, version }, { results })
+      return encodeSliced(clock, describeConfigsApi, version, { results })
     }
   }
 }
 
 function rowsFor(
-  { image, configs }: DescribeConfigsDependencies,
+  { image, configs }: DescribeConfigsServices,
   { resource, name }: ConfigTarget
 ): readonly DescribedSetting[] {
   const topic = resource === 'topic' ? image.topicByName(name) : undefined

@@ -1,19 +1,18 @@
 // Handles AlterConfigs v0–2: replaces all settings of a resource; those not listed return to their defaults.
-import { type AlterConfigsRequest, type AlterConfigsResponse, alterConfigsApi } from '@streambus/protocol'
+
+import { type AlterConfigsRequest, alterConfigsApi } from '@streambus/protocol'
 import type { ConfigAlteration, ConfigOperation, Refusal } from '../controller/controller.ts'
-import { type AlterConfigsDependencies, alterResources } from './alter-resources.ts'
-import { invalid } from './config-resource.ts'
-import type { Handler } from './handler.ts'
+import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
+import { invalid } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
 
 type ResourceRequest = AlterConfigsRequest['resources'][number]
 
-export function alterConfigsHandler(
-  dependencies: AlterConfigsDependencies
-): Handler<AlterConfigsRequest, AlterConfigsResponse> {
+export function alterConfigsHandler(services: AlterConfigsServices): HandlerOf<typeof alterConfigsApi> {
   return {
     api: alterConfigsApi,
     async handle(request, { access }) {
-      return { responses: await alterResources({ ...dependencies, access }, request, replacementOf) }
+      return { responses: await alterResources({ ...services, access }, request, replacementOf) }
     }
   }
 }

@@ -1,30 +1,15 @@
 // Handles AlterReplicaLogDirs v1–2: starts or cancels moves of this broker's replicas between its log directories.
+
 import { resolve } from 'node:path'
-import {
-  type AlterReplicaLogDirsRequest,
-  type AlterReplicaLogDirsResponse,
-  alterReplicaLogDirsApi,
-  type ErrorName,
-  Errors
-} from '@streambus/protocol'
-import type { LogDirectory } from '@streambus/storage-log'
-import type { ReplicaMover } from '../replica/replica-mover.ts'
+import { type AlterReplicaLogDirsRequest, alterReplicaLogDirsApi, type ErrorName, Errors } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { LogDirView } from './35-describe-log-dirs.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
-export interface AlterReplicaLogDirsDependencies {
-  readonly mover: Pick<ReplicaMover, 'move' | 'sync'>
-  /** The log directories that are online. */
-  readonly directories: readonly LogDirectory[]
-  readonly logDirs: () => readonly LogDirView[]
-}
-
-export function alterReplicaLogDirsHandler({
-  mover,
-  directories,
-  logDirs
-}: AlterReplicaLogDirsDependencies): Handler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse> {
+export function alterReplicaLogDirsHandler(
+  services: Services<'mover' | 'directories' | 'logDirs'>
+): HandlerOf<typeof alterReplicaLogDirsApi> {
+  const { mover, directories, logDirs } = services
   return {
     api: alterReplicaLogDirsApi,
     async handle(request, { access }) {

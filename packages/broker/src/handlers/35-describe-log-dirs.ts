@@ -1,5 +1,6 @@
 // Handles DescribeLogDirs v1–5: shows the log directories, their free space and their partitions. v3: a top-level
 // error. v4: the size of the volume. v5: cordoned directories, which this broker never has.
+
 import {
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,
@@ -8,34 +9,12 @@ import {
   type Input
 } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
-
-/** One `log.dirs` entry as clients see it. */
-export interface LogDirView {
-  readonly path: string
-  /** Non-zero if the directory is offline. */
-  readonly errorCode: number
-  /** Size of the volume; −1 if unknown. */
-  readonly totalBytes: number
-  readonly usableBytes: number
-  readonly partitions: readonly LogDirPartition[]
-}
-
-export interface LogDirPartition {
-  readonly topic: string
-  readonly partition: number
-  readonly sizeBytes: number
-  /** How far the replica's end is behind the high watermark; 0 for a leader. */
-  readonly offsetLag: number
-  /** True while the replica is being copied here from another directory. */
-  readonly isFuture: boolean
-}
+import type { HandlerOf } from './handler.ts'
+import type { LogDirPartition, Services } from './services.ts'
 
 type TopicResponse = Input<DescribeLogDirsResponse>['results'][number]['topics'][number]
 
-export function describeLogDirsHandler(dependencies: {
-  readonly logDirs: () => readonly LogDirView[]
-}): Handler<DescribeLogDirsRequest, DescribeLogDirsResponse> {
+export function describeLogDirsHandler(services: Services<'logDirs'>): HandlerOf<typeof describeLogDirsApi> {
   return {
     api: describeLogDirsApi,
     handle(request, { access }) {
@@ -43,7 +22,7 @@ export function describeLogDirsHandler(dependencies: {
         return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, results: [] }
       }
       const isRequested = filterOf(request)
-      const results = dependencies.logDirs().map(({ path, errorCode, totalBytes, usableBytes, partitions }) => {
+      const results = services.logDirs().map(({ path, errorCode, totalBytes, usableBytes, partitions }) => {
         return { errorCode, logDir: path, totalBytes, usableBytes, topics: byTopic(partitions.filter(isRequested)) }
       })
       return { results }

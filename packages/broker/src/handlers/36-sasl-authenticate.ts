@@ -1,17 +1,13 @@
 // Handles SaslAuthenticate v0–2: tokens of the mechanism that SaslHandshake has chosen. v1: the session lifetime, for
 // re-authentication (KIP-368).
-import {
-  Errors,
-  type SaslAuthenticateRequest,
-  type SaslAuthenticateResponse,
-  saslAuthenticateApi
-} from '@streambus/protocol'
+
+import { Errors, saslAuthenticateApi } from '@streambus/protocol'
 import { authenticationFailureMessage } from '../security/sasl/authentication.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
 
 const NO_BYTES = Buffer.alloc(0)
 
-export const saslAuthenticateHandler: Handler<SaslAuthenticateRequest, SaslAuthenticateResponse> = {
+export const saslAuthenticateHandler: HandlerOf<typeof saslAuthenticateApi> = {
   api: saslAuthenticateApi,
   async handle({ authBytes }, context) {
     const { authentication = null } = context.session

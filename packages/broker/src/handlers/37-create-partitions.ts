@@ -1,5 +1,5 @@
 // Handles CreatePartitions v0–3: adds partitions to existing topics. `count` is the new total, which cannot decrease.
-import type { Clock } from '@streambus/base'
+
 import {
   type CreatePartitionsRequest,
   type CreatePartitionsResponse,
@@ -8,9 +8,9 @@ import {
   type Input
 } from '@streambus/protocol'
 import { type Commands, PARTITIONS_PER_REQUEST_MAX, type Refusal } from '../controller/controller.ts'
-import { invalid } from './config-resource.ts'
-import { THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
-import type { Handler } from './handler.ts'
+import { invalid, THROTTLED, TOPIC_CHANGE_DENIED } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { mapSequentially } from './time-slicing.ts'
 
 /** Older versions do not have THROTTLING_QUOTA_EXCEEDED. */
@@ -19,11 +19,10 @@ const THROTTLED_SINCE = 3
 type TopicRequest = CreatePartitionsRequest['topics'][number]
 type TopicResponse = Input<CreatePartitionsResponse>['results'][number]
 
-export function createPartitionsHandler(dependencies: {
-  readonly controller: Commands
-  readonly clock: Clock
-}): Handler<CreatePartitionsRequest, CreatePartitionsResponse> {
-  const { controller, clock } = dependencies
+export function createPartitionsHandler(
+  services: Services<'controller' | 'clock'>
+): HandlerOf<typeof createPartitionsApi> {
+  const { controller, clock } = services
   return {
     api: createPartitionsApi,
     async handle({ topics, validateOnly }, context) {

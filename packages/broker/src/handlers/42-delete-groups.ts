@@ -1,19 +1,13 @@
 // Handles DeleteGroups v0–3: deletes groups that have no members, together with their offsets. v3: error messages.
 
-import type { Clock } from '@streambus/base'
-import { type DeleteGroupsRequest, type DeleteGroupsResponse, deleteGroupsApi } from '@streambus/protocol'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import { deleteGroupsApi } from '@streambus/protocol'
 import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { mapConcurrently } from './time-slicing.ts'
 
-export function deleteGroupsHandler({
-  groups,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly clock: Clock
-}): Handler<DeleteGroupsRequest, DeleteGroupsResponse> {
+export function deleteGroupsHandler(services: Services<'groups' | 'clock'>): HandlerOf<typeof deleteGroupsApi> {
+  const { groups, clock } = services
   const remove = async (groupId: string): Promise<{ groupId: string } & ErrorFields> => {
     try {
       await groups.deleteGroup(groupId)

@@ -1,16 +1,11 @@
 // Handles ElectLeaders v0–2: runs preferred or unclean leader elections.
-import {
-  type ElectLeadersRequest,
-  type ElectLeadersResponse,
-  type ErrorName,
-  Errors,
-  electLeadersApi
-} from '@streambus/protocol'
-import type { ClusterCommands } from '../controller/cluster-commands.ts'
-import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+
+import { type ErrorName, Errors, electLeadersApi } from '@streambus/protocol'
+import type { TopicImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { byTopic, partitionErrorFields } from './errors.ts'
-import type { Handler } from './handler.ts'
+import { partitionErrorFields } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
@@ -19,13 +14,8 @@ const NO_CANDIDATE = {
     'No running replica has records, and electing an empty one would truncate the others. Start another replica, or remove each permanently lost broker with `streambus cluster leave ID --unclean`.'
 }
 
-export function electLeadersHandler({
-  cluster,
-  image
-}: {
-  readonly cluster: Pick<ClusterCommands, 'electLeaders'>
-  readonly image: MetadataImage
-}): Handler<ElectLeadersRequest, ElectLeadersResponse> {
+export function electLeadersHandler(services: Services<'cluster' | 'image'>): HandlerOf<typeof electLeadersApi> {
+  const { cluster, image } = services
   return {
     api: electLeadersApi,
     async handle({ electionType, topicPartitions }, { access }) {
@@ -47,7 +37,10 @@ export function electLeadersHandler({
       // The response to a request for all partitions omits those that needed no election.
       const reported =
         topicPartitions === null ? results.filter(each => wasElectionNeeded(each.response.errorCode)) : results
-      const replicaElectionResults = byTopic(reported).map(([topic, partitionResult]) => ({ topic, partitionResult }))
+      const byTopic = Map.groupBy(reported, ({ topic }) => topic)
+      const replicaElectionResults = Array.from(byTopic, ([topic, entries]) => {
+        return { topic, partitionResult: entries.map(({ response }) => response) }
+      })
       return { errorCode: Errors.NONE.code, replicaElectionResults }
     }
   }

@@ -1,13 +1,10 @@
 // Handles IncrementalAlterConfigs v0–1 (KIP-339): changes single settings of a resource and leaves the others alone.
-import {
-  type IncrementalAlterConfigsRequest,
-  type IncrementalAlterConfigsResponse,
-  incrementalAlterConfigsApi
-} from '@streambus/protocol'
+
+import { type IncrementalAlterConfigsRequest, incrementalAlterConfigsApi } from '@streambus/protocol'
 import type { ConfigAlteration, ConfigOperation, Refusal } from '../controller/controller.ts'
-import { type AlterConfigsDependencies, alterResources } from './alter-resources.ts'
-import { invalid } from './config-resource.ts'
-import type { Handler } from './handler.ts'
+import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
+import { invalid } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
 
 /** Indexed by the operation's code in the request. */
 const OPERATIONS = ['set', 'delete', 'append', 'subtract'] as const
@@ -15,12 +12,12 @@ const OPERATIONS = ['set', 'delete', 'append', 'subtract'] as const
 type ResourceRequest = IncrementalAlterConfigsRequest['resources'][number]
 
 export function incrementalAlterConfigsHandler(
-  dependencies: AlterConfigsDependencies
-): Handler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse> {
+  services: AlterConfigsServices
+): HandlerOf<typeof incrementalAlterConfigsApi> {
   return {
     api: incrementalAlterConfigsApi,
     async handle(request, { access }) {
-      return { responses: await alterResources({ ...dependencies, access }, request, changeOf) }
+      return { responses: await alterResources({ ...services, access }, request, changeOf) }
     }
   }
 }

@@ -1,26 +1,19 @@
 // Handles AlterPartitionReassignments v0–1: starts or cancels partition reassignments.
-import {
-  type AlterPartitionReassignmentsRequest,
-  type AlterPartitionReassignmentsResponse,
-  alterPartitionReassignmentsApi,
-  Errors
-} from '@streambus/protocol'
-import type { ClusterCommands, Reassignment } from '../controller/cluster-commands.ts'
-import { originalReplicas } from '../controller/reassignment.ts'
-import type { MetadataImage } from '../metadata/image.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import { byTopic, type PartitionResponse, partitionErrorFields } from './errors.ts'
-import type { Handler } from './handler.ts'
 
-export function alterPartitionReassignmentsHandler({
-  cluster,
-  image
-}: {
-  readonly cluster: Pick<ClusterCommands, 'reassign'>
-  readonly image: MetadataImage
-}): Handler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse> {
+import { alterPartitionReassignmentsApi, Errors } from '@streambus/protocol'
+import type { Reassignment } from '../controller/cluster-commands.ts'
+import { originalReplicas } from '../controller/reassignment.ts'
+import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { type ErrorFields, partitionErrorFields, standardError } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
+
+export function alterPartitionReassignmentsHandler(
+  services: Services<'cluster' | 'image'>
+): HandlerOf<typeof alterPartitionReassignmentsApi> {
+  const { cluster, image } = services
   /** Returns an error if the reassignment changes the replication factor. */
-  const replicationFactorError = ({ topicId, index, replicas }: Reassignment): PartitionResponse | null => {
+  const replicationFactorError = ({ topicId, index, replicas }: Reassignment): ErrorFields | null => {
     const partition = image.topicById(topicId)?.partitions[index]
     if (partition === undefined || replicas === null) return null
     const count = originalReplicas(partition).length
@@ -32,8 +25,7 @@ export function alterPartitionReassignmentsHandler({
     api: alterPartitionReassignmentsApi,
     async handle({ topics, allowReplicationFactorChange }, { access }) {
       if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
-        const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
-        return { allowReplicationFactorChange, errorCode, errorMessage, responses: [] }
+        return { allowReplicationFactorChange, ...standardError('CLUSTER_AUTHORIZATION_FAILED'), responses: [] }
       }
       const requested = topics.flatMap(({ name, partitions }) =>
         partitions.map(({ partitionIndex: index, replicas }) => {
@@ -54,7 +46,10 @@ export function alterPartitionReassignmentsHandler({
           }
         }
       })
-      const responses = byTopic(results).map(([name, partitions]) => ({ name, partitions }))
+      const byTopic = Map.groupBy(results, ({ topic }) => topic)
+      const responses = Array.from(byTopic, ([name, entries]) => {
+        return { name, partitions: entries.map(({ response }) => response) }
+      })
       return { allowReplicationFactorChange, errorCode: Errors.NONE.code, errorMessage: null, responses }
     }
   }

@@ -1,20 +1,16 @@
 // Handles ListPartitionReassignments v0: lists the reassignments in progress.
-import {
-  Errors,
-  type ListPartitionReassignmentsRequest,
-  type ListPartitionReassignmentsResponse,
-  listPartitionReassignmentsApi
-} from '@streambus/protocol'
+
+import { Errors, listPartitionReassignmentsApi } from '@streambus/protocol'
 import { isMoving } from '../controller/reassignment.ts'
-import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
+import { standardError } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 export function listPartitionReassignmentsHandler({
   image
-}: {
-  readonly image: MetadataImage
-}): Handler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse> {
+}: Services<'image'>): HandlerOf<typeof listPartitionReassignmentsApi> {
   const reassignmentsOf = (topic: TopicImage | undefined, isRequested: (index: number) => boolean) => {
     const partitions = topic?.partitions.filter(partition => isMoving(partition) && isRequested(partition.index)) ?? []
     return partitions.length === 0 || topic === undefined
@@ -25,8 +21,7 @@ export function listPartitionReassignmentsHandler({
     api: listPartitionReassignmentsApi,
     handle({ topics }, { access }) {
       if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
-        return { errorCode, errorMessage, topics: [] }
+        return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), topics: [] }
       }
       const ongoing =
         topics?.flatMap(({ name, partitionIndexes }) => {

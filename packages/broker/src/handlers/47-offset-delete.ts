@@ -1,16 +1,12 @@
 // Handles OffsetDelete v0 (KIP-496): deletes a group's offsets for topics to which it is not subscribed.
-import { Errors, type OffsetDeleteRequest, type OffsetDeleteResponse, offsetDeleteApi } from '@streambus/protocol'
-import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { MetadataImage } from '../metadata/image.ts'
-import type { Handler } from './handler.ts'
 
-export function offsetDeleteHandler({
-  groups,
-  image
-}: {
-  readonly groups: GroupCoordinator
-  readonly image: MetadataImage
-}): Handler<OffsetDeleteRequest, OffsetDeleteResponse> {
+import { Errors, offsetDeleteApi } from '@streambus/protocol'
+import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
+
+export function offsetDeleteHandler(services: Services<'groups' | 'image'>): HandlerOf<typeof offsetDeleteApi> {
+  const { groups, image } = services
   const exists = (topic: string, partition: number): boolean =>
     image.topicByName(topic)?.partitions[partition] !== undefined
   return {

@@ -1,25 +1,20 @@
 // Handles DescribeClientQuotas and AlterClientQuotas v0–1 (KIP-546): shows and changes the quotas of users and client
 // ids.
+
 import {
-  type AlterClientQuotasRequest,
-  type AlterClientQuotasResponse,
   alterClientQuotasApi,
   type DescribeClientQuotasRequest,
-  type DescribeClientQuotasResponse,
   describeClientQuotasApi,
   Errors
 } from '@streambus/protocol'
-import type { Commands, Refusal } from '../controller/controller.ts'
+import type { Refusal } from '../controller/controller.ts'
 import { alterQuotas, type EntityPart } from '../controller/quota-commands.ts'
-import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import type { QuotaEntity } from '../security/quota/quota-table.ts'
-import type { Handler } from './handler.ts'
+import { CLUSTER_DENIED, invalid, NO_ERROR, resultFields } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
-const NOT_ALLOWED: Refusal = {
-  errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code,
-  errorMessage: 'Cluster authorization failed.'
-}
 const EXACT = 0
 const DEFAULT = 1
 const ANY = 2
@@ -27,44 +22,35 @@ const TYPES = ['user', 'client-id']
 
 type Component = DescribeClientQuotasRequest['components'][number]
 
-export function describeClientQuotasHandler({
-  image
-}: {
-  readonly image: Pick<MetadataImage, 'quotas'>
-}): Handler<DescribeClientQuotasRequest, DescribeClientQuotasResponse> {
+export function describeClientQuotasHandler({ image }: Services<'image'>): HandlerOf<typeof describeClientQuotasApi> {
   return {
     api: describeClientQuotasApi,
     handle({ components, strict }, { access }) {
-      if (!access.isAllowed('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)) return { ...NOT_ALLOWED, entries: null }
+      if (!access.isAllowed('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)) return { ...CLUSTER_DENIED, entries: null }
       const problem = problemOf(components)
       if (problem !== null) return { ...problem, entries: null }
       const entries = Array.from(image.quotas.all(), ({ entity, values }) => ({
         entity: inKafkaOrder(partsOf(entity)),
         values: Array.from(values, ([key, value]) => ({ key, value }))
       }))
-      return {
-        errorCode: Errors.NONE.code,
-        errorMessage: null,
-        entries: entries.filter(({ entity }) => matches(entity, components, strict))
-      }
+      return { ...NO_ERROR, entries: entries.filter(({ entity }) => matches(entity, components, strict)) }
     }
   }
 }
 
 export function alterClientQuotasHandler({
   controller
-}: {
-  readonly controller: Commands
-}): Handler<AlterClientQuotasRequest, AlterClientQuotasResponse> {
+}: Services<'controller'>): HandlerOf<typeof alterClientQuotasApi> {
   return {
     api: alterClientQuotasApi,
     async handle({ entries, validateOnly }, { access }) {
       const isAllowed = access.isAllowed('ALTER_CONFIGS', 'CLUSTER', CLUSTER_NAME)
-      const outcomes = isAllowed ? await alterQuotas(controller, entries, validateOnly) : entries.map(() => NOT_ALLOWED)
+      const outcomes = isAllowed
+        ? await alterQuotas(controller, entries, validateOnly)
+        : entries.map(() => CLUSTER_DENIED)
       return {
-        entries: outcomes.map(({ errorCode, errorMessage }, i) => ({
-          errorCode,
-          errorMessage: errorCode === Errors.NONE.code ? null : errorMessage,
+        entries: outcomes.map((outcome, i) => ({
+          ...resultFields(outcome),
           entity: inKafkaOrder(entries[i]?.entity ?? [])
         }))
       }
@@ -87,7 +73,6 @@ function partsOf({ user, clientId }: QuotaEntity): EntityPart[] {
 function problemOf(components: readonly Component[]): Refusal | null {
   const seen = new Set<string>()
   for (const { entityType, matchType, match } of components) {
-    const invalid = (errorMessage: string): Refusal => ({ errorCode: Errors.INVALID_REQUEST.code, errorMessage })
     if (seen.has(entityType)) return invalid(`entity type ${entityType} appears twice in the filter`)
     seen.add(entityType)
     // Kafka also has IP quotas. A filter for them is valid here, and matches nothing.

@@ -1,6 +1,6 @@
 // Handles DescribeUserScramCredentials v0 (KIP-554): lists users and their mechanisms, but never their credentials.
+
 import {
-  type DescribeUserScramCredentialsRequest,
   type DescribeUserScramCredentialsResponse,
   describeUserScramCredentialsApi,
   Errors,
@@ -9,21 +9,20 @@ import {
 import type { MetadataImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { SCRAM_CODES } from '../security/sasl/scram-credential.ts'
-import type { Handler } from './handler.ts'
+import { standardError } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 type Result = Input<DescribeUserScramCredentialsResponse>['results'][number]
 
 export function describeUserScramCredentialsHandler({
   image
-}: {
-  readonly image: MetadataImage
-}): Handler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse> {
+}: Services<'image'>): HandlerOf<typeof describeUserScramCredentialsApi> {
   return {
     api: describeUserScramCredentialsApi,
     handle({ users }, { access }) {
       if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME)) {
-        const { code, message } = Errors.CLUSTER_AUTHORIZATION_FAILED
-        return { errorCode: code, errorMessage: message, results: [] }
+        return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), results: [] }
       }
       const names = (users ?? []).map(({ name }) => name)
       const seen = new Set<string>()

@@ -1,37 +1,26 @@
 // Handles AlterUserScramCredentials v0 (KIP-554): sets and deletes the passwords of users.
-import {
-  type AlterUserScramCredentialsRequest,
-  type AlterUserScramCredentialsResponse,
-  alterUserScramCredentialsApi,
-  Errors
-} from '@streambus/protocol'
-import type { Commands } from '../controller/controller.ts'
+
+import { type AlterUserScramCredentialsRequest, alterUserScramCredentialsApi } from '@streambus/protocol'
 import { alterScramUsers, type ScramChange } from '../controller/scram-commands.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { credentialOf, SCRAM_CODES } from '../security/sasl/scram-credential.ts'
-import type { Handler } from './handler.ts'
+import { NO_ERROR, resultFields, standardError } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 export function alterUserScramCredentialsHandler({
   controller
-}: {
-  readonly controller: Commands
-}): Handler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse> {
+}: Services<'controller'>): HandlerOf<typeof alterUserScramCredentialsApi> {
   return {
     api: alterUserScramCredentialsApi,
     async handle(request, { access }) {
       const changes = changesOf(request)
       const users = [...new Set(changes.map(({ user }) => user))]
       if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
-        const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
-        return { results: users.map(user => ({ user, errorCode, errorMessage })) }
+        return { results: users.map(user => ({ user, ...standardError('CLUSTER_AUTHORIZATION_FAILED') })) }
       }
       const errors = await alterScramUsers(controller, changes)
-      return {
-        results: users.map(user => {
-          const { errorCode, errorMessage } = errors.get(user) ?? { errorCode: Errors.NONE.code, errorMessage: '' }
-          return { user, errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
-        })
-      }
+      return { results: users.map(user => ({ user, ...resultFields(errors.get(user) ?? NO_ERROR) })) }
     }
   }
 }

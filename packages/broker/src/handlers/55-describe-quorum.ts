@@ -1,16 +1,11 @@
 // Handles DescribeQuorum v0–2: shows the members of the metadata quorum and their log end offsets.
-import {
-  type DescribeQuorumRequest,
-  type DescribeQuorumResponse,
-  describeQuorumApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
-import type { MemberProgress, QuorumAdmin, QuorumDescription } from '../controller/quorum/quorum-admin.ts'
-import type { MetadataImage } from '../metadata/image.ts'
+
+import { type DescribeQuorumResponse, describeQuorumApi, Errors, type Input } from '@streambus/protocol'
+import type { MemberProgress, QuorumDescription } from '../controller/quorum/quorum-admin.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { addressOf } from './advertised-brokers.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 /** Kafka's name for the metadata log. */
 const TOPIC = '__cluster_metadata'
@@ -20,12 +15,10 @@ const DIRECTORY_ID_VERSION = 2
 
 type Partition = Input<DescribeQuorumResponse>['topics'][number]['partitions'][number]
 
-export function describeQuorumHandler(dependencies: {
-  readonly nodeId: number
-  readonly image: MetadataImage
-  readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum'>
-}): Handler<DescribeQuorumRequest, DescribeQuorumResponse> {
-  const { nodeId, image, quorumAdmin } = dependencies
+export function describeQuorumHandler(
+  services: Services<'nodeId' | 'image' | 'quorumAdmin'>
+): HandlerOf<typeof describeQuorumApi> {
+  const { nodeId, image, quorumAdmin } = services
   return {
     api: describeQuorumApi,
     async handle({ topics }, { session, access, apiVersion }) {

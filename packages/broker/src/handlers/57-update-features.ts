@@ -1,12 +1,13 @@
 // Handles UpdateFeatures v0–2: raises or lowers the level of a feature for the whole cluster, while it runs. v1:
 // validate_only and the upgrade type. v2: no per-feature results.
-import { Errors, type UpdateFeaturesRequest, type UpdateFeaturesResponse, updateFeaturesApi } from '@streambus/protocol'
-import type { ClusterCommands } from '../controller/cluster-commands.ts'
+
+import { Errors, type UpdateFeaturesRequest, updateFeaturesApi } from '@streambus/protocol'
 import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { FEATURES, levelOf, METADATA, SHARE, TRANSACTIONS, type Versions } from './features.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 type Update = UpdateFeaturesRequest['featureUpdates'][number]
 
@@ -14,15 +15,9 @@ const UPGRADE = 1
 const DOWNGRADES: ReadonlySet<number> = new Set([2, 3])
 const DONE: Refusal = { errorCode: Errors.NONE.code, errorMessage: '' }
 
-export interface UpdateFeaturesDependencies {
-  readonly controller: Commands
-  readonly cluster: Pick<ClusterCommands, 'raiseVersion'>
-  readonly versions: () => Versions
-}
+type UpdateFeaturesServices = Services<'controller' | 'cluster' | 'versions'>
 
-export function updateFeaturesHandler(
-  dependencies: UpdateFeaturesDependencies
-): Handler<UpdateFeaturesRequest, UpdateFeaturesResponse> {
+export function updateFeaturesHandler(services: UpdateFeaturesServices): HandlerOf<typeof updateFeaturesApi> {
   return {
     api: updateFeaturesApi,
     async handle({ featureUpdates, validateOnly }, { access }) {
@@ -30,8 +25,7 @@ export function updateFeaturesHandler(
         return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, errorMessage: null, results: [] }
       }
       const { errorCode, errorMessage } =
-        validateUpdates(featureUpdates, dependencies.versions()) ??
-        (await update(dependencies, featureUpdates, validateOnly))
+        validateUpdates(featureUpdates, services.versions()) ?? (await update(services, featureUpdates, validateOnly))
       const isDone = errorCode === Errors.NONE.code
       return {
         errorCode,
@@ -50,7 +44,7 @@ function warningOf(updates: readonly Update[]): string | null {
 
 /** metadata.version comes first, because it is the one that the controller may reject. */
 async function update(
-  { controller, cluster, versions }: UpdateFeaturesDependencies,
+  { controller, cluster, versions }: UpdateFeaturesServices,
   updates: readonly Update[],
   validateOnly: boolean
 ): Promise<Refusal> {

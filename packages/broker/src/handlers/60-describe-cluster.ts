@@ -1,25 +1,19 @@
 // Handles DescribeCluster v0–2: shows the cluster's id, controller and brokers. v1: endpoint types (KIP-919). v2:
 // fenced brokers, if the client wants to see them.
-import {
-  type DescribeClusterRequest,
-  type DescribeClusterResponse,
-  describeClusterApi,
-  Errors
-} from '@streambus/protocol'
-import type { MetadataImage } from '../metadata/image.ts'
+
+import { describeClusterApi, Errors } from '@streambus/protocol'
 import { addressOf } from './advertised-brokers.ts'
 import { clusterOperations, OPERATIONS_OMITTED } from './authorized-operations.ts'
-import type { Handler } from './handler.ts'
+import { NO_ERROR } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const BROKERS = 1
 const CONTROLLERS = 2
 
 /** Reports the broker addresses of the client's listener. */
-export function describeClusterHandler(dependencies: {
-  readonly nodeId: number
-  readonly image: MetadataImage
-}): Handler<DescribeClusterRequest, DescribeClusterResponse> {
-  const { nodeId, image } = dependencies
+export function describeClusterHandler(services: Services<'nodeId' | 'image'>): HandlerOf<typeof describeClusterApi> {
+  const { nodeId, image } = services
   return {
     api: describeClusterApi,
     handle({ endpointType, includeClusterAuthorizedOperations, includeFencedBrokers }, { session, access }) {
@@ -37,15 +31,7 @@ export function describeClusterHandler(dependencies: {
       const clusterAuthorizedOperations = includeClusterAuthorizedOperations
         ? clusterOperations(access)
         : OPERATIONS_OMITTED
-      return {
-        errorCode: Errors.NONE.code,
-        errorMessage: null,
-        endpointType,
-        clusterId,
-        controllerId,
-        brokers,
-        clusterAuthorizedOperations
-      }
+      return { ...NO_ERROR, endpointType, clusterId, controllerId, brokers, clusterAuthorizedOperations }
     }
   }
 }

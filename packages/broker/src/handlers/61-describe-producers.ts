@@ -1,25 +1,18 @@
 // Handles DescribeProducers v0: shows the producers that partitions know, and where their open transactions begin.
 // Every replica responds from its own log, because `kafka-transactions find-hanging --broker-id` asks followers too.
-import type { Clock } from '@streambus/base'
-import {
-  type DescribeProducersRequest,
-  type DescribeProducersResponse,
-  describeProducersApi,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+
+import { type DescribeProducersResponse, describeProducersApi, Errors, type Input } from '@streambus/protocol'
 import type { PartitionSet } from '../replica/replica-manager.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapSequentially } from './time-slicing.ts'
 
 type PartitionResponse = Input<DescribeProducersResponse>['topics'][number]['partitions'][number]
-type Partitions = Pick<PartitionSet, 'leader' | 'find'>
 
-export function describeProducersHandler(dependencies: {
-  readonly clock: Clock
-  readonly partitions: Partitions
-}): Handler<DescribeProducersRequest, DescribeProducersResponse> {
-  const { clock, partitions } = dependencies
+export function describeProducersHandler(
+  services: Services<'clock' | 'partitions'>
+): HandlerOf<typeof describeProducersApi> {
+  const { clock, partitions } = services
   return {
     api: describeProducersApi,
     async handle(request, { apiVersion: version, access }) {
@@ -29,7 +22,7 @@ export function describeProducersHandler(dependencies: {
           isAllowed ? describePartition(partitions, name, index) : denied(index)
         return { name, partitions: await mapSequentially(clock, partitionIndexes, describeIfAllowed) }
       })
-      return encodeSliced(clock, { response: describeProducersApi.response, version }, { throttleTimeMs: 0, topics })
+      return encodeSliced(clock, describeProducersApi, version, { throttleTimeMs: 0, topics })
     }
   }
 }
@@ -38,7 +31,7 @@ function denied(partitionIndex: number): PartitionResponse {
   return { partitionIndex, errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code, activeProducers: [] }
 }
 
-function describePartition(partitions: Partitions, topic: string, partitionIndex: number): PartitionResponse {
+function describePartition(partitions: PartitionSet, topic: string, partitionIndex: number): PartitionResponse {
   const leader = partitions.leader(topic, partitionIndex)
   const follower = leader === 'NOT_LEADER_OR_FOLLOWER' ? partitions.find(topic, partitionIndex) : undefined
   const replica = typeof leader === 'string' ? (follower ?? leader) : leader.replica

@@ -1,26 +1,16 @@
 // Handles UnregisterBroker v0: permanently removes a broker from the cluster.
-import {
-  Errors,
-  type UnregisterBrokerRequest,
-  type UnregisterBrokerResponse,
-  unregisterBrokerApi
-} from '@streambus/protocol'
-import type { ClusterCommands } from '../controller/cluster-commands.ts'
-import { CLUSTER_NAME } from '../security/acl/terms.ts'
-import type { Handler } from './handler.ts'
 
-export function unregisterBrokerHandler({
-  cluster
-}: {
-  readonly cluster: Pick<ClusterCommands, 'unregister'>
-}): Handler<UnregisterBrokerRequest, UnregisterBrokerResponse> {
+import { unregisterBrokerApi } from '@streambus/protocol'
+import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { standardError } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
+
+export function unregisterBrokerHandler({ cluster }: Services<'cluster'>): HandlerOf<typeof unregisterBrokerApi> {
   return {
     api: unregisterBrokerApi,
     async handle({ brokerId }, { access }) {
-      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
-        const { code: errorCode, message: errorMessage } = Errors.CLUSTER_AUTHORIZATION_FAILED
-        return { errorCode, errorMessage }
-      }
+      if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) return standardError('CLUSTER_AUTHORIZATION_FAILED')
       const { errorCode, errorMessage } = await cluster.unregister(brokerId)
       return { errorCode, errorMessage: errorMessage || null }
     }

@@ -1,7 +1,6 @@
 // Handles DescribeTransactions v0: shows the state, the producer and the partitions of transactional ids.
-import type { Clock } from '@streambus/base'
+
 import {
-  type DescribeTransactionsRequest,
   type DescribeTransactionsResponse,
   describeTransactionsApi,
   type ErrorName,
@@ -11,24 +10,23 @@ import {
 import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
 import type { Access } from '../security/access.ts'
 import { transactionErrorOf } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 type TransactionResponse = Input<DescribeTransactionsResponse>['transactionStates'][number]
 
-export function describeTransactionsHandler({
-  transactions,
-  clock
-}: {
-  readonly transactions: TransactionCoordinator
-  readonly clock: Clock
-}): Handler<DescribeTransactionsRequest, DescribeTransactionsResponse> {
+export function describeTransactionsHandler(
+  services: Services<'transactions' | 'clock'>
+): HandlerOf<typeof describeTransactionsApi> {
+  const { transactions, clock } = services
   return {
     api: describeTransactionsApi,
     async handle({ transactionalIds }, { apiVersion: version, access }) {
-      const transactionStates = await mapConcurrently(clock, transactionalIds, id => describe(transactions, access, id))
-      const codec = { response: describeTransactionsApi.response, version }
-      return encodeSliced(clock, codec, { throttleTimeMs: 0, transactionStates })
+      const transactionStates = await mapConcurrently(clock, transactionalIds, id =>
+        describe(transactions.coordinator, access, id)
+      )
+      return encodeSliced(clock, describeTransactionsApi, version, { throttleTimeMs: 0, transactionStates })
     }
   }
 }

@@ -1,30 +1,19 @@
 // Handles ListTransactions v0–2: lists the transactional ids of this coordinator, by state and producer. v1: by the age
 // of their last transaction. v2: by a pattern that the whole id has to match.
-import type { Clock } from '@streambus/base'
+
 import { slicedResult } from '@streambus/base/scheduling'
-import {
-  Errors,
-  type ListTransactionsRequest,
-  type ListTransactionsResponse,
-  listTransactionsApi
-} from '@streambus/protocol'
+import { Errors, type ListTransactionsRequest, listTransactionsApi } from '@streambus/protocol'
 import { loadPatternCompiler } from '../coordinator/group/consumer/subscription-regex.ts'
 import { isTransactionState, type Transaction } from '../coordinator/transaction/transaction.ts'
-import type { TransactionCoordinator } from '../coordinator/transaction/transaction-coordinator.ts'
 import { transactionErrorOf } from './errors.ts'
-import type { Handler } from './handler.ts'
-import { encodeSliced } from './time-slicing.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
+import { encodeSliced, TURN_MS } from './time-slicing.ts'
 
-/** Time budget per event loop turn: matching a pattern can take half a millisecond per id. */
-const TURN_MS = 5
-
-export function listTransactionsHandler({
-  transactions,
-  clock
-}: {
-  readonly transactions: TransactionCoordinator
-  readonly clock: Clock
-}): Handler<ListTransactionsRequest, ListTransactionsResponse> {
+export function listTransactionsHandler(
+  services: Services<'transactions' | 'clock'>
+): HandlerOf<typeof listTransactionsApi> {
+  const { transactions, clock } = services
   return {
     api: listTransactionsApi,
     async handle(request, { apiVersion: version, access }) {
@@ -32,13 +21,13 @@ export function listTransactionsHandler({
         const passes = await filterOf(request, clock.wallMs())
         const isListed = (each: Transaction): boolean =>
           passes(each) && access.wouldAllow('DESCRIBE', 'TRANSACTIONAL_ID', each.transactionalId)
-        const found = await slicedResult(clock, filterInSteps(await transactions.list(), isListed), TURN_MS)
+        const found = await slicedResult(clock, filterInSteps(await transactions.coordinator.list(), isListed), TURN_MS)
         const unknownStateFilters = request.stateFilters.filter(state => !isTransactionState(state))
         const transactionStates = found.map(({ transactionalId, producerId, state }) => {
           return { transactionalId, producerId, transactionState: state }
         })
         const body = { throttleTimeMs: 0, errorCode: Errors.NONE.code, unknownStateFilters, transactionStates }
-        return await encodeSliced(clock, { response: listTransactionsApi.response, version }, body)
+        return await encodeSliced(clock, listTransactionsApi, version, body)
       } catch (error) {
         const errorName = transactionErrorOf(error, { supportsProducerFenced: true })
         return { throttleTimeMs: 0, errorCode: Errors[errorName].code, unknownStateFilters: [], transactionStates: [] }
@@ -64,6 +53,7 @@ async function filterOf(
   }
 }
 
+/** Yields after each transaction, because matching a pattern can take half a millisecond per id. */
 function* filterInSteps(
   transactions: readonly Transaction[],
   isListed: (transaction: Transaction) => boolean

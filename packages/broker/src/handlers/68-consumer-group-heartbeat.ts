@@ -1,33 +1,23 @@
 // Handles ConsumerGroupHeartbeat v0–1: lets members of consumer protocol groups join, stay and leave. v1: regex
 // subscriptions and client-generated member ids.
-import {
-  type ConsumerGroupHeartbeatRequest,
-  type ConsumerGroupHeartbeatResponse,
-  consumerGroupHeartbeatApi,
-  Errors
-} from '@streambus/protocol'
+
+import { consumerGroupHeartbeatApi, Errors } from '@streambus/protocol'
 import { fromList, toList } from '../coordinator/group/consumer/topic-partitions.ts'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { memberHost } from '../security/session.ts'
-import type { Handler } from './handler.ts'
+import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, invalid, TOPIC_DENIED } from './errors.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 export function consumerGroupHeartbeatHandler({
   groups
-}: {
-  readonly groups: GroupCoordinator
-}): Handler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse> {
+}: Services<'groups'>): HandlerOf<typeof consumerGroupHeartbeatApi> {
   return {
     api: consumerGroupHeartbeatApi,
     async handle(request, { apiVersion, clientId, session, access }) {
       const { groupId, subscribedTopicNames, topicPartitions, ...member } = request
-      if (groupId.trim() === '') return failure(Errors.INVALID_REQUEST.code, "GroupId can't be empty.")
-      if (!access.isAllowed('READ', 'GROUP', groupId)) {
-        return failure(Errors.GROUP_AUTHORIZATION_FAILED.code, 'Group authorization failed.')
-      }
-      if (subscribedTopicNames?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name))) {
-        return failure(Errors.TOPIC_AUTHORIZATION_FAILED.code, 'Topic authorization failed.')
-      }
+      if (groupId.trim() === '') return failure(invalid("GroupId can't be empty."))
+      if (!access.isAllowed('READ', 'GROUP', groupId)) return failure(GROUP_DENIED)
+      if (subscribedTopicNames?.some(name => !access.isAllowed('DESCRIBE', 'TOPIC', name))) return failure(TOPIC_DENIED)
       try {
         const { assignment, ...response } = await groups.consumerHeartbeat(groupId, {
           ...member,
@@ -45,13 +35,12 @@ export function consumerGroupHeartbeatHandler({
           assignment: assignment && { topicPartitions: toList(assignment) }
         }
       } catch (error) {
-        if (!(error instanceof CoordinatorError)) throw error
-        return failure(Errors[error.errorName].code, error.message)
+        return failure(coordinatorErrorFields(error))
       }
     }
   }
 }
 
-function failure(errorCode: number, errorMessage: string) {
-  return { errorCode, errorMessage, memberEpoch: 0, heartbeatIntervalMs: 0 }
+function failure(error: ErrorFields) {
+  return { ...error, memberEpoch: 0, heartbeatIntervalMs: 0 }
 }

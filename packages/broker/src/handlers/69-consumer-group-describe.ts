@@ -1,8 +1,7 @@
 // Handles ConsumerGroupDescribe v0–1: shows the state and members of consumer protocol groups. v1: the member type
 // (classic or consumer).
-import type { Clock } from '@streambus/base'
+
 import {
-  type ConsumerGroupDescribeRequest,
   type ConsumerGroupDescribeResponse,
   consumerGroupDescribeApi,
   type ErrorName,
@@ -13,7 +12,8 @@ import type { ConsumerMemberDescription } from '../coordinator/group/describe.ts
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const CLASSIC = 0
@@ -23,13 +23,10 @@ const HIDDEN_TOPICS = 'The group has described topic(s) that the client is not a
 type GroupResponse = Input<ConsumerGroupDescribeResponse>['groups'][number]
 type MemberResponse = GroupResponse['members'][number]
 
-export function consumerGroupDescribeHandler({
-  groups,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly clock: Clock
-}): Handler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse> {
+export function consumerGroupDescribeHandler(
+  services: Services<'groups' | 'clock'>
+): HandlerOf<typeof consumerGroupDescribeApi> {
+  const { groups, clock } = services
   return {
     api: consumerGroupDescribeApi,
     async handle({ groupIds, includeAuthorizedOperations }, { apiVersion: version, access }) {
@@ -46,7 +43,7 @@ export function consumerGroupDescribeHandler({
         return { ...described, authorizedOperations }
       }
       const described = await mapConcurrently(clock, groupIds, describeIfAllowed)
-      return encodeSliced(clock, { response: consumerGroupDescribeApi.response, version }, { groups: described })
+      return encodeSliced(clock, consumerGroupDescribeApi, version, { groups: described })
     }
   }
 }

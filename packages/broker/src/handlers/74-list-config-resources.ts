@@ -1,26 +1,19 @@
 // Handles ListConfigResources v0–1: lists topics, brokers, and groups that have settings of their own. v0 lists client
 // metrics subscriptions, of which there are none; v1 any types (KIP-1142).
-import {
-  Errors,
-  type Input,
-  type ListConfigResourcesRequest,
-  type ListConfigResourcesResponse,
-  listConfigResourcesApi
-} from '@streambus/protocol'
-import type { MetadataImage } from '../metadata/image.ts'
+
+import { Errors, type Input, type ListConfigResourcesResponse, listConfigResourcesApi } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { ResourceTypes } from './config-resource.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const KNOWN_TYPES: ReadonlySet<number> = new Set(Object.values(ResourceTypes))
 
 type ResourceResponse = Input<ListConfigResourcesResponse>['configResources'][number]
 
 /** Known types that this broker has no resources of are empty; unknown ones are an error, as in Kafka. */
-export function listConfigResourcesHandler(dependencies: {
-  readonly image: MetadataImage
-}): Handler<ListConfigResourcesRequest, ListConfigResourcesResponse> {
-  const { image } = dependencies
+export function listConfigResourcesHandler(services: Services<'image'>): HandlerOf<typeof listConfigResourcesApi> {
+  const { image } = services
   return {
     api: listConfigResourcesApi,
     handle({ resourceTypes }, { apiVersion, access }) {

@@ -1,4 +1,5 @@
 // Handles DescribeTopicPartitions v0 (KIP-966): describes topics and their partitions, page by page.
+
 import {
   type DescribeTopicPartitionsRequest,
   type DescribeTopicPartitionsResponse,
@@ -11,7 +12,8 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/imag
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { authorizedOperationsOf } from './authorized-operations.ts'
 import { missingTopicError } from './errors.ts'
-import type { Handler, RequestContext } from './handler.ts'
+import type { HandlerOf, RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
 
 const PARTITIONS_PER_PAGE_MAX = 2_000
 
@@ -20,24 +22,20 @@ type TopicResponse = Response['topics'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 type Cursor = NonNullable<DescribeTopicPartitionsRequest['cursor']>
 
-export interface DescribeTopicPartitionsDependencies {
-  readonly image: MetadataImage
-  /** The partition exists and its log cannot be used. */
-  readonly isOffline: (topic: string, partition: number) => boolean
-}
+type DescribeTopicPartitionsServices = Services<'image' | 'partitions'>
 
-type DescribeContext = DescribeTopicPartitionsDependencies & Pick<RequestContext, 'access'>
+type DescribeContext = DescribeTopicPartitionsServices & Pick<RequestContext, 'access'>
 
 export function describeTopicPartitionsHandler(
-  dependencies: DescribeTopicPartitionsDependencies
-): Handler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse> {
+  services: DescribeTopicPartitionsServices
+): HandlerOf<typeof describeTopicPartitionsApi> {
   return {
     api: describeTopicPartitionsApi,
     handle(request, { access }) {
       const requested = new Set(request.topics.map(({ name }) => name))
       const { cursor } = request
       if (cursor !== null && !isValidCursor(cursor, requested)) return invalidCursorResponse(cursor, requested)
-      return page({ ...dependencies, access }, requested, request)
+      return page({ ...services, access }, requested, request)
     }
   }
 }
@@ -54,26 +52,26 @@ function invalidCursorResponse({ topicName }: Cursor, requested: ReadonlySet<str
 }
 
 function page(
-  dependencies: DescribeContext,
+  services: DescribeContext,
   requested: ReadonlySet<string>,
   { cursor, responsePartitionLimit }: DescribeTopicPartitionsRequest
 ): Response {
   let remaining = Math.max(Math.min(responsePartitionLimit, PARTITIONS_PER_PAGE_MAX), 1)
   const topics: TopicResponse[] = []
-  for (const name of namesFrom(dependencies, requested, cursor)) {
+  for (const name of namesFrom(services, requested, cursor)) {
     if (remaining === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
-    if (!dependencies.access.isAllowed('DESCRIBE', 'TOPIC', name)) {
+    if (!services.access.isAllowed('DESCRIBE', 'TOPIC', name)) {
       topics.push(failed(name, Errors.TOPIC_AUTHORIZATION_FAILED.code))
       continue
     }
-    const topic = dependencies.image.topicByName(name)
+    const topic = services.image.topicByName(name)
     if (topic === undefined) {
       topics.push(failed(name, missingTopicError(name)))
       continue
     }
     const from = name === cursor?.topicName ? cursor.partitionIndex : 0
     const partitions = topic.partitions.slice(from, from + remaining)
-    topics.push(describe(dependencies, topic, partitions))
+    topics.push(describe(services, topic, partitions))
     remaining -= partitions.length
     const next = from + partitions.length
     if (next < topic.partitions.length) return { topics, nextCursor: { topicName: name, partitionIndex: next } }
@@ -93,7 +91,7 @@ function namesFrom(
 }
 
 function describe(
-  { image, isOffline, access }: DescribeContext,
+  { image, partitions: replicas, access }: DescribeContext,
   { name, id }: TopicImage,
   partitions: readonly PartitionImage[]
 ): TopicResponse {
@@ -102,7 +100,9 @@ function describe(
     name,
     topicId: id,
     isInternal: INTERNAL_TOPICS.has(name),
-    partitions: partitions.map(partition => describePartition(image, partition, isOffline(name, partition.index))),
+    partitions: partitions.map(partition =>
+      describePartition(image, partition, replicas.isOffline(name, partition.index))
+    ),
     topicAuthorizedOperations: authorizedOperationsOf(access, 'TOPIC', name)
   }
 }

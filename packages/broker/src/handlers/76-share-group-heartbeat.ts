@@ -1,11 +1,7 @@
 // Handles ShareGroupHeartbeat v1 (KIP-932): lets members of share groups join, stay and leave.
-import {
-  type ShareGroupHeartbeatRequest,
-  type ShareGroupHeartbeatResponse,
-  shareGroupHeartbeatApi
-} from '@streambus/protocol'
+
+import { shareGroupHeartbeatApi } from '@streambus/protocol'
 import { toList } from '../coordinator/group/consumer/topic-partitions.ts'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { memberHost } from '../security/session.ts'
 import {
   coordinatorErrorFields,
@@ -15,13 +11,10 @@ import {
   NO_ERROR,
   TOPIC_DENIED
 } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
-export function shareGroupHeartbeatHandler({
-  groups
-}: {
-  readonly groups: GroupCoordinator
-}): Handler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse> {
+export function shareGroupHeartbeatHandler({ groups }: Services<'groups'>): HandlerOf<typeof shareGroupHeartbeatApi> {
   return {
     api: shareGroupHeartbeatApi,
     async handle({ groupId, subscribedTopicNames: subscribedTopics, ...member }, { clientId, session, access }) {

@@ -1,18 +1,12 @@
 // Handles ShareGroupDescribe v1 (KIP-932): shows the state and members of share groups.
-import type { Clock } from '@streambus/base'
-import {
-  type Input,
-  type ShareGroupDescribeRequest,
-  type ShareGroupDescribeResponse,
-  shareGroupDescribeApi
-} from '@streambus/protocol'
+
+import { type Input, type ShareGroupDescribeResponse, shareGroupDescribeApi } from '@streambus/protocol'
 import { namedAssignment } from '../coordinator/group/describe.ts'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'
 import { coordinatorErrorFields, type ErrorFields, errorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const HIDDEN_TOPICS = errorFields(
@@ -22,15 +16,10 @@ const HIDDEN_TOPICS = errorFields(
 
 type DescribedGroup = Input<ShareGroupDescribeResponse>['groups'][number]
 
-export function shareGroupDescribeHandler({
-  groups,
-  image,
-  clock
-}: {
-  readonly groups: GroupCoordinator
-  readonly image: MetadataImage
-  readonly clock: Clock
-}): Handler<ShareGroupDescribeRequest, ShareGroupDescribeResponse> {
+export function shareGroupDescribeHandler(
+  services: Services<'groups' | 'image' | 'clock'>
+): HandlerOf<typeof shareGroupDescribeApi> {
+  const { groups, image, clock } = services
   const describe = async (groupId: string, access: Access, withOperations: boolean): Promise<DescribedGroup> => {
     if (!access.isAllowed('DESCRIBE', 'GROUP', groupId)) return failure(groupId, GROUP_DENIED)
     const { state, epoch, assignor, ...group } = await groups.share.describe(groupId)
@@ -62,7 +51,7 @@ export function shareGroupDescribeHandler({
           failure(groupId, coordinatorErrorFields(error))
         )
       )
-      return encodeSliced(clock, { response: shareGroupDescribeApi.response, version }, { groups: described })
+      return encodeSliced(clock, shareGroupDescribeApi, version, { groups: described })
     }
   }
 }

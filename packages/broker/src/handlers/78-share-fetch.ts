@@ -1,16 +1,18 @@
 // Handles ShareFetch v1–2 (KIP-932): acknowledges records and acquires more. v2: acquire modes (KIP-1206), which do not
 // differ here because a response never exceeds its record limit, and renewals (KIP-1222).
+
 import { type Input, type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
 import type { SharePartitionId } from '../rpc/share-state.ts'
 import { invalidRequest, type ShareError } from '../share/acknowledge.ts'
-import type { Handler } from './handler.ts'
-import { ShareFetchCall, type ShareFetchDependencies } from './share/share-fetch-call.ts'
+import type { HandlerOf } from './handler.ts'
+import { ShareFetchCall } from './share/share-fetch-call.ts'
 import {
   acknowledgeAll,
   codeOf,
   errorResponse,
   NO_LEADER,
   type ShareRequest,
+  type ShareServices,
   shareResponse
 } from './share/share-request.ts'
 import { partitionKey, ShareSession } from './share/share-session.ts'
@@ -24,21 +26,19 @@ type Response = Input<ShareFetchResponse>
 type PartitionResponse = ShareFetchResponse['responses'][number]['partitions'][number]
 type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
-export function shareFetchHandler(
-  dependencies: ShareFetchDependencies
-): Handler<ShareFetchRequest, ShareFetchResponse> {
+export function shareFetchHandler(services: ShareServices): HandlerOf<typeof shareFetchApi> {
   return {
     api: shareFetchApi,
     // The session's next request ends the wait of this one, so that an acknowledgement is not delayed.
     pipelined: true,
     handle(request, context) {
-      const session = renewalProblem(request) ?? dependencies.shareSessions.forFetch(request, context)
-      if (session instanceof ShareSession) return respond(dependencies, { request, context, session })
+      const session = renewalProblem(request) ?? services.shareSessions.forFetch(request, context)
+      if (session instanceof ShareSession) return respond(services, { request, context, session })
       const response = errorResponse(session)
       if (session.errorName !== 'SHARE_SESSION_LIMIT_REACHED' || request.maxWaitMs <= 0) return response
       const waitMs = Math.min(request.maxWaitMs, LIMIT_WAIT_MS_MAX)
       return new Promise(resolve => {
-        dependencies.clock.after(waitMs, () => {
+        services.clock.after(waitMs, () => {
           // A deliberate wait must not count as a slow request.
           context.unpark()
           resolve(response)
@@ -54,7 +54,7 @@ function renewalProblem(request: ShareFetchRequest): ShareError | null {
   return invalidRequest('with IsRenewAck, MaxWaitMs, MinBytes, MaxBytes and MaxRecords must be 0')
 }
 
-async function respond(dependencies: ShareFetchDependencies, call: ShareRequest<ShareFetchRequest>): Promise<Response> {
+async function respond(services: ShareServices, call: ShareRequest<ShareFetchRequest>): Promise<Response> {
   const { request, session } = call
   const partitions = new Map<string, readonly [string, Draft]>()
   const responseOf = (id: SharePartitionId): Draft => {
@@ -64,8 +64,8 @@ async function respond(dependencies: ShareFetchDependencies, call: ShareRequest<
   }
   if (request.shareSessionEpoch === OPEN_EPOCH) for (const { id } of session.partitions()) responseOf(id)
   const [acknowledged, fetched] = await Promise.all([
-    acknowledgeAll(dependencies, call),
-    new ShareFetchCall(dependencies, call).run()
+    acknowledgeAll(services, call),
+    new ShareFetchCall(services, call).run()
   ])
   for (const { id, error } of acknowledged) {
     const response = responseOf(id)
@@ -77,7 +77,7 @@ async function respond(dependencies: ShareFetchDependencies, call: ShareRequest<
     const fields = 'errorName' in result ? codeOf(result) : { records: result.records, acquiredRecords: result.ranges }
     Object.assign(responseOf(id), fields)
   }
-  return shareResponse(dependencies, call, partitions.values())
+  return shareResponse(services, call, partitions.values())
 }
 
 function emptyResponse(partitionIndex: number): Draft {

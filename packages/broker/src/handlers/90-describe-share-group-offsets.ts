@@ -1,5 +1,5 @@
 // Handles DescribeShareGroupOffsets v0–1: the start offsets of share groups. v1: their lag (KIP-1226).
-import type { Clock } from '@streambus/base'
+
 import {
   type DescribeShareGroupOffsetsRequest,
   type DescribeShareGroupOffsetsResponse,
@@ -7,14 +7,12 @@ import {
   type Input,
   ZERO_UUID
 } from '@streambus/protocol'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { MetadataImage } from '../metadata/image.ts'
 import { asOutcome } from '../partition-access/access-error.ts'
-import type { PartitionReader } from '../partition-access/partition-reader.ts'
 import type { ShareProgress } from '../rpc/share-state.ts'
 import type { Access } from '../security/access.ts'
 import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 
 const LAG_VERSION = 1
@@ -27,32 +25,27 @@ type RequestedTopic = NonNullable<RequestedGroup['topics']>[number]
 type DescribedGroup = Input<DescribeShareGroupOffsetsResponse>['groups'][number]
 type DescribedTopic = DescribedGroup['topics'][number]
 
-interface Dependencies {
-  readonly groups: GroupCoordinator
-  readonly reader: Pick<PartitionReader, 'offsets'>
-  readonly image: MetadataImage
-  readonly clock: Clock
-}
+type ShareOffsetsServices = Services<'groups' | 'reader' | 'image' | 'clock'>
 
 export function describeShareGroupOffsetsHandler(
-  dependencies: Dependencies
-): Handler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse> {
-  const { clock } = dependencies
+  services: ShareOffsetsServices
+): HandlerOf<typeof describeShareGroupOffsetsApi> {
+  const { clock } = services
   return {
     api: describeShareGroupOffsetsApi,
     async handle({ groups }, { apiVersion: version, access }) {
       const described = await mapConcurrently(clock, groups, group =>
-        describeGroup(dependencies, group, access, version >= LAG_VERSION).catch((error: unknown) => {
+        describeGroup(services, group, access, version >= LAG_VERSION).catch((error: unknown) => {
           return { ...coordinatorErrorFields(error), groupId: group.groupId, topics: [] }
         })
       )
-      return encodeSliced(clock, { response: describeShareGroupOffsetsApi.response, version }, { groups: described })
+      return encodeSliced(clock, describeShareGroupOffsetsApi, version, { groups: described })
     }
   }
 }
 
 async function describeGroup(
-  { groups, reader, image, clock }: Dependencies,
+  { groups, reader, image, clock }: ShareOffsetsServices,
   { groupId, topics }: RequestedGroup,
   access: Access,
   withLag: boolean
@@ -85,7 +78,7 @@ async function describeGroup(
 
 /** High watermarks by partition, without those whose leader is unavailable. */
 async function endOffsets(
-  reader: Dependencies['reader'],
+  reader: ShareOffsetsServices['reader'],
   topic: string,
   partitions: readonly number[]
 ): Promise<ReadonlyMap<number, number>> {

@@ -1,12 +1,7 @@
 // Handles AlterShareGroupOffsets v0: sets the start offsets of a share group without members, and creates it if needed.
-import {
-  type AlterShareGroupOffsetsRequest,
-  type AlterShareGroupOffsetsResponse,
-  alterShareGroupOffsetsApi,
-  ZERO_UUID
-} from '@streambus/protocol'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+
+import { alterShareGroupOffsetsApi, ZERO_UUID } from '@streambus/protocol'
+import type { TopicImage } from '../metadata/image.ts'
 import {
   coordinatorErrorFields,
   errorFields,
@@ -15,20 +10,18 @@ import {
   TOPIC_DENIED,
   UNKNOWN_PARTITION
 } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const INVALID_OFFSET = errorFields(
   'INVALID_REQUEST',
   'The start offset must be at least 0, or -1 to apply share.auto.offset.reset.'
 )
 
-export function alterShareGroupOffsetsHandler({
-  groups,
-  image
-}: {
-  readonly groups: GroupCoordinator
-  readonly image: MetadataImage
-}): Handler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse> {
+export function alterShareGroupOffsetsHandler(
+  services: Services<'groups' | 'image'>
+): HandlerOf<typeof alterShareGroupOffsetsApi> {
+  const { groups, image } = services
   return {
     api: alterShareGroupOffsetsApi,
     async handle({ groupId, topics }, { access }) {

@@ -1,12 +1,6 @@
 // Handles DeleteShareGroupOffsets v0: deletes the state that a share group without members has for some topics.
-import {
-  type DeleteShareGroupOffsetsRequest,
-  type DeleteShareGroupOffsetsResponse,
-  deleteShareGroupOffsetsApi,
-  ZERO_UUID
-} from '@streambus/protocol'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { MetadataImage } from '../metadata/image.ts'
+
+import { deleteShareGroupOffsetsApi, ZERO_UUID } from '@streambus/protocol'
 import {
   coordinatorErrorFields,
   errorFields,
@@ -15,17 +9,15 @@ import {
   TOPIC_DENIED,
   UNKNOWN_PARTITION
 } from './errors.ts'
-import type { Handler } from './handler.ts'
+import type { HandlerOf } from './handler.ts'
+import type { Services } from './services.ts'
 
 const NO_STATE = errorFields('UNKNOWN_TOPIC_OR_PARTITION', 'The share group has no offsets for this topic.')
 
-export function deleteShareGroupOffsetsHandler({
-  groups,
-  image
-}: {
-  readonly groups: GroupCoordinator
-  readonly image: MetadataImage
-}): Handler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse> {
+export function deleteShareGroupOffsetsHandler(
+  services: Services<'groups' | 'image'>
+): HandlerOf<typeof deleteShareGroupOffsetsApi> {
+  const { groups, image } = services
   return {
     api: deleteShareGroupOffsetsApi,
     async handle({ groupId, topics }, { access }) {

@@ -1,5 +1,4 @@
 // Selects the brokers and addresses that are advertised to clients.
-
 import type { Clock } from '@streambus/base'
 import type { Commands } from '../controller/controller.ts'
 import type { BrokerInfo, Endpoint, MetadataImage, RegisteredBroker } from '../metadata/image.ts'

@@ -1,5 +1,4 @@
 // Describes and validates the current settings for the requests that show or change them.
-
 import {
   type DescribedSetting,
   describeBroker,

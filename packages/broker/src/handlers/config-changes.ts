@@ -1,6 +1,5 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
 
-import { Errors } from '@streambus/protocol'
 import type { DescribedSetting } from '../config/describe.ts'
 import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
 import { isSettingName, SETTINGS } from '../config/schema.ts'
@@ -9,6 +8,7 @@ import { isTopicSettingName, TOPIC_SETTINGS } from '../config/topic-schema.ts'
 import type { ConfigAlteration, ConfigChanges, ConfigOperation, Refusal } from '../controller/controller.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { type ConfigCatalogue, describeSettings, LIST_TYPE } from './config-catalogue.ts'
+import { invalidConfig } from './errors.ts'
 
 /** `current` has the resource's overrides before the change. */
 export function configChanges(
@@ -28,10 +28,6 @@ export function configChanges(
   }
   if (isReplacement) for (const key of current.keys()) if (!changes.has(key)) changes.set(key, null)
   return validateChanges({ configs, resource }, current, changes)
-}
-
-export function invalidConfig(errorMessage: string): Refusal {
-  return { errorCode: Errors.INVALID_CONFIG.code, errorMessage }
 }
 
 /** Returns the key's new value, null to delete it, or an error. `override` is its stored value. */

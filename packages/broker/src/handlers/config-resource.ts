@@ -1,4 +1,5 @@
 // Finds out which topic, group or broker a request to show or change settings refers to.
+
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { Refusal } from '../controller/controller.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -6,6 +7,7 @@ import type { ConfigResource } from '../metadata/records.ts'
 import { nameProblem } from '../metadata/topic-names.ts'
 import type { Access } from '../security/access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
+import { errorFields, invalid } from './errors.ts'
 
 /** Kafka's `ConfigResource.Type` codes. */
 export const ResourceTypes = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const
@@ -70,10 +72,7 @@ function authorizationError(
       ? access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME)
       : access.isAllowed(operation, acl.type, resourceName)
   if (isAllowed) return null
-  return {
-    errorCode: Errors[acl?.error ?? 'CLUSTER_AUTHORIZATION_FAILED'].code,
-    errorMessage: 'Authorization failed.'
-  }
+  return errorFields(acl?.error ?? 'CLUSTER_AUTHORIZATION_FAILED', 'Authorization failed.')
 }
 
 /** The keys of the resources that appear more than once. The result of altering them would depend on the order. */
@@ -90,8 +89,4 @@ export function repeatedResources(resources: readonly NamedResource[]): Readonly
 
 export function resourceKey({ resourceType, resourceName }: NamedResource): string {
   return `${resourceType}/${resourceName}`
-}
-
-export function invalid(errorMessage: string): Refusal {
-  return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
 }

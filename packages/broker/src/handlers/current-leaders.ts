@@ -1,6 +1,5 @@
 // Handles leader changes in responses: adds the current leader to an error, which saves the client a Metadata request
 // (KIP-951), and confirms that this broker is still the leader before it reports that records are missing.
-
 import type { Clock } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -33,15 +32,37 @@ export interface NodeEndpoint {
 /** The new leader learns of its election at the same time as this broker, so an immediate retry would be too early. */
 const LEADER_HINT_DELAY_MS = 10
 
-interface Partitions {
-  /** '' when the client asks by id. */
-  readonly name: string
-  readonly topicId: string
-  readonly answers: readonly {
-    readonly index: number
-    readonly errorCode: number
-    tell(leader: LeaderIdAndEpoch): void
-  }[]
+/** Produce calls the partition's number `index`, and the other APIs `partitionIndex`. */
+type PartitionResponse = { readonly errorCode: number } & ({ index: number } | { partitionIndex: number })
+
+interface TopicResponse {
+  /** Empty or absent if the client uses topic ids. */
+  readonly topic?: string | undefined
+  readonly topicId?: string | undefined
+  readonly partitions: readonly PartitionResponse[]
+}
+
+/** Sets `currentLeader` in the responses of partitions that other brokers lead, and returns their endpoints. */
+export type AddCurrentLeaders = (topics: readonly TopicResponse[], session: Session) => NodeEndpoint[]
+
+export function leaderHints(image: MetadataImage, nodeId: number): AddCurrentLeaders {
+  return (topics, session) => {
+    const endpoints = new Map<number, NodeEndpoint>()
+    for (const { topic: name = '', topicId = '', partitions } of topics) {
+      for (const response of partitions) {
+        if (!isNotLeaderError(response)) continue
+        const topic = name === '' ? image.topicById(topicId) : image.topicByName(name)
+        const index = 'index' in response ? response.index : response.partitionIndex
+        const { leader: leaderId = -1, leaderEpoch = -1 } = topic?.partitions[index] ?? {}
+        const broker = image.brokers.get(leaderId)
+        if (broker === undefined || leaderId === nodeId) continue
+        Object.assign(response, { currentLeader: { leaderId, leaderEpoch } })
+        const { host, port } = addressOf(broker, session, { nodeId, image })
+        endpoints.set(leaderId, { nodeId: leaderId, host, port, rack: broker.rack })
+      }
+    }
+    return [...endpoints.values()]
+  }
 }
 
 /** Delays `response` briefly if it redirects the client to another broker. */
@@ -51,28 +72,6 @@ export function delayLeaderHint<T extends { readonly nodeEndpoints?: readonly un
 ): T | Promise<T> {
   if ((response.nodeEndpoints?.length ?? 0) === 0) return response
   return new Promise(resolve => void clock.after(LEADER_HINT_DELAY_MS, () => resolve(response)))
-}
-
-/** Returns the address of each broker that `tell` received as a leader; nothing if no client needs redirecting. */
-export type TellLeaders = (topics: readonly Partitions[], session: Session) => NodeEndpoint[]
-
-export function tellLeaders(image: Pick<MetadataImage, 'brokers' | 'topicByName' | 'topicById'>, ownId: number) {
-  return (topics: readonly Partitions[], session: Session): NodeEndpoint[] => {
-    const told = new Map<number, NodeEndpoint>()
-    for (const { name, topicId, answers } of topics) {
-      for (const { index, tell, ...response } of answers) {
-        if (!isNotLeaderError(response)) continue
-        const topic = name === '' ? image.topicById(topicId) : image.topicByName(name)
-        const { leader: leaderId = -1, leaderEpoch = -1 } = topic?.partitions[index] ?? {}
-        const broker = image.brokers.get(leaderId)
-        if (broker === undefined || leaderId === ownId) continue
-        tell({ leaderId, leaderEpoch })
-        const { host, port } = addressOf(broker, session, { nodeId: ownId, image })
-        told.set(leaderId, { nodeId: leaderId, host, port, rack: broker.rack })
-      }
-    }
-    return [...told.values()]
-  }
 }
 
 /** A partition's response that is valid only if `leader` is still the current leader. */

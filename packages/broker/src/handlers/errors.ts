@@ -11,11 +11,12 @@ export interface ErrorFields {
   readonly errorMessage: string | null
 }
 
-export function errorFields(errorName: ErrorName, errorMessage: string | null): ErrorFields {
+export function errorFields<Message extends string | null>(errorName: ErrorName, errorMessage: Message) {
   return { errorCode: Errors[errorName].code, errorMessage }
 }
 
 export const NO_ERROR = errorFields('NONE', null)
+export const CLUSTER_DENIED = errorFields('CLUSTER_AUTHORIZATION_FAILED', 'Cluster authorization failed.')
 export const GROUP_DENIED = errorFields('GROUP_AUTHORIZATION_FAILED', 'Group authorization failed.')
 export const TOPIC_DENIED = errorFields('TOPIC_AUTHORIZATION_FAILED', 'Topic authorization failed.')
 export const UNKNOWN_PARTITION = errorFields('UNKNOWN_TOPIC_OR_PARTITION', 'The topic or partition does not exist.')
@@ -27,16 +28,10 @@ export function coordinatorErrorFields(error: unknown): ErrorFields {
 }
 
 /** The client may not create or alter the topic. */
-export const TOPIC_CHANGE_DENIED: Refusal = {
-  errorCode: Errors.TOPIC_AUTHORIZATION_FAILED.code,
-  errorMessage: 'Authorization failed.'
-}
+export const TOPIC_CHANGE_DENIED = errorFields('TOPIC_AUTHORIZATION_FAILED', 'Authorization failed.')
 
 /** The client has exceeded its controller mutation quota, and may retry. */
-export const THROTTLED: Refusal = {
-  errorCode: Errors.THROTTLING_QUOTA_EXCEEDED.code,
-  errorMessage: 'The throttling quota has been exceeded.'
-}
+export const THROTTLED = errorFields('THROTTLING_QUOTA_EXCEEDED', 'The throttling quota has been exceeded.')
 
 /** Java clients retry UNKNOWN_TOPIC_OR_PARTITION forever, but report INVALID_TOPIC_EXCEPTION to the application. */
 export function missingTopicError(name: string): number {
@@ -57,25 +52,26 @@ export function transactionErrorOf(
   return error.errorName === 'PRODUCER_FENCED' && !supportsProducerFenced ? 'INVALID_PRODUCER_EPOCH' : error.errorName
 }
 
-export interface PartitionResponse {
-  readonly errorCode: number
-  /** Null when all is well. */
-  readonly errorMessage: string | null
-}
-
 /** Converts the controller's result for a partition. The client sent a topic name, so it expects no topic id error. */
-export function partitionErrorFields(error: ErrorName = 'UNKNOWN_SERVER_ERROR'): PartitionResponse {
+export function partitionErrorFields(error: ErrorName = 'UNKNOWN_SERVER_ERROR'): ErrorFields {
   const { code, message } = Errors[error === 'UNKNOWN_TOPIC_ID' ? 'UNKNOWN_TOPIC_OR_PARTITION' : error]
   return { errorCode: code, errorMessage: error === 'NONE' ? null : message }
 }
 
-/** Groups partition responses by topic, in the order of each topic's first appearance. */
-export function byTopic<T>(items: readonly { readonly topic: string; readonly response: T }[]): [string, T[]][] {
-  const topics = new Map<string, T[]>()
-  for (const { topic, response } of items) {
-    const responses = topics.get(topic)
-    if (responses === undefined) topics.set(topic, [response])
-    else responses.push(response)
-  }
-  return [...topics]
+export function invalid(errorMessage: string): Refusal {
+  return { errorCode: Errors.INVALID_REQUEST.code, errorMessage }
+}
+
+export function invalidConfig(errorMessage: string): Refusal {
+  return { errorCode: Errors.INVALID_CONFIG.code, errorMessage }
+}
+
+/** An error with the protocol's standard message. */
+export function standardError(errorName: ErrorName): ErrorFields {
+  return errorFields(errorName, Errors[errorName].message)
+}
+
+/** Converts the result of a controller command. A successful response has a null message. */
+export function resultFields({ errorCode, errorMessage }: ErrorFields): ErrorFields {
+  return errorCode === Errors.NONE.code ? NO_ERROR : { errorCode, errorMessage }
 }

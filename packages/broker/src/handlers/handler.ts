@@ -72,6 +72,9 @@ export interface Handler<Req, Res> {
   handle(request: Req, context: RequestContext): Answer<Input<Res>> | Promise<Answer<Input<Res>>>
 }
 
+/** The handler type for an API, as in `HandlerOf<typeof fetchApi>`. */
+export type HandlerOf<Api> = Api extends ApiSchema<infer Req, infer Res> ? Handler<Req, Res> : never
+
 /** A handler of any API. The pipeline calls it only with requests that its own codec has decoded. */
 export interface AnyHandler {
   readonly api: AnyApi

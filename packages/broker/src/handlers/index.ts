@@ -1,21 +1,8 @@
 // Creates all request handlers with the parts of the broker that they need.
-import type { Clock } from '@streambus/base'
-import type { ConfigValues } from '../config/schema.ts'
+
 import type { TopicSettings } from '../config/topic.ts'
-import type { ClusterCommands } from '../controller/cluster-commands.ts'
-import type { Commands } from '../controller/controller.ts'
-import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
-import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
-import type { Transactions } from '../coordinator/transaction/transactions.ts'
-import type { MetadataImage } from '../metadata/image.ts'
-import type { PartitionReader } from '../partition-access/partition-reader.ts'
-import type { ParkedFetches } from '../replica/parked-fetches.ts'
-import type { PartitionProbe } from '../replica/partition-probe.ts'
-import type { PartitionSet } from '../replica/replica-manager.ts'
-import type { SharePartitions } from '../share/share-partitions.ts'
-import { produceHandler, type SchemaChecks } from './00-produce.ts'
-import { type FetchDependencies, fetchHandler } from './01-fetch.ts'
+import { produceHandler } from './00-produce.ts'
+import { fetchHandler } from './01-fetch.ts'
 import { listOffsetsHandler } from './02-list-offsets.ts'
 import { metadataHandler } from './03-metadata.ts'
 import { offsetCommitHandler } from './08-offset-commit.ts'
@@ -39,10 +26,10 @@ import { addOffsetsToTxnHandler } from './25-add-offsets-to-txn.ts'
 import { endTxnHandler } from './26-end-txn.ts'
 import { writeTxnMarkersHandler } from './27-write-txn-markers.ts'
 import { txnOffsetCommitHandler } from './28-txn-offset-commit.ts'
-import { aclHandlers } from './29-acls.ts'
+import { createAclsHandler, deleteAclsHandler, describeAclsHandler } from './29-acls.ts'
 import { describeConfigsHandler } from './32-describe-configs.ts'
 import { alterConfigsHandler } from './33-alter-configs.ts'
-import { type AlterReplicaLogDirsDependencies, alterReplicaLogDirsHandler } from './34-alter-replica-log-dirs.ts'
+import { alterReplicaLogDirsHandler } from './34-alter-replica-log-dirs.ts'
 import { describeLogDirsHandler } from './35-describe-log-dirs.ts'
 import { saslAuthenticateHandler } from './36-sasl-authenticate.ts'
 import { createPartitionsHandler } from './37-create-partitions.ts'
@@ -70,216 +57,146 @@ import { shareGroupHeartbeatHandler } from './76-share-group-heartbeat.ts'
 import { shareGroupDescribeHandler } from './77-share-group-describe.ts'
 import { shareFetchHandler } from './78-share-fetch.ts'
 import { shareAcknowledgeHandler } from './79-share-acknowledge.ts'
-import { voterHandlers } from './80-change-voters.ts'
+import { addRaftVoterHandler, removeRaftVoterHandler } from './80-change-voters.ts'
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts'
 import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts'
 import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts'
 import { exportMetadataHandler } from './1000-export-metadata.ts'
 import { holdCommitsHandler } from './1001-hold-commits.ts'
-import type { AlterConfigsDependencies } from './alter-resources.ts'
-import type { ConfigCatalogue } from './config-catalogue.ts'
-import type { Versions } from './features.ts'
+import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
+import type { HandlerServices, Services } from './services.ts'
 import { ShareSessions } from './share/share-sessions.ts'
-import type { StorageErrorListener } from './storage-error.ts'
 
-export interface HandlerDependencies
-  extends AlterReplicaLogDirsDependencies,
-    Pick<FetchDependencies, 'followers' | 'nearest' | 'tellLeaders' | 'fetchSessions'> {
-  /** Resolves when it is known who leads what: clients are told then. Default: there is only this broker. */
-  readonly settled?: () => Promise<void> | null
-  /** See ExportMetadataDependencies. */
-  readonly isUpToDate?: () => Promise<boolean>
-  readonly nodeId: number
-  readonly controller: Commands
-  readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'raiseVersion' | 'reassign' | 'unregister'>
-  readonly configs: ConfigCatalogue
-  readonly partitions: PartitionSet
-  readonly groups: GroupCoordinator
-  readonly offsetsTopic: InternalTopic
-  readonly reader: Pick<PartitionReader, 'offsets'>
-  readonly transactions: Transactions
-  readonly parked: ParkedFetches
-  /** Default: share groups cannot fetch. */
-  readonly shares?: SharePartitions
-  readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
-  readonly probe: PartitionProbe
-  readonly schemas: SchemaChecks
-  readonly clock: Clock
-  /** Settings in force now, dynamic ones included. */
-  readonly settings: () => ConfigValues
-  readonly onStorageError: StorageErrorListener
-  /** Access rules are in force. */
-  readonly hasAuthorizer: boolean
-  readonly localProblem?: AlterConfigsDependencies['localProblem']
-}
-
-/** Every API this broker answers; what is not in this list is not advertised. */
-export function createRegistry(dependencies: HandlerDependencies): HandlerRegistry {
+/** Creates the handler of every API that this broker serves. Only these APIs are advertised. */
+export function createRegistry(
+  parts: Omit<HandlerServices, 'image' | 'versions' | 'addCurrentLeaders'>
+): HandlerRegistry {
+  const { controller, settings, nodeId } = parts
+  const { image } = controller
+  const services: HandlerServices = {
+    ...parts,
+    image,
+    versions: () => ({ transactionVersion: settings()['transaction.version'], protocolVersion: image.protocolVersion }),
+    addCurrentLeaders: leaderHints(image, nodeId)
+  }
   const registry: HandlerRegistry = new HandlerRegistry([
-    ...dataHandlers(dependencies),
-    ...groupHandlers(dependencies),
-    ...shareGroupHandlers(dependencies),
-    ...shareHandlers(dependencies),
-    ...transactionHandlers({ ...dependencies, image: dependencies.controller.image }),
-    ...adminHandlers(dependencies),
-    exportMetadataHandler({ ...dependencies, image: dependencies.controller.image }),
-    holdCommitsHandler(dependencies),
-    apiVersionsHandler({
-      nodeId: dependencies.nodeId,
-      image: dependencies.controller.image,
-      ranges: () => registry.ranges(),
-      versions: () => versionsOf(dependencies),
-      featuresEpoch: () => dependencies.controller.appliedIndex
-    })
+    apiVersionsHandler({ ...services, ranges: () => registry.ranges(), featuresEpoch: () => controller.appliedIndex }),
+    saslHandshakeHandler,
+    saslAuthenticateHandler,
+    ...dataHandlers(services),
+    ...groupHandlers(services),
+    ...shareHandlers(services),
+    ...transactionHandlers(services),
+    ...adminHandlers(services)
   ])
   return registry
 }
 
-function versionsOf({ settings, controller }: HandlerDependencies): Versions {
-  return { transactionVersion: settings()['transaction.version'], protocolVersion: controller.image.protocolVersion }
-}
-
-function dataHandlers(dependencies: HandlerDependencies): AnyHandler[] {
-  const { nodeId, controller, partitions, offsetsTopic, transactions, probe, clock } = dependencies
-  const { settings, onStorageError, schemas, settled } = dependencies
-  const told = dependencies.tellLeaders !== undefined && { tellLeaders: dependencies.tellLeaders }
+function dataHandlers(services: HandlerServices): AnyHandler[] {
+  const { settings, transactions, partitions } = services
   return [
-    produceHandler({ ...told, partitions, probe, clock, schemas, transactions: transactions.starts }),
+    produceHandler({ ...services, transactions: transactions.starts }),
     fetchHandler({
-      ...dependencies,
+      ...services,
       bytesMax: () => settings()['fetch.max.bytes'],
       remoteWaitMs: () => settings()['remote.fetch.max.wait.ms']
     }),
-    listOffsetsHandler({
-      partitions,
-      clock,
-      onStorageError,
-      remoteWaitMs: () => settings()['remote.list.offsets.request.timeout.ms']
-    }),
-    metadataHandler({
-      ...(settled !== undefined && { settled }),
-      controller,
-      clock,
-      nodeId,
-      offsetsTopic,
-      isAutoCreateEnabled: () => settings()['auto.create.topics.enable'],
-      isOffline: (topic, index) => partitions.isOffline(topic, index),
-      isDamaged: (topic, index) => partitions.find(topic, index)?.isCorrupt === true
-    }),
-    findCoordinatorHandler({
-      ...(settled !== undefined && { settled }),
-      nodeId,
-      image: controller.image,
-      offsetsTopic,
-      transactionsTopic: transactions.topic
-    }),
-    offsetForLeaderEpochHandler({ partitions, clock })
+    listOffsetsHandler(services),
+    metadataHandler(services),
+    findCoordinatorHandler(services),
+    offsetForLeaderEpochHandler(services),
+    deleteRecordsHandler({
+      ...services,
+      isOnlyCompacted: topic => isOnlyCompacted(partitions.find(topic, 0)?.settings)
+    })
   ]
-}
-
-function shareHandlers({ shares, ...dependencies }: HandlerDependencies): AnyHandler[] {
-  if (shares === undefined) return []
-  const { settings } = dependencies
-  const shareSessions = new ShareSessions(shares, () => settings()['group.share.max.share.sessions'])
-  const own = { ...dependencies, shares, shareSessions, bytesMax: () => settings()['fetch.max.bytes'] }
-  return [shareFetchHandler(own), shareAcknowledgeHandler(own)]
 }
 
 export function groupHandlers({
   groups,
-  controller: { image },
+  controller,
   clock
-}: Pick<HandlerDependencies, 'groups' | 'controller' | 'clock'>): AnyHandler[] {
+}: Services<'groups' | 'controller' | 'clock'>): AnyHandler[] {
+  const services = { groups, image: controller.image, clock }
   return [
-    offsetCommitHandler({ groups, image }),
-    offsetFetchHandler({ groups, image, clock }),
-    joinGroupHandler({ groups }),
-    heartbeatHandler({ groups }),
-    leaveGroupHandler({ groups }),
-    syncGroupHandler({ groups }),
-    describeGroupsHandler({ groups, clock }),
-    listGroupsHandler({ groups, clock }),
-    deleteGroupsHandler({ groups, clock }),
-    offsetDeleteHandler({ groups, image }),
-    consumerGroupHeartbeatHandler({ groups }),
-    consumerGroupDescribeHandler({ groups, clock })
+    offsetCommitHandler(services),
+    offsetFetchHandler(services),
+    joinGroupHandler(services),
+    heartbeatHandler(services),
+    leaveGroupHandler(services),
+    syncGroupHandler(services),
+    describeGroupsHandler(services),
+    listGroupsHandler(services),
+    deleteGroupsHandler(services),
+    offsetDeleteHandler(services),
+    consumerGroupHeartbeatHandler(services),
+    consumerGroupDescribeHandler(services)
   ]
 }
 
-function shareGroupHandlers({ groups, reader, controller: { image }, clock }: HandlerDependencies): AnyHandler[] {
+function shareHandlers(services: HandlerServices): AnyHandler[] {
+  const { shares, settings } = services
+  const coordinatorHandlers = [
+    shareGroupHeartbeatHandler(services),
+    shareGroupDescribeHandler(services),
+    describeShareGroupOffsetsHandler(services),
+    alterShareGroupOffsetsHandler(services),
+    deleteShareGroupOffsetsHandler(services)
+  ]
+  if (shares === undefined) return coordinatorHandlers
+  const shareSessions = new ShareSessions(shares, () => settings()['group.share.max.share.sessions'])
+  const shareServices = { ...services, shares, shareSessions, bytesMax: () => settings()['fetch.max.bytes'] }
+  return [...coordinatorHandlers, shareFetchHandler(shareServices), shareAcknowledgeHandler(shareServices)]
+}
+
+export function transactionHandlers(
+  services: Services<'transactions' | 'groups' | 'partitions' | 'image' | 'clock'>
+): AnyHandler[] {
   return [
-    shareGroupHeartbeatHandler({ groups }),
-    shareGroupDescribeHandler({ groups, image, clock }),
-    describeShareGroupOffsetsHandler({ groups, reader, image, clock }),
-    alterShareGroupOffsetsHandler({ groups, image }),
-    deleteShareGroupOffsetsHandler({ groups, image })
+    initProducerIdHandler(services),
+    addPartitionsToTxnHandler(services),
+    addOffsetsToTxnHandler(services),
+    endTxnHandler(services),
+    writeTxnMarkersHandler(services),
+    txnOffsetCommitHandler(services),
+    describeProducersHandler(services),
+    describeTransactionsHandler(services),
+    listTransactionsHandler(services)
   ]
 }
 
-export function transactionHandlers(dependencies: {
-  readonly transactions: Pick<Transactions, 'coordinator' | 'starts' | 'producerIds' | 'markers'>
-  readonly groups: GroupCoordinator
-  readonly partitions: PartitionSet
-  readonly image: MetadataImage
-  readonly clock: Clock
-}): AnyHandler[] {
-  const { groups, partitions, image, clock } = dependencies
-  const { producerIds, markers, starts, coordinator: transactions } = dependencies.transactions
+function adminHandlers(services: HandlerServices): AnyHandler[] {
   return [
-    initProducerIdHandler({ producerIds, transactions }),
-    addPartitionsToTxnHandler({ transactions, image }),
-    addOffsetsToTxnHandler({ transactions }),
-    endTxnHandler({ transactions }),
-    writeTxnMarkersHandler({ clock, partitions, markers }),
-    txnOffsetCommitHandler({ groups, transactions: starts, image }),
-    describeProducersHandler({ clock, partitions }),
-    describeTransactionsHandler({ clock, transactions }),
-    listTransactionsHandler({ clock, transactions })
-  ]
-}
-
-function adminHandlers(dependencies: HandlerDependencies): AnyHandler[] {
-  const { nodeId, controller, cluster, configs, partitions, logDirs, quorumAdmin, settings, clock } = dependencies
-  const { image } = controller
-  return [
-    createTopicsHandler({
-      controller,
-      configs,
-      clock,
-      partitionCountDefault: () => settings()['num.partitions']
-    }),
-    deleteTopicsHandler({ ...dependencies, isEnabled: () => settings()['delete.topic.enable'] }),
-    deleteRecordsHandler({
-      controller,
-      partitions,
-      clock,
-      isOnlyCompacted: topic => isOnlyCompacted(partitions.find(topic, 0)?.settings)
-    }),
-    saslHandshakeHandler,
-    saslAuthenticateHandler,
-    describeUserScramCredentialsHandler({ image }),
-    alterUserScramCredentialsHandler({ controller }),
-    describeClientQuotasHandler({ image }),
-    alterClientQuotasHandler({ controller }),
-    ...aclHandlers({ controller, isEnabled: dependencies.hasAuthorizer }),
-    describeConfigsHandler({ nodeId, image, configs, clock }),
-    alterConfigsHandler(dependencies),
-    alterReplicaLogDirsHandler(dependencies),
-    describeLogDirsHandler({ logDirs }),
-    createPartitionsHandler({ controller, clock }),
-    electLeadersHandler({ cluster, image }),
-    incrementalAlterConfigsHandler(dependencies),
-    updateFeaturesHandler({ controller, cluster, versions: () => versionsOf(dependencies) }),
-    alterPartitionReassignmentsHandler({ cluster, image }),
-    listPartitionReassignmentsHandler({ image }),
-    describeQuorumHandler({ nodeId, image, quorumAdmin }),
-    ...voterHandlers({ quorumAdmin, image }),
-    describeClusterHandler({ nodeId, image }),
-    unregisterBrokerHandler({ cluster }),
-    listConfigResourcesHandler({ image }),
-    describeTopicPartitionsHandler({ image, isOffline: (topic, index) => partitions.isOffline(topic, index) })
+    createTopicsHandler(services),
+    deleteTopicsHandler(services),
+    describeUserScramCredentialsHandler(services),
+    alterUserScramCredentialsHandler(services),
+    describeClientQuotasHandler(services),
+    alterClientQuotasHandler(services),
+    describeAclsHandler(services),
+    createAclsHandler(services),
+    deleteAclsHandler(services),
+    describeConfigsHandler(services),
+    alterConfigsHandler(services),
+    alterReplicaLogDirsHandler(services),
+    describeLogDirsHandler(services),
+    createPartitionsHandler(services),
+    electLeadersHandler(services),
+    incrementalAlterConfigsHandler(services),
+    updateFeaturesHandler(services),
+    alterPartitionReassignmentsHandler(services),
+    listPartitionReassignmentsHandler(services),
+    describeQuorumHandler(services),
+    addRaftVoterHandler(services),
+    removeRaftVoterHandler(services),
+    describeClusterHandler(services),
+    unregisterBrokerHandler(services),
+    listConfigResourcesHandler(services),
+    describeTopicPartitionsHandler(services),
+    exportMetadataHandler(services),
+    holdCommitsHandler(services)
   ]
 }
 

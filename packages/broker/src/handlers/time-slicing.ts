@@ -5,7 +5,7 @@ import { encodeResponseBody, type Input, type MessageCodec } from '@streambus/pr
 import { Encoded } from './handler.ts'
 
 /** Time budget per event loop turn. */
-const TURN_MS = 5
+export const TURN_MS = 5
 
 /** Maps the items in order, and awaits each result before the next: the controller runs one command at a time. */
 export async function mapSequentially<T, R>(
@@ -50,8 +50,13 @@ export async function mapConcurrently<T, R>(
 /** Encodes a response in time slices. With thousands of topics, encoding takes as long as building it. */
 export async function encodeSliced<Res>(
   clock: Clock,
-  { response, version }: { readonly response: MessageCodec<Res>; readonly version: number },
+  { response }: { readonly response: MessageCodec<Res> },
+  version: number,
   body: Input<Res>
 ): Promise<Encoded<Input<Res>>> {
   return new Encoded(body, await slicedResult(clock, encodeResponseBody(response, version, body), TURN_MS))
+}
+
+export function* batchesOf<T>(items: readonly T[], size: number): Generator<readonly T[], void> {
+  for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size)
 }

@@ -26,7 +26,7 @@ export async function openAdmin(flags: Record<string, string> = {}) {
     config,
     image: controller.image,
     configs,
-    partitionCountDefault: () => 1
+    settings: () => config.values
   }
 }
 

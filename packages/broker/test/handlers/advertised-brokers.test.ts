@@ -2,7 +2,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { ImageListener } from '../../src/controller/quorum/metadata-store.ts'
 import { AdvertisedBrokers } from '../../src/handlers/advertised-brokers.ts'
-import { tellLeaders } from '../../src/handlers/current-leaders.ts'
+import { leaderHints } from '../../src/handlers/current-leaders.ts'
 import type { RegisteredBroker } from '../../src/metadata/image.ts'
 
 function broker(nodeId: number, isFenced = false): RegisteredBroker {
@@ -51,23 +51,17 @@ test('who has asked the wrong broker is told the leader and its address, once fo
     topicByName: (name: string) => (name === 't' ? { partitions } : undefined),
     topicById: (id: string) => (id === 'id' ? { partitions } : undefined)
   } as never
-  const heard: unknown[] = []
-  const answers = (codes: number[]) =>
-    codes.map((errorCode, index) => ({
-      index,
-      errorCode,
-      tell: (leader: unknown) => void heard.push({ index, leader })
-    }))
+  const responses = (codes: number[]) => codes.map((errorCode, index) => ({ index, errorCode }))
   const topics = [
-    { name: 't', topicId: '', answers: answers([6, 6, 6]) },
-    { name: '', topicId: 'id', answers: answers([74, 0, 0]) },
-    { name: 'gone', topicId: '', answers: answers([6]) }
+    { topic: 't', topicId: '', partitions: responses([6, 6, 6]) },
+    { topic: '', topicId: 'id', partitions: responses([74, 0, 0]) },
+    { topic: 'gone', topicId: '', partitions: responses([6]) }
   ]
   const session = { listener: 'PLAINTEXT', advertised: { host: 'me', port: 1 } } as never
-  expect(tellLeaders(image, 1)(topics, session)).toEqual([{ nodeId: 2, host: 'h2', port: 9092, rack: null }])
-  const leader = { leaderId: 2, leaderEpoch: 7 }
-  expect(heard).toEqual([
-    { index: 0, leader },
-    { index: 0, leader }
+  expect(leaderHints(image, 1)(topics, session)).toEqual([{ nodeId: 2, host: 'h2', port: 9092, rack: null }])
+  const currentLeader = { leaderId: 2, leaderEpoch: 7 }
+  expect(topics.flatMap(topic => topic.partitions).filter(response => 'currentLeader' in response)).toEqual([
+    { index: 0, errorCode: 6, currentLeader },
+    { index: 0, errorCode: 74, currentLeader }
   ])
 })

@@ -7,10 +7,11 @@ import { QuorumAdmin } from '../../src/controller/quorum/quorum-admin.ts'
 import { apiVersionsHandler } from '../../src/handlers/18-api-versions.ts'
 import { deleteRecordsHandler } from '../../src/handlers/21-delete-records.ts'
 import { createAclsHandler, deleteAclsHandler, describeAclsHandler } from '../../src/handlers/29-acls.ts'
-import { describeLogDirsHandler, type LogDirView } from '../../src/handlers/35-describe-log-dirs.ts'
+import { describeLogDirsHandler } from '../../src/handlers/35-describe-log-dirs.ts'
 import { describeQuorumHandler } from '../../src/handlers/55-describe-quorum.ts'
 import { describeClusterHandler } from '../../src/handlers/60-describe-cluster.ts'
 import { describeTopicPartitionsHandler } from '../../src/handlers/75-describe-topic-partitions.ts'
+import type { LogDirView } from '../../src/handlers/services.ts'
 import type { Leadership } from '../../src/replica/leadership.ts'
 import { wish } from '../controller/harness.ts'
 import { call, openAdmin } from './admin-harness.ts'
@@ -91,7 +92,7 @@ test.each([1, 2, 3])(
   'without an authorizer access rules are switched off, which clients know how to take: v%d',
   async version => {
     const off = { errorCode: 54, errorMessage: 'No Authorizer is configured.' }
-    const none = { controller: (await openAdmin()).controller, isEnabled: false }
+    const none = { controller: (await openAdmin()).controller, hasAuthorizer: false }
     const where = { operation: 1, permissionType: 1 }
     const filter = {
       resourceTypeFilter: 1,
@@ -115,7 +116,7 @@ test.each([3, 4, 5])(
     const answer = await call(
       apiVersionsHandler({
         nodeId: 1,
-        image: { clusterId: 'cluster' },
+        image: { clusterId: 'cluster' } as never,
         ranges: () => [],
         versions: () => ({ transactionVersion: 2, protocolVersion: 0 }),
         featuresEpoch: () => 7
@@ -273,7 +274,7 @@ describe('DescribeTopicPartitions', () => {
   const ask = ({ topics = [], limit = 2000, cursor = null }: Page = {}) => {
     const handler = describeTopicPartitionsHandler({
       image: admin.image,
-      isOffline: (topic, index) => topic === 't' && index === 1
+      partitions: { isOffline: (topic: string, index: number) => topic === 't' && index === 1 } as never
     })
     const body = { topics: topics.map(name => ({ name })), responsePartitionLimit: limit, cursor }
     return call(handler, 0, body)

@@ -141,7 +141,7 @@ describe('DeleteTopics', () => {
     const handler = deleteTopicsHandler({
       clock: admin.clock,
       controller: admin.controller,
-      isEnabled: () => isEnabled
+      settings: () => ({ ...admin.config.values, 'delete.topic.enable': isEnabled })
     })
     const wishes = topics.map(({ name, topicId = ZERO_UUID }) => ({ name, topicId }))
     const body =

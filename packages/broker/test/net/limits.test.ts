@@ -78,7 +78,9 @@ async function listenWithSasl() {
   const clock = new ManualClock()
   const authentications: Authentication[] = []
   const authenticate = (): Authentication => {
-    const begin = () => ({ next: () => ({ reply: Buffer.alloc(0), proved: { user: 'ann', untilMs: null } }) })
+    const begin = () => ({
+      next: () => ({ reply: Buffer.alloc(0), authenticated: { user: 'ann', expiresAtMs: null } })
+    })
     const authentication = new Authentication({
       rules: { mechanisms: ['PLAIN'], frameBytesMax: 524_288, reauthMs: () => 0, failureDelayMs: 0, begin },
       clock,
@@ -216,8 +218,8 @@ test.for([
   const budget = new ResponseMemoryLimit(1_000)
   const [slow, other] = [{ evict: vi.fn() }, { evict: vi.fn() }]
   budget.take(each.usedBytes)
-  budget.waits(slow, 0)
-  budget.waits(other, each.waitedMs)
+  budget.markBlocked(slow, 0)
+  budget.markBlocked(other, each.waitedMs)
   expect([slow.evict.mock.calls.length, other.evict.mock.calls.length]).toEqual([each.evictions, 0])
 })
 

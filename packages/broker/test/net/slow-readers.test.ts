@@ -148,19 +148,19 @@ test('whoever has just taken something is not closed, and small answers stay pos
   const holder = (name: string): Evictable => ({
     evict() {
       evicted.push(name)
-      budget.isDone(this)
+      budget.markUnblocked(this)
       budget.give(600_000)
     }
   })
   const [first, second] = [holder('first'), holder('second')]
   budget.take(600_000)
-  budget.waits(first, 0)
+  budget.markBlocked(first, 0)
   budget.take(600_000)
-  budget.waits(second, 900)
+  budget.markBlocked(second, 900)
   expect(evicted).toEqual([])
   expect(budget.shareBytes).toBe(65_536)
-  budget.waits(first, 950)
-  budget.waits(first, 1_950)
+  budget.markBlocked(first, 950)
+  budget.markBlocked(first, 1_950)
   expect(evicted).toEqual(['second'])
   expect(budget.usedBytes).toBe(600_000)
 })

@@ -1,33 +1,35 @@
-// Decides when a consumer's Fetch request gets its response, and parks it until then.
+// Runs a consumer's Fetch request: finds the replicas to read, and parks the request until it can respond.
 
 import type { Timer } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
-import type { FetchResponse, Input } from '@streambus/protocol'
+import type { ErrorName, FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import { remoteRange } from '../../replica/across-tiers.ts'
-import type { ParkedFetches } from '../../replica/parked-fetches.ts'
+import { DEBUGGING_REPLICA_ID, type ReplicaReader } from '../../replica/follower-reader.ts'
 import { RemoteMiss } from '../../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../../replica/replica.ts'
-import type { WaitResult } from '../handler.ts'
-import { divergence, type FetchPartition, isOutOfRange } from './fetch-partition.ts'
+import type { RequestContext, WaitResult } from '../handler.ts'
+import type { Services } from '../services.ts'
+import {
+  divergence,
+  type FetchPartition,
+  type FetchTopic,
+  isOutOfRange,
+  isolationOf,
+  replicaIdOf,
+  usesTopicIds
+} from './fetch-partition.ts'
 import type { ParkedFetch } from './fetch-scope.ts'
-import { type PartitionReadDependencies, readErrorOf } from './partition-reads.ts'
-import { isolationOf, type LookupDependencies, lookUpReaders } from './reader-lookup.ts'
-import { type ConsumerFetch, ResponseBuilder, type ResponseDependencies } from './response-builder.ts'
+import { readErrorOf } from './partition-reads.ts'
+import { type ConsumerFetch, type FetchServices, ResponseBuilder } from './response-builder.ts'
 
 const WAIT_MS_MAX = 300_000
 /** The ready bytes of a partition whose response must not wait. */
 const URGENT = Number.POSITIVE_INFINITY
 
-export interface FetchCallDependencies extends LookupDependencies, PartitionReadDependencies, ResponseDependencies {
-  readonly parked: ParkedFetches
-  /** `remote.fetch.max.wait.ms`. Default: 0. */
-  readonly remoteWaitMs?: () => number
-}
-
 type Response = Input<FetchResponse> | Promise<Input<FetchResponse>>
 
 export class FetchCall implements ParkedFetch {
-  readonly #dependencies: FetchCallDependencies
+  readonly #services: FetchServices
   readonly #fetch: ConsumerFetch
   readonly #isolation: Isolation
   /** The partitions that have records, while these are fewer than `minBytes`. */
@@ -38,8 +40,8 @@ export class FetchCall implements ParkedFetch {
 
   readonly release = (): void => this.#finish('satisfied')
 
-  constructor(dependencies: FetchCallDependencies, fetch: ConsumerFetch) {
-    this.#dependencies = dependencies
+  constructor(services: FetchServices, fetch: ConsumerFetch) {
+    this.#services = services
     this.#fetch = fetch
     this.#isolation = isolationOf(fetch.request)
     this.#missingBytes = fetch.request.minBytes
@@ -48,17 +50,17 @@ export class FetchCall implements ParkedFetch {
   run(): Response {
     const { request, context, scope } = this.#fetch
     const partitions = scope.partitions()
-    lookUpReaders(partitions, this.#dependencies, request, context)
+    lookUpReaders(partitions, this.#services, request, context)
     let waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
     // A client that never waits would otherwise poll in a tight loop during each download.
     if ((waitMs <= 0 || this.#isDue) && partitions.some(isRemote)) {
-      waitMs = this.#dependencies.remoteWaitMs?.() ?? 0
+      waitMs = this.#services.remoteWaitMs?.() ?? 0
       this.#missingBytes = 1
     }
     if (waitMs <= 0 || scope.isEmpty) return this.#respond()
     for (const partition of partitions) if (!this.#isDue) this.#count(partition)
     if (this.#isDue) return this.#respond()
-    const { clock, parked } = this.#dependencies
+    const { clock, parked } = this.#services
     parked.add(this.release)
     scope.park(this)
     this.#timer = clock.after(waitMs, () => this.#finish(this.#isDue ? 'satisfied' : 'expired'))
@@ -71,7 +73,7 @@ export class FetchCall implements ParkedFetch {
   changed(partition: FetchPartition): void {
     if (this.#isDue) return
     this.#count(partition)
-    if (this.#isDue) afterTurn(this.#dependencies.clock, this.release)
+    if (this.#isDue) afterTurn(this.#services.clock, this.release)
   }
 
   get #isDue(): boolean {
@@ -117,7 +119,7 @@ export class FetchCall implements ParkedFetch {
     try {
       return replica.log.bytesBetween(offset, replica.endFor(this.#isolation))
     } catch (error) {
-      readErrorOf(error, replica, this.#dependencies)
+      readErrorOf(error, replica, this.#services)
       return URGENT
     }
   }
@@ -128,7 +130,7 @@ export class FetchCall implements ParkedFetch {
     const { context, scope } = this.#fetch
     this.#resolve = null
     this.#timer?.cancel()
-    this.#dependencies.parked.delete(this.release)
+    this.#services.parked.delete(this.release)
     scope.unpark()
     context.waitResult = result
     context.unpark()
@@ -136,10 +138,46 @@ export class FetchCall implements ParkedFetch {
   }
 
   #respond(): Response {
-    return new ResponseBuilder(this.#dependencies, this.#fetch).build()
+    return new ResponseBuilder(this.#services, this.#fetch).build()
   }
 }
 
 function isRemote({ reader, request }: FetchPartition): boolean {
   return typeof reader !== 'string' && remoteRange(reader.replica, request.fetchOffset) !== null
+}
+
+/** Sets the reader and the preferred read replica of each partition. Adjacent partitions share a topic's ACL check. */
+export function lookUpReaders(
+  fetched: readonly FetchPartition[],
+  { partitions, nearest }: Services<'partitions' | 'nearest'>,
+  request: FetchRequest,
+  context: RequestContext
+): void {
+  const { rackId } = request
+  const isById = usesTopicIds(context)
+  const isDebugging = replicaIdOf(request) === DEBUGGING_REPLICA_ID
+  let topic: FetchTopic | null = null
+  let name = ''
+  let topicError: ErrorName | null = null
+  for (const partition of fetched) {
+    if (partition.topic !== topic) {
+      topic = partition.topic
+      const found = isById ? partitions.nameOf(topic.topicId) : topic.topic
+      name = found ?? ''
+      if (found === undefined) topicError = 'UNKNOWN_TOPIC_ID'
+      else topicError = context.access.isAllowed('READ', 'TOPIC', name) ? null : 'TOPIC_AUTHORIZATION_FAILED'
+    }
+    const { partition: index, currentLeaderEpoch, fetchOffset } = partition.request
+    const leader = topicError ?? partitions.leader(name, index, currentLeaderEpoch)
+    let reader: ReplicaReader | ErrorName = leader
+    partition.preferredReadReplica = -1
+    if (typeof leader !== 'string') {
+      // Only the leader always knows that an offset was deleted.
+      if (rackId !== '' && !isDebugging && fetchOffset >= leader.replica.clientLogStart)
+        partition.preferredReadReplica = nearest?.(leader, rackId, fetchOffset) ?? -1
+    } else if (leader === 'NOT_LEADER_OR_FOLLOWER' && (rackId !== '' || isDebugging)) {
+      reader = partitions.copy(name, index, currentLeaderEpoch)
+    }
+    partition.readFrom(reader)
+  }
 }

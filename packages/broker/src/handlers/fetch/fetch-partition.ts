@@ -1,11 +1,12 @@
-// One partition that a consumer fetches: its position, and the replica that serves it.
+// One partition that a consumer fetches: its position, its replica, and the request fields that apply to it.
 
 import type { ErrorName, FetchRequest } from '@streambus/protocol'
 import type { EpochEnd } from '@streambus/storage-log'
 import { remoteEpochEnd } from '../../replica/across-tiers.ts'
 import type { FetchWatcher } from '../../replica/fetch-watchers.ts'
 import type { ReplicaReader } from '../../replica/follower-reader.ts'
-import type { Replica } from '../../replica/replica.ts'
+import type { Isolation, Replica } from '../../replica/replica.ts'
+import type { RequestContext } from '../handler.ts'
 
 /** A request has the name up to v12, and the id from v13. */
 export interface FetchTopic {
@@ -86,4 +87,20 @@ export function divergence(replica: Replica, request: PartitionRequest): EpochEn
 /** A lost first segment is in range while another replica may have it: a consumer that resets would skip records. */
 export function isOutOfRange({ log, clientLogStart }: Replica, { fetchOffset }: PartitionRequest): boolean {
   return fetchOffset < clientLogStart || fetchOffset > log.logEndOffset
+}
+
+const TOPIC_ID_SINCE = 13
+const READ_COMMITTED = 1
+
+/** Fetch v15 moved the replica id into `replicaState`. */
+export function replicaIdOf({ replicaState, replicaId }: FetchRequest): number {
+  return replicaState.replicaId === -1 ? replicaId : replicaState.replicaId
+}
+
+export function usesTopicIds({ apiVersion }: RequestContext): boolean {
+  return apiVersion >= TOPIC_ID_SINCE
+}
+
+export function isolationOf({ isolationLevel }: FetchRequest): Isolation {
+  return isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
 }

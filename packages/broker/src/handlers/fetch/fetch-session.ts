@@ -1,11 +1,19 @@
 // One consumer's incremental fetch session (KIP-227): its partitions, and which of them a request has to read.
+
 import type { Clock } from '@streambus/base'
 import { Errors, type FetchRequest } from '@streambus/protocol'
 import type { Isolation } from '../../replica/replica.ts'
 import type { RequestContext } from '../handler.ts'
-import { FetchPartition, type FetchTopic, type PartitionListener, type PartitionRequest } from './fetch-partition.ts'
+import {
+  FetchPartition,
+  type FetchTopic,
+  isolationOf,
+  type PartitionListener,
+  type PartitionRequest,
+  replicaIdOf,
+  usesTopicIds
+} from './fetch-partition.ts'
 import type { FetchScope, ParkedFetch, PartitionResponse } from './fetch-scope.ts'
-import { isolationOf, replicaIdOf, usesTopicIds } from './reader-lookup.ts'
 
 const EPOCH_MAX = 0x7fff_ffff
 

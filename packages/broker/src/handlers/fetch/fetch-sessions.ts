@@ -1,9 +1,10 @@
 // The bounded cache of consumers' fetch sessions: opens, finds, closes and evicts them.
+
 import type { Clock, Prng, Timer } from '@streambus/base'
 import type { FetchRequest } from '@streambus/protocol'
 import type { RequestContext } from '../handler.ts'
+import { usesTopicIds } from './fetch-partition.ts'
 import { FetchSession, type TopicRequest } from './fetch-session.ts'
-import { usesTopicIds } from './reader-lookup.ts'
 
 /** The maximum number of partitions in all sessions together. */
 export const CACHED_PARTITIONS_MAX = 50_000

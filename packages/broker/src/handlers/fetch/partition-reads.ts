@@ -1,5 +1,6 @@
 // Reads the partitions of one Fetch response, within the byte limit that they share.
-import type { ByteSource, Clock } from '@streambus/base'
+
+import type { ByteSource } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { countRecords, RecordCounter, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, OffsetOutOfRange, type ReadResult } from '@streambus/storage-log'
@@ -7,7 +8,7 @@ import { isLoading, localOffset, readRemote } from '../../replica/across-tiers.t
 import type { ReplicaReader } from '../../replica/follower-reader.ts'
 import type { RemoteBatches } from '../../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../../replica/replica.ts'
-import type { StorageErrorListener } from '../storage-error.ts'
+import type { Services } from '../services.ts'
 import { divergence, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
 import type { PartitionResponse } from './fetch-scope.ts'
 
@@ -15,11 +16,7 @@ import type { PartitionResponse } from './fetch-scope.ts'
 const NO_RECORDS = Buffer.alloc(0)
 const NONE_ABORTED: readonly never[] = []
 
-export interface PartitionReadDependencies {
-  readonly clock: Clock
-  /** A log could not be read. Only its partition gets KAFKA_STORAGE_ERROR. */
-  readonly onStorageError: StorageErrorListener
-}
+type PartitionReadServices = Services<'clock' | 'onStorageError'>
 
 export interface ReadLimits {
   readonly isolation: Isolation
@@ -31,13 +28,13 @@ export interface ReadLimits {
 type Draft = { -readonly [Field in keyof PartitionResponse]: PartitionResponse[Field] }
 
 export class PartitionReads {
-  readonly #dependencies: PartitionReadDependencies
+  readonly #services: PartitionReadServices
   readonly #limits: ReadLimits
   readonly #results: ReadResult[] = []
   #bytes = 0
 
-  constructor(dependencies: PartitionReadDependencies, limits: ReadLimits) {
-    this.#dependencies = dependencies
+  constructor(services: PartitionReadServices, limits: ReadLimits) {
+    this.#services = services
     this.#limits = limits
   }
 
@@ -59,7 +56,7 @@ export class PartitionReads {
     } catch (error) {
       // At the log end, an empty response would confirm the epoch that could not be checked.
       if (isLoading(error) && request.fetchOffset < replica.highWatermark) return this.#withoutRecords(request, replica)
-      return emptyResponse(request, Errors[readErrorOf(error, replica, this.#dependencies)].code, replica)
+      return emptyResponse(request, Errors[readErrorOf(error, replica, this.#services)].code, replica)
     }
   }
 
@@ -112,7 +109,7 @@ export class PartitionReads {
   /** Counts the records as consumed. */
   #recordsOf(late: ByteSource | null, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
     const timestampMs = readMaxTimestamp(buffer, 0)
-    let ageMs = timestampMs < 0 ? -1 : this.#dependencies.clock.wallMs() - timestampMs
+    let ageMs = timestampMs < 0 ? -1 : this.#services.clock.wallMs() - timestampMs
     if (late === null) {
       probe.consumed(countRecords(buffer), buffer.length, ageMs)
       return buffer
@@ -125,10 +122,10 @@ export class PartitionReads {
 }
 
 /** Reports a storage error, and rethrows what is not a read error. */
-export function readErrorOf(error: unknown, replica: Replica, dependencies: PartitionReadDependencies): ErrorName {
+export function readErrorOf(error: unknown, replica: Replica, services: PartitionReadServices): ErrorName {
   if (error instanceof OffsetOutOfRange) return 'OFFSET_OUT_OF_RANGE'
   if (!isUnreadable(error)) throw error
-  dependencies.onStorageError(replica, error)
+  services.onStorageError(replica, error)
   return 'KAFKA_STORAGE_ERROR'
 }
 

@@ -3,36 +3,27 @@
 import { resultSoon } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { Leadership } from '../../replica/leadership.ts'
-import type { PartitionProbe } from '../../replica/partition-probe.ts'
 import type { Replica } from '../../replica/replica.ts'
-import {
-  confirmLeaders,
-  delayLeaderHint,
-  isNotLeaderError,
-  type LeaderIdAndEpoch,
-  type TellLeaders,
-  type Unconfirmed
-} from '../current-leaders.ts'
+import { confirmLeaders, delayLeaderHint, isNotLeaderError, type Unconfirmed } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
-import type { FetchPartition, FetchTopic } from './fetch-partition.ts'
+import type { Services } from '../services.ts'
+import { TURN_MS } from '../time-slicing.ts'
+import { type FetchPartition, type FetchTopic, isolationOf } from './fetch-partition.ts'
 import type { FetchScope, PartitionResponse } from './fetch-scope.ts'
-import { type PartitionReadDependencies, PartitionReads } from './partition-reads.ts'
-import { isolationOf } from './reader-lookup.ts'
+import { PartitionReads } from './partition-reads.ts'
 
-/** The time budget per event loop turn. */
-const TURN_MS = 5
 /** The work between two clock readings, in idle partitions. One with records or an error costs more. */
 const STEP_COST = 512
 const BUSY_COST = 16
 const LEADER_HINT_SINCE = 16
 const NO_DIVERGENCE = { divergingEpoch: { epoch: -1, endOffset: -1 } }
 
-export interface ResponseDependencies extends PartitionReadDependencies {
-  readonly probe: PartitionProbe
+export interface FetchServices
+  extends Services<'clock' | 'partitions' | 'probe' | 'onStorageError' | 'parked' | 'nearest' | 'addCurrentLeaders'> {
   /** The broker's `fetch.max.bytes`. */
   readonly bytesMax: () => number
-  /** Default: no other broker is a leader. */
-  readonly tellLeaders?: TellLeaders
+  /** The broker's `remote.fetch.max.wait.ms`. Default: 0. */
+  readonly remoteWaitMs?: () => number
 }
 
 export interface ConsumerFetch {
@@ -46,7 +37,7 @@ interface TopicResponse extends FetchTopic {
 }
 
 export class ResponseBuilder {
-  readonly #dependencies: ResponseDependencies
+  readonly #services: FetchServices
   readonly #fetch: ConsumerFetch
   readonly #reads: PartitionReads
   readonly #topics = new Map<FetchTopic, TopicResponse>()
@@ -54,19 +45,19 @@ export class ResponseBuilder {
   readonly #unconfirmed: Unconfirmed[] = []
   #hasMovedLeaders = false
 
-  constructor(dependencies: ResponseDependencies, fetch: ConsumerFetch) {
+  constructor(services: FetchServices, fetch: ConsumerFetch) {
     const { request, context } = fetch
-    this.#dependencies = dependencies
+    this.#services = services
     this.#fetch = fetch
-    this.#reads = new PartitionReads(dependencies, {
+    this.#reads = new PartitionReads(services, {
       isolation: isolationOf(request),
-      bytesMax: Math.min(request.maxBytes, dependencies.bytesMax(), context.fetchBytesMax),
+      bytesMax: Math.min(request.maxBytes, services.bytesMax(), context.fetchBytesMax),
       bytesAtOnce: context.bytesAtOnce
     })
   }
 
   build(): Input<FetchResponse> | Promise<Input<FetchResponse>> {
-    const { clock } = this.#dependencies
+    const { clock } = this.#services
     const response = resultSoon(clock, this.#steps(), TURN_MS)
     // A time-sliced read may find missing records in a later slice.
     if (response instanceof Promise || this.#unconfirmed.length > 0) return this.#confirmLeadership(response)
@@ -90,7 +81,7 @@ export class ResponseBuilder {
       scope.responded()
     }
     if (reads.hasRecords) context.afterWrite(() => reads.release())
-    this.#dependencies.probe.fetchHandled(!reads.hasRecords, scope.sessionId !== 0)
+    this.#services.probe.fetchHandled(!reads.hasRecords, scope.sessionId !== 0)
     const responses = [...this.#topics.values()]
     const response = { errorCode: Errors.NONE.code, sessionId: scope.sessionId, responses }
     return this.#hasMovedLeaders ? { ...response, ...this.#currentLeaders(responses) } : response
@@ -128,19 +119,10 @@ export class ResponseBuilder {
   }
 
   #currentLeaders(responses: readonly TopicResponse[]): Pick<Input<FetchResponse>, 'nodeEndpoints'> {
-    const { tellLeaders } = this.#dependencies
+    const { addCurrentLeaders } = this.#services
     const { apiVersion, session } = this.#fetch.context
-    if (tellLeaders === undefined || apiVersion < LEADER_HINT_SINCE) return {}
-    const topics = responses.map(({ topic: name, topicId, partitions }) => ({
-      name,
-      topicId,
-      answers: partitions.map(response => ({
-        index: response.partitionIndex,
-        errorCode: response.errorCode,
-        tell: (leader: LeaderIdAndEpoch) => void Object.assign(response, { currentLeader: leader })
-      }))
-    }))
-    return { nodeEndpoints: tellLeaders(topics, session) }
+    if (addCurrentLeaders === undefined || apiVersion < LEADER_HINT_SINCE) return {}
+    return { nodeEndpoints: addCurrentLeaders(responses, session) }
   }
 }
 

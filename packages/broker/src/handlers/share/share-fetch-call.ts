@@ -1,22 +1,15 @@
 // Acquires the records of one ShareFetch request, and parks it until there are some.
 import type { Timer } from '@streambus/base'
 import type { ShareFetchRequest } from '@streambus/protocol'
-import type { ParkedFetches } from '../../replica/parked-fetches.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { ShareError } from '../../share/acknowledge.ts'
 import type { Grant } from '../../share/dispatcher.ts'
 import type { JobWaiter, SharePartition } from '../../share/share-partition.ts'
 import type { WaitResult } from '../handler.ts'
-import { type ShareDependencies, type ShareRequest, topicError } from './share-request.ts'
+import { type ShareRequest, type ShareServices, topicError } from './share-request.ts'
 import type { SessionPartition } from './share-session.ts'
 
 const WAIT_MS_MAX = 300_000
-
-export interface ShareFetchDependencies extends ShareDependencies {
-  readonly parked: ParkedFetches
-  /** `fetch.max.bytes`. */
-  readonly bytesMax: () => number
-}
 
 export interface Fetched {
   readonly id: SharePartitionId
@@ -25,7 +18,7 @@ export interface Fetched {
 }
 
 export class ShareFetchCall implements JobWaiter {
-  readonly #dependencies: ShareFetchDependencies
+  readonly #services: ShareServices
   readonly #call: ShareRequest<ShareFetchRequest>
   /** The partitions that may still contribute records. */
   readonly #open = new Map<SharePartition, SessionPartition>()
@@ -41,12 +34,12 @@ export class ShareFetchCall implements JobWaiter {
 
   readonly #interrupt = (): void => this.#finish('satisfied')
 
-  constructor(dependencies: ShareFetchDependencies, call: ShareRequest<ShareFetchRequest>) {
+  constructor(services: ShareServices, call: ShareRequest<ShareFetchRequest>) {
     const { request, context } = call
-    this.#dependencies = dependencies
+    this.#services = services
     this.#call = call
     this.#recordsLeft = request.maxRecords
-    this.#bytesLeft = Math.min(request.maxBytes, dependencies.bytesMax(), context.fetchBytesMax)
+    this.#bytesLeft = Math.min(request.maxBytes, services.bytesMax(), context.fetchBytesMax)
   }
 
   run(): Promise<Fetched[]> {
@@ -56,7 +49,7 @@ export class ShareFetchCall implements JobWaiter {
     const waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
     if (waitMs <= 0 || this.#isUrgent || this.#hasMinBytes()) this.#acquireAll()
     if (waitMs <= 0 || this.#isUrgent || this.#hasRecords) return Promise.all(this.#fetched)
-    const { clock, parked } = this.#dependencies
+    const { clock, parked } = this.#services
     parked.add(this.#interrupt)
     session.interrupt = this.#interrupt
     for (const queue of this.#open.keys()) queue.wait(this)
@@ -81,7 +74,7 @@ export class ShareFetchCall implements JobWaiter {
 
   #add(partition: SessionPartition): SharePartition | null {
     const { context, session } = this.#call
-    const denied = topicError(this.#dependencies, partition.id.topicId, context)
+    const denied = topicError(this.#services, partition.id.topicId, context)
     const queue = denied === null ? session.open(partition) : denied.errorName
     if (typeof queue !== 'string') {
       this.#open.set(queue, partition)
@@ -142,7 +135,7 @@ export class ShareFetchCall implements JobWaiter {
     const { context, session } = this.#call
     this.#resolve = null
     this.#timer?.cancel()
-    this.#dependencies.parked.delete(this.#interrupt)
+    this.#services.parked.delete(this.#interrupt)
     session.interrupt = null
     for (const queue of this.#open.keys()) this.#drop(queue)
     context.waitResult = result

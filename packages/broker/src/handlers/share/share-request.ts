@@ -1,28 +1,22 @@
 // What ShareFetch and ShareAcknowledge have in common: topic ACLs, acknowledgements, and the parts of their responses.
-import type { Clock } from '@streambus/base'
+
 import { Errors, type ShareAcknowledgeRequest } from '@streambus/protocol'
 import type { PartitionSet } from '../../replica/replica-manager.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import { type AcknowledgementBatch, malformed, type ShareError } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
-import {
-  delayLeaderHint,
-  isNotLeaderError,
-  type LeaderIdAndEpoch,
-  type NodeEndpoint,
-  type TellLeaders
-} from '../current-leaders.ts'
+import { delayLeaderHint, type LeaderIdAndEpoch, type NodeEndpoint } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
+import type { Services } from '../services.ts'
 import type { ShareSession } from './share-session.ts'
 import { CLOSE_EPOCH, type ShareSessions } from './share-sessions.ts'
 
-export interface ShareDependencies {
+export interface ShareServices extends Services<'clock' | 'parked' | 'addCurrentLeaders'> {
   readonly shares: SharePartitions
   readonly shareSessions: ShareSessions
   readonly partitions: Pick<PartitionSet, 'nameOf'>
-  readonly clock: Clock
-  /** Default: there is no other broker. */
-  readonly tellLeaders?: TellLeaders
+  /** The broker's `fetch.max.bytes`. */
+  readonly bytesMax: () => number
 }
 
 export interface ShareRequest<Request> {
@@ -39,11 +33,7 @@ export interface Acknowledged {
 
 export const NO_LEADER: LeaderIdAndEpoch = { leaderId: -1, leaderEpoch: -1 }
 
-export function topicError(
-  { partitions }: ShareDependencies,
-  topicId: string,
-  context: RequestContext
-): ShareError | null {
+export function topicError({ partitions }: ShareServices, topicId: string, context: RequestContext): ShareError | null {
   const name = partitions.nameOf(topicId)
   if (name === undefined) return { errorName: 'UNKNOWN_TOPIC_ID', message: null }
   return context.access.isAllowed('READ', 'TOPIC', name)
@@ -56,7 +46,7 @@ export function topicError(
  * the freed locks and shares the commit. A request that closes its session then releases the remaining locks.
  */
 export async function acknowledgeAll(
-  dependencies: ShareDependencies,
+  services: ShareServices,
   call: ShareRequest<ShareAcknowledgeRequest>
 ): Promise<Acknowledged[]> {
   const { request, session } = call
@@ -65,7 +55,7 @@ export async function acknowledgeAll(
       .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
       .map(async ({ partitionIndex: partition, acknowledgementBatches }) => {
         const id = { groupId: session.groupId, topicId, partition }
-        return { id, error: await acknowledgePartition(dependencies, call, id, acknowledgementBatches) }
+        return { id, error: await acknowledgePartition(services, call, id, acknowledgementBatches) }
       })
   )
   if (request.shareSessionEpoch === CLOSE_EPOCH) session.releaseLocks(false)
@@ -73,14 +63,14 @@ export async function acknowledgeAll(
 }
 
 async function acknowledgePartition(
-  dependencies: ShareDependencies,
+  services: ShareServices,
   { request, context, session }: ShareRequest<ShareAcknowledgeRequest>,
   id: SharePartitionId,
   batches: readonly AcknowledgementBatch[]
 ): Promise<ShareError | null> {
-  const error = topicError(dependencies, id.topicId, context) ?? malformed(batches, request.isRenewAck)
+  const error = topicError(services, id.topicId, context) ?? malformed(batches, request.isRenewAck)
   if (error !== null) return error
-  const queue = dependencies.shares.open(id)
+  const queue = services.shares.open(id)
   if (typeof queue === 'string') return { errorName: queue, message: null }
   if (queue.isLoading) await queue.settled
   const rejection = queue.acknowledge(session.holder, batches)
@@ -112,7 +102,7 @@ export function errorResponse(error: ShareError): ShareResponse<never> {
 
 /** Groups the partitions' responses by topic, and names the new leaders of those that have moved. */
 export function shareResponse<Partition extends PartitionResponse>(
-  { tellLeaders, shares, clock }: ShareDependencies,
+  { addCurrentLeaders, shares, clock }: ShareServices,
   { context, session }: ShareRequest<unknown>,
   partitions: Iterable<readonly [topicId: string, Partition]>
 ): ShareResponse<Partition> | Promise<ShareResponse<Partition>> {
@@ -120,18 +110,7 @@ export function shareResponse<Partition extends PartitionResponse>(
     Map.groupBy(partitions, ([topicId]) => topicId),
     ([topicId, entries]) => ({ topicId, partitions: entries.map(([, response]) => response) })
   )
-  const moved = responses.map(({ topicId, partitions: all }) => ({
-    name: '',
-    topicId,
-    answers: all.filter(isNotLeaderError).map(response => ({
-      index: response.partitionIndex,
-      errorCode: response.errorCode,
-      tell: (leader: LeaderIdAndEpoch) => {
-        response.currentLeader = leader
-      }
-    }))
-  }))
-  const nodeEndpoints = tellLeaders?.(moved, context.session) ?? []
+  const nodeEndpoints = addCurrentLeaders?.(responses, context.session) ?? []
   const acquisitionLockTimeoutMs = shares.settingsOf(session.groupId).lockDurationMs
   return delayLeaderHint({ ...codeOf(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
 }

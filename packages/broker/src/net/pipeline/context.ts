@@ -73,7 +73,7 @@ export class PipelineContext implements RequestContext, RequestTrack, SentListen
 
   mayChange(partitionCount: number, isStrict: boolean): boolean {
     if (this.#quotas === null) return true
-    const options = { isStrict: isStrict, nowMs: this.#clock.arrive() }
+    const options = { isStrict, nowMs: this.#clock.arrive() }
     const waitMs = this.#quotas.chargeMutation(this, partitionCount, options)
     this.throttledMs = Math.max(this.throttledMs, waitMs)
     return waitMs === 0 || !isStrict
