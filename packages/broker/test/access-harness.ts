@@ -1,4 +1,4 @@
-// Access by the rules in the metadata, for tests: User:ANONYMOUS may do everything.
+// An authorizer for tests that uses the ACLs in the metadata, with User:ANONYMOUS as a super user.
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Access } from '../src/security/access.ts'
 import { Authorizer } from '../src/security/acl/authorizer.ts'

@@ -42,14 +42,14 @@ export const BROKER_DEFAULTS = Object.fromEntries(
 export interface BareBrokerOptions {
   readonly disk: MemoryDisk
   readonly clock: Clock
-  /** Of every topic. */
+  /** The settings of every topic. */
   readonly settings: TopicSettings
   readonly probe: PartitionProbe
   readonly onFatal: (error: DiskError) => void
   /** A directory in the log directory that belongs to no topic. */
   readonly onStray: (path: string) => void
   readonly onDeletable?: (partition: Replica) => void
-  /** Of topic ids: another one at each start. Default: it counts the starts in this process. */
+  /** The seed for topic ids, which must differ between starts. Default: the number of starts in this process. */
   readonly prng?: Prng
 }
 
@@ -65,12 +65,12 @@ function untilKilled(clock: Clock, disk: MemoryDisk): Clock {
   }
 }
 
-/** Each start draws other ids, as a real one does. */
+/** Seeds each start differently, so that it generates other ids, as a real broker does. */
 let starts = 0
 
 /**
- * Node 1 of its own cluster, from its metadata log to its partitions, on a disk that may have a past: what is the same
- * in every broker without sockets. It is registered once `registered` resolves; partitions are for the caller to apply.
+ * Opens the metadata log and partitions of a single-node cluster, on a disk that may already have data. The broker is
+ * registered once `registered` resolves. The caller applies the metadata to the partitions.
  */
 export function openBareBroker(options: BareBrokerOptions) {
   const { disk, clock, settings, probe, onFatal, onStray, onDeletable = () => {} } = options

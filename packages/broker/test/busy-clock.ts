@@ -1,7 +1,7 @@
 // A test clock that advances at every reading, for tests of work that is split over turns of the event loop.
 import type { Clock, Timer } from '@streambus/base'
 
-/** Every look at it takes half a millisecond, so that a turn of 5 ms has room for few steps. Turns are given. */
+/** Each reading advances the time by 0.5 ms, so that a 5 ms slice fits few steps. The test runs the turns. */
 export class BusyClock implements Clock {
   busyMs = 0
   readonly #wall: Clock
@@ -11,7 +11,7 @@ export class BusyClock implements Clock {
     this.#wall = wall
   }
 
-  /** How many pieces of work wait for their next turn. */
+  /** The number of callbacks that wait for the next turn. */
   get waitingCount(): number {
     return this.#waiting.size
   }

@@ -1,12 +1,12 @@
-// Ends the syncs of a disk, whose test would end them one by one, until something is done.
+// Completes the fsyncs of a manually controlled disk until a promise settles.
 import type { MemoryDisk } from '@streambus/testkit'
 
-/** Lets everything run that waits for nothing but its turn: then an event is over, however busy the machine is. */
+/** Runs all work that only waits for an event loop turn, however busy the machine is. */
 export function letRun(): Promise<void> {
   return new Promise(resolve => setImmediate(resolve))
 }
 
-/** What `promise` gives; its syncs take no time. */
+/** Resolves with the result of `promise`, completing its fsyncs immediately. */
 export async function completed<T>(disk: MemoryDisk, promise: Promise<T>): Promise<T> {
   const state = { isDone: false }
   const end = (): void => void (state.isDone = true)

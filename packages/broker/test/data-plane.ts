@@ -45,7 +45,7 @@ import { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from './bare-broker.t
 import { completed } from './completed.ts'
 
 export interface Reply<Res> {
-  /** Null until answered; 'none' for a request without an answer, 'closed' when the connection was. */
+  /** Null while the request is pending; 'none' if it gets no response; 'closed' if the connection was closed. */
   outcome: 'pending' | 'answered' | 'none' | 'closed'
   body: Res | null
   closeReason: string
@@ -58,18 +58,18 @@ export interface DataPlaneOptions {
   readonly settings?: Partial<TopicSettings>
   readonly autoCreate?: boolean
   readonly clean?: boolean
-  /** What partitions are opened by; the plane's own clock otherwise, which stands still, so all are at once. */
+  /** The clock for time slicing. Default: the plane's own, which does not advance, so that nothing is sliced. */
   readonly turns?: Clock
   /** The broker's settings, where they differ from the defaults. */
   readonly brokerSettings?: Partial<ConfigValues>
   /** The limit for all fetch sessions together. */
   readonly cachedPartitionsMax?: number
   readonly onDeletable?: (partition: Replica) => void
-  /** What clients may do, by the rules in the metadata. Default: everything. */
+  /** Creates the authorizer from the metadata. Default: every operation is allowed. */
   readonly accessOf?: (image: MetadataImage) => (session: Session) => Access
 }
 
-/** Pipeline, handlers, partitions, controller and logs on a memory disk; no sockets, time stands still. */
+/** Pipeline, handlers, partitions, controller and logs on a memory disk, with a manual clock and no sockets. */
 export async function openDataPlane(options: DataPlaneOptions = {}) {
   const disk = options.disk ?? new MemoryDisk()
   const config = await loadConfig({ flags: { 'node.id': '1' } })
@@ -83,9 +83,9 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   const probe = bindPartitions(metrics, slots)
   const bugs: unknown[] = []
   const sessions: Session[] = []
-  /** How long clients were made to wait. */
+  /** The throttle times that clients got. */
   const throttles: number[] = []
-  /** Who sends what is injected. */
+  /** The session of the injected requests. */
   const who = { principal: ANONYMOUS, connectionId: 1 }
   const { directory, directoryState, pool, partitions, quorum, queue, controller, cluster, registered } =
     openBareBroker({
@@ -105,7 +105,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     controller.image,
     [...controller.image.topics()].map(({ name }) => name)
   )
-  // Loaded now: later it would come in a turn of its own choice.
+  // Loaded now, because a lazy import would complete in an unpredictable turn.
   const patterns = new LazyPatterns()
   await patterns.load()
   const hostProbe = {
@@ -267,7 +267,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     sessions.push(session)
     requestClock.arrive()
     pipeline.execute(frame, session, exchange)
-    // What the pipeline kept must not be the frame: the network layer reads the next request into the same memory.
+    // The pipeline must not keep the frame: the network layer reads the next request into the same memory.
     frame.fill(0xee)
     return reply
   }
@@ -304,7 +304,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     if (rejection !== null) throw new Error(rejection)
   }
 
-  /** Lets syncs end and promises run until nothing moves. */
+  /** Completes fsyncs and runs promises until the broker is idle. */
   async function settle(): Promise<void> {
     for (let quietTurns = 0; quietTurns < 5; quietTurns++) {
       await new Promise(setImmediate)

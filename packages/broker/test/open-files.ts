@@ -1,9 +1,9 @@
-// What this process has open: files and sockets, those of other test files in it included.
+// Lists the open files and sockets of this process, including those of other test files in it.
 import fs from 'node:fs'
 
 const LISTING = '/proc/self/fd'
 
-/** Their paths; those of sockets are `socket:[inode]`. */
+/** The paths of the open files. A socket appears as `socket:[inode]`. */
 export function openFiles(): string[] {
   return fs.readdirSync(LISTING).map(fd => {
     try {

@@ -5,7 +5,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { batchOf, type DataPlane, openDataPlane } from './data-plane.ts'
 
-/** A clock by which every look at it takes a millisecond, so a turn has room for about 20 steps. */
+/** A clock that advances by 1 ms at each reading, so that a time slice fits about 20 steps. */
 function busyClock(time: ManualClock): Clock {
   let busyMs = 0
   return {
@@ -22,7 +22,7 @@ function* steps(count: number, done: number[]): Generator<void, void> {
   }
 }
 
-test('little work is done at once, much work in turns, and the promise resolves with the last', async () => {
+test('short work runs synchronously, long work in time slices, and the promise resolves after the last', async () => {
   const time = new ManualClock()
   const done: number[] = []
   expect(runSliced(busyClock(time), steps(5, done))).toBe(null)
@@ -39,7 +39,7 @@ test('little work is done at once, much work in turns, and the promise resolves 
   expect([done.length, isOver]).toEqual([50, true])
 })
 
-test('what a step throws rejects, at once or later', async () => {
+test('an exception in any step rejects the promise', async () => {
   const time = new ManualClock()
   function* broken(count: number): Generator<void, void> {
     yield* steps(count, [])
@@ -51,7 +51,7 @@ test('what a step throws rejects, at once or later', async () => {
   await expect(later).rejects.toThrow('boom')
 })
 
-test('a turn has as much time as it is given, and work may have a result', async () => {
+test('the slice length is configurable, and work may return a result', async () => {
   const time = new ManualClock()
   const done: number[] = []
   function* work(count: number): Generator<void, string> {
@@ -78,7 +78,7 @@ function produce(plane: DataPlane, topic: string) {
   return plane.inject(produceApi, 9, { transactionalId: null, acks: -1, timeoutMs: 1000, topicData })
 }
 
-test('while a topic of many partitions comes into being, others are served; it is answered when all are open', async () => {
+test('creating a topic with many partitions does not block other requests, and responds once all are open', async () => {
   const time = new ManualClock()
   const plane = await openDataPlane({ turns: busyClock(time) })
   await plane.createTopic('small')
@@ -97,7 +97,7 @@ test('while a topic of many partitions comes into being, others are served; it i
   expect([...plane.partitions.all()].length).toBe(101)
 })
 
-test('a topic that is deleted in turns is gone with the first, and a stop in between ends the rest', async () => {
+test('a time-sliced deletion hides the topic immediately, and a shutdown stops the remaining steps', async () => {
   const time = new ManualClock()
   const plane = await openDataPlane({ turns: busyClock(time) })
   const creation = plane.createTopic('t', 60)
@@ -116,7 +116,7 @@ test('a topic that is deleted in turns is gone with the first, and a stop in bet
   expect(left()).toBe(before)
 })
 
-test('works take their steps together, wait side by side, and hear what went wrong', async () => {
+test('generators advance in lockstep, wait concurrently, and receive their errors', async () => {
   const seen: string[] = []
   const ends: (() => void)[] = []
   const wait = (): Promise<void> => new Promise(resolve => void ends.push(resolve))

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { Log } from '../src/observability/log.ts'
 import { warnOfUnreachable } from '../src/server/startup/unreachable-listeners.ts'
 
-test('warns of an advertised address that nothing answers, but in a container not of localhost', async () => {
+test('warns of an unreachable advertised address, except of localhost in a container', async () => {
   const port = await freePort()
   const listener = { advertised: { host: 'localhost', port } }
   const listeners = [{ name: 'PLAINTEXT', hasAdvertisedHost: true, listener }] as never
@@ -15,6 +15,6 @@ test('warns of an advertised address that nothing answers, but in a container no
     return lines
   }
   expect(await warnings(false)).toEqual([expect.stringContaining(`localhost:${port} of listener PLAINTEXT cannot be`)])
-  // The port is published on the machine around it.
+  // The port is published on the container's host.
   expect(await warnings(true)).toEqual([])
 })

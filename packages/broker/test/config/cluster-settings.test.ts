@@ -10,7 +10,7 @@ async function problemOf(flags: Record<string, string>): Promise<string | undefi
   return error instanceof ConfigErrors ? error.problems[0] : undefined
 }
 
-test('the port for other brokers is beside that for clients, and as open', async () => {
+test('the inter-broker listener defaults to the host of the client listener and the next port', async () => {
   const listenerOf = async (flags: Record<string, string>) => (await load(flags)).listener
   expect(await listenerOf({})).toEqual({ host: '127.0.0.1', port: 9093, isPreset: true })
   expect(await listenerOf({ listeners: ':9192' })).toEqual({ host: '', port: 9193, isPreset: true })
@@ -18,7 +18,7 @@ test('the port for other brokers is beside that for clients, and as open', async
   expect(await listenerOf({ 'cluster.listener': ':7000' })).toEqual({ host: '', port: 7000, isPreset: false })
 })
 
-test('there is none by itself where another listener has the port, or clients have to say who they are', async () => {
+test('there is no default inter-broker listener if its port is taken, or if clients must authenticate', async () => {
   const tls = { listeners: 'SSL://:9092', 'ssl.keystore.location': '/k.p12', 'ssl.keystore.type': 'PKCS12' }
   const rules = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
   for (const flags of [
@@ -30,7 +30,7 @@ test('there is none by itself where another listener has the port, or clients ha
   expect(await problemOf({ ...rules, 'cluster.join': 'a' })).toContain('set cluster.listener to an address that only')
 })
 
-test('brokers to join may come without a port', async () => {
+test('a seed address may omit the port', async () => {
   const { seeds, advertised } = await load({
     'cluster.join': 'a,b:7000,[::1]:9193',
     'cluster.advertised.listener': 'me'
@@ -41,15 +41,15 @@ test('brokers to join may come without a port', async () => {
   expect(await problemOf({ 'cluster.join': 'a', 'cluster.listener': 'none' })).toContain('remove the setting')
 })
 
-const OF_KAFKA = {
+const KAFKA_SETTINGS = {
   'process.roles': 'broker,controller',
   'node.id': '2',
   'controller.listener.names': 'CONTROLLER',
   listeners: 'PLAINTEXT://:9092,CONTROLLER://:9099'
 }
 
-test("Kafka's voters are the brokers that belong together", async () => {
-  const voters = { ...OF_KAFKA, 'controller.quorum.voters': '1@a:9099,2@b:9099,3@c:9099' }
+test("Kafka's voters are the seeds", async () => {
+  const voters = { ...KAFKA_SETTINGS, 'controller.quorum.voters': '1@a:9099,2@b:9099,3@c:9099' }
   const { cluster, notes } = await loadConfig({ flags: voters })
   expect(cluster).toEqual({
     listener: { host: '', port: 9099, isPreset: false },
@@ -63,8 +63,8 @@ test("Kafka's voters are the brokers that belong together", async () => {
   expect(await problemOf(secret)).toContain('listener CONTROLLER requires SSL')
 })
 
-test('a single controller of Kafka is this broker, unless it only has the other role', async () => {
-  const single = { ...OF_KAFKA, 'controller.quorum.bootstrap.servers': 'localhost:9099' }
+test('a single Kafka controller is this broker, unless this one has only the broker role', async () => {
+  const single = { ...KAFKA_SETTINGS, 'controller.quorum.bootstrap.servers': 'localhost:9099' }
   expect(await load(single)).toMatchObject({ seeds: [], listener: { port: 9099, isPreset: true } })
   expect(await load({ ...single, 'process.roles': 'broker' })).toMatchObject({ seeds: ['localhost:9099'] })
 })
@@ -76,7 +76,7 @@ test.each([
   ['controller.quorum.voters', '1@localhost:9099', ['localhost:9099']],
   ['controller.quorum.voters', '2@a:9099', []]
 ])('the single entry %s=%s is a seed unless it is this broker', async (name, entry, seeds) => {
-  const flags = { ...OF_KAFKA, 'advertised.listeners': 'PLAINTEXT://me:9092', [name]: entry }
+  const flags = { ...KAFKA_SETTINGS, 'advertised.listeners': 'PLAINTEXT://me:9092', [name]: entry }
   expect((await load(flags)).seeds).toEqual(seeds)
 })
 
@@ -84,10 +84,10 @@ test.each([
   ['127.0.0.1:9093', { listeners: 'PLAINTEXT://127.0.0.1:9092' }, false],
   ['127.0.0.1:9093', { listeners: 'PLAINTEXT://127.0.0.1:9192' }, true],
   ['localhost:9093', { listeners: 'PLAINTEXT://127.0.0.2:9092' }, true],
-  ['localhost:9093', { ...OF_KAFKA, listeners: 'PLAINTEXT://127.0.0.1:9192' }, false],
-  ['localhost:9093', { ...OF_KAFKA, listeners: 'PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093' }, false],
-  ['localhost:9093', { ...OF_KAFKA, listeners: 'PLAINTEXT://:9092,CONTROLLER://10.0.0.5:9093' }, false],
-  ['127.0.0.1:9093', { ...OF_KAFKA, listeners: 'PLAINTEXT://127.0.0.2:9092,CONTROLLER://127.0.0.2:9093' }, true]
+  ['localhost:9093', { ...KAFKA_SETTINGS, listeners: 'PLAINTEXT://127.0.0.1:9192' }, false],
+  ['localhost:9093', { ...KAFKA_SETTINGS, listeners: 'PLAINTEXT://:9092,CONTROLLER://127.0.0.1:9093' }, false],
+  ['localhost:9093', { ...KAFKA_SETTINGS, listeners: 'PLAINTEXT://:9092,CONTROLLER://10.0.0.5:9093' }, false],
+  ['127.0.0.1:9093', { ...KAFKA_SETTINGS, listeners: 'PLAINTEXT://127.0.0.2:9092,CONTROLLER://127.0.0.2:9093' }, true]
 ])('brokers on one machine tell whether bootstrap server %s is another broker: %j', async (entry, flags, isSeed) => {
   const { seeds } = await load({ ...flags, 'controller.quorum.bootstrap.servers': entry })
   expect(seeds).toEqual(isSeed ? [entry] : [])
@@ -101,19 +101,19 @@ test.each([
 ])(
   'bootstrap server %s needs a handshake if several brokers could take it for their own: %j',
   async (entry, flags, needs) => {
-    const { presumedSelf } = await load({ ...OF_KAFKA, ...flags, 'controller.quorum.bootstrap.servers': entry })
+    const { presumedSelf } = await load({ ...KAFKA_SETTINGS, ...flags, 'controller.quorum.bootstrap.servers': entry })
     expect(presumedSelf?.seeds).toEqual(needs ? [entry] : undefined)
   }
 )
 
-const VOTERS = { ...OF_KAFKA, 'controller.quorum.voters': '1@a:9099,2@b:9099' }
+const VOTERS = { ...KAFKA_SETTINGS, 'controller.quorum.voters': '1@a:9099,2@b:9099' }
 
 test.each([
   [{ ...VOTERS, 'cluster.join': 'c' }, /no effect here: controller.quorum.voters$/],
   [{ ...VOTERS, 'controller.quorum.bootstrap.servers': 'c' }, /no effect here: controller.quorum.bootstrap.servers$/],
   [{ ...VOTERS, 'cluster.listener': ':7000' }, /^controller.quorum.voters has b:9099 .* port 7000/],
   [
-    { ...OF_KAFKA, 'controller.quorum.bootstrap.servers': 'a' },
+    { ...KAFKA_SETTINGS, 'controller.quorum.bootstrap.servers': 'a' },
     /^controller.quorum.bootstrap.servers names one broker/
   ],
   [{ 'cluster.listener': 'none', 'cluster.advertised.listener': 'me' }, /no effect.*: cluster.advertised.listener$/],

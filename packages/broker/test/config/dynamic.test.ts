@@ -13,8 +13,8 @@ function load(flags: Record<string, string> = {}): Promise<Config> {
   return loadConfig({ flags })
 }
 
-describe('values in force', () => {
-  test('dynamic of the broker, dynamic of all, static, default', async () => {
+describe('effective values', () => {
+  test('the precedence is dynamic per-broker, dynamic cluster-wide, static, default', async () => {
     const config = await load({ 'message.max.bytes': '1' })
     const inForce = (dynamic: DynamicLayers): number => effectiveValues(config, dynamic)['message.max.bytes']
     expect(inForce(layers({ 'message.max.bytes': '3' }, { 'message.max.bytes': '2' }))).toBe(3)
@@ -23,7 +23,7 @@ describe('values in force', () => {
     expect(effectiveValues(await load(), layers())['message.max.bytes']).toBe(1_048_588)
   })
 
-  test('what cannot be read or may not change counts as not set', async () => {
+  test('a stored value that is unparsable or not dynamic counts as unset', async () => {
     const config = await load()
     const dynamic = layers({ 'message.max.bytes': 'x', 'num.partitions': '9' }, { 'message.max.bytes': '2' })
     const values = effectiveValues(config, dynamic)
@@ -33,7 +33,7 @@ describe('values in force', () => {
   })
 })
 
-describe('what may change at run time', () => {
+describe('dynamic changes', () => {
   test.each([
     ['log.retention.ms', '5', null],
     ['log.retention.ms', null, null],
@@ -46,7 +46,7 @@ describe('what may change at run time', () => {
     expect(dynamicProblem(name, text)).toBe(problem)
   })
 
-  test('all settings of a resource are judged together', () => {
+  test('all settings of a resource are validated together', () => {
     expect(overridesProblem('broker', new Map([['log.retention.ms', '5']]))).toBeNull()
     expect(overridesProblem('broker', new Map([['node.id', '5']]))).toContain('cannot be changed')
     expect(overridesProblem('topic', new Map([['retention.ms', '5']]))).toBeNull()
@@ -54,8 +54,8 @@ describe('what may change at run time', () => {
   })
 })
 
-describe('as the protocol shows them', () => {
-  test('a broker setting with every place that gives it a value', async () => {
+describe('descriptions', () => {
+  test('a broker setting has a synonym for each source', async () => {
     const config = await load({ 'message.max.bytes': '2000', 'node.id': '3' })
     const dynamic = layers({ 'message.max.bytes': '4000' }, { 'message.max.bytes': '3000' })
     const rows = describeBroker(config, dynamic)
@@ -103,7 +103,7 @@ describe('as the protocol shows them', () => {
     })
   })
 
-  test('settings that only topics have show their own default; own ones that cannot be read do not count', async () => {
+  test('topic-only settings show their own default, and unparsable overrides are ignored', async () => {
     const defaults = describeTopicDefaults(await load(), layers())
     expect(describeTopic(defaults, new Map())).toBe(defaults)
     const rows = describeTopic(defaults, new Map([['segment.ms', 'x']]))

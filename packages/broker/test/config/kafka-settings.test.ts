@@ -57,7 +57,7 @@ log.retention.hours=168
     expect(both.notes[0]).toContain('log.dir (server.properties line 1) is overridden by log.dirs')
   })
 
-  test('that was extended at its end', async () => {
+  test('with overrides appended at its end', async () => {
     const { values, notes } = await load('num.partitions=1\nnum.partitions=6')
     expect(values['num.partitions']).toBe(6)
     expect(notes).toEqual([
@@ -71,14 +71,14 @@ test.each([
   ['sasl.kerberos.service.name=kafka', 'sasl.kerberos.service.name', 'Kerberos or delegation tokens'],
   ['principal.builder.class=a.b.C', 'principal.builder.class', 'a custom authentication class'],
   ['process.roles=controller', 'process.roles', 'a controller-only node']
-])('%s promises what this broker does not do', async (text, names, promise) => {
+])('%s requires an unsupported feature', async (text, names, promise) => {
   const problems = await problemsOf(text)
   expect(problems).toHaveLength(1)
   expect(problems[0]).toContain(`${names} (server.properties line 1)`)
   expect(problems[0]).toContain(`requires ${promise}, which this broker does not support`)
 })
 
-test('settings without an effect are shown, secrets apart, and cannot be changed', async () => {
+test('ignored settings are described without their secrets, and are read-only', async () => {
   const config = await load('num.io.threads=8\npassword.encoder.secret=abc')
   const rows = describeBroker(config, { broker: new Map(), clusterDefault: new Map() })
   expect(rows.map(({ name }) => name)).toEqual(rows.map(({ name }) => name).toSorted())
@@ -92,7 +92,7 @@ test('settings without an effect are shown, secrets apart, and cannot be changed
   expect(dynamicProblem('num.io.threads', '9')).toBeNull()
 })
 
-test('what the list has is not ours, and typing errors are in none of the families', () => {
+test('no listed Kafka setting is a StreamBus setting, and typos match no ignored prefix', () => {
   expect(KAFKA_SETTING_NAMES.filter(isSettingName)).toEqual([])
   expect(KAFKA_SETTING_NAMES).toContain('replica.fetch.max.bytes')
   for (const name of ['num.io.thread', 'log.retention', 'sasl', '__proto__']) expect(isKafkaSetting(name)).toBe(false)
@@ -115,7 +115,7 @@ describe('the format of .properties files', () => {
     expect(readProperties('f', '\n\na=\\\n1\nb=2').map(({ where }) => where)).toEqual(['f line 3', 'f line 5'])
   })
 
-  test('whatever is written with escapes comes back', () => {
+  test('any escaped text round-trips', () => {
     const escaped = (text: string): string =>
       text.replace(/[^\w]/gs, unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
     fc.assert(

@@ -11,7 +11,7 @@ function keystores(config: Config, broker = NONE.broker): readonly string[] {
   return ['SSL', 'INSIDE_1'].map(name => resolveListener(config, { ...NONE, broker }, name)['ssl.keystore.location'])
 }
 
-test('what a listener has of its own wins, from a file, the environment or a running broker', async () => {
+test('a listener-prefixed setting wins, whether it is from a file, the environment or a dynamic change', async () => {
   const config = await loadConfig({
     filePath: 'server.properties',
     fileText: 'ssl.keystore.location=/all.pem\nlistener.name.ssl.ssl.keystore.location=/ssl.pem',
@@ -26,7 +26,7 @@ test('what a listener has of its own wins, from a file, the environment or a run
   ])
 })
 
-test('they are checked and described like others, and their secrets are not shown', async () => {
+test('listener-prefixed settings are validated and described, without their secrets', async () => {
   const flags = { 'listener.name.a.ssl.key.password': 'hunter2', 'listener.name.A.ssl.client.auth': 'required' }
   const rows = describeBroker(await loadConfig({ flags }), NONE)
   const found = rows.filter(({ name }) => name.startsWith('listener.name.'))

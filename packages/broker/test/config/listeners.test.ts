@@ -22,7 +22,7 @@ describe('addresses', () => {
     ['plaintext://broker-1.example.com:0', 'broker-1.example.com', 0],
     ['PLAINTEXT://[::1]:19092', '::1', 19_092],
     ['PLAINTEXT://[fe80::1%eth0]:65535', 'fe80::1%eth0', 65_535],
-    // As Kafka takes it: what follows the last colon is the port.
+    // As in Kafka, the port follows the last colon.
     ['PLAINTEXT://::1:9092', '::1', 9092],
     ['PLAINTEXT://localhost:9092/', 'localhost', 9092],
     ['127.0.0.1:9092', '127.0.0.1', 9092],
@@ -41,7 +41,7 @@ describe('addresses', () => {
     'PLAINTEXT://a b:1',
     '://host:1',
     'PLAINTEXT://host:1/path'
-  ])('%s is refused', text => {
+  ])('%s is rejected', text => {
     const { problems } = parse(text)
     expect(problems).toEqual([
       `listeners has "${text}": must be NAME://host:port, such as PLAINTEXT://127.0.0.1:9092; port 0 … 65535`
@@ -49,7 +49,7 @@ describe('addresses', () => {
   })
 
   test.each(['PLAINTEXT://:9092', 'PLAINTEXT://*:9092', ':9092', '*:9092', '9092'])(
-    '%s is every interface, and each client is told the address that it has reached',
+    '%s binds every interface, and advertises the address that the client connected to',
     text => {
       const { listeners, advertised, problems } = parse(text)
       expect(problems).toEqual([])
@@ -58,7 +58,7 @@ describe('addresses', () => {
     }
   )
 
-  test('there is at least one', () => {
+  test('at least one listener is required', () => {
     expect(parse('').problems).toEqual(['listeners is empty: set at least one, NAME://host:port'])
   })
 })
@@ -66,7 +66,7 @@ describe('addresses', () => {
 describe('advertised addresses', () => {
   const map = 'INTERNAL:PLAINTEXT, EXTERNAL:plaintext'
 
-  test('go by name and stand in the order of the listeners', () => {
+  test('are matched by name and ordered like the listeners', () => {
     const { advertised, problems } = parse(
       'INTERNAL://0.0.0.0:9092,EXTERNAL://0.0.0.0:9093',
       'EXTERNAL://kafka.example.com:443,INTERNAL://broker:9092',
@@ -88,13 +88,16 @@ describe('advertised addresses', () => {
     ])
   })
 
-  test.each(['PLAINTEXT://0.0.0.0:9092', 'PLAINTEXT://[::]:9092'])('%s alone tells clients what they reached', text => {
-    const { advertised, problems } = parse(text)
-    expect(problems).toEqual([])
-    expect(advertised).toEqual([{ host: '', port: 9092 }])
-  })
+  test.each(['PLAINTEXT://0.0.0.0:9092', 'PLAINTEXT://[::]:9092'])(
+    '%s without an advertised address advertises the one that the client connected to',
+    text => {
+      const { advertised, problems } = parse(text)
+      expect(problems).toEqual([])
+      expect(advertised).toEqual([{ host: '', port: 9092 }])
+    }
+  )
 
-  test('a preset one counts only for the listener that it fits', () => {
+  test('a default applies only to the listener with the same name and port', () => {
     const preset = (listeners: string): unknown =>
       parse(listeners, 'PLAINTEXT://localhost:9092', map, { isPreset: true }).advertised
     expect(preset('PLAINTEXT://:9092')).toEqual([{ host: 'localhost', port: 9092 }])
@@ -102,14 +105,14 @@ describe('advertised addresses', () => {
     expect(preset('INTERNAL://broker:9092')).toEqual([{ host: 'broker', port: 9092 }])
   })
 
-  test('every interface is no address to advertise either', () => {
+  test('a wildcard address cannot be advertised', () => {
     const { problems } = parse('PLAINTEXT://0.0.0.0:9092', 'PLAINTEXT://0.0.0.0:9092')
     expect(problems[0]).toMatch(
       /^advertised\.listeners has PLAINTEXT:\/\/0\.0\.0\.0:9092, an address that clients cannot/
     )
   })
 
-  test('one without a listener is refused', () => {
+  test('one without a listener is rejected', () => {
     expect(parse('PLAINTEXT://a:1', 'OTHER://b:2').problems).toEqual([
       'advertised.listeners has OTHER, which is not in listeners: add it there, or remove it here'
     ])
@@ -130,7 +133,7 @@ describe('names and protocols', () => {
     expect(protocols).toEqual(['SSL', 'PLAINTEXT', 'SASL_SSL'])
   })
 
-  test('what is mapped and not used is fine; a protocol that does not exist is not', () => {
+  test('an unused map entry is allowed, and an unknown protocol is not', () => {
     expect(parse('PLAINTEXT://a:1', '', 'PLAINTEXT:PLAINTEXT,SSL:SSL').problems).toEqual([])
     expect(parse('PLAINTEXT://a:1', '', 'INSIDE:TLS').problems).toEqual([
       'listener.security.protocol.map has "INSIDE:TLS": must be NAME:PROTOCOL with ' +
@@ -145,7 +148,7 @@ describe('names and protocols', () => {
     expect(listeners).toEqual([{ name: 'PLAINTEXT', host: 'a', port: 1 }])
   })
 
-  test('names and ports are used once, free ports apart', () => {
+  test('names and ports must be unique, except for port 0', () => {
     expect(parse('PLAINTEXT://a:1,PLAINTEXT://b:2').problems).toEqual([
       'listeners has PLAINTEXT twice: give each listener a unique name'
     ])

@@ -16,7 +16,7 @@ async function problemsOf(input: ConfigInput): Promise<readonly string[]> {
 }
 
 describe('sources', () => {
-  test('nothing given is a broker for one machine', async () => {
+  test('the defaults configure a local broker', async () => {
     const config = await loadConfig({})
     expect(config.listeners).toEqual([{ name: 'PLAINTEXT', host: '127.0.0.1', port: 9092 }])
     expect(config.advertised).toEqual([{ host: '127.0.0.1', port: 9092 }])
@@ -99,7 +99,7 @@ log.cleaner.min.cleanable.ratio: 0.25
 })
 
 describe('errors', () => {
-  test('all of them come at once, from every source, also for values that are overridden', async () => {
+  test('are reported together, from every source, even for overridden values', async () => {
     const problems = await problemsOf({
       filePath: 'b.yaml',
       fileText: 'num.partitions: zero\nlog.retentoin.ms: 5\ncluster.id:\nlisteners: nonsense\nlog.segment.bytes: 2048',
@@ -193,14 +193,14 @@ describe('the admin listener', () => {
     expect(adminListener).toEqual({ isTls: false, ...address })
   })
 
-  test.each(['host', 'host:x', 'host:65536', 'ftp://h:1', '::1'])('%s is refused', async text => {
+  test.each(['host', 'host:x', 'host:65536', 'ftp://h:1', '::1'])('%s is rejected', async text => {
     expect(await problemsOf({ flags: { 'admin.listener': text } })).toEqual([
       `admin.listener is "${text}": must be host:port, such as 127.0.0.1:8080, with https:// before it for TLS, or none; port 0 … 65535`
     ])
   })
 })
 
-test('directories are given once each, and there is one', async () => {
+test('log.dirs must not be empty or have duplicates', async () => {
   expect(await problemsOf({ flags: { 'log.dirs': '/a,/b,/a/' } })).toEqual([
     'log.dirs has /a/ twice: list each directory once'
   ])
@@ -210,7 +210,7 @@ test('directories are given once each, and there is one', async () => {
   expect(await problemsOf({ flags: { 'log.dirs': ' , ' } })).toEqual(['log.dirs is empty: set at least one directory'])
 })
 
-test('traces are not possible without the times that metrics take', async () => {
+test('tracing requires metrics', async () => {
   const flags = { 'tracing.otlp.endpoint': 'http://h:4318' }
   expect(await problemsOf({ flags })).toEqual([])
   expect(await problemsOf({ flags: { ...flags, 'metrics.enabled': 'false' } })).toEqual([
@@ -231,13 +231,13 @@ describe('the address of a collector', () => {
     'https://host/v1/traces?key=pa55word',
     'https://host#pa55word',
     'HTTP://user:pa55word@host'
-  ])('with a secret is refused without showing it: %s', async endpoint => {
+  ])('with a secret is rejected without showing it: %s', async endpoint => {
     const problem = await problemOf(endpoint)
     expect(problem).toMatch(/^tracing\.otlp\.endpoint is ".*" \(command line\): must be .*OTEL_EXPORTER_OTLP_HEADERS/)
     expect(problem).not.toMatch(/55word|user:/)
   })
 
-  test('must be one that can be connected to', async () => {
+  test('must be a valid URL', async () => {
     expect(await problemOf('http://host:99999')).toMatch(/port 1 … 65535/)
     expect(await problemOf('https://[::1]:4318/v1/traces')).toBe('')
   })
@@ -247,7 +247,7 @@ describe('STREAMBUS_DEBUG', () => {
   const levelOf = async (environment: Record<string, string>, flags = {}): Promise<string> =>
     (await loadConfig({ environment, flags })).values['log.level']
 
-  test('is log.level=debug; only a flag is stronger', async () => {
+  test('sets log.level=debug, which only a flag overrides', async () => {
     expect(await levelOf({ STREAMBUS_DEBUG: 'true' })).toBe('debug')
     expect(await levelOf({ STREAMBUS_DEBUG: '1', STREAMBUS_LOG_LEVEL: 'error' })).toBe('debug')
     expect(await levelOf({ STREAMBUS_LOG_LEVEL: 'error', STREAMBUS_DEBUG: 'false' })).toBe('error')
@@ -255,7 +255,7 @@ describe('STREAMBUS_DEBUG', () => {
     expect(await levelOf({ STREAMBUS_DEBUG: 'true' }, { 'log.level': 'warn' })).toBe('warn')
   })
 
-  test('is true or false; a variable that is nearly it is refused as any other', async () => {
+  test('must be true or false, and a misspelt name is rejected', async () => {
     expect(await problemsOf({ environment: { STREAMBUS_DEBUG: 'verbose' } })).toEqual([
       'environment variable STREAMBUS_DEBUG is "verbose": must be true (log.level=debug) or false'
     ])

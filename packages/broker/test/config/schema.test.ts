@@ -55,7 +55,7 @@ const KAFKA_DEFAULTS: Partial<Record<SettingName, string | null>> = {
   'unclean.leader.election.enable': 'false'
 }
 
-/** What Kafka 4.3 knows as topic settings. */
+/** The topic settings of Kafka 4.3. */
 const KAFKA_TOPIC_SETTINGS = [
   'cleanup.policy',
   'compression.gzip.level',
@@ -134,7 +134,7 @@ test('the topic settings are those of Kafka, flush.policy, and those for schemas
   )
 })
 
-test('what topics inherit can be changed while the broker runs, hours and minutes apart', () => {
+test('the defaults for topics are dynamic, except those in hours and minutes', () => {
   const ancestors = Object.values(TOPIC_SETTINGS).flatMap(({ ancestors: all }) => all)
   const fixed = ancestors.filter(({ name }) => SETTINGS[name].dynamic === 'no').map(({ name }) => name)
   expect(fixed.sort()).toEqual([
@@ -150,7 +150,7 @@ test('no two settings share an environment variable', () => {
   expect(new Set(SETTING_NAMES.map(environmentName)).size).toBe(SETTING_NAMES.length)
 })
 
-test('names that every object has are no settings', () => {
+test('the properties of Object.prototype are not settings', () => {
   for (const name of ['__proto__', 'constructor', 'toString', 'hasOwnProperty']) expect(isSettingName(name)).toBe(false)
 })
 

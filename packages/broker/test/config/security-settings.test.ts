@@ -1,4 +1,4 @@
-// Every security setting, in every spelling, is either in force or rejected by name.
+// Every security setting, in every spelling, is either in effect or rejected by name.
 import { describe, expect, test } from 'vitest'
 import { dynamicProblem } from '../../src/config/dynamic.ts'
 import {
@@ -43,7 +43,7 @@ describe.each(Object.keys(LISTENER_SETTINGS) as ListenerSettingName[])('%s', nam
     ...MECHANISM_PREFIXES.map(mechanism => ({ full: `listener.name.my-app.${mechanism}.${name}`, mechanism }))
   ]
 
-  test('is in force or rejected in a file, as a flag, as a variable and as a dynamic setting', async () => {
+  test('is in effect or rejected in a file, as a flag, as a variable and as a dynamic setting', async () => {
     for (const { full, mechanism } of spellings) {
       const text = sampleOf(name, mechanism)
       const isSupported =

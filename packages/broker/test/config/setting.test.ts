@@ -39,7 +39,7 @@ describe('patterns', () => {
     ['(a{1000})'.repeat(10), 'at most 4096 are allowed'],
     ['((a{100}){100}){100}', 'its repetitions {n,m} are too large'],
     ['(a{1000})'.repeat(70), 'its repetitions {n,m} are too large']
-  ])('%j is refused, and why', (text, problem) => {
+  ])('%j is rejected with the reason', (text, problem) => {
     expect(valueOf(setting, text)).toContain(problem)
   })
 })
@@ -75,7 +75,7 @@ describe('whole numbers', () => {
     expect(valueOf(setting, '1')).toBe(1)
   })
 
-  test("Kafka's largest long is ours, and one more is refused and not rounded into it", () => {
+  test('Long.MAX_VALUE is accepted, and one more is rejected instead of rounded', () => {
     const setting = long({ default: LONG_MAX, min: 0, doc })
     expect(valueOf(setting, '9223372036854775807')).toBe(LONG_MAX)
     expect(valueOf(setting, '9007199254740993')).toBe(LONG_MAX)
@@ -92,14 +92,14 @@ describe('whole numbers', () => {
 })
 
 describe('other kinds', () => {
-  test('booleans are read in any case and nothing else is', () => {
+  test('booleans are case-insensitive, and other text is rejected', () => {
     const setting = boolean({ default: false, doc })
     expect(valueOf(setting, ' TRUE ')).toBe(true)
     expect(valueOf(setting, 'False')).toBe(false)
     for (const text of ['1', 'yes', 'on', '', 'tru']) expect(valueOf(setting, text)).toBe('must be true or false')
   })
 
-  test('doubles keep their range, and NaN is none', () => {
+  test('doubles must be in range, and NaN is rejected', () => {
     const setting = double({ default: 0.5, min: 0, max: 1, doc })
     expect(valueOf(setting, '.25')).toBe(0.25)
     expect(valueOf(setting, '1e-2')).toBe(0.01)
@@ -108,7 +108,7 @@ describe('other kinds', () => {
     }
   })
 
-  test('enumerations do not care for letter case and say what there is', () => {
+  test('enums are case-insensitive, and the error lists the values', () => {
     const setting = oneOf({ values: ['synced', 'os'], default: 'synced', doc })
     expect(valueOf(setting, ' os ')).toBe('os')
     expect(valueOf(setting, 'OS')).toBe('os')
@@ -122,13 +122,13 @@ describe('other kinds', () => {
     expect(setting.format(['a', 'b'])).toBe('a,b')
   })
 
-  test('lists can demand a form of each item', () => {
+  test('lists can require a pattern for each item', () => {
     const setting = list({ default: [], item: /^\d+:\d+$/, allowed: 'pairs', doc })
     expect(valueOf(setting, '0:1,1:2')).toEqual(['0:1', '1:2'])
     expect(valueOf(setting, '0:1,x')).toBe('must be pairs')
   })
 
-  test('lists of known values name each once', () => {
+  test('lists of known values are deduplicated', () => {
     const setting = listOf({ values: ['delete', 'compact'], default: ['delete'], doc })
     expect(valueOf(setting, 'compact, delete,compact')).toEqual(['compact', 'delete'])
     expect(valueOf(setting, '')).toEqual([])
@@ -163,7 +163,7 @@ describe('other kinds', () => {
   })
 })
 
-test('what is formatted reads back as the same value', () => {
+test('a formatted value parses to the same value', () => {
   const number = long({ default: 0, doc })
   fc.assert(
     fc.property(fc.integer({ min: -LONG_MAX, max: LONG_MAX }), value => {

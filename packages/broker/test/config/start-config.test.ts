@@ -25,10 +25,10 @@ async function problemsOf(...args: Parameters<typeof start>): Promise<readonly s
   }
 }
 
-describe('which file counts', () => {
+describe('the choice of file', () => {
   const files = { '/a.yaml': 'num.partitions: 2', '/b.yaml': 'num.partitions: 3', '/image.yaml': 'num.partitions: 9' }
 
-  test('that of --config, else that of STREAMBUS_CONFIG, else what an image brings along', async () => {
+  test('the precedence is --config, STREAMBUS_CONFIG, the defaults of the image', async () => {
     const environment = { STREAMBUS_DEFAULTS: '/image.yaml' }
     const partitions = async (more: Record<string, string>, configFile?: string): Promise<number> =>
       (await start(files, { ...environment, ...more }, configFile)).values['num.partitions']
@@ -39,7 +39,7 @@ describe('which file counts', () => {
     expect(await partitions({ STREAMBUS_CONFIG: '' })).toBe(9)
   })
 
-  test('one that cannot be read is named with whoever named it', async () => {
+  test('the error for an unreadable file names the option or variable', async () => {
     expect(await problemsOf({}, { STREAMBUS_CONFIG: '/no.yaml' })).toEqual([
       'STREAMBUS_CONFIG /no.yaml: cannot be read (ENOENT); check the path and its permissions'
     ])
@@ -47,16 +47,16 @@ describe('which file counts', () => {
     expect(await problemsOf({}, {}, ' ')).toEqual(['--config is empty: specify the path of a file'])
   })
 
-  test("the addresses that an image advertises do not outlive the user's listeners", async () => {
+  test("the image's advertised addresses do not apply to the user's listeners", async () => {
     const image = 'listeners: PLAINTEXT://:9092\nadvertised.listeners: PLAINTEXT://localhost:9092'
     const environment = { STREAMBUS_DEFAULTS: '/image.yaml' }
-    const told = async (text: string): Promise<unknown> =>
+    const reported = async (text: string): Promise<unknown> =>
       (await start({ '/image.yaml': image, '/a.yaml': text }, environment, '/a.yaml')).advertised
-    expect(await told('')).toEqual([{ host: 'localhost', port: 9092 }])
-    expect(await told('advertised.listeners: PLAINTEXT://kafka.example.com:9092')).toEqual([
+    expect(await reported('')).toEqual([{ host: 'localhost', port: 9092 }])
+    expect(await reported('advertised.listeners: PLAINTEXT://kafka.example.com:9092')).toEqual([
       { host: 'kafka.example.com', port: 9092 }
     ])
-    expect(await told('listeners: PLAINTEXT://broker:19092')).toEqual([{ host: 'broker', port: 19_092 }])
+    expect(await reported('listeners: PLAINTEXT://broker:19092')).toEqual([{ host: 'broker', port: 19_092 }])
   })
 })
 
@@ -86,7 +86,7 @@ describe('a file as editors and Windows save it', () => {
     ['a tab', 'log:\n\tdirs: /a', /^\/a\.yaml line 2 begins with a tab: use spaces$/],
     ['two documents', `${text}---\nnode.id: 1`, /^\/a\.yaml contains two YAML documents, the second from line 6/],
     ['one key twice', 'log.dirs: /a\nlog: {dirs: /b}', /^log\.dirs is set twice \(\/a\.yaml line 1, \/a\.yaml line 2\)/]
-  ])('%s is refused by name and line', async (_, content, problem) => {
+  ])('%s is rejected by name and line', async (_, content, problem) => {
     const problems = await problemsOf({ '/a.yaml': content }, {}, '/a.yaml')
     expect(problems).toHaveLength(1)
     expect(problems[0]).toMatch(problem)

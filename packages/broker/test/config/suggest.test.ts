@@ -12,7 +12,7 @@ test.each([
   expect(didYouMean(unknown, ['log.retention.ms', 'log.retention.bytes', 'num.partitions'])).toBe(suggestion)
 })
 
-test('the distance is that of the textbook, up to its limit', () => {
+test('the edit distance matches a reference implementation, up to its limit', () => {
   const textbook = (a: string, b: string): number => {
     if (a === '' || b === '') return a.length + b.length
     if (a[0] === b[0]) return textbook(a.slice(1), b.slice(1))

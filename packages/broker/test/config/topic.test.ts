@@ -15,7 +15,7 @@ function own(configs: Record<string, string>): ReadonlyMap<string, string> {
   return new Map(Object.entries(configs))
 }
 
-describe('settings in force', () => {
+describe('effective settings', () => {
   let defaults: ConfigValues
   beforeAll(async () => {
     defaults = await broker()
@@ -57,7 +57,7 @@ describe('settings in force', () => {
     })
   })
 
-  test("the topic's own win", () => {
+  test("the topic's overrides win", () => {
     const settings = topicSettings(
       own({
         'segment.bytes': '2048',
@@ -99,7 +99,7 @@ describe('settings in force', () => {
     expect(settings.log.retentionBytes).toBe(retentionMs === -1 ? -1 : 5)
   })
 
-  test('a value that cannot be read, of another version, counts as not set', () => {
+  test('an unparsable value from another version counts as unset', () => {
     expect(topicSettings(own({ 'segment.bytes': 'huge' }), defaults).log.segmentBytes).toBe(1024 ** 3)
   })
 })
@@ -114,14 +114,14 @@ test.each([
   expect(topicSettings(new Map(), await broker(flags)).log.retentionMs).toBe(retentionMs)
 })
 
-test('so do those of the segment age and its jitter', async () => {
+test('the finest unit of the segment age and its jitter wins', async () => {
   const { log } = topicSettings(new Map(), await broker({ 'log.roll.hours': '3', 'log.roll.jitter.hours': '1' }))
   expect([log.segmentMs, log.segmentJitterMs]).toEqual([3 * HOUR_MS, HOUR_MS])
   const fine = topicSettings(new Map(), await broker({ 'log.roll.ms': '9', 'log.roll.jitter.ms': '8' }))
   expect([fine.log.segmentMs, fine.log.segmentJitterMs]).toEqual([9, 8])
 })
 
-test('segments end in time for retention, unless the topic says itself when', async () => {
+test('segments roll in time for retention, unless the topic overrides the limits', async () => {
   const defaults = await broker()
   const limits = (configs: Record<string, string>) => {
     const { segmentMs, segmentBytes } = topicSettings(own(configs), defaults).log
@@ -175,14 +175,14 @@ describe('validation', () => {
     expect(validateTopicConfigs(own({ 'min.compaction.lag.ms': '5', 'max.compaction.lag.ms': '5' }))).toEqual([])
   })
 
-  test('all problems are told', () => {
+  test('all errors are reported', () => {
     expect(validateTopicConfigs(own({ nope: '1', 'segment.ms': 'x', 'retention.ms': '1' })).map(p => p.name)).toEqual([
       'nope',
       'segment.ms'
     ])
   })
 
-  test('whatever is accepted can be resolved, and nothing throws', async () => {
+  test('every accepted configuration can be resolved without throwing', async () => {
     const defaults = await broker()
     const value = fc.oneof(fc.string(), fc.integer().map(String), fc.constantFrom('delete', 'true', 'os', '-1', '*'))
     const configs = fc.dictionary(fc.oneof(fc.constantFrom(...TOPIC_SETTING_NAMES), fc.string()), value)

@@ -2,7 +2,7 @@ import { createRequire } from 'node:module'
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
 
-test('the parser of YAML files is loaded for a file, and by no other start', async () => {
+test('the YAML parser is loaded only if there is a file', async () => {
   const modules = (): number =>
     Object.keys(createRequire(import.meta.url).cache).filter(path => path.includes('/node_modules/yaml/')).length
   await loadConfig({})

@@ -1,4 +1,4 @@
-// What people write as values, in each place where they write them, and what it has to mean.
+// How the values that users write are interpreted, in each configuration source.
 import { describe, expect, test } from 'vitest'
 import { ConfigErrors } from '../../src/config/errors.ts'
 import { type Config, type ConfigInput, expandPath, loadConfig } from '../../src/config/load.ts'
@@ -12,7 +12,7 @@ async function problemOf(input: ConfigInput): Promise<string> {
   return error instanceof ConfigErrors ? error.problems.join('\n') : String(error)
 }
 
-describe('text is the text as written', () => {
+describe('strings are kept as written', () => {
   test.each([
     '01',
     '1.10',
@@ -33,13 +33,13 @@ describe('text is the text as written', () => {
     expect(values['log.dirs']).toEqual([text, '/b'])
   })
 
-  test.each(['', '~', 'null'])('%j is no value, and quotes make it one', async text => {
+  test.each(['', '~', 'null'])('%j is a value only when it is quoted', async text => {
     expect(await problemOf({ fileText: `environment: ${text}` })).toContain('environment has no value')
     expect((await loadConfig({ fileText: `environment: "${text}"` })).values.environment).toBe(text)
   })
 })
 
-describe('letter case of what there is to choose from', () => {
+describe('the letter case of enum values', () => {
   const wanted = { 'log.level': 'info', 'log.cleanup.policy': ['compact'], 'compression.type': 'gzip' }
 
   test.each<[string, ConfigInput]>([
@@ -77,7 +77,7 @@ describe('quotes around a value', () => {
     expect(await directories(text)).toEqual(['/a', '/b'])
   })
 
-  test('those inside of it stay', async () => {
+  test('quotes inside a value are kept', async () => {
     expect(await directories('/it"s')).toEqual(['/it"s'])
     const { values } = await loadConfig({ fileText: `environment: '"x"'`, flags: { 'broker.rack': 'a "b" c' } })
     expect(values).toMatchObject({ environment: '"x"', 'broker.rack': 'a "b" c' })
@@ -85,7 +85,7 @@ describe('quotes around a value', () => {
 })
 
 describe('paths', () => {
-  test('the home directory and addresses of files are taken as they are meant', async () => {
+  test('the home directory and file URLs are expanded', async () => {
     const flags = { 'log.dirs': '~/data,file:///srv/data', 'admin.tokens.file': '~/tokens' }
     const { values } = await loadConfig({ flags, environment: { HOME: '/srv/ann/' } })
     expect(values).toMatchObject({
@@ -105,7 +105,7 @@ describe('paths', () => {
     ['s3://bucket/data', 'it is a URL'],
     ['[/a]', 'it begins or ends with a bracket'],
     ['/a\nb', 'it has a line break']
-  ])('%j is refused by name', async (text, problem) => {
+  ])('%j is rejected by name', async (text, problem) => {
     expect(await problemOf({ flags: { 'log.dirs': text } })).toContain(
       `log.dirs has ${JSON.stringify(text)}: ${problem}`
     )

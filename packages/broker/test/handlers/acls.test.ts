@@ -34,7 +34,7 @@ function namesOf(plane: DataPlane, filter: Partial<Input<DescribeAclsRequest>>):
   return (body?.resources ?? []).flatMap(({ resourceName, acls }) => acls.map(() => resourceName))
 }
 
-test('rules are created once, found by filters, and deleted', async () => {
+test('ACLs are created once, found by filters, and deleted', async () => {
   const plane = await openDataPlane({ accessOf: accessWith() })
   const done = { errorCode: 0, errorMessage: null }
   expect(await create(plane, [READS_T, READS_ORDERS, READS_T])).toEqual([done, done, done])
@@ -52,9 +52,9 @@ test('rules are created once, found by filters, and deleted', async () => {
     ]
   })
   await plane.settle()
-  const [deleted, refused] = reply.body?.filterResults ?? []
+  const [deleted, rejected] = reply.body?.filterResults ?? []
   expect(deleted).toMatchObject({ errorCode: 0, matchingAcls: [{ resourceName: 't', principal: 'User:ann' }] })
-  expect(refused).toMatchObject({ errorCode: 42, matchingAcls: [] })
+  expect(rejected).toMatchObject({ errorCode: 42, matchingAcls: [] })
   expect(namesOf(plane, {})).toEqual(['orders-'])
   plane.disk.kill()
   const again = await openDataPlane({ disk: plane.disk, accessOf: accessWith() })
@@ -70,13 +70,13 @@ test.each([
   [{ principal: 'ann' }, 'principal "ann" has no type'],
   [{ host: 'db.example' }, 'host "db.example" is neither an IP address nor *'],
   [{ host: '10.0.0.0/8' }, 'neither an IP address nor *']
-])('a rule with %o is refused: %s', async (part, message) => {
+])('an ACL with %o is rejected: %s', async (part, message) => {
   const plane = await openDataPlane({ accessOf: accessWith() })
   const results = await create(plane, [{ ...READS_T, ...part }, READS_ORDERS])
   expect(results).toMatchObject([{ errorCode: 42, errorMessage: expect.stringContaining(message) }, { errorCode: 0 }])
 })
 
-test('who may not see a topic does not learn that it is there', async () => {
+test('a client without Describe does not learn that a topic exists', async () => {
   const plane = await openDataPlane({ accessOf: accessWith() })
   await plane.createTopic('t')
   await plane.createTopic('secret')

@@ -41,9 +41,9 @@ export async function call<Req, Res>(
   assert(version >= api.versions.min && version <= api.versions.max, 'only advertised versions are asked for')
   const request = recode(api, 'request', version, body) as Req
   const given = await handler.handle(request, contextOf(version, access))
-  const answer = given instanceof Encoded ? given.body : given
-  assert(typeof answer !== 'symbol', 'admin requests are answered')
-  return recode(api, 'response', version, answer) as Res
+  const response = given instanceof Encoded ? given.body : given
+  assert(typeof response !== 'symbol', 'admin requests are answered')
+  return recode(api, 'response', version, response) as Res
 }
 
 function recode<Req, Res>(

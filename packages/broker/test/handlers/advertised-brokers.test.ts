@@ -9,26 +9,26 @@ function broker(nodeId: number, isFenced = false): RegisteredBroker {
   return { nodeId, host: `h${nodeId}`, port: 9092, rack: null, epoch: 1, isStopping: false, isFenced }
 }
 
-test('clients are told of a broker for some seconds after it went, and of none that never came', () => {
+test('a fenced broker stays advertised for some seconds, unless it was never live', () => {
   const clock = new ManualClock()
   const brokers = new Map([broker(1), broker(2), broker(3, true)].map(each => [each.nodeId, each]))
   const listeners: ImageListener[] = []
   const image = { brokers } as never
-  const told = new AdvertisedBrokers({ image, onImage: listener => void listeners.push(listener) }, clock)
+  const reported = new AdvertisedBrokers({ image, onImage: listener => void listeners.push(listener) }, clock)
   const ids = (name: string | null = null, isAlone = true) => {
     const software = name === null ? null : { name, version: '1' }
-    return told.listFor({ software }, isAlone).map(({ nodeId }) => nodeId)
+    return reported.listFor({ software }, isAlone).map(({ nodeId }) => nodeId)
   }
   const set = (nodeId: number, isFenced: boolean) => {
     brokers.set(nodeId, broker(nodeId, isFenced))
-    // Listeners are called one after the other, and the first may take its time.
+    // Image listeners are called in sequence, and an earlier one may be slow.
     expect(ids()).toEqual([1, 2])
     for (const listener of listeners) void listener(new Set(), image)
   }
   expect(ids()).toEqual([1, 2])
   set(2, true)
   expect(ids()).toEqual([1, 2])
-  // Tools go to each of them.
+  // Admin tools contact every advertised broker.
   expect(ids('apache-kafka-java')).toEqual([1])
   expect(ids('apache-kafka-java', false)).toEqual([1, 2])
   expect(ids('librdkafka')).toEqual([1, 2])
@@ -40,7 +40,7 @@ test('clients are told of a broker for some seconds after it went, and of none t
   expect(ids()).toEqual([1, 2])
 })
 
-test('who has asked the wrong broker is told the leader and its address, once for each', () => {
+test('a non-leader adds the current leader to each partition, and its endpoint once', () => {
   const partitions = [
     { leader: 2, leaderEpoch: 7 },
     { leader: 1, leaderEpoch: 8 },

@@ -22,24 +22,24 @@ beforeEach(async () => {
 })
 
 describe('DescribeCluster', () => {
-  const ask = (version: number, body: Partial<DescribeClusterRequest> = {}) =>
+  const request = (version: number, body: Partial<DescribeClusterRequest> = {}) =>
     call(describeClusterHandler({ nodeId: 1, image: admin.image }), version, {
       includeClusterAuthorizedOperations: false,
       ...body
     })
 
   test.each([0, 1, 2])('version %d gives the address that this client can reach', async version => {
-    const answer = await ask(version)
-    expect(answer).toMatchObject({ errorCode: 0, errorMessage: null, clusterId: 'cluster', controllerId: 1 })
-    expect(answer.brokers).toEqual([{ brokerId: 1, host: 'me', port: 1234, rack: null, isFenced: false }])
-    expect(answer.clusterAuthorizedOperations).toBe(-2_147_483_648)
+    const response = await request(version)
+    expect(response).toMatchObject({ errorCode: 0, errorMessage: null, clusterId: 'cluster', controllerId: 1 })
+    expect(response.brokers).toEqual([{ brokerId: 1, host: 'me', port: 1234, rack: null, isFenced: false }])
+    expect(response.clusterAuthorizedOperations).toBe(-2_147_483_648)
   })
 
-  test('another broker has the address of the listener that was asked', async () => {
+  test("another broker is described with its address for the client's listener", async () => {
     const of = { nodeId: 2, host: 'outside', port: 1, rack: null, isClean: true, clusterId: 'cluster' }
     const other = async (endpoints?: Record<string, { host: string; port: number }>) => {
       await admin.cluster.register({ ...of, ...(endpoints && { endpoints }) })
-      const { brokers } = await ask(2, { includeFencedBrokers: true })
+      const { brokers } = await request(2, { includeFencedBrokers: true })
       return brokers.find(({ brokerId }) => brokerId === 2)
     }
     expect(await other()).toMatchObject({ host: 'outside', port: 1 })
@@ -47,26 +47,26 @@ describe('DescribeCluster', () => {
     expect(await other(endpoints)).toMatchObject({ host: 'inside', port: 2 })
   })
 
-  test('what may be done is told when asked', async () => {
-    const { clusterAuthorizedOperations } = await ask(2, { includeClusterAuthorizedOperations: true })
+  test('authorized operations are included on request', async () => {
+    const { clusterAuthorizedOperations } = await request(2, { includeClusterAuthorizedOperations: true })
     expect(clusterAuthorizedOperations).toBe(0b1_1111_1010_0000 & ~(1 << 6))
   })
 
   test('controllers have no listener of their own', async () => {
-    expect(await ask(1, { endpointType: 2 })).toMatchObject({ errorCode: 115, brokers: [] })
-    expect(await ask(1, { endpointType: 7 })).toMatchObject({ errorCode: 42, brokers: [] })
+    expect(await request(1, { endpointType: 2 })).toMatchObject({ errorCode: 115, brokers: [] })
+    expect(await request(1, { endpointType: 7 })).toMatchObject({ errorCode: 42, brokers: [] })
   })
 })
 
 describe('DescribeQuorum', () => {
-  const ask = (version: number, topicName = '__cluster_metadata', partitionIndex = 0) => {
+  const request = (version: number, topicName = '__cluster_metadata', partitionIndex = 0) => {
     const quorumAdmin = new QuorumAdmin({ quorum: admin.log, clock: admin.clock, heardMs: () => null })
     const handler = describeQuorumHandler({ nodeId: 1, image: admin.image, quorumAdmin })
     return call(handler, version, { topics: [{ topicName, partitions: [{ partitionIndex }] }] })
   }
 
-  test.each([0, 1, 2])('version %d tells who leads and how far the log is', async version => {
-    const { errorCode, topics, nodes } = await ask(version)
+  test.each([0, 1, 2])('version %d reports the leader and the log end offsets', async version => {
+    const { errorCode, topics, nodes } = await request(version)
     const { term, lastIndex } = admin.log.status
     const leader = { leaderId: 1, leaderEpoch: term, highWatermark: lastIndex + 1 }
     expect([errorCode, topics[0]?.partitions[0]]).toMatchObject([0, { errorCode: 0, ...leader, observers: [] }])
@@ -83,37 +83,34 @@ describe('DescribeQuorum', () => {
     ['another topic', 'orders', 0],
     ['another partition', '__cluster_metadata', 1]
   ])('%s has no quorum', async (_, topic, partition) => {
-    const { topics } = await ask(2, topic, partition)
+    const { topics } = await request(2, topic, partition)
     expect(topics[0]?.partitions).toMatchObject([{ partitionIndex: partition, errorCode: 3, leaderId: -1 }])
   })
 })
 
-test.each([1, 2, 3])(
-  'without an authorizer access rules are switched off, which clients know how to take: v%d',
-  async version => {
-    const off = { errorCode: 54, errorMessage: 'No Authorizer is configured.' }
-    const none = { controller: (await openAdmin()).controller, hasAuthorizer: false }
-    const where = { operation: 1, permissionType: 1 }
-    const filter = {
-      resourceTypeFilter: 1,
-      resourceNameFilter: null,
-      principalFilter: null,
-      hostFilter: null,
-      ...where
-    }
-    const rule = { resourceType: 2, resourceName: 't', principal: 'User:a', host: '*', ...where }
-    expect(await call(describeAclsHandler(none), version, filter)).toMatchObject({ ...off, resources: [] })
-    expect((await call(createAclsHandler(none), version, { creations: [rule, rule] })).results).toEqual([off, off])
-    const { filterResults } = await call(deleteAclsHandler(none), version, { filters: [filter] })
-    expect(filterResults).toEqual([{ ...off, matchingAcls: [] }])
+test.each([1, 2, 3])('without an authorizer the ACL APIs return SECURITY_DISABLED: v%d', async version => {
+  const off = { errorCode: 54, errorMessage: 'No Authorizer is configured.' }
+  const none = { controller: (await openAdmin()).controller, hasAuthorizer: false }
+  const where = { operation: 1, permissionType: 1 }
+  const filter = {
+    resourceTypeFilter: 1,
+    resourceNameFilter: null,
+    principalFilter: null,
+    hostFilter: null,
+    ...where
   }
-)
+  const rule = { resourceType: 2, resourceName: 't', principal: 'User:a', host: '*', ...where }
+  expect(await call(describeAclsHandler(none), version, filter)).toMatchObject({ ...off, resources: [] })
+  expect((await call(createAclsHandler(none), version, { creations: [rule, rule] })).results).toEqual([off, off])
+  const { filterResults } = await call(deleteAclsHandler(none), version, { filters: [filter] })
+  expect(filterResults).toEqual([{ ...off, matchingAcls: [] }])
+})
 
 test.each([3, 4, 5])(
-  'ApiVersions v%d says which Kafka we are like, and lists no feature that is not served',
+  'ApiVersions v%d reports the compatible Kafka version, and only supported features',
   async version => {
     const client = { clientSoftwareName: 'test', clientSoftwareVersion: '1' }
-    const answer = await call(
+    const response = await call(
       apiVersionsHandler({
         nodeId: 1,
         image: { clusterId: 'cluster' } as never,
@@ -124,14 +121,14 @@ test.each([3, 4, 5])(
       version,
       client
     )
-    expect(answer.finalizedFeatures).toEqual([
+    expect(response.finalizedFeatures).toEqual([
       { name: 'metadata.version', maxVersionLevel: 25, minVersionLevel: 25 },
       { name: 'group.version', maxVersionLevel: 1, minVersionLevel: 1 },
       { name: 'transaction.version', maxVersionLevel: 2, minVersionLevel: 2 }
     ])
-    expect(answer.finalizedFeaturesEpoch).toBe(7)
+    expect(response.finalizedFeaturesEpoch).toBe(7)
     // Clients from before v4 fail on a feature that begins at 0.
-    expect(answer.supportedFeatures.map(({ minVersion }) => minVersion)).toEqual(version === 3 ? [25] : [25, 0, 0, 0])
+    expect(response.supportedFeatures.map(({ minVersion }) => minVersion)).toEqual(version === 3 ? [25] : [25, 0, 0, 0])
   }
 )
 
@@ -153,10 +150,10 @@ describe('DescribeLogDirs', () => {
     },
     { path: '/b', errorCode: 56, totalBytes: -1, usableBytes: -1, partitions: [] }
   ]
-  const ask = (version: number, topics: { topic: string; partitions: number[] }[] | null) =>
+  const request = (version: number, topics: { topic: string; partitions: number[] }[] | null) =>
     call(describeLogDirsHandler({ logDirs: () => views }), version, { topics })
   const found = async (topics: { topic: string; partitions: number[] }[] | null) => {
-    const { results } = await ask(4, topics)
+    const { results } = await request(4, topics)
     return results[0]?.topics.map(({ name, partitions }) => [
       name,
       partitions.map(({ partitionIndex }) => partitionIndex)
@@ -164,7 +161,7 @@ describe('DescribeLogDirs', () => {
   }
 
   test.each([1, 2, 3, 4, 5])('version %d shows every directory and every partition', async version => {
-    const { results, errorCode } = await ask(version, null)
+    const { results, errorCode } = await request(version, null)
     expect(errorCode).toBe(0)
     expect(results.map(({ logDir, errorCode: code }) => [logDir, code])).toEqual([
       ['/a', 0],
@@ -178,7 +175,7 @@ describe('DescribeLogDirs', () => {
     expect([results[0]?.totalBytes, results[0]?.usableBytes]).toEqual(version >= 4 ? [100, 40] : [-1, -1])
   })
 
-  test('only what was asked for', async () => {
+  test('only the requested partitions are shown', async () => {
     expect(await found([{ topic: 't', partitions: [1, 7] }])).toEqual([['t', [1]]])
     expect(
       await found([
@@ -220,7 +217,7 @@ describe('DeleteRecords', () => {
       })
     ]
   ])
-  const ask = async (version: number, topic: string, wanted: [partitionIndex: number, offset: number][]) => {
+  const request = async (version: number, topic: string, wanted: [partitionIndex: number, offset: number][]) => {
     const handler = deleteRecordsHandler({
       controller: admin.controller,
       clock: admin.clock,
@@ -233,13 +230,13 @@ describe('DeleteRecords', () => {
       isOnlyCompacted: name => name === 'compacted'
     })
     const body = wanted.map(([partitionIndex, offset]) => ({ partitionIndex, offset }))
-    const answer = await call(handler, version, { topics: [{ name: topic, partitions: body }], timeoutMs: 1000 })
-    return answer.topics[0]?.partitions.map(({ lowWatermark, errorCode }) => [lowWatermark, errorCode])
+    const response = await call(handler, version, { topics: [{ name: topic, partitions: body }], timeoutMs: 1000 })
+    return response.topics[0]?.partitions.map(({ lowWatermark, errorCode }) => [lowWatermark, errorCode])
   }
 
-  test.each([0, 1, 2])('version %d: the new start, or why not, for each partition', async version => {
+  test.each([0, 1, 2])('version %d returns the new log start offset or an error for each partition', async version => {
     expect(
-      await ask(version, 't', [
+      await request(version, 't', [
         [0, 5],
         [0, -1],
         [1, 10],
@@ -259,9 +256,9 @@ describe('DeleteRecords', () => {
     ])
   })
 
-  test('a topic that is compacted only keeps its records', async () => {
-    expect(await ask(2, 'compacted', [[0, 5]])).toEqual([[-1, 44]])
-    expect(await ask(2, 'unknown', [[0, 5]])).toEqual([[-1, 3]])
+  test('a topic with only the compact policy keeps its records', async () => {
+    expect(await request(2, 'compacted', [[0, 5]])).toEqual([[-1, 44]])
+    expect(await request(2, 'unknown', [[0, 5]])).toEqual([[-1, 3]])
   })
 })
 
@@ -271,7 +268,7 @@ describe('DescribeTopicPartitions', () => {
     readonly limit?: number
     readonly cursor?: { topicName: string; partitionIndex: number } | null
   }
-  const ask = ({ topics = [], limit = 2000, cursor = null }: Page = {}) => {
+  const request = ({ topics = [], limit = 2000, cursor = null }: Page = {}) => {
     const handler = describeTopicPartitionsHandler({
       image: admin.image,
       partitions: { isOffline: (topic: string, index: number) => topic === 't' && index === 1 } as never
@@ -279,13 +276,13 @@ describe('DescribeTopicPartitions', () => {
     const body = { topics: topics.map(name => ({ name })), responsePartitionLimit: limit, cursor }
     return call(handler, 0, body)
   }
-  const shown = ({ topics }: Awaited<ReturnType<typeof ask>>) =>
+  const shown = ({ topics }: Awaited<ReturnType<typeof request>>) =>
     topics.flatMap(({ name, errorCode, partitions }) =>
       errorCode === 0 ? partitions.map(({ partitionIndex }) => `${name}-${partitionIndex}`) : [`${name}: ${errorCode}`]
     )
 
   test('a topic with its partitions, one of them offline', async () => {
-    const { topics, nextCursor } = await ask({ topics: ['t'] })
+    const { topics, nextCursor } = await request({ topics: ['t'] })
     expect(nextCursor).toBeNull()
     expect(topics).toMatchObject([
       { errorCode: 0, name: 't', topicId: admin.image.topicByName('t')?.id, isInternal: false }
@@ -307,21 +304,21 @@ describe('DescribeTopicPartitions', () => {
     ])
   })
 
-  test('a partition whose only replica is away, which may lead as soon as it is back', async () => {
+  test('a partition whose only replica is fenced lists it as an eligible leader', async () => {
     await admin.cluster.register({ nodeId: 2, host: 'h', port: 1, rack: null, isClean: true, clusterId: 'cluster' })
     await admin.cluster.changeBroker({ nodeId: 1, isFenced: true, isStopping: false })
-    const { topics } = await ask({ topics: ['t'] })
+    const { topics } = await request({ topics: ['t'] })
     const gone = { errorCode: 5, leaderId: -1, isrNodes: [], eligibleLeaderReplicas: [1], offlineReplicas: [1] }
     expect(topics[0]?.partitions[0]).toMatchObject(gone)
   })
 
-  test('unknown and impossible names, and names given twice', async () => {
-    expect(shown(await ask({ topics: ['u', 'a/b', 't', 't'] }))).toEqual(['a/b: 17', 't-0', 't-1', 'u: 3'])
+  test('unknown, invalid and duplicate names', async () => {
+    expect(shown(await request({ topics: ['u', 'a/b', 't', 't'] }))).toEqual(['a/b: 17', 't-0', 't-1', 'u: 3'])
   })
 
   test('all topics, in order of names', async () => {
     await admin.controller.createTopics([wish('z'), wish('a')], { validateOnly: false })
-    expect(shown(await ask())).toEqual(['a-0', 'a-1', 't-0', 't-1', 'z-0', 'z-1'])
+    expect(shown(await request())).toEqual(['a-0', 'a-1', 't-0', 't-1', 'z-0', 'z-1'])
   })
 
   test.each([
@@ -329,31 +326,36 @@ describe('DescribeTopicPartitions', () => {
     ['a negative partition', { topics: ['t'], cursor: { topicName: 't', partitionIndex: -1 } }, ['t: 42']],
     ['a negative partition of any', { cursor: { topicName: 't', partitionIndex: -1 } }, ['t: 42']]
   ])('a cursor with %s', async (_, page, expected) => {
-    expect(shown(await ask(page))).toEqual(expected)
+    expect(shown(await request(page))).toEqual(expected)
   })
 
-  test('a topic that went between two pages is no obstacle', async () => {
+  test('a topic may be deleted between two pages', async () => {
     await admin.controller.createTopics([wish('z')], { validateOnly: false })
-    expect(shown(await ask({ cursor: { topicName: 'gone', partitionIndex: 3 } }))).toEqual(['t-0', 't-1', 'z-0', 'z-1'])
-    expect(shown(await ask({ cursor: { topicName: 't', partitionIndex: 7 } }))).toEqual(['z-0', 'z-1'])
+    expect(shown(await request({ cursor: { topicName: 'gone', partitionIndex: 3 } }))).toEqual([
+      't-0',
+      't-1',
+      'z-0',
+      'z-1'
+    ])
+    expect(shown(await request({ cursor: { topicName: 't', partitionIndex: 7 } }))).toEqual(['z-0', 'z-1'])
   })
 
   test('pages of any size add up to everything, once, in order', async () => {
     const counts = [3, 1, 5, 2]
     const topics = counts.map((partitionCount, i) => wish(`p${i}`, { partitionCount }))
     await admin.controller.createTopics(topics, { validateOnly: false })
-    const everything = shown(await ask())
+    const everything = shown(await request())
     expect(everything).toHaveLength(13)
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: -1, max: 15 }), async limit => {
         const seen: string[] = []
         let cursor: Page['cursor'] = null
         do {
-          const answer = await ask({ limit, cursor })
-          const rows = shown(answer)
+          const response = await request({ limit, cursor })
+          const rows = shown(response)
           expect(rows.length).toBeLessThanOrEqual(Math.max(limit, 1))
           seen.push(...rows)
-          cursor = answer.nextCursor
+          cursor = response.nextCursor
         } while (cursor !== null)
         expect(seen).toEqual(everything)
       })

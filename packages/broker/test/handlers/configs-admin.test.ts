@@ -46,7 +46,7 @@ async function valueOf(options: Described & { readonly key: string }): Promise<s
 
 describe('DescribeConfigs', () => {
   test.each([1, 2, 3, 4])(
-    'version %d shows every topic setting, with sources and nothing that was not asked',
+    'version %d shows every topic setting with its source, and no optional fields',
     async version => {
       const { configs, errorCode } = await describeOne({ version })
       expect(errorCode).toBe(0)
@@ -66,7 +66,7 @@ describe('DescribeConfigs', () => {
     }
   )
 
-  test('synonyms and documentation when asked', async () => {
+  test('synonyms and documentation on request', async () => {
     const { configs } = await describeOne({ keys: ['retention.ms'], synonyms: true, docs: true })
     expect(configs[0]?.synonyms).toEqual([
       { name: 'retention.ms', value: '5', source: 1 },
@@ -114,7 +114,7 @@ describe('DescribeConfigs', () => {
     ])
   })
 
-  test('a sensitive value is null wherever it would stand', async () => {
+  test('a sensitive value is null everywhere', async () => {
     const secret = {
       name: 'secret',
       value: 'hunter2',
@@ -135,9 +135,9 @@ describe('DescribeConfigs', () => {
         includeSynonyms: true,
         includeDocumentation: true
       }
-      const answer = await call(describeConfigsHandler({ ...dependencies(), configs }), 4, body)
-      expect(answer.results[0]?.configs[0]).toMatchObject({ name: 'secret', value: null, isSensitive: true })
-      expect(JSON.stringify(answer)).not.toContain('hunter2')
+      const response = await call(describeConfigsHandler({ ...dependencies(), configs }), 4, body)
+      expect(response.results[0]?.configs[0]).toMatchObject({ name: 'secret', value: null, isSensitive: true })
+      expect(JSON.stringify(response)).not.toContain('hunter2')
     }
   })
 })
@@ -148,15 +148,15 @@ async function alterOne(operations: readonly Operation[], options: Described & {
   const { type = TOPIC, name = 't', version = 1, validateOnly = false } = options
   const configs = operations.map(([configOperation, key, value]) => ({ name: key, configOperation, value }))
   const resources = [{ resourceType: type, resourceName: name, configs }]
-  const answer = await call(incrementalAlterConfigsHandler(dependencies()), version, { resources, validateOnly })
-  expect(answer.responses).toHaveLength(1)
-  return answer.responses[0] as (typeof answer.responses)[number]
+  const response = await call(incrementalAlterConfigsHandler(dependencies()), version, { resources, validateOnly })
+  expect(response.responses).toHaveLength(1)
+  return response.responses[0] as (typeof response.responses)[number]
 }
 
 describe('IncrementalAlterConfigs', () => {
-  test.each([0, 1])('version %d sets and takes back single keys, and leaves the others', async version => {
-    const answer = await alterOne([[SET, 'segment.ms', '9']], { version })
-    expect(answer).toEqual({ errorCode: 0, errorMessage: null, resourceType: TOPIC, resourceName: 't' })
+  test.each([0, 1])('version %d sets and deletes single keys, and leaves the others', async version => {
+    const response = await alterOne([[SET, 'segment.ms', '9']], { version })
+    expect(response).toEqual({ errorCode: 0, errorMessage: null, resourceType: TOPIC, resourceName: 't' })
     expect(await valueOf({ key: 'segment.ms' })).toBe('9')
     expect(await valueOf({ key: 'retention.ms' })).toBe('5')
     await alterOne([[DELETE, 'retention.ms', null]], { version })
@@ -164,7 +164,7 @@ describe('IncrementalAlterConfigs', () => {
     expect(await valueOf({ key: 'segment.ms' })).toBe('9')
   })
 
-  test('lists grow and shrink, from what the broker has', async () => {
+  test('append and subtract start from the default of the broker', async () => {
     await alterOne([[APPEND, 'cleanup.policy', 'compact']])
     expect(await valueOf({ key: 'cleanup.policy' })).toBe('delete,compact')
     await alterOne([[APPEND, 'cleanup.policy', 'compact, delete']])
@@ -184,7 +184,7 @@ describe('IncrementalAlterConfigs', () => {
   test.each([
     ['a topic', TOPIC, 't', 'segment.ms'],
     ['a broker', BROKER, '1', 'log.roll.ms']
-  ])('what %s does not have is taken back without an error, among other changes', async (_, type, name, key) => {
+  ])('deleting a setting that %s does not have succeeds, among other changes', async (_, type, name, key) => {
     const changes: Operation[] = [
       [SET, key, '77777'],
       [DELETE, 'message.downconversion.enable', null],
@@ -231,10 +231,10 @@ describe('IncrementalAlterConfigs', () => {
       40,
       'must be at most max.compaction.lag.ms'
     ]
-  ])('%s is refused as a whole', async (_, operations, errorCode, message) => {
-    const answer = await alterOne(operations)
-    expect(answer.errorCode).toBe(errorCode)
-    expect(answer.errorMessage).toContain(message)
+  ])('%s is rejected as a whole', async (_, operations, errorCode, message) => {
+    const response = await alterOne(operations)
+    expect(response.errorCode).toBe(errorCode)
+    expect(response.errorMessage).toContain(message)
     expect([...admin.image.configsOf('topic', 't')]).toEqual([['retention.ms', '5']])
   })
 
@@ -246,7 +246,7 @@ describe('IncrementalAlterConfigs', () => {
     expect((await alterOne([[SET, 'segment.ms', '9']], options)).errorCode).toBe(errorCode)
   })
 
-  test('broker settings: own over those of all, only what may change, and topics follow', async () => {
+  test('per-broker settings override cluster-wide ones, must be dynamic, and are inherited by topics', async () => {
     const ofBroker = { type: BROKER, name: '1' }
     const ofAll = { type: BROKER, name: '' }
     expect((await alterOne([[SET, 'log.retention.bytes', '20']], ofAll)).errorCode).toBe(0)
@@ -268,7 +268,7 @@ describe('IncrementalAlterConfigs', () => {
     }
   })
 
-  test('each resource is answered by itself, and one named twice is not changed', async () => {
+  test('each resource has its own result, and a duplicate is not changed', async () => {
     const one = (resourceName: string) => ({
       resourceType: TOPIC,
       resourceName,
@@ -333,7 +333,7 @@ describe('ListConfigResources', () => {
     expect(await list(0)).toMatchObject({ errorCode: 0, configResources: [] })
   })
 
-  test('version 1 lists what is asked for, or all', async () => {
+  test('version 1 lists the requested types, or all', async () => {
     const topic = { resourceName: 't', resourceType: TOPIC }
     const broker = { resourceName: '1', resourceType: BROKER }
     expect((await list(1)).configResources).toEqual([topic, broker])

@@ -11,10 +11,10 @@ import {
 import type { DataPlane } from '../data-plane.ts'
 import { GROUP } from './group-client.ts'
 
-type Wish = Partial<Input<ConsumerGroupHeartbeatRequest>>
+type HeartbeatFields = Partial<Input<ConsumerGroupHeartbeatRequest>>
 
-/** What is heard: an error's name, or "epoch" and what is assigned by topic; without that when it is not said. */
-export type Heard = string
+/** An error name, or the epoch and, if the response has one, the assignment by topic. */
+export type HeartbeatResult = string
 
 /** Heartbeats of members of the consumer protocol against a data plane. */
 export class ConsumerClient {
@@ -24,38 +24,43 @@ export class ConsumerClient {
     this.#plane = plane
   }
 
-  send(memberId: string, memberEpoch: number, wish: Wish = {}, version = 1) {
+  send(memberId: string, memberEpoch: number, fields: HeartbeatFields = {}, version = 1) {
     return this.#plane.inject(consumerGroupHeartbeatApi, version, {
       groupId: GROUP,
       memberId,
       memberEpoch,
-      ...wish
+      ...fields
     })
   }
 
-  /** With all that a first heartbeat says. */
-  join(memberId: string, wish: Wish = {}): Promise<Heard> {
+  /** Sends all the fields that a first heartbeat requires. */
+  join(memberId: string, fields: HeartbeatFields = {}): Promise<HeartbeatResult> {
     return this.beat(memberId, 0, {
       rebalanceTimeoutMs: 30_000,
       subscribedTopicNames: ['t'],
       topicPartitions: [],
-      ...wish
+      ...fields
     })
   }
 
-  async beat(memberId: string, memberEpoch: number, wish: Wish = {}, version = 1): Promise<Heard> {
-    const reply = this.send(memberId, memberEpoch, wish, version)
+  async beat(
+    memberId: string,
+    memberEpoch: number,
+    fields: HeartbeatFields = {},
+    version = 1
+  ): Promise<HeartbeatResult> {
+    const reply = this.send(memberId, memberEpoch, fields, version)
     await this.#plane.settle()
     return this.#heard(reply.body)
   }
 
-  /** Partitions of topic t, as a member says that it owns them. */
-  owns(...partitions: number[]): Wish {
+  /** The owned partitions of topic t, as a heartbeat reports them. */
+  owns(...partitions: number[]): HeartbeatFields {
     const topicId = this.#plane.controller.image.topicByName('t')?.id ?? ''
     return { topicPartitions: partitions.length === 0 ? [] : [{ topicId, partitions }] }
   }
 
-  leave(memberId: string, instanceId: string | null = null): Promise<Heard> {
+  leave(memberId: string, instanceId: string | null = null): Promise<HeartbeatResult> {
     return this.beat(memberId, -1, { instanceId })
   }
 
@@ -102,10 +107,10 @@ export class ConsumerClient {
     return [`${group.groupState} ${group.groupEpoch}/${group.assignmentEpoch}`, ...members.sort()].join(' ')
   }
 
-  #heard(answer: ConsumerGroupHeartbeatResponse | null): Heard {
-    if (answer === null) return 'nothing'
-    if (answer.errorCode !== 0) return errorByCode(answer.errorCode)?.name ?? ''
-    const { memberEpoch, assignment } = answer
+  #heard(response: ConsumerGroupHeartbeatResponse | null): HeartbeatResult {
+    if (response === null) return 'nothing'
+    if (response.errorCode !== 0) return errorByCode(response.errorCode)?.name ?? ''
+    const { memberEpoch, assignment } = response
     return assignment === null ? `${memberEpoch}` : `${memberEpoch} [${this.#names(assignment.topicPartitions)}]`
   }
 

@@ -18,7 +18,7 @@ async function open(options: Parameters<typeof openDataPlane>[0] = {}): Promise<
   await plane.settle()
 }
 
-/** Time passes while these members send their heartbeats; at the end of it none has been sent yet. */
+/** Advances the time while these members send heartbeats, but sends none at the very end. */
 async function pass(ms: number, beats: Record<string, number> = {}): Promise<void> {
   for (let leftMs = ms; leftMs > 0; leftMs -= 5_000) {
     plane.clock.advance(Math.min(5_000, leftMs))
@@ -46,17 +46,17 @@ describe('a heartbeat', () => {
     ['with a pattern that is none', 'a', 0, { ...join, subscribedTopicRegex: '(' }, 'INVALID_REGULAR_EXPRESSION'],
     ['in an epoch of a group that is not there', 'a', 3, {}, 'GROUP_ID_NOT_FOUND'],
     ['that leaves a group that is not there', 'a', -1, {}, 'GROUP_ID_NOT_FOUND']
-  ])('%s is refused', async (...[, memberId, epoch, wish, error]) => {
+  ])('%s is rejected', async (...[, memberId, epoch, wish, error]) => {
     expect(await client.beat(memberId, epoch, wish)).toBe(error)
     expect(await client.picture()).toBe('GROUP_ID_NOT_FOUND')
   })
 
-  test('says that it owns something and joins: refused, and nothing is written', async () => {
+  test('that joins with owned partitions is rejected, and nothing is written', async () => {
     expect(await client.join('a', client.owns(0))).toBe('INVALID_REQUEST')
     expect(await client.picture()).toBe('GROUP_ID_NOT_FOUND')
   })
 
-  test('whose records do not fit in a batch is refused, with the limit', async () => {
+  test('whose records do not fit in a batch is rejected, with the limit', async () => {
     const subscribedTopicNames = Array.from({ length: 100_000 }, (_, i) => `topic-${i}-xxxxxxxxxxxx`)
     const reply = client.send('a', 0, { ...join, subscribedTopicNames })
     await plane.settle()
@@ -72,7 +72,7 @@ describe('a heartbeat', () => {
     expect(reply.body?.memberId).toMatch(/^.{22}$/)
   })
 
-  test('of one member too many is refused; those who are in go on', async () => {
+  test('is rejected if the group is full, and existing members continue', async () => {
     await open({ brokerSettings: { 'group.consumer.max.size': 1 } })
     expect(await client.join('a')).toBe('1 [0 1 2 3]')
     expect(await client.join('b')).toBe('GROUP_MAX_SIZE_REACHED')
@@ -81,7 +81,7 @@ describe('a heartbeat', () => {
 })
 
 describe('partitions', () => {
-  test('go to the second member once the first has given them up', async () => {
+  test('are assigned to the second member once the first has revoked them', async () => {
     expect(await client.join('a')).toBe('1 [0 1 2 3]')
     expect(await client.join('b')).toBe('2 []')
     expect(await client.beat('a', 1)).toBe('1 [0 1]')
@@ -93,7 +93,7 @@ describe('partitions', () => {
     expect(await client.picture()).toBe('Stable 2/2 a:2[0 1] b:2[2 3]')
   })
 
-  test('that a member has been told to give up are shown as its own until it has', async () => {
+  test('that are pending revocation are still described as assigned', async () => {
     await client.join('a')
     await client.join('b')
     await client.beat('a', 1)
@@ -111,7 +111,7 @@ describe('partitions', () => {
     expect(await client.beat('a', 3)).toBe('UNKNOWN_MEMBER_ID')
   })
 
-  test('of a member that is silent for a session go to the others', async () => {
+  test('of a member whose session expires go to the others', async () => {
     await client.join('a')
     await client.join('b')
     await client.beat('a', 1, client.owns(0, 1))
@@ -120,7 +120,7 @@ describe('partitions', () => {
     expect(await client.beat('b', 2)).toBe('UNKNOWN_MEMBER_ID')
   })
 
-  test('that are not given up in time are taken from a member that lives', async () => {
+  test('that are not revoked in time are taken even from a live member', async () => {
     await client.join('a', { rebalanceTimeoutMs: 20_000 })
     await client.join('b')
     await client.beat('a', 1)
@@ -129,7 +129,7 @@ describe('partitions', () => {
     expect(await client.beat('b', 2)).toBe('3 [0 1 2 3]')
   })
 
-  test('that are given up in time are not taken later', async () => {
+  test('that are revoked in time do not cause a later timeout', async () => {
     await client.join('a', { rebalanceTimeoutMs: 20_000 })
     await client.join('b')
     await client.beat('a', 1)
@@ -138,7 +138,7 @@ describe('partitions', () => {
     expect(await client.picture()).toBe('Stable 2/2 a:2[0 1] b:2[2 3]')
   })
 
-  test('of a topic that grows, comes or goes are shared anew', async () => {
+  test('are reassigned when a topic grows, is created or is deleted', async () => {
     expect(await client.join('a', { subscribedTopicNames: ['t', 'u'] })).toBe('1 [0 1 2 3]')
     await plane.createTopic('u', 1)
     expect(await client.beat('a', 1)).toBe('2 [0 1 2 3, u 0]')
@@ -149,7 +149,7 @@ describe('partitions', () => {
     expect(await client.beat('a', 3)).toBe('3')
   })
 
-  test('of a topic that a member no longer wants leave it at once', async () => {
+  test('of an unsubscribed topic are revoked immediately', async () => {
     await plane.createTopic('u', 2)
     await client.join('a', { subscribedTopicNames: ['t', 'u'] })
     await client.join('b')
@@ -159,7 +159,7 @@ describe('partitions', () => {
     expect(await client.beat('b', 3)).toBe('3 [0 1 2 3]')
   })
 
-  test('are given by the assignor that most members ask for', async () => {
+  test('are assigned by the assignor that most members prefer', async () => {
     await plane.createTopic('u', 2)
     const topics = { subscribedTopicNames: ['t', 'u'] }
     await client.join('a', { ...topics, serverAssignor: 'range' })
@@ -169,27 +169,27 @@ describe('partitions', () => {
   })
 })
 
-describe('an answer that was lost', () => {
+describe('a response that was lost', () => {
   beforeEach(async () => {
     await client.join('a')
     await client.join('b')
     await client.beat('a', 1, client.owns(0, 1))
   })
 
-  test('is given again to a member that names the epoch before and owns no more than it should', async () => {
+  test('is repeated for a member with the previous epoch that owns only assigned partitions', async () => {
     expect(await client.beat('a', 1, client.owns(0, 1))).toBe('2')
     expect(await client.beat('a', 1, { ...client.owns(0), rebalanceTimeoutMs: 1, subscribedTopicNames: ['t'] })).toBe(
       '2 [0 1]'
     )
   })
 
-  test('does not save a member that does not say what it owns, or owns too much', async () => {
+  test('does not prevent fencing if the member omits its partitions or owns too many', async () => {
     expect(await client.beat('a', 1)).toBe('FENCED_MEMBER_EPOCH')
     expect(await client.beat('a', 1, client.owns(0, 1, 2))).toBe('FENCED_MEMBER_EPOCH')
     expect(await client.beat('a', 3)).toBe('FENCED_MEMBER_EPOCH')
   })
 
-  test('a member that was fenced joins again under its id and has what it had', async () => {
+  test('a fenced member rejoins with its id and keeps its assignment', async () => {
     expect(await client.join('a')).toBe('2 [0 1]')
     expect(await client.join('a')).toBe('2 [0 1]')
   })
@@ -198,7 +198,7 @@ describe('an answer that was lost', () => {
 describe('a static member', () => {
   const instanceId = 'i'
 
-  test('that leaves for a while finds its partitions again, under whatever id it comes back', async () => {
+  test('that leaves temporarily gets its partitions back, with any member id', async () => {
     expect(await client.join('a', { instanceId })).toBe('1 [0 1 2 3]')
     expect(await client.beat('a', -2, { instanceId })).toBe('-2')
     expect(await client.join('b')).toBe('2 []')
@@ -207,7 +207,7 @@ describe('a static member', () => {
     expect(await client.beat('a', 1, { instanceId })).toBe('FENCED_INSTANCE_ID')
   })
 
-  test('brings its own wishes, and none of the process whose place it takes', async () => {
+  test('has its own subscription, not that of the instance that it replaces', async () => {
     await plane.createTopic('u', 1)
     const pattern = { subscribedTopicNames: null, subscribedTopicRegex: 't|u', serverAssignor: 'range' }
     expect(await client.join('a', { instanceId, ...pattern })).toBe('1 [0 1 2 3, u 0]')
@@ -218,7 +218,7 @@ describe('a static member', () => {
     expect(assignorName).toBe('uniform')
   })
 
-  test('keeps its place from others for a session', async () => {
+  test('keeps its assignment for a session timeout', async () => {
     await client.join('a', { instanceId })
     expect(await client.join('b', { instanceId })).toBe('UNRELEASED_INSTANCE_ID')
     await client.beat('a', -2, { instanceId })
@@ -226,7 +226,7 @@ describe('a static member', () => {
     expect(await client.picture()).toBe('Empty 2/1')
   })
 
-  test('is told apart by its instance id', async () => {
+  test('is identified by its instance id', async () => {
     await client.join('a', { instanceId })
     expect(await client.beat('a', 1, { instanceId: 'other' })).toBe('UNKNOWN_MEMBER_ID')
     expect(await client.beat('b', 1, { instanceId })).toBe('FENCED_INSTANCE_ID')
@@ -238,7 +238,7 @@ describe('a static member', () => {
 describe('a pattern', () => {
   const pattern = (subscribedTopicRegex: string) => ({ subscribedTopicNames: null, subscribedTopicRegex })
 
-  test('is matched with the first heartbeat, and again when topics come', async () => {
+  test('is resolved at the first heartbeat, and again when topics are created', async () => {
     await plane.createTopic('t2', 1)
     expect(await client.join('a', pattern('t[0-9]'))).toBe('1 [t2 0]')
     expect(await client.beat('a', 1)).toBe('1')
@@ -249,7 +249,7 @@ describe('a pattern', () => {
     expect(await client.beat('a', 2, { subscribedTopicRegex: '' })).toBe('2 []')
   })
 
-  test('is matched in turns where there are many topics', async () => {
+  test('is resolved in time slices if there are many topics', async () => {
     for (let i = 0; i < 450; i++) await plane.createTopic(`x${i}`, 1)
     expect(await client.join('a', pattern('x44[0-9]|t'))).toBe('1 []')
     plane.clock.advance(5)
@@ -258,11 +258,11 @@ describe('a pattern', () => {
       plane.clock.advance(1)
       await plane.settle()
     }
-    const heard = await client.beat('a', 1)
-    expect(heard).toMatch(/^2 \[0 1 2 3, x440 0, .*x449 0\]$/)
+    const received = await client.beat('a', 1)
+    expect(received).toMatch(/^2 \[0 1 2 3, x440 0, .*x449 0\]$/)
   })
 
-  test('that nobody has any more is forgotten', async () => {
+  test('without subscribers is deleted', async () => {
     await client.join('a', pattern('t.*'))
     await client.join('b', pattern('u.*'))
     const group = () => {
@@ -282,7 +282,7 @@ describe('commits', () => {
     await client.beat('a', 1)
   })
 
-  test('in an older epoch count for what the member has had since', async () => {
+  test('with an older epoch are accepted for partitions that the member has owned since', async () => {
     expect(await client.commit('a', 1, [0, 3])).toEqual(['NONE', 'NONE'])
     await client.beat('a', 1, client.owns(0, 1))
     expect(await client.commit('a', 2, [0])).toEqual(['NONE'])
@@ -292,7 +292,7 @@ describe('commits', () => {
     expect(await client.commit('b', 1, [2])).toEqual(['STALE_MEMBER_EPOCH'])
   })
 
-  test('of those who are no members, or do not say their epoch, are refused', async () => {
+  test('from non-members, or without a member epoch, are rejected', async () => {
     expect(await client.commit('z', 1, [0])).toEqual(['UNKNOWN_MEMBER_ID'])
     expect(await client.commit('', -1, [0])).toEqual(['UNKNOWN_MEMBER_ID'])
     expect(await client.commit('a', 1, [0], 8)).toEqual(['UNSUPPORTED_VERSION'])
@@ -300,7 +300,7 @@ describe('commits', () => {
 })
 
 describe('a broker that was killed', () => {
-  test('knows epochs, owners and what must still be given up, and watches over sessions', async () => {
+  test('recovers epochs, assignments and pending revocations, and restarts the session timers', async () => {
     await client.join('a', { instanceId: 'i' })
     await client.join('b')
     await client.beat('a', 1)
@@ -319,7 +319,7 @@ describe('a broker that was killed', () => {
 })
 
 describe('tools', () => {
-  test('tell groups of both types apart', async () => {
+  test('distinguish the two group types', async () => {
     await client.join('a')
     const tools = new GroupClient(plane)
     const list = tools.list([], ['consumer'])

@@ -34,7 +34,7 @@ async function update(updates: readonly Update[], { version = 2, validateOnly = 
 
 const ended = async (...of: Parameters<typeof update>) => (await update(...of)).errorCode
 
-test.each([0, 1, 2])('v%d: the level goes down and up, and clients are told', async version => {
+test.each([0, 1, 2])('v%d: the level can be lowered and raised, and is advertised to clients', async version => {
   const handler = apiVersionsHandler({
     nodeId: 1,
     image: admin.image,
@@ -42,29 +42,29 @@ test.each([0, 1, 2])('v%d: the level goes down and up, and clients are told', as
     versions,
     featuresEpoch: () => admin.controller.appliedIndex
   })
-  const told = async () => {
+  const advertisedFeatures = async () => {
     const client = { clientSoftwareName: 'test', clientSoftwareVersion: '1' }
     const { finalizedFeatures, finalizedFeaturesEpoch: epoch } = await call(handler, 4, client)
     return { epoch, level: finalizedFeatures.find(({ name }) => name === NAME)?.maxVersionLevel }
   }
-  const before = await told()
+  const before = await advertisedFeatures()
   expect(before.level).toBe(2)
   const results = version < 2 ? [{ feature: NAME, errorCode: 0, errorMessage: null }] : []
   expect(await update([[NAME, 0, DOWN]], { version })).toMatchObject({ errorCode: 0, errorMessage: null, results })
-  const lowered = await told()
+  const lowered = await advertisedFeatures()
   expect(lowered.level).toBeUndefined()
   expect(await ended([[NAME, 1, UP]], { version })).toBe(0)
-  const raised = await told()
+  const raised = await advertisedFeatures()
   expect(raised.level).toBe(1)
   expect([lowered.epoch > before.epoch, raised.epoch > lowered.epoch]).toEqual([true, true])
 })
 
-test('what is only checked does not change', async () => {
+test('validate_only changes nothing', async () => {
   expect(await ended([[NAME, 1, DOWN]], { validateOnly: true })).toBe(0)
   expect(level()).toBe(2)
 })
 
-test('the level is that of all brokers, also where one had its own', async () => {
+test('the level is cluster-wide, and replaces a per-broker override', async () => {
   const operations = [{ name: NAME, do: 'set', value: '0' }] as const
   const own = { resource: 'broker', name: '1', validateOnly: false, isReplacement: false, operations } as const
   await admin.controller.alterConfigs(own)
@@ -73,7 +73,7 @@ test('the level is that of all brokers, also where one had its own', async () =>
   expect(level()).toBe(2)
 })
 
-test('levels that are in force already can be asked for, as tools do for a whole release', async () => {
+test('the current levels may be requested, as tools do for a whole release', async () => {
   const release: Update[] = [
     ['metadata.version', 25, UP],
     ['group.version', 1, UP],
@@ -95,9 +95,9 @@ test.each<[Update, RegExp]>([
   [['share.version', 2, UP], /run `streambus feature set metadata.version=27`/],
   [['share.version', 3, UP], /3 is outside 0…2/],
   [['no.such', 1, UP], /not a feature/]
-])('%j is refused, with all that came with it', async (wrong, message) => {
-  const answer = await update([[NAME, 0, DOWN], wrong])
-  expect(answer).toMatchObject({
+])('%j is rejected, together with the rest of the request', async (wrong, message) => {
+  const response = await update([[NAME, 0, DOWN], wrong])
+  expect(response).toMatchObject({
     errorCode: Errors.INVALID_UPDATE_VERSION.code,
     errorMessage: expect.stringMatching(message)
   })
@@ -140,7 +140,7 @@ test.each([1, 2])('share.version follows metadata.version, and a request may nam
   expect((await update([['share.version', 0, DOWN]])).errorMessage).toMatch(/cannot be changed/)
 })
 
-test('an upgrade that calls itself a downgrade is refused', async () => {
+test('an upgrade that is marked as a downgrade is rejected', async () => {
   await update([[NAME, 0, DOWN]])
   expect((await update([[NAME, 2, DOWN]])).errorMessage).toMatch(/2 would not be a downgrade/)
 })

@@ -23,7 +23,7 @@ export interface JoinOptions extends Partial<Input<JoinGroupRequest>> {
   readonly version?: number
 }
 
-/** Requests of group members and tools against a data plane, with what every one of them has filled in. */
+/** Sends the requests of group members and tools to a data plane, with defaults for the common fields. */
 export class GroupClient {
   readonly #plane: DataPlane
 
@@ -86,13 +86,13 @@ export class GroupClient {
     })
   }
 
-  /** Version 8 and later: one group; null: all. */
+  /** Fetches the offsets of one group with version 8 or later. Null requests all of them. */
   fetch(partitionIndexes: number[] | null, { version = 9 }: { version?: number } = {}) {
     const topics = partitionIndexes === null ? null : [{ name: 't', partitionIndexes }]
     return this.#plane.inject(offsetFetchApi, version, { groups: [{ groupId: GROUP, topics }] })
   }
 
-  /** Offsets by partition of topic t; undefined while there is no answer. */
+  /** Offsets by partition of topic t; undefined while there is no response. */
   async committed(): Promise<Record<number, number> | undefined> {
     const reply = this.fetch(null)
     await this.#plane.settle()
@@ -128,7 +128,7 @@ export class GroupClient {
     return this.#plane.inject(findCoordinatorApi, 4, { keyType: 0, coordinatorKeys: [GROUP] })
   }
 
-  /** A member of version 5: asks for an id, then joins with it, which may be parked. Returns the id and the reply. */
+  /** Joins with version 5: gets a member id, then joins with it, which may be parked. Returns the id and the reply. */
   async member(wish: JoinOptions = {}) {
     const first = this.join(wish)
     await this.#plane.settle()
@@ -136,7 +136,7 @@ export class GroupClient {
     return { memberId, reply: this.join({ ...wish, memberId }) }
   }
 
-  /** Members of a new group, all in its first generation with an assignment each, their number. */
+  /** Creates a group in its first generation. Each member's assignment is its number. */
   async stableGroup(count: number, wish: JoinOptions = {}): Promise<string[]> {
     const members = []
     for (let i = 0; i < count; i++) members.push(await this.member(wish))

@@ -1,4 +1,4 @@
-// Settings that a group has of its own: shown, changed, listed, kept, and obeyed by its members.
+// Group settings: how they are described, altered, listed, stored and applied to members.
 import { beforeEach, expect, test } from 'vitest'
 import { describeConfigsHandler } from '../../src/handlers/32-describe-configs.ts'
 import { alterConfigsHandler } from '../../src/handlers/33-alter-configs.ts'
@@ -62,7 +62,7 @@ test('a group without settings has those of the broker, whether it exists or not
   })
 })
 
-test('one is set, shown with its source, listed, and taken back', async () => {
+test('an override is set, described with its source, listed and deleted', async () => {
   const list = () => call(listConfigResourcesHandler(admin), 1, { resourceTypes: [GROUP_TYPE] })
   expect((await alter(SESSION, '50000'))?.errorCode).toBe(0)
   expect(await shown()).toMatchObject({ [SESSION]: '50000 8', [HEARTBEAT]: '5000 5' })
@@ -73,7 +73,7 @@ test('one is set, shown with its source, listed, and taken back', async () => {
   expect((await list()).configResources).toEqual([])
 })
 
-test('the older request replaces all of them', async () => {
+test('AlterConfigs replaces all overrides', async () => {
   await alter(SESSION, '50000')
   const resources = [{ resourceType: GROUP_TYPE, resourceName: 'g', configs: [{ name: HEARTBEAT, value: '6000' }] }]
   const { responses } = await call(alterConfigsHandler(dependencies()), 2, { resources, validateOnly: false })
@@ -93,10 +93,10 @@ test.each([
   ['share.isolation.level', 'serializable', 'one of read_uncommitted, read_committed'],
   [HEARTBEAT, 'soon', 'a whole number'],
   ['consumer.session.timeout', '50000', 'did you mean consumer.session.timeout.ms?']
-])('%s=%s is refused as Kafka does, with what is allowed', async (name, value, message) => {
-  const refused = await alter(name, value)
-  expect(refused?.errorCode).toBe(40)
-  expect(refused?.errorMessage).toContain(message)
+])('%s=%s is rejected as in Kafka, with the allowed values', async (name, value, message) => {
+  const rejected = await alter(name, value)
+  expect(rejected?.errorCode).toBe(40)
+  expect(rejected?.errorMessage).toContain(message)
 })
 
 test('heartbeats must be shorter than the session', async () => {
@@ -147,7 +147,7 @@ test('groups have no common default', async () => {
   expect((await alter(SESSION, '50000', ''))?.errorCode).toBe(42)
 })
 
-test('members of the new protocol obey, also after a restart', async () => {
+test('the overrides apply to consumer protocol members, also after a restart', async () => {
   const { plane } = await openGroups()
   const alterGroup = plane.controller.alterConfigs({
     resource: 'group',

@@ -1,4 +1,4 @@
-// How groups end that nobody uses any more, and those with very many offsets.
+// The expiry and deletion of unused groups, including those with very many offsets.
 import { Errors } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { ConsumerClient } from './consumer-client.ts'
@@ -6,14 +6,14 @@ import { type GroupPlane, openGroups } from './group-plane.ts'
 
 const CHECK_MS = 10_000
 const SETTINGS = { 'offsets.retention.minutes': 1, 'offsets.retention.check.interval.ms': CHECK_MS }
-/** More than fit in one batch. */
+/** More offsets than fit in one batch. */
 const MANY = 2_000
 const SMALL_BATCHES = { settings: { maxMessageBytes: 48 * 1024 }, brokerSettings: SETTINGS }
 
 async function pass({ plane }: GroupPlane, ms: number): Promise<void> {
   for (let leftMs = ms; leftMs > 0; leftMs -= CHECK_MS) {
     plane.clock.advance(Math.min(leftMs, CHECK_MS))
-    // What takes several turns has them.
+    // Runs the turns that time-sliced work needs.
     for (let turn = 0; turn < 50; turn++) plane.clock.advance(0)
     await plane.settle()
   }
@@ -30,7 +30,7 @@ async function commitMany({ plane, client }: GroupPlane): Promise<void> {
 }
 
 test.each(['simple', 'classic', 'consumer'])(
-  'a group whose last offset was deleted is there, empty, for whoever deletes it next: %s',
+  'a group whose last offset was deleted still exists, and can be deleted: %s',
   async kind => {
     const groups = await openGroups({ brokerSettings: SETTINGS })
     const { plane, client } = groups
@@ -51,7 +51,7 @@ test.each(['simple', 'classic', 'consumer'])(
   }
 )
 
-test('a group that nobody deletes goes in the end', async () => {
+test('an unused group expires eventually', async () => {
   const groups = await openGroups({ brokerSettings: SETTINGS })
   groups.client.commit({ 0: 5 })
   await groups.plane.settle()
@@ -71,7 +71,7 @@ test('a group with more offsets than fit in a batch is deleted', async () => {
   expect(groups.plane.lag.groups.offsetCount).toBe(0)
 })
 
-test('they expire in one round of checks, and the group with them', async () => {
+test('more offsets than fit in a batch expire in one check, together with their group', async () => {
   const groups = await openGroups(SMALL_BATCHES)
   await commitMany(groups)
   await pass(groups, 60_000 + CHECK_MS)

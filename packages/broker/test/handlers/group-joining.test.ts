@@ -30,7 +30,7 @@ describe('joining', () => {
     expect([second.outcome, await client.state()]).toEqual(['pending', 'PreparingRebalance'])
   })
 
-  test('up to version 3 it is in at once', async () => {
+  test('up to version 3 a member joins with its first request', async () => {
     const reply = client.join({ version: 3 })
     plane.clock.advance(3_000)
     await plane.settle()
@@ -38,7 +38,7 @@ describe('joining', () => {
     expect(reply.body?.leader).toBe(reply.body?.memberId)
   })
 
-  test('version 0 has no rebalance timeout: the session timeout is it', async () => {
+  test('version 0 uses the session timeout as its rebalance timeout', async () => {
     const reply = client.join({ version: 0 })
     plane.clock.advance(3_000)
     await plane.settle()
@@ -52,7 +52,7 @@ describe('joining', () => {
     expect(await client.state()).toBe('CompletingRebalance')
   })
 
-  test('the first rebalance waits for more members, longer while they come, and not beyond the rebalance timeout', async () => {
+  test('the initial rebalance delay is extended while members join, up to the rebalance timeout', async () => {
     const first = await client.member()
     plane.clock.advance(2_900)
     const late = await client.member()
@@ -64,7 +64,7 @@ describe('joining', () => {
     expect([first.reply.body?.generationId, late.reply.body?.generationId]).toEqual([1, 1])
   })
 
-  test('only the leader, the first to join, is told of the others and what they say', async () => {
+  test('only the leader, the first member to join, gets the members and their metadata', async () => {
     const a = await client.member({ protocols: [{ name: 'range', metadata: Buffer.from('A') }] })
     const b = await client.member({ protocols: [{ name: 'range', metadata: Buffer.from('B') }] })
     plane.clock.advance(3_000)
@@ -102,13 +102,13 @@ describe('joining', () => {
     [{ memberId: 'who' }, 'UNKNOWN_MEMBER_ID'],
     [{ protocolType: '' }, 'INCONSISTENT_GROUP_PROTOCOL'],
     [{ protocols: [] }, 'INCONSISTENT_GROUP_PROTOCOL']
-  ] as const)('%j is answered with %s', async (wish, error) => {
+  ] as const)('%j gets %s', async (wish, error) => {
     const reply = client.join(wish)
     await plane.settle()
     expect(reply.body?.errorCode).toBe(Errors[error].code)
   })
 
-  test('a full group takes nobody more', async () => {
+  test('a full group rejects new members', async () => {
     await open({ brokerSettings: { 'group.max.size': 2 } })
     await client.stableGroup(2)
     const third = await client.member()
@@ -119,7 +119,7 @@ describe('joining', () => {
 })
 
 describe('an assignment', () => {
-  test('is stored before anybody gets it, and given to whoever asks again', async () => {
+  test('is stored before any member gets it, and is repeated on a retry', async () => {
     const { memberId } = await client.member()
     plane.clock.advance(3_000)
     await plane.settle()
@@ -134,7 +134,7 @@ describe('an assignment', () => {
     expect(again.body?.assignment.toString()).toBe('mine')
   })
 
-  test('reaches everybody; who has none in it gets nothing', async () => {
+  test('reaches every member, and is empty for one that the leader omitted', async () => {
     const [a, b] = [(await client.member()).memberId, (await client.member()).memberId]
     plane.clock.advance(3_000)
     plane.clock.advance(3_000)
@@ -151,7 +151,7 @@ describe('an assignment', () => {
     expect([again.body?.assignment.toString(), await client.state()]).toEqual(['all', 'Stable'])
   })
 
-  test('wrong generation, unknown member, rebalance under way', async () => {
+  test('is not returned for a wrong generation, an unknown member or during a rebalance', async () => {
     const [a = ''] = await client.stableGroup(1)
     const codes = []
     for (const reply of [client.sync(a, 2), client.sync('who', 1)]) {
@@ -164,7 +164,7 @@ describe('an assignment', () => {
     expect([...codes, late.body?.errorCode]).toEqual([22, 25, 27])
   })
 
-  test('who joins and never asks for it is out after the rebalance timeout', async () => {
+  test('must be requested within the rebalance timeout, or the member is removed', async () => {
     const a = await client.member()
     const b = await client.member()
     plane.clock.advance(3_000)
@@ -183,7 +183,7 @@ describe('an assignment', () => {
 })
 
 describe('joining again', () => {
-  test('a leader starts a rebalance; a follower with nothing new gets the generation it has', async () => {
+  test('the leader starts a rebalance, and an unchanged follower gets the current generation', async () => {
     const [a = '', b = ''] = await client.stableGroup(2)
     const follower = client.join({ memberId: b })
     await plane.settle()
@@ -201,7 +201,7 @@ describe('joining again', () => {
     expect(await client.state()).toBe('PreparingRebalance')
   })
 
-  test('a lost answer is given again while the leader assigns', async () => {
+  test('a lost response is given again while the leader assigns', async () => {
     const a = await client.member()
     plane.clock.advance(3_000)
     await plane.settle()

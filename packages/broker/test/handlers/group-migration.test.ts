@@ -26,7 +26,7 @@ const range = (owned: number[] = []) => {
   return { protocols: [{ name: 'range', metadata: encodeSubscription({ topics: ['t'], ownedPartitions }) }] }
 }
 
-/** Joins and syncs a member of the classic protocol; null: it is told to join again. */
+/** Joins and syncs a classic protocol member. Returns null if it must rejoin. */
 async function cycle(memberId: string, wish: JoinOptions = {}): Promise<{ epoch: number; owns: string } | null> {
   const join = classic.join({ memberId, ...range(), ...wish })
   await plane.settle()
@@ -58,12 +58,12 @@ async function classicGroup(): Promise<string> {
 }
 
 describe('a classic group whose first member of the consumer protocol joins', () => {
-  test('goes on with what everybody has; partitions move when the classic member has joined without them', async () => {
+  test('keeps its assignments, and partitions move once the classic member has rejoined without them', async () => {
     const old = await classicGroup()
     expect(await modern.join('new')).toBe('2 []')
     expect(await modern.picture()).toBe(`Reconciling 2/2 new:2[]→[2 3] ${old}:1[0 1 2 3]→[0 1]`)
     expect(await classic.heartbeat(old, 1)).toBe(Errors.REBALANCE_IN_PROGRESS.code)
-    // It is told what to give up, gives it up by joining again, and is in the new epoch.
+    // The classic member gets a smaller assignment, revokes the rest by rejoining, and reaches the new epoch.
     expect(await cycle(old, range([0, 1, 2, 3]))).toEqual({ epoch: 1, owns: '0 1' })
     expect(await modern.beat('new', 2)).toBe('2')
     expect(await classic.heartbeat(old, 1)).toBe(Errors.REBALANCE_IN_PROGRESS.code)
@@ -75,7 +75,7 @@ describe('a classic group whose first member of the consumer protocol joins', ()
     expect(new Set([first, second])).toEqual(new Set([0, 1]))
   })
 
-  test('while it rebalances sends everybody back to join', async () => {
+  test('during a rebalance makes all members rejoin', async () => {
     const old = await classicGroup()
     const { reply } = await classic.member(range())
     expect(await modern.join('new')).toMatch(/^2 /)
@@ -83,7 +83,7 @@ describe('a classic group whose first member of the consumer protocol joins', ()
     expect(await classic.heartbeat(old, 1)).toBe(Errors.REBALANCE_IN_PROGRESS.code)
   })
 
-  test('is as before when the broker was killed', async () => {
+  test('is unchanged after a broker crash', async () => {
     const old = await classicGroup()
     await modern.join('new')
     const before = await modern.picture()
@@ -100,7 +100,7 @@ describe('a classic group whose first member of the consumer protocol joins', ()
     expect(await classic.heartbeat(old, 1)).toBe(0)
   })
 
-  test('stays classic when it is of another kind, or its metadata cannot be read', async () => {
+  test('stays classic if it has another protocol type, or unparsable metadata', async () => {
     const metadata = Buffer.from('?')
     await classic.member({ protocols: [{ name: 'range', metadata }] })
     plane.clock.advance(3_000)
@@ -109,7 +109,7 @@ describe('a classic group whose first member of the consumer protocol joins', ()
     expect(await classic.state()).toBe('CompletingRebalance')
   })
 
-  test('gives nobody what a cooperative member has not given up yet', async () => {
+  test('does not reassign a partition that a cooperative member has yet to revoke', async () => {
     const old = await classicGroup()
     classic.join({ memberId: old, ...range([0, 1, 2, 3]) })
     const partitions = [{ topic: 't', partitions: [0, 1] }]
@@ -160,14 +160,14 @@ describe('a group whose last member of the consumer protocol leaves', () => {
     plane.disk.kill()
     await open({ disk: plane.disk })
     expect(await modern.picture()).toBe('GROUP_ID_NOT_FOUND')
-    // Nobody would read the partitions of the one that has left if it did not rebalance now.
+    // Without a rebalance, no member would consume the partitions of the one that has left.
     expect(await classic.heartbeat(old, 2)).toBe(Errors.REBALANCE_IN_PROGRESS.code)
     const join = classic.join({ memberId: old, ...range([0, 1]) })
     await plane.settle()
     expect(join.body).toMatchObject({ errorCode: 0, generationId: 3, leader: old })
   })
 
-  test('and is killed before it has rebalanced, gives nobody what another one has not given up', async () => {
+  test('does not reassign unrevoked partitions after a crash before the rebalance', async () => {
     const old = await classicGroup()
     await modern.join('new')
     const { memberId } = await classic.member(range())
@@ -182,7 +182,7 @@ describe('a group whose last member of the consumer protocol leaves', () => {
     expect(await classic.heartbeat(old, 1)).toBe(Errors.ILLEGAL_GENERATION.code)
   })
 
-  test('when its session is over, is a classic one, too', async () => {
+  test('by a session timeout becomes a classic group, too', async () => {
     const old = await mixed()
     for (let passedMs = 0; passedMs < 45_000; passedMs += 5_000) {
       await classic.heartbeat(old, 2)
@@ -201,7 +201,7 @@ describe('a group whose last member of the consumer protocol leaves', () => {
     expect(await cycle(old, range([0, 1]))).toEqual({ epoch: 3, owns: '0 1 2 3' })
   })
 
-  test('and whose static place a classic member takes, is a classic one', async () => {
+  test('because a classic member takes over its instance id becomes a classic group', async () => {
     await modern.join('new', { instanceId: 'i' })
     await modern.beat('new', -2, { instanceId: 'i' })
     const join = classic.join({ groupInstanceId: 'i', ...range() })
@@ -215,7 +215,7 @@ describe('a group whose last member of the consumer protocol leaves', () => {
   })
 })
 
-test("two processes with one instance id take each other's place; what the first sent before does not count after", async () => {
+test('a process replaces another with the same instance id, whose earlier requests are then fenced', async () => {
   const instanceId = 'i'
   await modern.join('b')
   expect(await modern.join('a', { instanceId })).toBe('2 []')
@@ -242,7 +242,7 @@ describe('a classic member of a group of the consumer protocol', () => {
     await modern.join('new')
   })
 
-  test('joins, waits for its share, and gets it by joining again', async () => {
+  test('joins, waits for its assignment, and gets it by rejoining', async () => {
     const { memberId, epoch, errorCode } = await member()
     expect([errorCode, epoch]).toEqual([0, 2])
     expect(await cycle(memberId)).toEqual({ epoch: 2, owns: '' })
@@ -253,21 +253,21 @@ describe('a classic member of a group of the consumer protocol', () => {
     expect(await cycle(memberId)).toEqual({ epoch: 2, owns: '2 3' })
   })
 
-  test('commits in the epoch before, while it joins the next one, what it has had since then', async () => {
+  test('may commit its retained partitions with the previous epoch while it rejoins', async () => {
     const { memberId, epoch } = await member()
     await cycle(memberId)
     await modern.beat('new', 1)
     await modern.beat('new', 1, modern.owns(0, 1))
     await cycle(memberId)
     await modern.join('another')
-    const told = await cycle(memberId, range([2, 3]))
-    const kept = Number(told?.owns)
+    const reported = await cycle(memberId, range([2, 3]))
+    const kept = Number(reported?.owns)
     expect([2, 3]).toContain(kept)
     expect((await cycle(memberId, range([kept])))?.epoch).toBe(epoch + 1)
     expect(await modern.commit(memberId, epoch, [kept, 0], 8)).toEqual(['NONE', 'ILLEGAL_GENERATION'])
   })
 
-  test('is out when it does not join again, does not sync, or is silent', async () => {
+  test('is removed if it does not rejoin, sync or send heartbeats', async () => {
     const { memberId } = await member({ rebalanceTimeoutMs: 20_000, sessionTimeoutMs: 10_000 })
     plane.clock.advance(10_000)
     await plane.settle()
@@ -289,7 +289,7 @@ describe('a classic member of a group of the consumer protocol', () => {
     expect(await classic.heartbeat(third.memberId, third.epoch)).toBe(Errors.UNKNOWN_MEMBER_ID.code)
   })
 
-  test('has all of its time to join again when the group was a classic one in between', async () => {
+  test('gets the full rebalance timeout if the group was classic in between', async () => {
     const { memberId, epoch } = await member({ rebalanceTimeoutMs: 9_000, sessionTimeoutMs: 10_000 })
     await sync({ memberId, generationId: epoch } as JoinGroupResponse)
     const live = async (seconds: number, generation: number) => {
@@ -311,7 +311,7 @@ describe('a classic member of a group of the consumer protocol', () => {
     expect(await live(4, generation)).toBe(Errors.UNKNOWN_MEMBER_ID.code)
   })
 
-  test('leaves by its id, or is taken out by its instance id; members of the other protocol are not', async () => {
+  test('leaves by member id or is removed by instance id, unlike a consumer protocol member', async () => {
     const { memberId } = await member()
     const wrong = classic.leave('new')
     const right = classic.leave(memberId)
@@ -327,14 +327,14 @@ describe('a classic member of a group of the consumer protocol', () => {
     expect(await modern.picture()).toBe('Assigning 5/4 new:1[0 1 2 3]→[0 1]')
   })
 
-  test('of another protocol type, or with metadata that cannot be read, is refused', async () => {
+  test('of another protocol type, or with metadata that cannot be read, is rejected', async () => {
     expect((await member({ protocolType: 'connect' })).errorCode).toBe(Errors.INCONSISTENT_GROUP_PROTOCOL.code)
     const protocols = [{ name: 'range', metadata: Buffer.from('?') }]
     expect((await member({ protocols })).errorCode).toBe(Errors.INCONSISTENT_GROUP_PROTOCOL.code)
   })
 })
 
-test('an empty group becomes what its first member is', async () => {
+test('an empty group takes the protocol of its first member', async () => {
   const old = await classicGroup()
   classic.leave(old)
   await plane.settle()

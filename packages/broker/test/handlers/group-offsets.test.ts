@@ -11,8 +11,8 @@ beforeEach(async () => {
   ;({ plane, client } = await openGroups())
 })
 
-describe('the topic of offsets', () => {
-  test('is made when a group is first looked for: compacted, and for the broker alone', async () => {
+describe('the offsets topic', () => {
+  test('is created by the first FindCoordinator request, compacted and internal', async () => {
     const topic = plane.controller.image.topicByName('__consumer_offsets')
     expect(topic?.partitions).toHaveLength(50)
     expect(Object.fromEntries(topic?.configs ?? [])).toMatchObject({ 'cleanup.policy': 'compact' })
@@ -24,7 +24,7 @@ describe('the topic of offsets', () => {
 })
 
 describe('offsets', () => {
-  test('are committed by anybody while the group has no members, and by members of the generation after that', async () => {
+  test('may be committed by any client while the group is empty, and otherwise only by current members', async () => {
     const simple = client.commit({ 0: 5, 2: 7 })
     await plane.settle()
     expect(simple.body?.topics[0]?.partitions).toEqual([
@@ -43,7 +43,7 @@ describe('offsets', () => {
     expect(await client.committed()).toEqual({ 0: 6, 2: 7 })
   })
 
-  test('of a group that is not there: a member is told so, by version', async () => {
+  test('from a member of an unknown group get an error that depends on the version', async () => {
     const codes = []
     for (const version of [8, 9]) {
       const reply = client.commit({ 0: 1 }, { memberId: 'm', epoch: 3, version })
@@ -53,7 +53,7 @@ describe('offsets', () => {
     expect(codes).toEqual([Errors.ILLEGAL_GENERATION.code, Errors.GROUP_ID_NOT_FOUND.code])
   })
 
-  test('a commit during the join phase is taken, and refused while the leader assigns', async () => {
+  test('a commit is accepted during the join phase, and rejected while the leader assigns', async () => {
     const [a = ''] = await client.stableGroup(1)
     await client.member()
     const preparing = client.commit({ 0: 1 }, { memberId: a, epoch: 1 })
@@ -67,7 +67,7 @@ describe('offsets', () => {
     expect(completing.body?.topics[0]?.partitions[0]?.errorCode).toBe(Errors.REBALANCE_IN_PROGRESS.code)
   })
 
-  test('partitions that do not exist, and a text that is too long, fail alone', async () => {
+  test('an unknown partition or oversized metadata fails only that partition', async () => {
     const unknown = client.commit({ 9: 1, 0: 1 })
     const noTopic = client.commit({ 0: 1 }, { topic: 'nope' })
     const long = client.commit({ 1: 1 }, { metadata: 'x'.repeat(4_097) })
@@ -78,7 +78,7 @@ describe('offsets', () => {
     expect(await client.committed()).toEqual({ 0: 1 })
   })
 
-  test('what is not committed is −1 without an error, in every version', async () => {
+  test('a partition without a committed offset has −1 and no error, in every version', async () => {
     client.commit({ 0: 5 }, { metadata: 'note' })
     await plane.settle()
     const old = plane.inject(offsetFetchApi, 1, { groupId: GROUP, topics: [{ name: 't', partitionIndexes: [0, 1] }] })
@@ -93,7 +93,7 @@ describe('offsets', () => {
     expect(many.body?.groups[0]?.topics[0]?.partitions).toEqual([row(1, -1, ''), row(0, 5, 'note')])
   })
 
-  test('version 10 speaks of topics by id', async () => {
+  test('version 10 uses topic ids', async () => {
     const topicId = plane.controller.image.topicByName('t')?.id ?? ''
     const nobody = '0123456789abcdefghijkA'
     const partitions = [{ partitionIndex: 0, committedOffset: 4, committedMetadata: null }]
@@ -118,7 +118,7 @@ describe('offsets', () => {
     expect(all.body?.groups[0]?.topics).toMatchObject([{ topicId, partitions: [{ committedOffset: 4 }] }])
   })
 
-  test('an answer speaks only of what is committed: it waits for the commits before it', async () => {
+  test('a fetch returns only committed offsets, and waits for earlier commits', async () => {
     client.commit({ 0: 5 })
     await plane.settle()
     const commit = client.commit({ 0: 6 })

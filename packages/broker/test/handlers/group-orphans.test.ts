@@ -20,7 +20,7 @@ async function deleteTopic(name: string): Promise<void> {
   await plane.settle()
 }
 
-/** 'topic partition offset', of a group. */
+/** A group's offsets as 'topic partition offset'. */
 async function offsetsOf(groupId = GROUP): Promise<string[]> {
   const reply = plane.inject(offsetFetchApi, 9, { groups: [{ groupId, topics: null }] })
   await plane.settle()
@@ -37,7 +37,7 @@ async function commit(groupId: string, topic: string, partitions: readonly numbe
   await plane.settle()
 }
 
-/** Until every shard is loaded. */
+/** Waits until every shard is loaded. */
 async function loaded(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) {
     plane.clock.advance(0)
@@ -50,8 +50,8 @@ async function reopen(): Promise<void> {
   ;({ plane, client } = await reopenGroups(plane))
 }
 
-describe('offsets of a topic that is deleted are gone', () => {
-  test('at once, those of other topics stay, and a topic of the same name begins without', async () => {
+describe('the offsets of a deleted topic are removed', () => {
+  test('immediately, without affecting other topics, and a recreated topic has none', async () => {
     await plane.createTopic('other', 1)
     await commit(GROUP, 't', [0, 2], 5)
     await commit(GROUP, 'other', [0], 6)
@@ -83,7 +83,7 @@ describe('offsets of a topic that is deleted are gone', () => {
     expect(plane.lag.groups.offsetCount).toBe(0)
   })
 
-  test('after a restart, too, and with them what was known of their lag', async () => {
+  test('after a restart too, together with their lag', async () => {
     await commit(GROUP, 't', [0], 5)
     expect((await plane.lag.groups.one(GROUP))?.partitions).toHaveLength(1)
     await deleteTopic('t')
@@ -93,7 +93,7 @@ describe('offsets of a topic that is deleted are gone', () => {
     expect(plane.lag.groups.offsetCount).toBe(0)
   })
 
-  test('also when the disk was full: they are tried again, and a commit for a new topic of that name stays', async () => {
+  test('by a retry if the disk was full, which spares a commit for a recreated topic', async () => {
     await commit(GROUP, 't', [0, 1], 5)
     const repair = plane.disk.failAlways('write', { code: 'ENOSPC', path: '__consumer_offsets' })
     await deleteTopic('t')
@@ -132,7 +132,7 @@ const steps = fc.array(
   { maxLength: 12 }
 )
 
-test('there are exactly the offsets that were committed for topics as they are now, whatever comes between', async () => {
+test('after any sequence of operations, exactly the offsets of the current topics exist', async () => {
   await fc.assert(
     fc.asyncProperty(steps, async sequence => {
       ;({ plane, client } = await openGroups())

@@ -4,13 +4,13 @@ import { expect } from 'vitest'
 import { type DataPlane, openDataPlane } from '../data-plane.ts'
 import { GroupClient } from './group-client.ts'
 
-/** A data plane with topic t of three partitions and a coordinator that answers, and a client of it. */
+/** A data plane with topic t of three partitions and a loaded coordinator, and a client for it. */
 export interface GroupPlane {
   readonly plane: DataPlane
   readonly client: GroupClient
 }
 
-/** On a disk whose syncs only come when the plane settles, so that a test sees what waits for them. */
+/** Uses a disk whose fsyncs complete only when the plane settles, so that a test sees what waits for them. */
 export async function openGroups(options: Parameters<typeof openDataPlane>[0] = {}): Promise<GroupPlane> {
   const disk = options.disk ?? new MemoryDisk({ syncs: 'manual' })
   const plane = await openDataPlane({ ...options, disk })
@@ -28,7 +28,7 @@ export function reopenGroups(plane: DataPlane): Promise<GroupPlane> {
   return openGroups({ disk: plane.disk })
 }
 
-/** Whatever needs no sync happens. */
+/** Runs all work that needs no fsync. */
 export async function withoutSyncs(): Promise<void> {
   for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate)
 }

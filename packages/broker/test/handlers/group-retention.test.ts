@@ -1,4 +1,4 @@
-// When committed offsets are too old to be kept (KIP-211), in groups of both protocols.
+// The retention of committed offsets (KIP-211), in groups of both protocols.
 import { expect, test } from 'vitest'
 import { ConsumerClient } from './consumer-client.ts'
 import { type GroupPlane, openGroups } from './group-plane.ts'
@@ -44,7 +44,7 @@ test.each(protocols)('offsets age from when the last member left, not from their
   expect(await groups.client.committed()).toEqual({})
 })
 
-test.each(protocols)('that moment outlives a broker that is killed: %s', async protocol => {
+test.each(protocols)('the time at which the group became empty survives a broker crash: %s', async protocol => {
   const before = await openGroups({ brokerSettings: RETENTION })
   await quietMember(before, protocol)
   const elapsedMs = before.plane.clock.monotonicMs()
@@ -85,7 +85,7 @@ test.each(protocols)(
   }
 )
 
-test('offsets of a topic that members do not ask for any more age from their commit', async () => {
+test('offsets of an unsubscribed topic age from their commit', async () => {
   const groups = await openGroups({ brokerSettings: RETENTION })
   const { plane, client } = groups
   const consumer = new ConsumerClient(plane)

@@ -17,7 +17,7 @@ beforeEach(async () => {
 })
 
 describe('heartbeats', () => {
-  test('say whether the member is in the generation, and whether it has to join again', async () => {
+  test('report whether the member is in the generation, and whether it must rejoin', async () => {
     const [a = '', b = ''] = await client.stableGroup(2)
     expect(await client.heartbeat(a, 1)).toBe(0)
     expect(await client.heartbeat(a, 0)).toBe(Errors.ILLEGAL_GENERATION.code)
@@ -26,7 +26,7 @@ describe('heartbeats', () => {
     expect(await client.heartbeat(b, 1)).toBe(Errors.REBALANCE_IN_PROGRESS.code)
   })
 
-  test('who is silent for a session is out, and the others rebalance', async () => {
+  test('a member whose session expires is removed, and the others rebalance', async () => {
     const [a = '', b = ''] = await client.stableGroup(2)
     plane.clock.advance(9_000)
     expect(await client.heartbeat(a, 1)).toBe(0)
@@ -38,7 +38,7 @@ describe('heartbeats', () => {
     expect(again.body).toMatchObject({ generationId: 2, leader: a })
   })
 
-  test('a member whose join is held cannot expire; who does not come back within the rebalance timeout does', async () => {
+  test('a member with a pending join does not expire, but one that misses the rebalance timeout does', async () => {
     const [a = '', b = ''] = await client.stableGroup(2)
     const held = client.join({ memberId: a })
     await plane.settle()
@@ -55,7 +55,7 @@ describe('heartbeats', () => {
     expect(held.body?.members).toHaveLength(1)
   })
 
-  test('the last one leaves an empty group behind', async () => {
+  test('the group becomes empty when its last member is gone', async () => {
     const [a = ''] = await client.stableGroup(1)
     const reply = client.leave(a)
     await plane.settle()
@@ -89,7 +89,7 @@ describe('static members', () => {
     const { memberId = '' } = again.body ?? {}
     expect(memberId).not.toBe(a)
     expect(again.body).toMatchObject({ errorCode: 0, generationId: 1, skipAssignment: version >= 9 })
-    // Before version 9 it must not take itself for the leader, or it would assign.
+    // Before version 9, the member must not see itself as the leader, or it would compute an assignment.
     expect(again.body?.leader === memberId).toBe(version >= 9)
     const reply = client.sync(memberId, 1, {}, 'i')
     await plane.settle()
@@ -98,7 +98,7 @@ describe('static members', () => {
     expect(await client.heartbeat(a, 1, 'i')).toBe(Errors.FENCED_INSTANCE_ID.code)
   })
 
-  test('keeps its place over a restart of the broker', async () => {
+  test('stay members across a broker restart', async () => {
     const { b } = await staticGroup()
     const again = client.join({ ...STATIC, version: 9 })
     await plane.settle()
@@ -107,7 +107,7 @@ describe('static members', () => {
     expect(await client.heartbeat(b, 1)).toBe(0)
   })
 
-  test('with another protocol it starts a rebalance', async () => {
+  test('start a rebalance if their protocol changes', async () => {
     await staticGroup()
     client.join({ ...STATIC, protocols: [{ name: 'sticky', metadata: Buffer.alloc(0) }] })
     await plane.settle()
@@ -120,7 +120,7 @@ describe('static members', () => {
     expect(await client.state()).toBe('Stable')
   })
 
-  test('is not missed in a rebalance, only after its session; a tool may take it out by name', async () => {
+  test('are removed by the session timeout or by instance id, but not by a rebalance', async () => {
     const { a, b } = await staticGroup()
     const reply = client.leave('', 'i')
     await plane.settle()
@@ -133,8 +133,8 @@ describe('static members', () => {
   })
 })
 
-describe('over a restart', () => {
-  test('members, generation, assignment and offsets are there; everybody has a full session', async () => {
+describe('after a restart', () => {
+  test('members, generation, assignment and offsets are recovered, and the session timers restart', async () => {
     const [a = '', b = ''] = await client.stableGroup(2)
     client.commit({ 0: 5 }, { memberId: a, epoch: 1 })
     plane.clock.advance(9_000)
@@ -150,7 +150,7 @@ describe('over a restart', () => {
     expect(await client.heartbeat(b, 1)).toBe(Errors.UNKNOWN_MEMBER_ID.code)
   })
 
-  test('what was not stored is gone with the generation: members join again', async () => {
+  test('a generation that was not stored is lost, and its members rejoin', async () => {
     const { memberId } = await client.member()
     plane.clock.advance(3_000)
     await plane.settle()

@@ -5,7 +5,7 @@ import { type DataPlane, openDataPlane } from '../data-plane.ts'
 import { ConsumerClient } from './consumer-client.ts'
 import { GroupClient } from './group-client.ts'
 
-/** What is in the logs of `__consumer_offsets`, of which each group has one. */
+/** The records in all partitions of `__consumer_offsets`. */
 function storedRecords(plane: DataPlane): (GroupRecord | null)[] {
   const records: (GroupRecord | null)[] = []
   for (const { topic, log } of plane.partitions.all()) {
@@ -41,7 +41,7 @@ test.each(['classic-group', 'consumer-member'] as const)(
   }
 )
 
-test('a commit that finds the disk full is tried again by its client: error 15, not 28', async () => {
+test('a commit on a full disk gets the retriable error 15, not 28', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   await plane.groups.topic.ensure()
@@ -53,7 +53,7 @@ test('a commit that finds the disk full is tried again by its client: error 15, 
   expect(reply.body?.topics[0]?.partitions[0]?.errorCode).toBe(15)
 })
 
-test('a static member that is replaced before its new id is stored: nobody gets the answer of another one', async () => {
+test('if a static member is replaced before its new id is stored, each instance gets its own response', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   await plane.groups.topic.ensure()

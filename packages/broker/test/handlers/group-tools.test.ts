@@ -18,7 +18,7 @@ async function reopen(): Promise<void> {
 beforeEach(() => open())
 
 describe('odd requests', () => {
-  const ask = async <Res>(reply: { readonly body: Res | null }): Promise<Res> => {
+  const request = async <Res>(reply: { readonly body: Res | null }): Promise<Res> => {
     await plane.settle()
     if (reply.body === null) throw new Error('no answer')
     return reply.body
@@ -26,26 +26,26 @@ describe('odd requests', () => {
 
   test('a group without a name can hold offsets, and is found by tools', async () => {
     const key = { keyType: 0, coordinatorKeys: [''] }
-    const found = await ask(plane.inject(findCoordinatorApi, 4, key))
+    const found = await request(plane.inject(findCoordinatorApi, 4, key))
     expect(found.coordinators[0]?.errorCode).toBe(0)
   })
 
-  test('before anybody has looked for a coordinator there is none, and clients are told to look for it', async () => {
+  test('before the first FindCoordinator request, the error makes clients look up the coordinator', async () => {
     plane = await openDataPlane()
     client = new GroupClient(plane)
-    const { errorCode } = await ask(client.leave('a'))
+    const { errorCode } = await request(client.leave('a'))
     expect(errorCode).toBe(Errors.NOT_COORDINATOR.code)
-    expect((await ask(client.describe())).groups[0]?.errorCode).toBe(Errors.NOT_COORDINATOR.code)
+    expect((await request(client.describe())).groups[0]?.errorCode).toBe(Errors.NOT_COORDINATOR.code)
   })
 
-  test('who leaves a group that is not there is told so by himself', async () => {
-    const { errorCode, members } = await ask(client.leave('a'))
+  test('leaving an unknown group returns an error for each member', async () => {
+    const { errorCode, members } = await request(client.leave('a'))
     expect([errorCode, members[0]?.errorCode]).toEqual([0, Errors.UNKNOWN_MEMBER_ID.code])
   })
 
-  test('what may be done with a group is not told of one that is not there', async () => {
+  test('an unknown group has no authorized operations', async () => {
     const wish = { groups: [GROUP], includeAuthorizedOperations: true }
-    const { groups } = await ask(plane.inject(describeGroupsApi, 6, wish))
+    const { groups } = await request(plane.inject(describeGroupsApi, 6, wish))
     expect(groups[0]).toMatchObject({ errorCode: Errors.GROUP_ID_NOT_FOUND.code, authorizedOperations: -2147483648 })
   })
 })
@@ -54,7 +54,7 @@ describe('time and tools', () => {
   const HOUR = 3_600_000
   const DAY = 24 * HOUR
 
-  test('offsets go seven days after the last member, and the group with them', async () => {
+  test('offsets expire seven days after the last member left, together with the group', async () => {
     await open({ brokerSettings: { 'group.max.session.timeout.ms': 2 * HOUR } })
     const [a = ''] = await client.stableGroup(1, { sessionTimeoutMs: 2 * HOUR })
     client.commit({ 0: 5 }, { memberId: a, epoch: 1 })
@@ -78,12 +78,12 @@ describe('time and tools', () => {
     expect([await client.committed(), await client.state()]).toEqual([{}, 'Dead'])
   })
 
-  test('a group that nobody joined after all is forgotten, without a record', async () => {
+  test('a group that no member has joined expires without a record', async () => {
     client.join({ groupId: 'other' })
     await plane.settle()
     plane.clock.advance(10_000)
     expect(plane.groups.describe('other')?.state).toBe('Empty')
-    // It is seen unused for as long as one whose offsets were deleted.
+    // It stays for as long as an unused group whose offsets were deleted.
     plane.clock.advance(600_000)
     plane.clock.advance(600_000)
     expect(plane.groups.describe('other')).toBeNull()
@@ -107,12 +107,12 @@ describe('time and tools', () => {
     expect(await client.committed()).toEqual({})
   })
 
-  test('offsets of a topic that somebody reads are not deleted; of others they are', async () => {
+  test('only the offsets of unsubscribed topics can be deleted', async () => {
     client.commit({ 0: 5 })
     const [a = ''] = await client.stableGroup(1)
-    const refused = client.deleteOffsets([0])
+    const rejected = client.deleteOffsets([0])
     await plane.settle()
-    expect(refused.body?.topics[0]?.partitions[0]?.errorCode).toBe(Errors.GROUP_SUBSCRIBED_TO_TOPIC.code)
+    expect(rejected.body?.topics[0]?.partitions[0]?.errorCode).toBe(Errors.GROUP_SUBSCRIBED_TO_TOPIC.code)
     client.leave(a)
     const done = client.deleteOffsets([0, 1, 9])
     await plane.settle()
@@ -120,7 +120,7 @@ describe('time and tools', () => {
     expect(await client.committed()).toEqual({})
   })
 
-  test('describing: what members say and own only while the group is stable; unknown groups by version', async () => {
+  test('DescribeGroups shows metadata and assignments only in a stable group, and unknown groups by version', async () => {
     const [a = ''] = await client.stableGroup(1)
     const stable = client.describe()
     await plane.settle()
@@ -144,7 +144,7 @@ describe('time and tools', () => {
     expect(now.body?.groups[0]).toMatchObject({ errorCode: Errors.GROUP_ID_NOT_FOUND.code, groupState: 'Dead' })
   })
 
-  test('listing: by state and type, whatever the case', async () => {
+  test('ListGroups filters by state and type, ignoring case', async () => {
     await client.stableGroup(1)
     const count = async (reply: ReturnType<GroupClient['list']>) => {
       await plane.settle()

@@ -1,4 +1,4 @@
-// What is written with acks=1 counts for whoever asks after that where the partition ends.
+// The latest offset includes the records that were acknowledged with acks=1 before the request.
 import { Errors, type Input, type ListOffsetsRequest, listOffsetsApi, produceApi } from '@streambus/protocol'
 import { beforeEach, expect, test } from 'vitest'
 import { deleteRecordsHandler } from '../../src/handlers/21-delete-records.ts'
@@ -9,7 +9,7 @@ import { openGroups } from './group-plane.ts'
 const LATEST = -1
 const EARLIEST = -2
 const MAX_TIMESTAMP = -3
-/** Too large for the journal: the partition's own file is synced, one sync for each. */
+/** Too large for the journal, so each batch needs its own fsync of the segment. */
 const VALUE = 'v'.repeat(40_000)
 
 let plane: DataPlane
@@ -30,44 +30,45 @@ function write(partition: number, count: number, acks = 1, timestamp?: number): 
   if (acks === 1) expect(body?.responses[0]?.partitionResponses[0]?.errorCode).toBe(0)
 }
 
-function ask(timestamps: readonly number[], version = 9, wish: Partial<Input<ListOffsetsRequest>> = {}) {
+function listOffsets(timestamps: readonly number[], version = 9, wish: Partial<Input<ListOffsetsRequest>> = {}) {
   const partitions = timestamps.map((timestamp, partitionIndex) => ({ partitionIndex, timestamp }))
   return plane.inject(listOffsetsApi, version, { replicaId: -1, topics: [{ name: 't', partitions }], ...wish })
 }
 
-type Asked = ReturnType<typeof ask>
-const found = ({ body }: Asked) => body?.topics[0]?.partitions.map(({ errorCode, offset }) => [errorCode, offset])
+type ListOffsetsReply = ReturnType<typeof listOffsets>
+const found = ({ body }: ListOffsetsReply) =>
+  body?.topics[0]?.partitions.map(({ errorCode, offset }) => [errorCode, offset])
 
-test.each([1, 2, 5, 10])('version %d: the latest waits for the sync of what was written before it', async version => {
+test.each([1, 2, 5, 10])('version %d: the latest offset waits for the fsync of earlier writes', async version => {
   write(0, 3)
   write(1, 2)
-  const asked = ask([LATEST, LATEST], version)
-  expect([asked.outcome, asked.holdsBack]).toEqual(['pending', false])
+  const requested = listOffsets([LATEST, LATEST], version)
+  expect([requested.outcome, requested.holdsBack]).toEqual(['pending', false])
   await plane.settle()
-  expect(found(asked)).toEqual([
+  expect(found(requested)).toEqual([
     [0, 3],
     [0, 2]
   ])
-  expect(ask([LATEST]).outcome).toBe('answered')
+  expect(listOffsets([LATEST]).outcome).toBe('answered')
 })
 
-test('not for what comes later, and not for the start', async () => {
-  // Syncs end one by one there.
+test('the latest offset does not wait for later writes, and the earliest does not wait at all', async () => {
+  // This disk completes fsyncs one at a time.
   plane = (await openGroups()).plane
   write(0, 3)
-  expect(found(ask([EARLIEST]))).toEqual([[0, 0]])
-  const asked = ask([LATEST])
-  // The sync under way is for the first batch alone.
+  expect(found(listOffsets([EARLIEST]))).toEqual([[0, 0]])
+  const requested = listOffsets([LATEST])
+  // The fsync in flight covers only the first batch.
   write(0, 4)
   plane.disk.completeSyncs(1)
   for (let turn = 0; turn < 5; turn++) await Promise.resolve()
-  expect(found(asked)).toEqual([[0, 3]])
+  expect(found(requested)).toEqual([[0, 3]])
 })
 
-test('records by their time, too', async () => {
+test('a search by timestamp also waits for earlier writes', async () => {
   write(0, 3)
-  const byTime = ask([1_700_000_000_000])
-  const newest = ask([MAX_TIMESTAMP])
+  const byTime = listOffsets([1_700_000_000_000])
+  const newest = listOffsets([MAX_TIMESTAMP])
   await plane.settle()
   expect([found(byTime), found(newest)]).toEqual([[[0, 0]], [[0, 0]]])
 })
@@ -75,56 +76,56 @@ test('records by their time, too', async () => {
 test('the newest record is one that consumers can read already', async () => {
   plane = (await openGroups()).plane
   write(0, 1, 1, 1_000)
-  const asked = ask([MAX_TIMESTAMP])
+  const requested = listOffsets([MAX_TIMESTAMP])
   write(0, 1, 1, 2_000)
   plane.disk.completeSyncs(1)
   for (let turn = 0; turn < 5; turn++) await Promise.resolve()
-  expect(found(asked)).toEqual([[0, 0]])
+  expect(found(requested)).toEqual([[0, 0]])
 })
 
 test.each([
   [4, Errors.LEADER_NOT_AVAILABLE.code],
   [9, Errors.OFFSET_NOT_AVAILABLE.code]
-])('a disk that stalls: version %d is told to try again, about that partition only', async (version, errorCode) => {
+])('on a stalled disk, version %d gets a retriable error for that partition only', async (version, errorCode) => {
   write(0, 3)
   await plane.settle()
   const resume = plane.disk.stallSyncs('t-0')
   write(0, 1)
-  const asked = ask([LATEST, LATEST], version)
+  const requested = listOffsets([LATEST, LATEST], version)
   await plane.settle()
-  expect(asked.outcome).toBe('pending')
+  expect(requested.outcome).toBe('pending')
   plane.clock.advance(5_000)
   for (const leader of plane.partitions.leaderships()) leader.expireWaits(plane.clock.monotonicMs())
   await plane.settle()
-  expect(found(asked)).toEqual([
+  expect(found(requested)).toEqual([
     [errorCode, -1],
     [0, 0]
   ])
   resume()
   await plane.settle()
-  expect(found(ask([LATEST]))).toEqual([[0, 4]])
+  expect(found(listOffsets([LATEST]))).toEqual([[0, 4]])
 })
 
-test('the time limit of the request counts where it has one', async () => {
+test('the timeout of the request applies if it has one', async () => {
   const resume = plane.disk.stallSyncs('t-0')
   write(0, 1)
-  const asked = ask([LATEST], 10, { timeoutMs: 100 })
+  const requested = listOffsets([LATEST], 10, { timeoutMs: 100 })
   plane.clock.advance(100)
   plane.leader('t', 0).expireWaits(plane.clock.monotonicMs())
   await plane.settle()
-  expect(found(asked)).toEqual([[Errors.OFFSET_NOT_AVAILABLE.code, -1]])
+  expect(found(requested)).toEqual([[Errors.OFFSET_NOT_AVAILABLE.code, -1]])
   resume()
   await plane.settle()
 })
 
-test('who only asks is no producer that waits, and no latency of a batch', async () => {
+test('a waiting ListOffsets request does not count in the produce metrics', async () => {
   write(0, 1)
-  void ask([LATEST])
+  void listOffsets([LATEST])
   expect(plane.leader('t', 0).waitCounts).toEqual({ fetch: 0, produce: 0 })
   await plane.settle()
 })
 
-test.each([-1, 3])('DeleteRecords to %d takes what was written before it', async offset => {
+test.each([-1, 3])('DeleteRecords to %d includes earlier writes', async offset => {
   write(0, 3)
   const handler = deleteRecordsHandler({
     controller: null as never,

@@ -16,7 +16,7 @@ beforeEach(async () => {
   await controller.createTopics([wish('t', { partitionCount: 2, replicationFactor: 2 })], { validateOnly: false })
 })
 
-test.each([0, 1, 2])('ElectLeaders v%d answers for each partition that was asked for', async version => {
+test.each([0, 1, 2])('ElectLeaders v%d has a result for each requested partition', async version => {
   const handler = electLeadersHandler({ cluster, image })
   const topicPartitions = [
     { topic: 't', partitions: [0, 7] },
@@ -33,12 +33,12 @@ test.each([0, 1, 2])('ElectLeaders v%d answers for each partition that was asked
   })
 })
 
-test('an election of a kind that nobody knows is refused', async () => {
-  const answer = await call(electLeadersHandler({ cluster, image }), 2, { electionType: 7, topicPartitions: null })
-  expect(answer).toMatchObject({ errorCode: 42, replicaElectionResults: [] })
+test('an unknown election type is rejected', async () => {
+  const response = await call(electLeadersHandler({ cluster, image }), 2, { electionType: 7, topicPartitions: null })
+  expect(response).toMatchObject({ errorCode: 42, replicaElectionResults: [] })
 })
 
-test('a partition that moves is listed until it has arrived, or is called back', async () => {
+test('a reassignment is listed until it completes or is cancelled', async () => {
   const alter = (replicas: number[] | null, version = 1, allowReplicationFactorChange = true) =>
     call(alterPartitionReassignmentsHandler({ cluster, image }), version, {
       ...(version > 0 ? { allowReplicationFactorChange } : {}),
@@ -46,15 +46,15 @@ test('a partition that moves is listed until it has arrived, or is called back',
     })
   const list = (topics: { name: string; partitionIndexes: number[] }[] | null = null) =>
     call(listPartitionReassignmentsHandler({ image }), 0, { topics })
-  const answered = (errorCode: number) => ({ errorCode: 0, responses: [{ partitions: [{ errorCode }] }] })
-  expect(await alter([3, 1], 0)).toMatchObject(answered(0))
+  const responded = (errorCode: number) => ({ errorCode: 0, responses: [{ partitions: [{ errorCode }] }] })
+  expect(await alter([3, 1], 0)).toMatchObject(responded(0))
   const moving = { partitionIndex: 0, replicas: [3, 1, 2], addingReplicas: [3], removingReplicas: [2] }
   expect(await list()).toMatchObject({ topics: [{ name: 't', partitions: [moving] }] })
   expect((await list([{ name: 't', partitionIndexes: [1] }])).topics).toEqual([])
   expect((await list([{ name: 't', partitionIndexes: [0] }])).topics).toHaveLength(1)
-  expect(await alter([3, 1, 2], 1, false)).toMatchObject(answered(38))
-  expect(await alter([9])).toMatchObject(answered(39))
-  expect(await alter(null)).toMatchObject(answered(0))
+  expect(await alter([3, 1, 2], 1, false)).toMatchObject(responded(38))
+  expect(await alter([9])).toMatchObject(responded(39))
+  expect(await alter(null)).toMatchObject(responded(0))
   expect((await list()).topics).toEqual([])
-  expect(await alter(null)).toMatchObject(answered(85))
+  expect(await alter(null)).toMatchObject(responded(85))
 })

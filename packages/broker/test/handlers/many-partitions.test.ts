@@ -21,7 +21,7 @@ async function openMany() {
   return { turns, plane, partitionData }
 }
 
-test.each([-1, 1, 0])('records for hundreds of partitions are appended in turns (acks %i)', async acks => {
+test.each([-1, 1, 0])('records for hundreds of partitions are appended in time slices (acks %i)', async acks => {
   const { turns, plane, partitionData } = await openMany()
   const ends = (): number => [...plane.partitions.all()].filter(({ log }) => log.logEndOffset === 1).length
   const request = { transactionalId: null, acks, timeoutMs: 1000, topicData: [{ name: 't', partitionData }] }
@@ -34,15 +34,15 @@ test.each([-1, 1, 0])('records for hundreds of partitions are appended in turns 
   expect(ends()).toBe(MISSING)
   if (acks === 0) expect(reply.outcome).toBe('closed')
   else {
-    const answers = reply.body?.responses[0]?.partitionResponses ?? []
-    expect(answers.map(({ index }) => index)).toEqual(partitionData.map(({ index }) => index))
-    expect(answers.map(({ errorCode }) => errorCode).filter(code => code !== 0)).toEqual([
+    const results = reply.body?.responses[0]?.partitionResponses ?? []
+    expect(results.map(({ index }) => index)).toEqual(partitionData.map(({ index }) => index))
+    expect(results.map(({ errorCode }) => errorCode).filter(code => code !== 0)).toEqual([
       Errors.UNKNOWN_TOPIC_OR_PARTITION.code
     ])
   }
 })
 
-test('hundreds of partitions are read and looked up in turns', async () => {
+test('hundreds of partitions are read and looked up in time slices', async () => {
   const { turns, plane, partitionData } = await openMany()
   plane.inject(produceApi, 9, {
     transactionalId: null,
@@ -52,8 +52,8 @@ test('hundreds of partitions are read and looked up in turns', async () => {
   })
   turns.turns()
   await plane.settle()
-  const ask = { fetchOffset: 0, partitionMaxBytes: 1000 }
-  const topics = [{ topic: 't', partitions: partitionData.map(({ index: partition }) => ({ partition, ...ask })) }]
+  const send = { fetchOffset: 0, partitionMaxBytes: 1000 }
+  const topics = [{ topic: 't', partitions: partitionData.map(({ index: partition }) => ({ partition, ...send })) }]
   const fetched = plane.inject(fetchApi, 11, { replicaId: -1, maxWaitMs: 0, minBytes: 0, topics })
   const partitions = partitionData.map(({ index: partitionIndex }) => ({ partitionIndex, timestamp: 0 }))
   const found = plane.inject(listOffsetsApi, 7, { replicaId: -1, topics: [{ name: 't', partitions }] })

@@ -75,7 +75,7 @@ test('a killed broker does not write the journal frame that waited for the end o
   expect([reply.outcome, plane.disk.counts]).toEqual(['pending', counts])
 })
 
-test('acks=all is answered only after a sync that began after the write', async () => {
+test('acks=all is acknowledged only after an fsync that began after the write', async () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const plane = await openDataPlane({ disk, syncs: 'manual' })
   await completed(disk, plane.createTopic('t'))
@@ -85,7 +85,7 @@ test('acks=all is answered only after a sync that began after the write', async 
   await plane.settle()
   expect([first.outcome, second.outcome]).toEqual(['pending', 'pending'])
   expect(valuesIn(fetched(fetch(plane))?.records)).toEqual([])
-  // The sync that the first append started does not cover the second.
+  // The fsync that the first append started does not cover the second.
   disk.completeSyncs()
   await plane.settle()
   expect([first.outcome, second.outcome]).toEqual(['answered', 'pending'])
@@ -96,7 +96,7 @@ test('acks=all is answered only after a sync that began after the write', async 
   expect(valuesIn(fetched(fetch(plane))?.records)).toEqual(['0:a', '1:b'])
 })
 
-test('acks=1 is answered after the write, acks=0 never; consumers see both once they are durable', async () => {
+test('acks=1 is acknowledged after the write, acks=0 never; consumers see both once they are durable', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   expect(produce(plane, batchOf(['one']), { acks: 1 }).outcome).toBe('answered')
@@ -112,7 +112,7 @@ test('an acks=0 failure closes the connection, the only sign its producer can no
   expect(produce(plane, batchOf(['x']), { acks: 0, topic: 'missing' }).outcome).toBe('closed')
 })
 
-test('the relaxed policy answers acks=all without a sync', async () => {
+test('flush.policy=os acknowledges acks=all without an fsync', async () => {
   const disk = new MemoryDisk()
   const plane = await openDataPlane({ disk, settings: { flushPolicy: 'os' } })
   await plane.createTopic('t')
@@ -135,14 +135,14 @@ test.each([
     Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code
   ],
   ['a batch over max.message.bytes', batchOf(['x'.repeat(1_100_000)]), Errors.MESSAGE_TOO_LARGE.code]
-])('%s: refused by name, the log unchanged', async (_what, records, errorCode) => {
+])('%s is rejected with its error, and the log is unchanged', async (_what, records, errorCode) => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   for (const version of [3, 8, 11]) {
-    const answer = produced(produce(plane, records === null ? null : Buffer.from(records), { version }))
-    if (errorCode === null) expect(answer?.errorCode).not.toBe(0)
-    else expect(answer?.errorCode).toBe(errorCode)
-    expect(answer?.baseOffset).toBe(-1)
+    const result = produced(produce(plane, records === null ? null : Buffer.from(records), { version }))
+    if (errorCode === null) expect(result?.errorCode).not.toBe(0)
+    else expect(result?.errorCode).toBe(errorCode)
+    expect(result?.baseOffset).toBe(-1)
   }
   expect(plane.partitions.find('t', 0)?.log.logEndOffset).toBe(0)
 })
@@ -150,11 +150,11 @@ test.each([
 test.each([1, 11])('%i bytes behind a batch are ignored, as in Kafka; more may be lost records', async surplus => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
-  const withSurplus = (count: number): Buffer => Buffer.concat([batchOf(['a']), Buffer.alloc(count, 7)])
-  expect(produced(produce(plane, withSurplus(surplus), { acks: 1 }))?.errorCode).toBe(0)
+  const withTrailingBytes = (count: number): Buffer => Buffer.concat([batchOf(['a']), Buffer.alloc(count, 7)])
+  expect(produced(produce(plane, withTrailingBytes(surplus), { acks: 1 }))?.errorCode).toBe(0)
   await plane.settle()
   expect(fetched(fetch(plane))?.records).toEqual(expect.objectContaining({ length: batchOf(['a']).length }))
-  expect(produced(produce(plane, withSurplus(12)))?.errorCode).toBe(Errors.INVALID_RECORD.code)
+  expect(produced(produce(plane, withTrailingBytes(12)))?.errorCode).toBe(Errors.INVALID_RECORD.code)
 })
 
 test('a flipped bit under the CRC is CORRUPT_MESSAGE', async () => {
@@ -198,7 +198,7 @@ test('min.insync.replicas is capped at the replication factor', async () => {
   expect(produced(response)?.errorCode).toBe(0)
 })
 
-test('while its directory refuses writes, producers are told why and can retry; everything else is served', async () => {
+test('while the log directory rejects writes, producers get a retriable error, and other requests succeed', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const first = produce(plane, batchOf(['a']))
@@ -222,7 +222,7 @@ test('while its directory refuses writes, producers are told why and can retry; 
   expect(produced(later)).toMatchObject({ errorCode: Errors.NONE.code, baseOffset: 1 })
 })
 
-test('on a stalled disk, what would wait for another sync is refused, and the loop never waits', async () => {
+test('on a stalled disk, a write that needs another fsync is rejected, and the event loop never blocks', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   produce(plane, batchOf(['a']))
@@ -234,7 +234,7 @@ test('on a stalled disk, what would wait for another sync is refused, and the lo
   expect(plane.leader('t').deleteRecordsBefore(1)).toBe(1)
 })
 
-test('a duplicate is answered with its first offsets and no error, also after a restart', async () => {
+test('a duplicate gets its original offsets and no error, also after a restart', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const init = plane.inject(initProducerIdApi, 4, { transactionalId: null, transactionTimeoutMs: 1000 })
@@ -254,7 +254,7 @@ test('a duplicate is answered with its first offsets and no error, also after a 
   expect(again.partitions.find('t', 0)?.log.logEndOffset).toBe(6)
 })
 
-test('a duplicate whose offsets nobody knows any more is a success without them, once it is committed', async () => {
+test('a duplicate whose offsets are no longer known succeeds without them, once it is committed', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const init = plane.inject(initProducerIdApi, 4, { transactionalId: null, transactionTimeoutMs: 1000 })
@@ -271,7 +271,7 @@ test('a duplicate whose offsets nobody knows any more is a success without them,
   expect(plane.partitions.find('t', 0)?.log.logEndOffset).toBe(8)
 })
 
-test('a timed-out acks=all wait answers REQUEST_TIMED_OUT; the batch stays in the log', async () => {
+test('a timed-out acks=all wait returns REQUEST_TIMED_OUT; the batch stays in the log', async () => {
   const disk = new MemoryDisk()
   const plane = await openDataPlane({ disk })
   await plane.createTopic('t')
@@ -302,7 +302,7 @@ test('a fetch waits for data, is woken by it, and ends empty when its time is up
   expect([plane.parked.count, plane.clock.timerCount, plane.pool.takenBytes]).toEqual([0, 0, 0])
 })
 
-test('offsets: at the end empty, beyond or below out of range, and the answer always says where the log is', async () => {
+test("a fetch is empty at the log end and out of range outside the log, and always reports the log's offsets", async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   produce(plane, batchOf(['a', 'b', 'c']))
@@ -365,13 +365,13 @@ test('leader epochs: older fenced, newer unknown; a diverging last-fetched epoch
 test('a request without partitions gets no session, and an unknown session is rejected', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
-  const ask = (sessionId: number, sessionEpoch: number) =>
+  const request = (sessionId: number, sessionEpoch: number) =>
     plane.inject(fetchApi, 12, { maxWaitMs: 0, minBytes: 0, sessionId, sessionEpoch, topics: [] }).body
-  expect(ask(0, 0)).toMatchObject({ errorCode: 0, sessionId: 0 })
-  expect(ask(5, 1)?.errorCode).toBe(Errors.FETCH_SESSION_ID_NOT_FOUND.code)
+  expect(request(0, 0)).toMatchObject({ errorCode: 0, sessionId: 0 })
+  expect(request(5, 1)?.errorCode).toBe(Errors.FETCH_SESSION_ID_NOT_FOUND.code)
 })
 
-test('a replica id from a client listener is refused', async () => {
+test('a replica id from a client listener is rejected', async () => {
   const plane = await openDataPlane()
   const reply = plane.inject(fetchApi, 12, { replicaId: 2, maxWaitMs: 0, minBytes: 0, topics: [] })
   expect(reply.body?.errorCode).toBe(Errors.CLUSTER_AUTHORIZATION_FAILED.code)
@@ -381,14 +381,14 @@ test('by topic id: unknown ids and known ones', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const topicId = plane.controller.image.topicByName('t')?.id ?? ''
-  const ask = (id: string, partition: number) => {
+  const request = (id: string, partition: number) => {
     const topics = [{ topicId: id, partitions: [{ partition, fetchOffset: 0, partitionMaxBytes: 1000 }] }]
     return plane.inject(fetchApi, 17, { maxWaitMs: 0, minBytes: 0, topics }).body?.responses[0]?.partitions[0]
       ?.errorCode
   }
-  expect(ask(topicId, 0)).toBe(0)
-  expect(ask(topicId, 3)).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
-  expect(ask('AAAAAAAAAAAAAAAAAAAAAQ', 0)).toBe(Errors.UNKNOWN_TOPIC_ID.code)
+  expect(request(topicId, 0)).toBe(0)
+  expect(request(topicId, 3)).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
+  expect(request('AAAAAAAAAAAAAAAAAAAAAQ', 0)).toBe(Errors.UNKNOWN_TOPIC_ID.code)
 })
 
 test('records for topics by id: an unknown one does not keep the others from being written', async () => {
@@ -408,31 +408,31 @@ test('records for topics by id: an unknown one does not keep the others from bei
   ])
 })
 
-test('list offsets: earliest, latest, by time, maximum, and what a version does not know', async () => {
+test('list offsets: earliest, latest, by time, maximum, and timestamps that the version does not support', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   produce(plane, batchOf(['a', 'b']))
   await plane.settle()
-  const ask = (timestamp: number, version: number) => {
+  const request = (timestamp: number, version: number) => {
     const topics = [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }]
     return plane.inject(listOffsetsApi, version, { replicaId: -1, topics }).body?.topics[0]?.partitions[0]
   }
   for (let version = 1; version <= 11; version++) {
-    expect(ask(-1, version)).toMatchObject({ errorCode: 0, offset: 2, timestamp: -1 })
-    expect(ask(-2, version)).toMatchObject({ errorCode: 0, offset: 0 })
-    expect(ask(1_700_000_000_000, version)).toMatchObject({ errorCode: 0, offset: 0, timestamp: 1_700_000_000_000 })
-    expect(ask(1_700_000_000_001, version)).toMatchObject({ errorCode: 0, offset: -1, timestamp: -1 })
-    expect(ask(-6, version)).toMatchObject({
+    expect(request(-1, version)).toMatchObject({ errorCode: 0, offset: 2, timestamp: -1 })
+    expect(request(-2, version)).toMatchObject({ errorCode: 0, offset: 0 })
+    expect(request(1_700_000_000_000, version)).toMatchObject({ errorCode: 0, offset: 0, timestamp: 1_700_000_000_000 })
+    expect(request(1_700_000_000_001, version)).toMatchObject({ errorCode: 0, offset: -1, timestamp: -1 })
+    expect(request(-6, version)).toMatchObject({
       errorCode: version < 11 ? Errors.UNSUPPORTED_VERSION.code : 0,
       offset: -1
     })
-    const maximum = ask(-3, version)
+    const maximum = request(-3, version)
     if (version < 7) expect(maximum?.errorCode).toBe(Errors.UNSUPPORTED_VERSION.code)
     else expect(maximum).toMatchObject({ errorCode: 0, offset: 0, timestamp: 1_700_000_000_000 })
   }
 })
 
-test('metadata: all, none, unknown, created on the way, refused names, by id', async () => {
+test('metadata: all, none, unknown, auto-created, invalid names, by id', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const all = plane.inject(metadataApi, 12, { topics: null, includeTopicAuthorizedOperations: false })
@@ -440,24 +440,24 @@ test('metadata: all, none, unknown, created on the way, refused names, by id', a
   expect(all.body?.brokers).toMatchObject([{ nodeId: 1, host: 'me', port: 1234 }])
   expect(plane.inject(metadataApi, 1, { topics: [] }).body?.topics).toEqual([])
   expect(plane.inject(metadataApi, 0, { topics: [] }).body?.topics.length).toBe(1)
-  const ask = async (name: string, allow: boolean) => {
+  const request = async (name: string, allow: boolean) => {
     const reply = plane.inject(metadataApi, 5, { topics: [{ name }], allowAutoTopicCreation: allow })
     await plane.settle()
     return reply.body?.topics[0]
   }
-  expect((await ask('new', false))?.errorCode).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
-  expect(await ask('new', true)).toMatchObject({ errorCode: 0, name: 'new', partitions: [{ leaderId: 1 }] })
-  expect((await ask('..', true))?.errorCode).toBe(Errors.INVALID_TOPIC_EXCEPTION.code)
-  expect((await ask('my topic', false))?.errorCode).toBe(Errors.INVALID_TOPIC_EXCEPTION.code)
-  expect((await ask('__consumer_offsets', false))?.errorCode).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
-  expect(await ask('__consumer_offsets', true)).toMatchObject({ errorCode: 0, isInternal: true })
+  expect((await request('new', false))?.errorCode).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
+  expect(await request('new', true)).toMatchObject({ errorCode: 0, name: 'new', partitions: [{ leaderId: 1 }] })
+  expect((await request('..', true))?.errorCode).toBe(Errors.INVALID_TOPIC_EXCEPTION.code)
+  expect((await request('my topic', false))?.errorCode).toBe(Errors.INVALID_TOPIC_EXCEPTION.code)
+  expect((await request('__consumer_offsets', false))?.errorCode).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
+  expect(await request('__consumer_offsets', true)).toMatchObject({ errorCode: 0, isInternal: true })
   expect(plane.controller.image.topicByName('__consumer_offsets')?.configs.get('cleanup.policy')).toBe('compact')
-  expect((await ask('__transaction_state', true))?.errorCode).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
+  expect((await request('__transaction_state', true))?.errorCode).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
   expect(plane.bugs).toEqual([])
 })
 
 // Java sends the empty name with an id, others null.
-test.each([null, '', 'other'])('metadata: an id decides what is meant, whatever name comes with it: %j', async name => {
+test.each([null, '', 'other'])('metadata: a topic id has precedence over the name: %j', async name => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const id = plane.controller.image.topicByName('t')?.id ?? ''
@@ -469,7 +469,7 @@ test.each([null, '', 'other'])('metadata: an id decides what is meant, whatever 
   expect(byId(id, 11)).toMatchObject([{ errorCode: Errors.INVALID_REQUEST.code }])
 })
 
-test('metadata: a topic that is asked for many times is answered once', async () => {
+test('metadata: a topic that is requested many times is described once', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   const topics = ['t', 'nope', 't', 'nope'].map(name => ({ name }))
@@ -477,16 +477,16 @@ test('metadata: a topic that is asked for many times is answered once', async ()
   expect(body?.topics.map(({ name }) => name)).toEqual(['t', 'nope'])
 })
 
-test('metadata: authorized operations are told to who asks, as Kafka tells them without an authorizer', async () => {
+test('metadata: authorized operations are included on request, as in Kafka without an authorizer', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
-  const ask = (isAsked: boolean) => {
+  const request = (isAsked: boolean) => {
     const flags = { includeClusterAuthorizedOperations: isAsked, includeTopicAuthorizedOperations: isAsked }
     const { body } = plane.inject(metadataApi, 10, { topics: null, ...flags })
     return [body?.clusterAuthorizedOperations, body?.topics[0]?.topicAuthorizedOperations]
   }
-  expect(ask(true)).toEqual([8096, 3576])
-  expect(ask(false)).toEqual([-2147483648, -2147483648])
+  expect(request(true)).toEqual([8096, 3576])
+  expect(request(false)).toEqual([-2147483648, -2147483648])
 })
 
 describe('a batch that is large when decompressed', () => {
@@ -494,19 +494,19 @@ describe('a batch that is large when decompressed', () => {
     Array.from({ length: 60 }, () => 'a'.repeat(100_000)),
     { codec: 'gzip' }
   )
-  /** gzip is read in the thread pool, which ends when it ends. */
-  const answered = async (plane: DataPlane, reply: ReturnType<typeof produce>) => {
+  /** gzip is decompressed in the thread pool, which the test's clock does not control. */
+  const responded = async (plane: DataPlane, reply: ReturnType<typeof produce>) => {
     while (reply.outcome === 'pending') await plane.settle()
   }
 
-  test('is checked while others are served; what its connection sends next waits', async () => {
+  test('is validated while other connections are served, and blocks only its own', async () => {
     const plane = await openDataPlane()
     await plane.createTopic('t')
     const reply = produce(plane, lines)
     expect([reply.outcome, reply.holdsBack]).toEqual(['pending', true])
     const other = produce(plane, batchOf(['other']))
     expect(other.holdsBack).toBe(false)
-    await answered(plane, reply)
+    await responded(plane, reply)
     expect(produced(reply)).toMatchObject({ errorCode: 0, baseOffset: 1 })
     const records = fetched(fetch(plane))?.records
     expect(valuesIn(records)).toHaveLength(61)
@@ -517,16 +517,16 @@ describe('a batch that is large when decompressed', () => {
     const plane = await openDataPlane({ settings: { unpackedBytesMax: 5_000_000 } })
     await plane.createTopic('t')
     const reply = produce(plane, lines)
-    await answered(plane, reply)
+    await responded(plane, reply)
     expect(produced(reply)?.errorCode).toBe(Errors.MESSAGE_TOO_LARGE.code)
   })
 
-  test('is for nobody when its topic is deleted meanwhile', async () => {
+  test('is rejected if its topic is deleted meanwhile', async () => {
     const plane = await openDataPlane()
     await plane.createTopic('t')
     const reply = produce(plane, lines)
     plane.leader('t').end('UNKNOWN_TOPIC_OR_PARTITION')
-    await answered(plane, reply)
+    await responded(plane, reply)
     expect(produced(reply)?.errorCode).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
   })
 })
@@ -547,10 +547,10 @@ test('a deleted topic wakes its waiters; a re-created one has another id and no 
   expect(fetched(fetch(plane))).toMatchObject({ errorCode: 0, highWatermark: 0 })
 })
 
-test('a full disk refuses metadata with KAFKA_STORAGE_ERROR, and the same command succeeds once there is room', async () => {
+test('a metadata change gets KAFKA_STORAGE_ERROR on a full disk, and succeeds once there is space', async () => {
   const disk = new MemoryDisk()
   const plane = await openDataPlane({ disk })
-  // More than the room that the log has taken in advance.
+  // More than the space that the log has preallocated.
   const wish = { name: 't', partitionCount: 1500, replicationFactor: 1, assignments: null, configs: new Map() }
   const create = async () => {
     const creation = plane.controller.createTopics([wish], { validateOnly: false })

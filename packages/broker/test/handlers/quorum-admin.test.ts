@@ -11,8 +11,8 @@ const [LEADER, SECOND, SPARE] = [1, 2, 3].map(nodeId => ({
 }))
 type Member = typeof LEADER & object
 
-/** A quorum whose second voter is as far as `has` says, and was heard of at `heardMs`. */
-async function openDesk() {
+/** A quorum whose second voter has replicated up to `has`, and last responded at `heardMs`. */
+async function openQuorumAdmin() {
   const admin = await openAdmin()
   const changes: unknown[] = []
   const state = { lastIndex: 10, has: 10, learners: [] as Member[], heardMs: 0 as number | null }
@@ -32,12 +32,12 @@ async function openDesk() {
   return { ...admin, quorumAdmin, state, changes }
 }
 
-test('DescribeQuorum tells when a follower was heard of, and when it last had everything', async () => {
-  const { quorumAdmin, state, clock, image } = await openDesk()
-  const ask = async () => {
+test('DescribeQuorum reports the last fetch time and last caught-up time of a follower', async () => {
+  const { quorumAdmin, state, clock, image } = await openQuorumAdmin()
+  const request = async () => {
     const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
-    const answer = await call(describeQuorumHandler({ nodeId: 1, image, quorumAdmin }), 2, { topics })
-    return answer.topics[0]?.partitions[0]
+    const response = await call(describeQuorumHandler({ nodeId: 1, image, quorumAdmin }), 2, { topics })
+    return response.topics[0]?.partitions[0]
   }
   state.heardMs = clock.monotonicMs()
   quorumAdmin.tick()
@@ -46,7 +46,7 @@ test('DescribeQuorum tells when a follower was heard of, and when it last had ev
   state.lastIndex = 12
   quorumAdmin.tick()
   clock.advance(100)
-  expect(await ask()).toMatchObject({
+  expect(await request()).toMatchObject({
     leaderId: 1,
     leaderEpoch: 4,
     highWatermark: 10,
@@ -57,16 +57,16 @@ test('DescribeQuorum tells when a follower was heard of, and when it last had ev
   })
   state.learners = [SPARE as Member]
   state.has = -1
-  expect(await ask()).toMatchObject({ observers: [{ replicaId: 3, logEndOffset: -1, lastFetchTimestamp: -1 }] })
+  expect(await request()).toMatchObject({ observers: [{ replicaId: 3, logEndOffset: -1, lastFetchTimestamp: -1 }] })
 })
 
-test('votes can be taken from whoever is gone or can be replaced, and are given without being asked for', async () => {
-  const { quorumAdmin, state, changes, clock, image } = await openDesk()
-  const who = ({ nodeId, directoryId }: Member) => ({ voterId: nodeId, voterDirectoryId: directoryId })
+test('a voter can be removed if it is down or replaceable, and voters are added automatically', async () => {
+  const { quorumAdmin, state, changes, clock, image } = await openQuorumAdmin()
+  const voterOf = ({ nodeId, directoryId }: Member) => ({ voterId: nodeId, voterDirectoryId: directoryId })
   const remove = async (member: Member, clusterId: string | null = 'cluster') =>
-    (await call(removeRaftVoterHandler({ quorumAdmin, image }), 0, { clusterId, ...who(member) })).errorCode
+    (await call(removeRaftVoterHandler({ quorumAdmin, image }), 0, { clusterId, ...voterOf(member) })).errorCode
   const add = async (member: Member) => {
-    const body = { clusterId: null, timeoutMs: 1, listeners: [], ...who(member) }
+    const body = { clusterId: null, timeoutMs: 1, listeners: [], ...voterOf(member) }
     return (await call(addRaftVoterHandler({ quorumAdmin, image }), 1, body)).errorCode
   }
   const [leader, second, spare] = [LEADER, SECOND, SPARE] as [Member, Member, Member]
@@ -85,8 +85,8 @@ test('votes can be taken from whoever is gone or can be replaced, and are given 
   ])
 })
 
-test('UnregisterBroker says why it is refused', async () => {
-  const { cluster } = await openDesk()
-  const answer = await call(unregisterBrokerHandler({ cluster }), 0, { brokerId: 7 })
-  expect(answer).toMatchObject({ errorCode: 102, errorMessage: 'broker 7 does not belong to the cluster' })
+test('UnregisterBroker returns the reason for a rejection', async () => {
+  const { cluster } = await openQuorumAdmin()
+  const response = await call(unregisterBrokerHandler({ cluster }), 0, { brokerId: 7 })
+  expect(response).toMatchObject({ errorCode: 102, errorMessage: 'broker 7 does not belong to the cluster' })
 })

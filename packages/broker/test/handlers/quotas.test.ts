@@ -41,17 +41,17 @@ test('quotas are set, found by filters, kept and removed', async () => {
   const again = await openDataPlane({ disk: plane.disk })
   await alter(again, [USER], { producer_byte_rate: 0 })
   expect(quotasOf(again, [])).toEqual(['request_percentage=1.5', 'consumer_byte_rate=7'])
-  const refused = [
+  const rejected = [
     await alter(again, [USER, USER], { producer_byte_rate: 1 }),
     await alter(again, [], { producer_byte_rate: 1 }),
     await alter(again, [USER], { speed: 1 }),
     await alter(again, [USER], { producer_byte_rate: -1 }),
     await alter(again, [{ ...USER, entityType: 'ip' }], { connection_creation_rate: 1 })
   ]
-  expect(refused.map(answer => answer?.errorCode)).toEqual([42, 42, 42, 42, 42])
+  expect(rejected.map(response => response?.errorCode)).toEqual([42, 42, 42, 42, 42])
 })
 
-test('who writes or reads more than its quota is told to wait, and made to', async () => {
+test('a client that exceeds its quota gets a throttle time, and is muted', async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   await alter(plane, [USER], { producer_byte_rate: 100, consumer_byte_rate: 50 })
@@ -86,7 +86,7 @@ test('who writes or reads more than its quota is told to wait, and made to', asy
   expect(read.body?.throttleTimeMs).toBeGreaterThan(20_000)
 })
 
-test('an answer that was encoded before says so, too', async () => {
+test('a response that its handler has encoded also has the throttle time', async () => {
   const plane = await openDataPlane()
   await alter(plane, [USER], { controller_mutation_rate: 1 })
   const topics = ['a', 'b'].map(name => ({

@@ -1,9 +1,9 @@
-// Every API, asked by somebody without rights, with all that its row names, and with each of those missing.
+// Calls every API with no ACLs, with all that it requires, and with each of those missing.
 import { apiVersionsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { openDataPlane } from '../data-plane.ts'
+import { APIS, casesOf, codesFor, isDenied } from './acl-cases.ts'
 import { REQUIRED_ACLS, type ServedApi } from './required-acls.ts'
-import { APIS, codesFor, isDenied, questionsOf } from './rights-questions.ts'
 
 test('every API that is served has a row', async () => {
   const plane = await openDataPlane()
@@ -15,12 +15,9 @@ test('every API that is served has a row', async () => {
   )
 })
 
-test.each(Object.keys(REQUIRED_ACLS) as ServedApi[])(
-  '%s is answered to those who have its rights, and to nobody else',
-  async api => {
-    for (const question of questionsOf(api)) {
-      const codes = await codesFor(api, question.rules)
-      expect({ ...question, isDenied: isDenied(codes) }).toEqual(question)
-    }
+test.each(Object.keys(REQUIRED_ACLS) as ServedApi[])('%s is allowed only with its required ACLs', async api => {
+  for (const aclCase of casesOf(api)) {
+    const codes = await codesFor(api, aclCase.rules)
+    expect({ ...aclCase, isDenied: isDenied(codes) }).toEqual(aclCase)
   }
-)
+})

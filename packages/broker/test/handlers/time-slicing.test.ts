@@ -8,7 +8,7 @@ import { BusyClock } from '../busy-clock.ts'
 import { wish } from '../controller/harness.ts'
 import { call, openAdmin } from './admin-harness.ts'
 
-/** Gives turns until `work` is done; returns how many it took. */
+/** Runs event loop turns until `work` is done, and returns their number. */
 async function turnsOf(clock: BusyClock, work: Promise<unknown>): Promise<number> {
   let isDone = false
   let turns = 0
@@ -21,28 +21,28 @@ async function turnsOf(clock: BusyClock, work: Promise<unknown>): Promise<number
   return turns
 }
 
-test('answers are in order, and each item waits for the one before it', async () => {
+test('results are in order, and each item waits for the previous one', async () => {
   const clock = new BusyClock(new ManualClock())
   const began: number[] = []
-  const ask = async (item: number): Promise<string> => {
+  const request = async (item: number): Promise<string> => {
     began.push(item)
     await Promise.resolve()
     expect(began.at(-1)).toBe(item)
     return `answer ${item}`
   }
-  const answers = mapSequentially(clock, [3, 1, 2], ask)
+  const answers = mapSequentially(clock, [3, 1, 2], request)
   await turnsOf(clock, answers)
   expect(await answers).toEqual(['answer 3', 'answer 1', 'answer 2'])
 })
 
-test('what is thrown ends it', async () => {
+test('an exception stops the iteration', async () => {
   const failing = mapSequentially(new ManualClock(), [1, 2], item => {
     throw new Error(`planted ${item}`)
   })
   await expect(failing).rejects.toThrow('planted 1')
 })
 
-test('what is thrown for one while others are still asked for ends the request, and nothing else', async () => {
+test('a rejection while other items are being started fails only the request', async () => {
   const clock = new BusyClock(new ManualClock())
   const items = Array.from({ length: 100 }, (_, i) => i)
   const failing = mapConcurrently(clock, items, async item => {
@@ -51,7 +51,7 @@ test('what is thrown for one while others are still asked for ends the request, 
   await turnsOf(clock, expect(failing).rejects.toThrow('planted'))
 })
 
-test('thousands of topics are created and described in many turns, and as few ones are', async () => {
+test('thousands of topics are created and described in time slices, with the same results', async () => {
   const admin = await openAdmin()
   const clock = new BusyClock(admin.clock)
   const names = Array.from({ length: 1_000 }, (_, i) => `topic-${i}`)
@@ -66,7 +66,7 @@ test('thousands of topics are created and described in many turns, and as few on
   expect((await description).results.map(({ resourceName }) => resourceName)).toEqual(names)
 })
 
-test('settings of hundreds of topics share a few syncs, and one that is refused leaves the others alone', async () => {
+test('config changes of hundreds of topics share a few fsyncs, and a rejected one does not affect the others', async () => {
   const admin = await openAdmin()
   const names = Array.from({ length: 450 }, (_, i) => `topic-${i}`)
   await admin.controller.createTopics(
@@ -92,8 +92,8 @@ test('the partitions of one request are counted together, however many commands 
     return { name: `topic-${i}`, numPartitions: 40, replicationFactor: 1, assignments: [], configs: [] }
   })
   for (const validateOnly of [true, false]) {
-    const answer = await call(createTopicsHandler(admin), 7, { topics, timeoutMs: 1000, validateOnly })
-    expect(answer.topics.filter(({ errorCode }) => errorCode === 0)).toHaveLength(250)
-    expect(answer.topics.at(-1)?.errorCode).toBe(37)
+    const response = await call(createTopicsHandler(admin), 7, { topics, timeoutMs: 1000, validateOnly })
+    expect(response.topics.filter(({ errorCode }) => errorCode === 0)).toHaveLength(250)
+    expect(response.topics.at(-1)?.errorCode).toBe(37)
   }
 })

@@ -25,7 +25,7 @@ describe('CreateTopics', () => {
   }
   const errorOf = async (...topics: NewTopic[]) => (await create(topics)).topics.map(({ errorCode }) => errorCode)
 
-  test('a topic can be used when it is answered, and is described with its id and its settings in force', async () => {
+  test('a topic is usable when the response arrives, which has its id and effective settings', async () => {
     const configs = [{ name: 'retention.ms', value: '7' }]
     const { topics } = await create([topic('new', { numPartitions: 3, configs })])
     const image = admin.image.topicByName('new')
@@ -63,14 +63,14 @@ describe('CreateTopics', () => {
     expect(admin.image.topicByName('new')?.partitions).toHaveLength(2)
   })
 
-  test('validate only says the same, gives no id, and creates nothing', async () => {
+  test('validate_only returns the same description without an id, and creates nothing', async () => {
     const { topics } = await create([topic('new', { numPartitions: 4 }), topic('t')], { validateOnly: true })
     expect(topics[0]).toMatchObject({ errorCode: 0, numPartitions: 4, topicId: ZERO_UUID })
     expect(topics[1]).toMatchObject({ errorCode: 36, errorMessage: 'topic t exists', configs: null })
     expect(admin.image.topicByName('new')).toBeUndefined()
   })
 
-  test('an assignment places the replicas and excludes the numbers', async () => {
+  test('an assignment places the replicas, and excludes a partition count and replication factor', async () => {
     const assigned = { numPartitions: -1, replicationFactor: -1 }
     const place = (...parts: [number, number[]][]) =>
       parts.map(([partitionIndex, brokerIds]) => ({ partitionIndex, brokerIds }))
@@ -112,7 +112,7 @@ describe('CreateTopics', () => {
     ],
     ['a wrong name', { name: 'a/b' }, 17, 'letters, digits'],
     ['a name that exists', { name: 't' }, 36, 'topic t exists']
-  ])('%s is refused, with the reason, and spares the others', async (_, more, errorCode, message) => {
+  ])('%s is rejected, with the reason, and spares the others', async (_, more, errorCode, message) => {
     const { topics } = await create([topic('bad', more), topic('good')])
     const codes = new Map(topics.map(each => [each.name, each.errorCode]))
     expect(codes).toEqual(
@@ -126,7 +126,7 @@ describe('CreateTopics', () => {
     expect(admin.image.topicByName('bad')).toBeUndefined()
   })
 
-  test('a name twice is answered once, with an error', async () => {
+  test('a duplicate name gets one result, with an error', async () => {
     const { topics } = await create([topic('x'), topic('x', { numPartitions: 2 }), topic('y')])
     expect(topics.map(({ name, errorCode }) => [name, errorCode])).toEqual([
       ['x', 42],
@@ -143,11 +143,11 @@ describe('DeleteTopics', () => {
       controller: admin.controller,
       settings: () => ({ ...admin.config.values, 'delete.topic.enable': isEnabled })
     })
-    const wishes = topics.map(({ name, topicId = ZERO_UUID }) => ({ name, topicId }))
+    const requests = topics.map(({ name, topicId = ZERO_UUID }) => ({ name, topicId }))
     const body =
       version >= 6
-        ? { topics: wishes, topicNames: [], timeoutMs: 1000 }
-        : { topics: [], topicNames: wishes.map(({ name }) => name ?? ''), timeoutMs: 1000 }
+        ? { topics: requests, topicNames: [], timeoutMs: 1000 }
+        : { topics: [], topicNames: requests.map(({ name }) => name ?? ''), timeoutMs: 1000 }
     return call(handler, version, body)
   }
 
@@ -168,14 +168,14 @@ describe('DeleteTopics', () => {
     expect(again.responses[0]?.errorMessage).toContain(topicId)
   })
 
-  test('named twice, in whatever way, it stays', async () => {
+  test('a topic that appears twice, by name or id, is not deleted', async () => {
     const topicId = admin.image.topicByName('t')?.id ?? ''
     const { responses } = await remove([{ name: 't' }, { name: null, topicId }, { name: 'u' }, { name: 'u' }])
     expect(responses.map(({ errorCode }) => errorCode)).toEqual([42, 42, 42, 42])
     expect(admin.image.topicByName('t')).toBeDefined()
   })
 
-  test('a topic that nobody can delete now is not one that does not exist', async () => {
+  test('a failed deletion is not reported as an unknown topic', async () => {
     const refusal = refuse('NOT_CONTROLLER', 'there is no active controller')
     admin.controller.deleteTopic = async () => refusal
     const { responses } = await remove([{ name: 't' }])
@@ -189,7 +189,7 @@ describe('DeleteTopics', () => {
     expect(admin.image.topicByName('t')).toBeDefined()
   })
 
-  test('switched off', async () => {
+  test('delete.topic.enable=false rejects the request', async () => {
     for (const [version, errorCode] of [
       [2, 42],
       [3, 73],
@@ -230,7 +230,7 @@ describe('CreatePartitions', () => {
     ['too many assignments', { count: 3, assignments: [[1], [1]] }, 39],
     ['an unknown broker', { count: 3, assignments: [[9]] }, 39],
     ['a broker twice', { count: 3, assignments: [[1, 1]] }, 39]
-  ])('%s is refused', async (_, request, errorCode) => {
+  ])('%s is rejected', async (_, request, errorCode) => {
     const { results } = await grow([request])
     expect(results[0]?.errorCode).toBe(errorCode)
     expect(results[0]?.errorMessage).not.toBeNull()
@@ -244,7 +244,7 @@ describe('CreatePartitions', () => {
     expect(count()).toBe(3)
   })
 
-  test('a topic twice is answered once, with an error', async () => {
+  test('a duplicate topic gets one result, with an error', async () => {
     expect((await grow([{ count: 3 }, { count: 4 }])).results.map(({ errorCode }) => errorCode)).toEqual([42])
     expect(count()).toBe(2)
   })

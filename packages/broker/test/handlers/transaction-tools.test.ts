@@ -40,7 +40,7 @@ async function setup() {
       await ask(addPartitionsToTxnApi, 3, { ...of, v3AndBelowProducerEpoch: producerEpoch, v3AndBelowTopics })
     return producer
   }
-  /** A record that no coordinator was asked about, as another broker may have written it. */
+  /** Writes a transactional record without the coordinator's knowledge, as another broker may have done. */
   const write = (producer: { producerId: number; producerEpoch: number }, baseSequence = 0) => {
     const leader = plane.leader('t')
     const { admission } = leader.replica.log.transactionOf(producer.producerId)
@@ -50,9 +50,9 @@ async function setup() {
   }
   const list = async (filter: Partial<Input<Parameters<typeof listTransactionsApi.request.encode>[1]>> = {}) => {
     const request = { stateFilters: [], producerIdFilters: [], ...filter }
-    const answer = await ask(listTransactionsApi, 2, request)
-    const ids = answer.transactionStates.map(each => `${each.transactionalId} ${each.transactionState}`).sort()
-    return { error: nameOf(answer.errorCode), unknown: answer.unknownStateFilters, ids }
+    const response = await ask(listTransactionsApi, 2, request)
+    const ids = response.transactionStates.map(each => `${each.transactionalId} ${each.transactionState}`).sort()
+    return { error: nameOf(response.errorCode), unknown: response.unknownStateFilters, ids }
   }
   const mark = async (marker: Partial<WriteTxnMarkersRequest['markers'][number]> & { producerId: number }) => {
     const abort = { producerEpoch: 0, transactionResult: false, coordinatorEpoch: 0, transactionVersion: 0 }
@@ -63,7 +63,7 @@ async function setup() {
   return { plane, ask, begin, write, list, mark }
 }
 
-test('a producer shows where its transaction begins, until that ends', async () => {
+test('DescribeProducers shows the first offset of an open transaction', async () => {
   const { plane, ask, begin, write } = await setup()
   const producer = await begin('tx', [0])
   await write(producer)
@@ -83,7 +83,7 @@ test('a producer shows where its transaction begins, until that ends', async () 
   })
 })
 
-test('a transactional id shows its state and its partitions', async () => {
+test('DescribeTransactions shows the state and partitions of a transactional id', async () => {
   const { plane, ask, begin } = await setup()
   const producer = await begin('tx', [1])
   const describe = async (...transactionalIds: string[]) =>
@@ -126,14 +126,14 @@ test('transactional ids are listed by state, producer, age and pattern', async (
   expect(await list({ transactionalIdPattern: '(' })).toMatchObject({ error: 'INVALID_REGULAR_EXPRESSION', ids: [] })
 })
 
-test('a transaction that nobody would end is ended by a marker', async () => {
+test('WriteTxnMarkers ends a hanging transaction', async () => {
   const { plane, write, mark } = await setup()
   await write({ producerId: 77, producerEpoch: 3 })
   const { replica } = plane.leader('t')
   expect([replica.lastStableOffset, plane.transactions.counts().hanging]).toEqual([0, 1])
   expect(await mark({ producerId: 77, producerEpoch: 2 })).toEqual(['INVALID_PRODUCER_EPOCH'])
   expect(await mark({ producerId: 77, producerEpoch: -1 })).toEqual(['INVALID_REQUEST'])
-  // As if it came late: a marker of the newer protocol has another epoch than the records.
+  // Like a late marker: with KIP-890, a marker has a higher epoch than its records.
   expect(await mark({ producerId: 77, producerEpoch: 3, transactionVersion: 2 })).toEqual(['INVALID_PRODUCER_EPOCH'])
   const topics = [
     { name: 't', partitionIndexes: [0, 7] },
@@ -151,7 +151,7 @@ test('a transaction that nobody would end is ended by a marker', async () => {
   ])
 })
 
-test('a coordinator epoch that nobody has had keeps no transaction from ending', async () => {
+test('a marker with an invented coordinator epoch does not block later transactions', async () => {
   const { plane, ask, begin, write, mark } = await setup()
   const producer = await begin('tx', [0])
   const { replica } = plane.leader('t')
@@ -167,7 +167,7 @@ test('a coordinator epoch that nobody has had keeps no transaction from ending',
   expect(await end(true)).toEqual([0, 4, 0])
 })
 
-test('markers of one producer are answered together', async () => {
+test('the markers of one producer share one entry in the response', async () => {
   const { ask } = await setup()
   const marker = { producerId: 7, producerEpoch: 0, transactionResult: true, coordinatorEpoch: 0 }
   const markers = [0, 1].map(index => ({ ...marker, topics: [{ name: 't', partitionIndexes: [index] }] }))

@@ -37,7 +37,7 @@ async function setup(brokerSettings: DataPlaneOptions['brokerSettings'] = {}) {
   return { plane, ...client(plane) }
 }
 
-/** Requests as a producer sends them; each is answered when this resolves. */
+/** Sends a producer's requests. Each call resolves with the response. */
 function client(plane: DataPlane) {
   const topic = { name: 't', topicId: plane.controller.image.topicByName('t')?.id ?? '' }
   async function ask<Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>): Promise<Res> {
@@ -109,7 +109,7 @@ function client(plane: DataPlane) {
     const part = (await ask(offsetFetchApi, 8, { groups, requireStable })).groups[0]?.topics[0]?.partitions[0]
     return [nameOf(part?.errorCode), part?.committedOffset]
   }
-  /** As clients do that get an epoch for each transaction. */
+  /** Ends the transaction as KIP-890 clients do, which get a new epoch for each transaction. */
   const finish = async (transactionalId: string, producer: Producer, isCommit: boolean) => {
     const answer = await ask(endTxnApi, 5, { transactionalId, ...named(producer), committed: isCommit })
     return { error: nameOf(answer.errorCode), ...named(answer) }
@@ -130,7 +130,7 @@ test('records of a transaction are read once it is committed, and left out when 
   expect(await end('tx', producer, true)).toBe('NONE')
   expect(await read(1)).toMatchObject({ records: ['0:a'], aborted: [], stable: 2 })
   expect([await latest(0), await latest(1)]).toEqual([2, 2])
-  // The next transaction of the same producer goes on with the same epoch.
+  // The next transaction of the same producer continues with the same epoch.
   expect([await add('tx', producer), await produce('tx', producer, 'b', { baseSequence: 1 })]).toEqual(['NONE', 'NONE'])
   expect(await end('tx', producer, false)).toBe('NONE')
   expect(await read(1)).toMatchObject({ aborted: [[producer.producerId, 2]], stable: 4 })
@@ -151,7 +151,7 @@ test('an older instance is fenced, and what it has left open is aborted', async 
   expect(await init('tx', old)).toMatchObject({ error: 'PRODUCER_FENCED' })
 })
 
-test('a batch whose partition is not in the transaction is refused: nobody would end it there', async () => {
+test('a batch whose partition is not in the transaction is rejected, because it would get no marker', async () => {
   const { init, add, produce, end, read } = await setup()
   const producer = await init('tx')
   expect(await produce('tx', producer, 'a')).toBe('INVALID_TXN_STATE')
@@ -163,7 +163,7 @@ test('a batch whose partition is not in the transaction is refused: nobody would
   expect(await read(1)).toMatchObject({ records: [], stable: 0 })
 })
 
-test('one partition that does not exist keeps all of them out', async () => {
+test('if one partition does not exist, none is added', async () => {
   const { init, add } = await setup()
   const producer = await init('tx')
   expect(await add('tx', producer, [0, 7])).toBe('OPERATION_NOT_ATTEMPTED,UNKNOWN_TOPIC_OR_PARTITION')
@@ -185,13 +185,13 @@ test('a transaction that takes longer than its timeout is aborted, and its produ
   expect(await end('tx', producer, true)).toBe('PRODUCER_FENCED')
 })
 
-test('a producer that lost the answer to its request for a new epoch asks again', async () => {
+test('a producer may retry InitProducerId after a lost response', async () => {
   const { init } = await setup()
   const first = await init('tx')
   const second = await init('tx', first)
   expect(second).toMatchObject({ error: 'NONE', producerEpoch: 1 })
   expect(await init('tx', first)).toEqual(second)
-  // Another instance has asked since.
+  // Another instance has initialized since.
   expect(await init('tx')).toMatchObject({ producerEpoch: 2 })
   expect(await init('tx', second)).toMatchObject({ error: 'PRODUCER_FENCED' })
 })
@@ -244,7 +244,7 @@ describe('an offset of a transaction that is open', () => {
     expect(await committed(true)).toEqual(['NONE', 9])
   })
 
-  test('goes with its group', async () => {
+  test('is deleted with its group', async () => {
     const { ask, begin, commit, committed } = await begun()
     await begin(5)
     const { results } = await ask(deleteGroupsApi, 2, { groupsNames: ['g'] })
@@ -253,7 +253,7 @@ describe('an offset of a transaction that is open', () => {
     expect(await committed(true)).toEqual(['NONE', -1])
   })
 
-  test('goes with its topic', async () => {
+  test('is deleted with its topic', async () => {
     const { plane, begin, commit, committed } = await begun()
     await begin(5)
     const deleted = plane.controller.deleteTopic(plane.controller.image.topicByName('t')?.id ?? '')
@@ -265,7 +265,7 @@ describe('an offset of a transaction that is open', () => {
   })
 })
 
-test('a transaction goes on after a power cut, with its records and its offsets', async () => {
+test('a transaction continues after a power loss, with its records and its offsets', async () => {
   const { plane, ask, init, add, produce, commitOffset } = await setup()
   const producer = await init('tx')
   await add('tx', producer)
@@ -286,7 +286,7 @@ test('a transaction goes on after a power cut, with its records and its offsets'
   ])
 })
 
-test('a decision that was answered is carried out after a power cut that took its markers', async () => {
+test('an acknowledged EndTxn is completed after a power loss that lost its markers', async () => {
   const { plane, init, add, produce } = await setup()
   const producer = await init('tx')
   await add('tx', producer)
@@ -294,7 +294,7 @@ test('a decision that was answered is carried out after a power cut that took it
   const decide = plane.disk.stallSyncs('.journal')
   const reply = plane.inject(endTxnApi, 3, { transactionalId: 'tx', ...named(producer), committed: true })
   await plane.settle()
-  // The sync under way is the decision's, the next one the markers'.
+  // The fsync in flight is for the decision, and the next one for the markers.
   const release = plane.disk.stallSyncs('.journal')
   decide()
   await plane.settle()
@@ -306,7 +306,7 @@ test('a decision that was answered is carried out after a power cut that took it
   const again = await openDataPlane({ disk: plane.disk })
   await again.settle()
   expect(await client(again).read(1)).toMatchObject({ records: ['0:a'], aborted: [], stable: 2 })
-  // And it is over: the next one begins.
+  // The transaction is complete, so the next one can begin.
   expect(await client(again).add('tx', producer)).toBe('NONE')
 })
 
@@ -322,7 +322,7 @@ describe.each([
     await produce('tx', producer, 'a', newest)
     const leader = plane.partitions.leader('t', 0)
     if (typeof leader === 'string') throw new Error(leader)
-    // The end comes late, as from another broker.
+    // The marker arrives late, as if from another broker.
     const late = vi.spyOn(leader, 'appendMarker').mockImplementation(() => {
       throw new CoordinatorError('NOT_COORDINATOR', 'it has not arrived')
     })
@@ -338,7 +338,7 @@ describe.each([
     expect(await read(1)).toMatchObject({ records: ['0:a', '2:b'], aborted: [], stable: 4 })
   })
 
-  test('partitions and offsets join by themselves, and the next transaction begins at once', async () => {
+  test('partitions and offsets are added implicitly, and the next transaction begins immediately', async () => {
     const { init, produce, finish, read, commitOffset, committed } = await setup()
     const first = await init('tx')
     expect(await produce('tx', first, 'a', newest)).toBe('NONE')
@@ -349,11 +349,11 @@ describe.each([
     expect([await read(1), await committed(true)]).toMatchObject([{ records: ['0:a'] }, ['NONE', 5]])
     const third = await finish('tx', second, false)
     expect(third.producerEpoch).toBe(2)
-    // Nothing was begun: it is aborted all the same.
+    // An abort succeeds even without an open transaction.
     expect((await finish('tx', third, false)).producerEpoch).toBe(3)
   })
 
-  test('all partitions that one request begins with are one record of the coordinator', async () => {
+  test('the partitions that one request adds share one coordinator record', async () => {
     const { plane, ask, init, finish } = await setup()
     const producer = await init('tx')
     const { log } = plane.leader('__transaction_state', plane.transactions.runtime.partitionOf('tx')).replica
@@ -371,7 +371,7 @@ describe.each([
     expect(stable).toEqual([2, 2])
   })
 
-  test('what comes late from a transaction that has ended does not get into the next one', async () => {
+  test('a late request of a completed transaction does not join the next one', async () => {
     const { plane, init, produce, finish, read } = await setup()
     const first = await init('tx')
     await produce('tx', first, 'a', newest)
@@ -383,7 +383,7 @@ describe.each([
     expect((await read(1)).stable).toBe(2)
   })
 
-  test('a client that changes to it may go on with its epoch and sequences, but not begin in the middle', async () => {
+  test('a client that upgrades may keep its epoch and sequences, but not start at a later sequence', async () => {
     const { init, add, produce, end, finish, read } = await setup()
     const producer = await init('tx')
     await add('tx', producer)
@@ -395,7 +395,7 @@ describe.each([
     expect(await read(1)).toMatchObject({ records: ['0:a', '2:b'] })
   })
 
-  test('whoever lost the answer asks again and gets it; whoever was fenced does not', async () => {
+  test('a retry after a lost response succeeds, unless the producer was fenced', async () => {
     const { init, produce, finish } = await setup()
     const first = await init('tx')
     await produce('tx', first, 'a', newest)
@@ -410,7 +410,7 @@ describe.each([
     }
   })
 
-  test('a producer whose transaction took too long aborts it and goes on', async () => {
+  test('a producer whose transaction took too long aborts it and continues', async () => {
     const { plane, init, produce, finish, read } = await setup()
     const first = await init('tx', null, 5_000)
     await produce('tx', first, 'a', newest)
@@ -425,7 +425,7 @@ describe.each([
     expect(await read(1)).toMatchObject({ records: ['0:a', '2:b'], aborted: [[first.producerId, 0]], stable: 4 })
   })
 
-  test('a producer that runs out of epochs goes on with another id', async () => {
+  test('a producer whose epochs are exhausted gets a new id', async () => {
     const { plane, init, produce, finish, read } = await setup()
     const { producerId } = await init('tx')
     plane.transactions.runtime.tellAll(shard => {

@@ -33,7 +33,7 @@ function framed(bodies: readonly Uint8Array[]): Buffer {
   )
 }
 
-/** Plays a socket: each read takes at most `size` bytes into the reader's target. */
+/** Simulates a socket: each read puts at most `size` bytes into the reader's target. */
 function feed(reader: FrameReader, stream: Buffer, sizes: readonly number[], afterRead: () => void = () => {}): void {
   let at = 0
   for (let i = 0; at < stream.length; i++) {
@@ -50,7 +50,7 @@ function feed(reader: FrameReader, stream: Buffer, sizes: readonly number[], aft
 const bodies = fc.array(fc.uint8Array({ minLength: 1, maxLength: 12_000 }), { minLength: 1, maxLength: 12 })
 const sizes = fc.array(fc.integer({ min: 1, max: 6_000 }), { minLength: 1, maxLength: 8 })
 
-test('any cutting of the stream gives the same frames and gives all buffers back', () => {
+test('any split of the stream yields the same frames and releases all buffers', () => {
   fc.assert(
     fc.property(bodies, sizes, (sent, cuts) => {
       const { reader, frames, pool, budget } = setup()
@@ -61,7 +61,7 @@ test('any cutting of the stream gives the same frames and gives all buffers back
   )
 })
 
-test('frames that are held back come later, in order, and none is lost', () => {
+test('frames that are buffered during a pause follow in order, and none is lost', () => {
   fc.assert(
     fc.property(bodies, sizes, fc.infiniteStream(fc.boolean()), (sent, cuts, verdicts) => {
       let isHeld = false
@@ -71,7 +71,7 @@ test('frames that are held back come later, in order, and none is lost', () => {
           return !isHeld
         }
       })
-      // A held connection does not read; it goes on only through goOn.
+      // A paused connection does not read, and continues only through `resume`.
       feed(reader, framed(sent), cuts, () => {
         while (isHeld) {
           isHeld = false
@@ -92,7 +92,7 @@ test('a length field alone allocates no more than 64 KiB and is not charged', ()
   expect(budget.usedBytes).toBe(0)
 })
 
-test('a frame grows with what arrives, waits for the budget, and goes on when there is room', () => {
+test("a frame's buffer grows as data arrives, and waits for the memory budget", () => {
   const { reader, frames, budget } = setup({ budgetBytes: 200_000, frameBytesMax: 1_000_000 })
   expect(budget.tryTake(150_000)).toBe(true)
   const body = Buffer.alloc(300_000, 7)
@@ -111,13 +111,13 @@ test('a frame grows with what arrives, waits for the budget, and goes on when th
   expect(frames).toEqual([])
   budget.give(150_000)
   reader.resume()
-  // 300 kB do not fit beside anything else in 200 kB: alone they do.
+  // 300 kB exceed the budget of 200 kB, which only its sole holder may do.
   pump()
   expect(frames.length === 1 ? frames[0]?.equals(body) : frames.length).toBe(true)
   expect(budget.usedBytes).toBe(0)
 })
 
-test('refuses lengths below 1 and above the limit on the first four bytes', () => {
+test('rejects lengths below 1 and above the limit on the first four bytes', () => {
   for (const length of [0, -1, -(2 ** 31), 1 << 25, 2 ** 31 - 1]) {
     const { reader, pool } = setup()
     const head = Buffer.alloc(4)
@@ -128,7 +128,7 @@ test('refuses lengths below 1 and above the limit on the first four bytes', () =
   }
 })
 
-test('many starved readers with bytes in hand cost one try each when something is given back', () => {
+test('a release of memory causes one retry for each starved reader with a backlog', () => {
   const pool = new BufferPool(1 << 20)
   const budget = new MemoryBudget(100_000)
   budget.take(100_000)
@@ -139,7 +139,7 @@ test('many starved readers with bytes in hand cost one try each when something i
     scratch.writeInt32BE(90_000_000)
     reader.target()
     reader.advance(70_000)
-    // The own buffer is full and may not grow: what comes on top is held.
+    // The partial frame's buffer is full and may not grow, so further bytes go to the backlog.
     reader.target()
     reader.advance(100_000)
     expect(reader.isStarved).toBe(true)

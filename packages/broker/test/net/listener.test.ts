@@ -8,28 +8,28 @@ import { connect, frame, listen, until } from './listening.ts'
 
 const echo: Execute = (bytes, _peer, exchange) => exchange.respond([frame(Buffer.from(bytes))])
 
-test('answers requests, small and large, that come in one piece or many', async () => {
+test('responds to small and large requests, whether they arrive in one chunk or many', async () => {
   const { port, counts } = await listen(echo)
   const { socket, received } = await connect(port)
   const large = Buffer.alloc(3_000_000, 'x')
   socket.write(Buffer.concat([frame('one'), frame('two'), frame(large)]))
   for (const byte of frame('bytewise')) socket.write(Buffer.from([byte]))
-  const answers = await received(4)
-  expect(answers.map(answer => answer.length)).toEqual([3, 3, 3_000_000, 8])
-  expect(answers[3]?.toString()).toBe('bytewise')
+  const responses = await received(4)
+  expect(responses.map(response => response.length)).toEqual([3, 3, 3_000_000, 8])
+  expect(responses[3]?.toString()).toBe('bytewise')
   expect(counts.get('requests')).toBe(4)
   expect(counts.get('bytesIn')).toBe(3 + 3 + 3_000_000 + 8 + 16)
 })
 
-test('more requests in one read than may be in flight are all answered', async () => {
+test('all requests of one read get a response, even if they exceed the in-flight limit', async () => {
   const { port } = await listen(echo)
   const { socket, received } = await connect(port)
   socket.write(Buffer.concat(Array.from({ length: 500 }, (_, i) => frame(`request ${i}`))))
-  const answers = await received(500)
-  expect(answers.map(String)).toEqual(Array.from({ length: 500 }, (_, i) => `request ${i}`))
+  const responses = await received(500)
+  expect(responses.map(String)).toEqual(Array.from({ length: 500 }, (_, i) => `request ${i}`))
 })
 
-test('answers leave in the order of requests, whatever order they are ready in', async () => {
+test('responses are sent in request order, whatever order they complete in', async () => {
   const open: Exchange[] = []
   const { port } = await listen((_frame, _peer, exchange) => void open.push(exchange))
   const { socket, received } = await connect(port)
@@ -41,7 +41,7 @@ test('answers leave in the order of requests, whatever order they are ready in',
   expect((await received(3)).map(String)).toEqual(['first', 'second', 'third'])
 })
 
-test('a request that holds back stops the next ones until it is answered', async () => {
+test('a blocking request delays the next ones until its response is ready', async () => {
   const open: Exchange[] = []
   const { port } = await listen((_frame, _peer, exchange) => {
     exchange.holdsBack = true
@@ -68,7 +68,7 @@ test('closes on an illegal frame length and counts it', async () => {
   expect(reasons[0]).toContain('the peer speaks HTTP')
 })
 
-test('refuses connections above the limit and takes new ones when others have gone', async () => {
+test('rejects connections above the limit, and accepts new ones after others have closed', async () => {
   const { port, counts, listener } = await listen(echo, { connectionsMax: 2 })
   const first = await connect(port)
   await connect(port)
@@ -82,7 +82,7 @@ test('refuses connections above the limit and takes new ones when others have go
   expect(String((await fourth.received(1))[0])).toBe('hello')
 })
 
-test('a half-closed client still gets its answer, then the end', async () => {
+test('a half-closed client gets its response before the connection closes', async () => {
   const open: Exchange[] = []
   const { port } = await listen((_frame, _peer, exchange) => void open.push(exchange))
   const { socket, received } = await connect(port)
@@ -108,12 +108,12 @@ test('a session learns that its client has gone while a request is parked', asyn
   expect(String((await received(1))[0])).toBe('answered')
 })
 
-test('a peer that does not read its answers is not read from, and they count when it does', async () => {
+test('reading pauses while a client does not read its responses, which are counted only once it does', async () => {
   let executed = 0
-  const answer = frame(Buffer.alloc(4_000_000))
+  const response = frame(Buffer.alloc(4_000_000))
   const { port, counts } = await listen((_frame, _peer, exchange) => {
     executed++
-    exchange.respond([answer])
+    exchange.respond([response])
   })
   const { socket } = await connect(port)
   socket.pause()
@@ -125,23 +125,23 @@ test('a peer that does not read its answers is not read from, and they count whe
   })
   expect(executed).toBeLessThan(20)
   const waiting = executed
-  expect(counts.get('bytesOut') ?? 0).toBeLessThan(waiting * answer.length)
+  expect(counts.get('bytesOut') ?? 0).toBeLessThan(waiting * response.length)
   socket.resume()
-  await expect.poll(() => counts.get('bytesOut') ?? 0).toBeGreaterThanOrEqual(waiting * answer.length)
+  await expect.poll(() => counts.get('bytesOut') ?? 0).toBeGreaterThanOrEqual(waiting * response.length)
 })
 
-test('a stop does not wait for clients that have nothing under way', async () => {
+test('a shutdown does not wait for idle clients', async () => {
   const { port, listener } = await listen(echo)
   const { socket, received } = await connect(port)
   socket.write(frame('hello'))
   await received(1)
   const closed = once(socket, 'close')
-  // Longer than the test may take: only the connection's own end can end this.
+  // The grace period exceeds the test's timeout, so only the connection's close can complete the shutdown.
   await listener.stop(600_000)
   await closed
 })
 
-test('pooled buffers go back after the write, also when the connection dies first', async () => {
+test('pooled buffers are released after the write, or if the connection closes first', async () => {
   let released = 0
   const { port, listener } = await listen((_frame, _peer, exchange) => {
     exchange.afterWrite = () => released++
@@ -156,7 +156,7 @@ test('pooled buffers go back after the write, also when the connection dies firs
   expect(released).toBe(1)
 })
 
-test('whoever asks is told once when a socket has taken an answer, and of no answer that there was none to send', async () => {
+test('onSent is called once for each written response, and not for an empty one', async () => {
   const sent: string[] = []
   const { port } = await listen((bytes, _peer, exchange) => {
     const name = bytes.toString()
@@ -179,7 +179,7 @@ test('whoever asks is told once when a socket has taken an answer, and of no ans
   expect(sent).toEqual(['small', 'large', 'last', 'end'])
 })
 
-test('the answer to a request that was held back says when its bytes came, not when its turn did', async () => {
+test('the arrival time of a delayed request is that of its read, not of its execution', async () => {
   const open: Exchange[] = []
   const { port } = await listen((_frame, _peer, exchange) => {
     exchange.holdsBack = true
@@ -194,7 +194,7 @@ test('the answer to a request that was held back says when its bytes came, not w
   expect(open[1]?.arrivedMs).toBe(open[0]?.arrivedMs)
 })
 
-test('a chunk of requests costs two readings of the clock, what is answered later one more', async () => {
+test('a chunk of requests costs two clock readings, and a delayed response one more', async () => {
   let readings = 0
   const clock = new RequestClock({ monotonicMs: () => ++readings }, true)
   const times: number[][] = []
@@ -217,10 +217,10 @@ test('a chunk of requests costs two readings of the clock, what is answered late
   expect(times).toEqual([...Array.from({ length: 3 }, () => [2, 2, 3]), [4, 5, 6]])
 })
 
-test('without a host of its own it tells every client the address that the client has reached', async () => {
-  const told: string[] = []
+test('a listener without a host advertises the address that each client connected to', async () => {
+  const reported: string[] = []
   const execute: Execute = (_frame, { advertised }, exchange) => {
-    told.push(`${advertised.host}:${advertised.port}`)
+    reported.push(`${advertised.host}:${advertised.port}`)
     exchange.respond([frame('ok')])
   }
   const { listener, port } = await listen(execute, {}, undefined, {
@@ -231,11 +231,11 @@ test('without a host of its own it tells every client the address that the clien
   const { socket, received } = await connect(port)
   socket.write(frame('a'))
   await received(1)
-  expect(told).toEqual([`127.0.0.1:${port}`])
+  expect(reported).toEqual([`127.0.0.1:${port}`])
   expect(listener.advertised).toEqual({ host: hostname(), port })
 })
 
-test.runIf(process.platform === 'linux')('a broker that must end now has closed its sockets at once', async () => {
+test.runIf(process.platform === 'linux')('disconnect closes all sockets synchronously', async () => {
   const { listener, port } = await listen(() => {})
   await connect(port)
   await until(() => listener.connectionCount === 1)
@@ -244,7 +244,7 @@ test.runIf(process.platform === 'linux')('a broker that must end now has closed 
   expect([openServerSockets(port), listener.connectionCount]).toEqual([0, 0])
 })
 
-test('a client that has to wait has its answer at once, and is read from again when its time is up', async () => {
+test('a throttled client gets its response immediately, and is muted for the throttle time', async () => {
   const arrivals: number[] = []
   const { listener, port } = await listen((bytes, _peer, exchange) => {
     arrivals.push(performance.now())
@@ -252,7 +252,7 @@ test('a client that has to wait has its answer at once, and is read from again w
     exchange.respond([frame(Buffer.from(bytes))])
   })
   const { socket, received } = await connect(port)
-  // Some of it comes in the same read, the rest waits in the socket.
+  // Some requests arrive in the same read, and the rest wait in the socket.
   socket.write(Buffer.concat([frame('a'), frame('b')]))
   await received(1)
   expect(listener.sockets().throttled).toBe(1)

@@ -18,7 +18,7 @@ const LIMITS: ListenerLimits = {
   connectionsPerIpMax: 100,
   frameBytesMax: 10_000_000,
   inFlightMax: 5,
-  // The clocks of some tests are not the one by which these are measured.
+  // These timeouts must never expire, because some tests use a request clock that differs from the listener's.
   idleMs: 1e9,
   frameStallMs: 1e9,
   entryMs: 1e9
@@ -44,7 +44,7 @@ function tally() {
   return { counts, probe }
 }
 
-export const ANSWER_BYTES_MAX = 1 << 25
+export const RESPONSE_BYTES_MAX = 1 << 25
 const requestClock = new RequestClock(nodeClock, true)
 
 const ADDRESS: Pick<ListenerOptions, 'host' | 'advertised' | 'door'> = {
@@ -59,7 +59,7 @@ export async function listen(
   clock = requestClock,
   overrides: Partial<ListenerOptions> = {}
 ) {
-  const answerBudget = new ResponseMemoryLimit(ANSWER_BYTES_MAX)
+  const answerBudget = new ResponseMemoryLimit(RESPONSE_BYTES_MAX)
   const { counts, probe } = tally()
   const reasons: string[] = []
   const listener = new Listener({

@@ -4,22 +4,22 @@ import { expect, test } from 'vitest'
 import type { Execute } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { type Evictable, ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
-import { ANSWER_BYTES_MAX, connect, frame, listen, until } from './listening.ts'
+import { connect, frame, listen, RESPONSE_BYTES_MAX, until } from './listening.ts'
 
-const PIECE_BYTES = 64 * 1024
-/** Many times what the kernel takes for a peer that does not read. */
-const PIECES = 400
+const CHUNK_BYTES = 64 * 1024
+/** Many times what the kernel buffers for a client that does not read. */
+const CHUNK_COUNT = 400
 
-/** Each piece is full of its number, in the same memory as the one before. */
-class Numbered implements ByteSource {
-  readonly length = PIECES * PIECE_BYTES
+/** Fills each chunk with its number, reusing one buffer. */
+class NumberedChunks implements ByteSource {
+  readonly length = CHUNK_COUNT * CHUNK_BYTES
   readonly isLastUser = false
-  readonly #memory = Buffer.alloc(PIECE_BYTES)
+  readonly #memory = Buffer.alloc(CHUNK_BYTES)
   readonly #failsAt: number
   read = 0
   released = 0
 
-  constructor(failsAt = PIECES) {
+  constructor(failsAt = CHUNK_COUNT) {
     this.#failsAt = failsAt
   }
 
@@ -39,8 +39,8 @@ function lengthOf(bytes: number): Buffer {
   return head
 }
 
-test('an answer is read as fast as its peer takes it, and whole, between the answers beside it', async () => {
-  const source = new Numbered()
+test('a streamed response is read at the pace of its client, and arrives complete and in order', async () => {
+  const source = new NumberedChunks()
   const sent: string[] = []
   const { port, counts } = await listen((bytes, _peer, exchange) => {
     const name = bytes.toString()
@@ -55,14 +55,14 @@ test('an answer is read as fast as its peer takes it, and whole, between the ans
     before = source.read
     for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate)
   }
-  expect(source.read).toBeLessThan(PIECES / 2)
+  expect(source.read).toBeLessThan(CHUNK_COUNT / 2)
   expect([source.released, sent]).toEqual([0, ['before']])
   socket.resume()
   const [before, large, behind] = await received(3)
   expect([before?.toString(), behind?.toString(), large?.length]).toEqual(['before', 'behind', source.length + 1])
-  for (let i = 0; i < PIECES; i++) {
-    const piece = large?.subarray(i * PIECE_BYTES, (i + 1) * PIECE_BYTES)
-    if (piece?.equals(Buffer.alloc(PIECE_BYTES, i % 251)) !== true) throw new Error(`piece ${i} is another one`)
+  for (let i = 0; i < CHUNK_COUNT; i++) {
+    const piece = large?.subarray(i * CHUNK_BYTES, (i + 1) * CHUNK_BYTES)
+    if (piece?.equals(Buffer.alloc(CHUNK_BYTES, i % 251)) !== true) throw new Error(`piece ${i} is another one`)
   }
   expect(large?.at(-1)).toBe('.'.charCodeAt(0))
   await until(() => sent.length === 3)
@@ -70,11 +70,11 @@ test('an answer is read as fast as its peer takes it, and whole, between the ans
   expect([source.released, counts.get('bytesOut')]).toEqual([1, 10 + 4 + source.length + 1 + 10])
 })
 
-test('an answer that cannot be read to its end ends its connection', async () => {
+test('a read error in a streamed response closes the connection', async () => {
   let afterWrite = 0
   const { port, counts, reasons } = await listen((_bytes, _peer, exchange) => {
     exchange.afterWrite = () => afterWrite++
-    exchange.respond([lengthOf(PIECES * PIECE_BYTES), new Numbered(3)])
+    exchange.respond([lengthOf(CHUNK_COUNT * CHUNK_BYTES), new NumberedChunks(3)])
   })
   const { socket } = await connect(port)
   socket.write(frame('large'))
@@ -83,11 +83,11 @@ test('an answer that cannot be read to its end ends its connection', async () =>
   expect(reasons).toEqual(['write: the records of a response cannot be read: the disk is gone'])
 })
 
-test('a peer that goes in the middle of an answer leaves nothing behind', async () => {
+test('a client that disconnects during a streamed response leaks nothing', async () => {
   let afterWrite = 0
   const { port, listener, answerBudget } = await listen((_bytes, _peer, exchange) => {
     exchange.afterWrite = () => afterWrite++
-    exchange.respond([lengthOf(PIECES * PIECE_BYTES), new Numbered()])
+    exchange.respond([lengthOf(CHUNK_COUNT * CHUNK_BYTES), new NumberedChunks()])
   })
   const { socket } = await connect(port)
   socket.pause()
@@ -98,13 +98,13 @@ test('a peer that goes in the middle of an answer leaves nothing behind', async 
   expect(answerBudget.usedBytes).toBe(0)
 })
 
-test('small requests for large answers are not worked off for a peer that takes none', async () => {
-  const answer = frame(Buffer.alloc(1_000_000))
+test('requests for large responses are not handled while the client does not read', async () => {
+  const response = frame(Buffer.alloc(1_000_000))
   let executed = 0
   const { port } = await listen(
     (_bytes, _peer, exchange) => {
       executed++
-      exchange.respond([answer])
+      exchange.respond([response])
     },
     { inFlightMax: 1_000 }
   )
@@ -116,11 +116,11 @@ test('small requests for large answers are not worked off for a peer that takes 
   expect(executed).toBeLessThan(50)
 })
 
-test('above the limit the connection is closed that has waited longest', async () => {
+test('above the limit, the connection that has been blocked longest is closed', async () => {
   let nowMs = 0
   const clock = new RequestClock({ monotonicMs: () => nowMs }, true)
-  const answer = frame(Buffer.alloc(ANSWER_BYTES_MAX / 4 - 4))
-  const execute: Execute = (_bytes, _peer, exchange) => exchange.respond([answer])
+  const response = frame(Buffer.alloc(RESPONSE_BYTES_MAX / 4 - 4))
+  const execute: Execute = (_bytes, _peer, exchange) => exchange.respond([response])
   const { port, reasons, answerBudget, listener } = await listen(execute, {}, clock)
   const clients = []
   for (let i = 0; i < 5; i++) {
@@ -128,21 +128,21 @@ test('above the limit the connection is closed that has waited longest', async (
     const client = await connect(port)
     client.socket.pause()
     client.socket.write(frame('large'))
-    await until(() => answerBudget.usedBytes > Math.min(i, 3) * answer.length)
+    await until(() => answerBudget.usedBytes > Math.min(i, 3) * response.length)
     clients.push(client)
   }
   await until(() => listener.connectionCount === 4)
   expect(reasons).toEqual([
     'memory: the response memory limit (output.bytes.max) was reached, and this client was the slowest reader'
   ])
-  expect(answerBudget.usedBytes).toBeLessThanOrEqual(4 * answer.length)
+  expect(answerBudget.usedBytes).toBeLessThanOrEqual(4 * response.length)
   for (const { socket, received } of clients.slice(-1)) {
     socket.resume()
-    expect((await received(1))[0]?.length).toBe(answer.length - 4)
+    expect((await received(1))[0]?.length).toBe(response.length - 4)
   }
 })
 
-test('whoever has just taken something is not closed, and small answers stay possible', () => {
+test('a client that has just read data is not evicted, and small responses stay possible', () => {
   const budget = new ResponseMemoryLimit(1_000_000)
   const evicted: string[] = []
   const holder = (name: string): Evictable => ({

@@ -14,7 +14,7 @@ const authority = makeCertificate({ commonName: 'authority', authority: null, fr
 const server = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10 })
 const alice = makeCertificate({ commonName: 'alice', authority, fromMs, days: 10 })
 const others = makeCertificate({ commonName: 'others', authority: null, fromMs, days: 10 })
-const stranger = makeCertificate({ commonName: 'alice', authority: others, fromMs, days: 10 })
+const untrusted = makeCertificate({ commonName: 'alice', authority: others, fromMs, days: 10 })
 
 const OPTIONS: TlsAcceptorOptions = {
   cert: server.certificate,
@@ -42,20 +42,20 @@ async function secured(execute: Execute, options: Partial<TlsAcceptorOptions> = 
   return { ...listening, door, dial }
 }
 
-test('answers requests, small and large, that come in one piece or many', async () => {
+test('responds to small and large requests, whether they arrive in one chunk or many', async () => {
   const { port, counts, dial } = await secured(echo)
   const { socket, received } = await connect(port, dial())
   const large = Buffer.alloc(3_000_000, 'x')
   socket.write(Buffer.concat([frame('one'), frame('two'), frame(large)]))
   for (const byte of frame('bytewise')) socket.write(Buffer.from([byte]))
-  const answers = await received(4)
-  expect(answers.map(answer => answer.length)).toEqual([3, 3, 3_000_000, 8])
-  expect(answers[2]?.equals(large)).toBe(true)
+  const responses = await received(4)
+  expect(responses.map(response => response.length)).toEqual([3, 3, 3_000_000, 8])
+  expect(responses[2]?.equals(large)).toBe(true)
   expect(counts.get('bytesIn')).toBe(3 + 3 + 3_000_000 + 8 + 16)
 })
 
-test('what is decrypted while a request holds back the next ones waits for its turn', async () => {
-  // TLS hands over what it has read of the socket, also after reading was stopped.
+test('data that is decrypted while reading is paused is processed later', async () => {
+  // A TLS socket delivers what it has already read, even while it is paused.
   const holdBack: Execute = (bytes, _session, exchange) => {
     const copy = Buffer.from(bytes)
     if (copy[0] === 0) return exchange.respond([frame(copy)])
@@ -71,15 +71,15 @@ test('what is decrypted while a request holds back the next ones waits for its t
         Buffer.concat([Buffer.from([Number(isHeld), i]), Buffer.alloc(size, i)])
       )
       socket.write(Buffer.concat(bodies.map(frame)))
-      const answers = await received(bodies.length)
+      const responses = await received(bodies.length)
       socket.destroy()
-      expect(answers.map((answer, i) => answer.equals(bodies[i] as Buffer))).toEqual(bodies.map(() => true))
+      expect(responses.map((response, i) => response.equals(bodies[i] as Buffer))).toEqual(bodies.map(() => true))
     }),
     { numRuns: 30 }
   )
 })
 
-test('a client is known by its certificate', async () => {
+test("a client's principal comes from its certificate", async () => {
   const principals: string[] = []
   const named: Execute = (bytes, { principal }, exchange) => {
     principals.push(principal)
@@ -97,11 +97,11 @@ test('a client is known by its certificate', async () => {
 test.each([
   [
     'a certificate that nobody trusts',
-    { cert: stranger.certificate, key: stranger.key },
+    { cert: untrusted.certificate, key: untrusted.key },
     /certificate is rejected: unable to/
   ],
   ['no certificate', {}, /ssl\.client\.auth is required/]
-])('a client with %s is refused, and the broker says why', async (_, more, reason) => {
+])('a client with %s is rejected, and the broker logs the reason', async (_, more, reason) => {
   const { reasons, counts, dial } = await secured(echo, { clientAuth: 'required' })
   const socket = dial(more).on('error', () => {})
   socket.resume()
@@ -110,7 +110,7 @@ test.each([
   expect(counts.get('requests')).toBeUndefined()
 })
 
-test('says what is wrong with clients that trust another authority or speak no TLS', async () => {
+test('explains the failure of a client that trusts another CA or does not use TLS', async () => {
   const { port, reasons, dial } = await secured(echo)
   const distrustful = dial({ ca: others.certificate })
   const [error] = await once(distrustful, 'error')
@@ -135,7 +135,7 @@ test.each([
     { servername: '' },
     /lacks the CA.*or connects to 127\.0\.0\.1, while the certificate is for localhost/
   ]
-])('says what is wrong when its certificate %s', async (_, wish, more, reason) => {
+])("explains the failure when the broker's certificate %s", async (_, wish, more, reason) => {
   const shown = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10, ...wish })
   const { reasons, dial } = await secured(echo, { cert: shown.certificate, key: shown.key })
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
@@ -145,7 +145,7 @@ test.each([
   }
 })
 
-test('a client that comes back goes on with its session, without another key exchange', async () => {
+test('a reconnecting client resumes its TLS session', async () => {
   const { dial } = await secured(echo)
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
     const first = dial({ maxVersion })
@@ -158,7 +158,7 @@ test('a client that comes back goes on with its session, without another key exc
   }
 })
 
-test('a new certificate is shown to new connections; one that cannot be used changes nothing', async () => {
+test('a new certificate applies to new connections, and an unusable one changes nothing', async () => {
   const { door, dial } = await secured(echo)
   const serial = async (): Promise<string | undefined> => {
     const socket = dial()

@@ -17,7 +17,7 @@ function working() {
   return { clock, executed, execute }
 }
 
-test('a client with little to ask has its turn while another has much, and both get every answer', async () => {
+test('a busy client does not starve another, and both get all responses', async () => {
   const { clock, executed, execute } = working()
   const { port } = await listen(execute, { inFlightMax: 10_000 }, clock)
   const busy = await connect(port)

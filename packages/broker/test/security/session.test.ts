@@ -6,6 +6,6 @@ test.each([
   ['::ffff:10.0.0.9', '/10.0.0.9'],
   ['::1', '/::1'],
   ['fe80::1%eth0', '/fe80::1%eth0']
-])('the address of %s is told as %s', (clientHost, told) => {
-  expect(memberHost(clientHost)).toBe(told)
+])('the member address %s is reported as %s', (clientHost, reported) => {
+  expect(memberHost(clientHost)).toBe(reported)
 })

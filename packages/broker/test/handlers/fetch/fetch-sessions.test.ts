@@ -10,7 +10,7 @@ function withSlots(slots: number): DataPlaneOptions {
   return { brokerSettings: { 'max.incremental.fetch.session.cache.slots': slots } }
 }
 
-/** On a new connection. */
+/** Creates a consumer on a new connection. */
 function connect(plane: DataPlane, partitionCount: number): SessionConsumer {
   plane.who.connectionId++
   const consumer = new SessionConsumer(plane, [...Array(partitionCount).keys()])

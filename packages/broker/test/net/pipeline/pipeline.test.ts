@@ -51,7 +51,7 @@ function setup(handle: () => unknown = () => Promise.reject(new Error('planted')
   return { execute, closed, bugs, failed, finished, surplus }
 }
 
-/** Without its length field. */
+/** Encodes a request frame without its length field. */
 function frame(apiKey: number, version: number, body = Buffer.alloc(0)): Buffer {
   const header = Buffer.alloc(13)
   header.writeInt16BE(apiKey, 0)
@@ -65,7 +65,7 @@ function frame(apiKey: number, version: number, body = Buffer.alloc(0)): Buffer 
 describe('a connection that is closed because of a request', () => {
   const who = { correlationId: 42, clientId: 'cid' }
 
-  test('names it, as far as it was understood', () => {
+  test('identifies the request, as far as it was parsed', () => {
     const { execute, closed } = setup()
     execute(frame(999, 0))
     execute(frame(18, 3, Buffer.from([0, 9])))
@@ -85,7 +85,7 @@ describe('a connection that is closed because of a request', () => {
       }
     ],
     ['later', () => Promise.reject(new Error('planted'))]
-  ])('whose handler threw %s names it, too, to whoever watches bugs, with its times', async (_, handle) => {
+  ])('whose handler threw %s also reports the request and its timestamps to onBug', async (_, handle) => {
     const { execute, closed, bugs, failed } = setup(handle)
     execute(frame(18, 0))
     await Promise.resolve().then(() => {})
@@ -96,14 +96,14 @@ describe('a connection that is closed because of a request', () => {
   })
 })
 
-test('bytes behind a request are reported, and change nothing', () => {
+test('trailing bytes after a request are reported and ignored', () => {
   const { execute, closed, finished, surplus } = setup(() => ({ errorCode: 0, apiKeys: [] }))
   execute(frame(18, 0, Buffer.from([1, 0, 0])))
   expect([closed, finished.length]).toEqual([[], 1])
   expect(surplus).toEqual([{ api: 'ApiVersions', byteCount: 3, software: null }])
 })
 
-test('of a long client id a part is kept, and never half a character', () => {
+test('a long client id is truncated to well-formed text', () => {
   const { execute, finished } = setup(() => ({ errorCode: 0, apiKeys: [] }))
   const clientId = `${'c'.repeat(254)}🚀${'d'.repeat(9_000)}`
   const request = encodeRequestFrame({ api: apiVersionsApi, version: 0, correlationId: 1, clientId, body: {} })
@@ -111,7 +111,7 @@ test('of a long client id a part is kept, and never half a character', () => {
   expect(finished[0]?.clientId).toBe(`${'c'.repeat(254)}\ufffd`)
 })
 
-test('the turn of a request comes with its chunk, or when the work on the one before it ends: one reading each', () => {
+test('a request starts at its arrival or when the previous one is handled, with one clock reading each', () => {
   const { execute, finished } = setup(() => ({ errorCode: 0, apiKeys: [] }))
   for (let i = 0; i < 3; i++) execute(frame(18, 0))
   expect(finished.map(({ receivedMs, handledMs, readyMs }) => [receivedMs, handledMs, readyMs])).toEqual([

@@ -7,7 +7,7 @@ function counted() {
   return { clock, readings: () => readings }
 }
 
-test('a reading serves until the next one', () => {
+test('a reading is cached until the next one', () => {
   const { clock, readings } = counted()
   const requests = new RequestClock(clock, true)
   expect([requests.arrive(), requests.latestMs, requests.latestMs]).toEqual([1, 1, 1])
@@ -15,7 +15,7 @@ test('a reading serves until the next one', () => {
   expect(readings()).toBe(2)
 })
 
-test('while nobody asks how long requests take, only arrivals are read, and time stands still in between', () => {
+test('if latencies are not measured, the clock is read only on arrival', () => {
   const { clock, readings } = counted()
   const requests = new RequestClock(clock, false)
   expect([requests.arrive(), requests.read(), requests.latestMs, requests.arrive()]).toEqual([1, 1, 1, 2])

@@ -33,7 +33,7 @@ function filesOf(disk: MemoryDisk) {
   return ordered.map(name => ({ name, lines: linesOf(disk, `/${name}`) }))
 }
 
-test('whatever is written, over restarts and many files, is verified; a change of any byte is noticed', () => {
+test('the log verifies across restarts and rotations, and any changed byte is detected', () => {
   const text = fc.string({ unit: 'binary', maxLength: 60 })
   fc.assert(
     fc.property(fc.array(fc.array(text, { maxLength: 6 }), { maxLength: 5 }), fc.nat(), fc.nat(), (runs, at, flip) => {
@@ -65,7 +65,7 @@ test('whatever is written, over restarts and many files, is verified; a change o
   )
 })
 
-test('a removed line is noticed, and a line that a crash has cut short is not taken for one', () => {
+test('a removed line is detected, and a line torn by a crash is not reported', () => {
   const disk = new MemoryDisk()
   const { audit } = open(disk)
   for (const resource of ['a', 'b', 'c']) audit.write('access', { resource })
@@ -80,7 +80,7 @@ test('a removed line is noticed, and a line that a crash has cut short is not ta
   expect(linesOf(disk, '/audit.log').at(-1)).toContain('"torn_bytes":13')
 })
 
-test('a start goes on behind the longest line that there can be', () => {
+test('a restart continues the chain after a line of maximum length', () => {
   const disk = new MemoryDisk()
   const { audit } = open(disk)
   audit.write('change', { changes: Array.from({ length: 200 }, () => '\u{fffd}'.repeat(500)) })
@@ -89,7 +89,7 @@ test('a start goes on behind the longest line that there can be', () => {
   expect(verifyAudit(filesOf(disk))).toMatchObject({ problem: null, lastSequence: 3 })
 })
 
-test('a long line that a crash has cut short takes nothing else with it', () => {
+test('a long torn line is truncated without losing other lines', () => {
   const disk = new MemoryDisk()
   const { audit } = open(disk)
   audit.write('access', { resource: 'a' })
@@ -101,7 +101,7 @@ test('a long line that a crash has cut short takes nothing else with it', () => 
   expect(verifyAudit(filesOf(disk))).toMatchObject({ problem: null, lastSequence: 3 })
 })
 
-test('a power cut at any moment breaks no chain, also while a file makes room for the next', () => {
+test('a power loss at any moment leaves the chain intact, even during a rotation', () => {
   const disk = new MemoryDisk()
   const trace = disk.record()
   const { audit, clock } = open(disk, { bytesMax: 300, filesMax: 2 })
@@ -113,7 +113,7 @@ test('a power cut at any moment breaks no chain, also while a file makes room fo
   for (let at = 0; at <= trace.operations.length; at++) {
     replay.advanceTo(at)
     for (const choice of crashChoices(replay.pending.length, 0, at)) {
-      // The file system keeps the order of names, and of what is written behind one another.
+      // The file system preserves the order of renames, and of appends.
       if (choice.kind === 'only' || choice.kind === 'without') continue
       const image = replay.image(choice)
       open(image, { bytesMax: 300, filesMax: 2 }).audit.close()
@@ -123,7 +123,7 @@ test('a power cut at any moment breaks no chain, also while a file makes room fo
   }
 })
 
-test('old files go, and what is left can be verified by itself', () => {
+test('old files are deleted, and the remaining ones still verify', () => {
   const disk = new MemoryDisk()
   const { audit } = open(disk, { bytesMax: 300, filesMax: 2 })
   for (let i = 0; i < 50; i++) audit.write('access', { resource: `topic ${i}` })

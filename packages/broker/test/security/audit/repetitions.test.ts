@@ -15,7 +15,7 @@ function setup(limits = { tellMax: 20, alikeMax: 5 }) {
   return { clock, lines, repetitions, attempt }
 }
 
-test('the first is told at once, the others once a minute with their number, and the last not later than the end', () => {
+test('the first occurrence is logged immediately, and repetitions are summarized each minute and on flush', () => {
   const { clock, lines, repetitions, attempt } = setup()
   for (let i = 0; i < 1_000; i++) attempt('a', 'ann')
   const first = { event: 'login', host: 'a', name: 'ann', id: 1 }
@@ -33,7 +33,7 @@ test('the first is told at once, the others once a minute with their number, and
   expect(clock.timerCount).toBe(0)
 })
 
-test('whoever tries thousands of names, or from thousands of addresses, gets few lines; none is left uncounted', () => {
+test('thousands of usernames or addresses produce few lines, and every attempt is counted', () => {
   const { clock, lines, attempt } = setup()
   for (let i = 0; i < 5_000; i++) attempt('a', `name ${i}`)
   for (let i = 0; i < 5_000; i++) attempt(`host ${i}`, 'x')
@@ -44,21 +44,21 @@ test('whoever tries thousands of names, or from thousands of addresses, gets few
   expect(lines.reduce((sum, { repeated = 1 }) => sum + Number(repeated), 0)).toBe(10_000)
 })
 
-test('a user that there is has a line in the middle of a flood of invented names', () => {
+test('an existing user is logged even during a flood of unknown names', () => {
   const { lines, attempt } = setup()
   for (let i = 0; i < 5_000; i++) attempt('a', `name ${i}`)
   for (let i = 0; i < 10; i++) attempt('a', 'admin', 'admin')
   expect(lines.filter(({ name }) => name === 'admin')).toHaveLength(1)
 })
 
-test('of what alternates the last to happen is the last to be told', () => {
+test('alternating events are summarized in the order of their last occurrence', () => {
   const { clock, lines, attempt } = setup()
   for (const name of ['on', 'off', 'on', 'off', 'on']) attempt('a', name)
   clock.advance(MINUTE_MS)
   expect(lines.map(({ name }) => name)).toEqual(['on', 'off', 'off', 'on'])
 })
 
-test('whatever happens when, every single one is told or counted, and quiet means that nothing is kept', () => {
+test('every occurrence is logged or counted, and nothing is retained after a quiet period', () => {
   const step = fc.record({ host: fc.nat(6), name: fc.nat(6), isUser: fc.boolean(), waitMs: fc.nat(MINUTE_MS) })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { type QuotaEntity, QuotaTable } from '../../../src/security/quota/quota-table.ts'
 import { Quotas, type QuotaType, TokenBucket } from '../../../src/security/quota/quotas.ts'
 
-/** As in Kafka's documentation: the first that exists holds. */
+/** The order in Kafka's documentation: the first quota that exists applies. */
 const PRECEDENCE: readonly QuotaEntity[] = [
   { user: 'ann', clientId: 'app' },
   { user: 'ann', clientId: null },
@@ -15,7 +15,7 @@ const PRECEDENCE: readonly QuotaEntity[] = [
   { clientId: null }
 ]
 
-test("of several quotas the one holds that comes first in Kafka's order", () => {
+test("quotas apply in Kafka's order of precedence", () => {
   const some = fc.subarray(PRECEDENCE.map((_, i) => i))
   fc.assert(
     fc.property(some, some, (set, removed) => {
@@ -43,7 +43,7 @@ test('clients share a quota unless it is for each of them', () => {
   expect(sharedBy('ann', 'app')).not.toBe(sharedBy('ann', 'other'))
 })
 
-test('a client that waits as long as it is told stays within its quota', () => {
+test('a client that obeys the throttle time stays within its quota', () => {
   const amounts = fc.array(fc.integer({ min: 1, max: 5_000 }), { minLength: 200, maxLength: 400 })
   fc.assert(
     fc.property(amounts, fc.integer({ min: 100, max: 2_000 }), (requests, limit) => {
@@ -55,7 +55,7 @@ test('a client that waits as long as it is told stays within its quota', () => {
         total += amount
         nowMs += 1 + bucket.debtMs(limit, nowMs)
       }
-      // What may be used at once in the beginning.
+      // The initial burst.
       expect(total).toBeLessThanOrEqual((limit * nowMs) / 1_000 + limit * 10)
     }),
     { numRuns: 50 }
@@ -72,9 +72,9 @@ function open(limits: Partial<Record<Parameters<QuotaTable['set']>[1], number>>)
   return { quotas, throttled, ann, charge }
 }
 
-test('waits are those that Kafka has', () => {
+test("throttle times match Kafka's", () => {
   const { charge, throttled, quotas, ann } = open({ producer_byte_rate: 100, request_percentage: 10 })
-  // Ten seconds of the quota may come at once.
+  // A burst may use ten seconds of the quota.
   expect(charge('produce', 1_000, 0)).toBe(0)
   expect(charge('produce', 500, 0)).toBe(5_000)
   expect(charge('fetch', 1e9, 0)).toBe(0)
@@ -84,7 +84,7 @@ test('waits are those that Kafka has', () => {
   expect(charge('produce', 1, 12_000)).toBe(0)
 })
 
-test('changes are refused while earlier ones are not paid for', () => {
+test('controller mutations are rejected while the token bucket is negative', () => {
   const { quotas, ann } = open({ controller_mutation_rate: 2 })
   const change = (count: number, nowMs: number, isStrict = true) =>
     quotas.chargeMutation(ann, count, { isStrict, nowMs })

@@ -5,7 +5,7 @@ import { AuthenticationError, type Conversation } from '../../../src/security/sa
 
 const [METADATA, API_VERSIONS, HANDSHAKE, AUTHENTICATE] = [3, 18, 17, 36] as const
 
-/** The token is the name; `wrong` is refused. */
+/** A mechanism whose token is the username. It rejects `wrong`. */
 const byName: Conversation = {
   next(token) {
     if (String(token) === 'wrong') throw new AuthenticationError('bad_credentials', 'no')
@@ -34,32 +34,32 @@ function begun(rules: Partial<SaslRules> = {}) {
     },
     onProved: principal => void principals.push(principal)
   })
-  const enter = (name: string, mechanism = 'PLAIN') => {
+  const logIn = (name: string, mechanism = 'PLAIN') => {
     expect(authentication.choose(mechanism, 1)).toBe('chosen')
     return authentication.authenticate(Buffer.from(name))
   }
-  return { clock, principals, events, authentication, enter }
+  return { clock, principals, events, authentication, logIn }
 }
 
-test('nothing is served before the name is proved but what leads to it', async () => {
-  const { authentication, principals, enter } = begun()
+test('only ApiVersions and SASL requests are served before authentication', async () => {
+  const { authentication, principals, logIn } = begun()
   expect([API_VERSIONS, HANDSHAKE].map(key => authentication.rejectionOf(key))).toEqual([null, null])
   for (const key of [METADATA, AUTHENTICATE, 0, 127])
     expect(authentication.rejectionOf(key)).toMatch(/has not authenticated/)
   expect(await authentication.authenticate(Buffer.from('ann'))).toBeNull()
   expect(authentication.choose('GSSAPI', 1)).toBe('unknown')
-  expect(await enter('ann')).toEqual({ reply: Buffer.alloc(0), lifetimeMs: 0 })
+  expect(await logIn('ann')).toEqual({ reply: Buffer.alloc(0), lifetimeMs: 0 })
   expect(principals).toEqual(['User:ann'])
   expect(authentication.rejectionOf(METADATA)).toBeNull()
   expect(authentication.choose('PLAIN', 1)).toBe('illegal')
 })
 
-test('a refused client may do nothing more, also not try again', async () => {
-  const { clock, authentication, events, principals, enter } = begun({ failureDelayMs: 100 })
-  const answer = enter('wrong')
+test('after a failed authentication, the connection allows no request, not even a retry', async () => {
+  const { clock, authentication, events, principals, logIn } = begun({ failureDelayMs: 100 })
+  const response = logIn('wrong')
   await Promise.resolve()
   clock.advance(100)
-  expect(await answer).toEqual({ reply: null, lifetimeMs: 0 })
+  expect(await response).toEqual({ reply: null, lifetimeMs: 0 })
   expect(events).toEqual(['PLAIN bad_credentials'])
   expect(principals).toEqual([])
   for (const key of [METADATA, API_VERSIONS, HANDSHAKE, AUTHENTICATE])
@@ -67,24 +67,24 @@ test('a refused client may do nothing more, also not try again', async () => {
   expect(authentication.choose('PLAIN', 1)).toBe('illegal')
 })
 
-test('whoever asks on and on without a name is sent away', () => {
+test('a client that sends too many requests before authentication is disconnected', () => {
   const { authentication } = begun()
-  const answers = Array.from({ length: 21 }, () => authentication.rejectionOf(API_VERSIONS))
-  expect(answers.findIndex(answer => answer !== null)).toBe(20)
+  const responses = Array.from({ length: 21 }, () => authentication.rejectionOf(API_VERSIONS))
+  expect(responses.findIndex(response => response !== null)).toBe(20)
 })
 
-test('a proof that runs out is renewed by the same user with the same mechanism', async () => {
-  const { clock, authentication, events, enter } = begun({ reauthMs: () => 1_000 })
-  expect(await enter('ann')).toMatchObject({ lifetimeMs: 1_000 })
+test('re-authentication requires the same user and mechanism', async () => {
+  const { clock, authentication, events, logIn } = begun({ reauthMs: () => 1_000 })
+  expect(await logIn('ann')).toMatchObject({ lifetimeMs: 1_000 })
   clock.advance(900)
   expect(authentication.choose('SCRAM-SHA-256', 1)).toBe('unknown')
-  expect(await enter('ann')).toMatchObject({ lifetimeMs: 1_000 })
+  expect(await logIn('ann')).toMatchObject({ lifetimeMs: 1_000 })
   clock.advance(900)
   expect(authentication.rejectionOf(METADATA)).toBeNull()
   clock.advance(200)
   expect(authentication.rejectionOf(HANDSHAKE)).toBeNull()
   expect(authentication.rejectionOf(METADATA)).toMatch(/session has expired/)
-  const other = enter('eve')
+  const other = logIn('eve')
   await Promise.resolve()
   clock.advance(0)
   expect(await other).toMatchObject({ reply: null })

@@ -3,7 +3,7 @@ import { usersOfJaas } from '../../../src/security/sasl/jaas.ts'
 
 const MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 
-test('users are read, whatever is around them', () => {
+test('users are parsed among other options', () => {
   const line = `${MODULE} required username="admin" password="a" user_admin="a;b" user_bob='c d' user_eve=e\\n;`
   expect([...(usersOfJaas(line) as ReadonlyMap<string, string>)]).toEqual([
     ['admin', 'a;b'],
@@ -14,7 +14,7 @@ test('users are read, whatever is around them', () => {
   expect((usersOfJaas(quoted) as ReadonlyMap<string, string>).get('ann')).toBe('say "hi"')
 })
 
-test('a line for something else is refused without quoting it', () => {
+test('an entry for another login module is rejected without quoting it', () => {
   const { problem } = usersOfJaas('user_ann="secret"') as { readonly problem: string }
   expect(problem).toMatch(/must begin with/)
   expect(problem).not.toContain('secret')

@@ -7,10 +7,10 @@ const RULES = { issuer: 'https://issuer.test', audience: ['kafka'], nameClaim: '
 const NOW = Math.floor(Date.now() / 1000)
 
 let issuer: Awaited<ReturnType<typeof generateKeyPair>>
-let stranger: Awaited<ReturnType<typeof generateKeyPair>>
+let otherIssuer: Awaited<ReturnType<typeof generateKeyPair>>
 beforeAll(async () => {
   issuer = await generateKeyPair('ES256')
-  stranger = await generateKeyPair('ES256')
+  otherIssuer = await generateKeyPair('ES256')
 })
 
 interface Claims {
@@ -26,21 +26,21 @@ const claims = (changed: Claims = {}) => ({ sub: 'ann', iss: RULES.issuer, aud: 
 const sign = (changed: Claims = {}, { privateKey } = issuer): Promise<string> =>
   new SignJWT(claims(changed)).setProtectedHeader({ alg: 'ES256', kid: 'k' }).sign(privateKey)
 
-async function enter(token: string, flag = 'n') {
+async function logIn(token: string, flag = 'n') {
   const keys = createLocalJWKSet({ keys: [{ ...(await exportJWK(issuer.publicKey)), kid: 'k', alg: 'ES256' }] })
   const conversation = oauthBearer(verifierWith(keys, RULES))
   const step = await conversation.next(Buffer.from(`${flag},,\x01auth=Bearer ${token}\x01\x01`))
-  // A refused client is told, and ends it itself.
+  // A rejected client gets an error challenge, and its reply ends the exchange.
   return step.authenticated === null ? conversation.next(Buffer.from('\x01')) : step
 }
 
-test('a token of the issuer names its user, until it runs out', async () => {
-  expect(await enter(await sign())).toMatchObject({ authenticated: { user: 'ann', expiresAtMs: (NOW + 600) * 1000 } })
+test('a token of the issuer authenticates its user until it expires', async () => {
+  expect(await logIn(await sign())).toMatchObject({ authenticated: { user: 'ann', expiresAtMs: (NOW + 600) * 1000 } })
 })
 
 test('a client that supports channel binding says so with the GS2 flag y', async () => {
-  expect(await enter(await sign(), 'y')).toMatchObject({ authenticated: { user: 'ann' } })
-  await expect(enter(await sign(), 'p=tls-unique')).rejects.toThrow('malformed OAUTHBEARER')
+  expect(await logIn(await sign(), 'y')).toMatchObject({ authenticated: { user: 'ann' } })
+  await expect(logIn(await sign(), 'p=tls-unique')).rejects.toThrow('malformed OAUTHBEARER')
 })
 
 test.each([
@@ -48,10 +48,10 @@ test.each([
   ['that is not valid yet', () => sign({ nbf: NOW + 60 }), 'nbf'],
   ['for somebody else', () => sign({ aud: 'other' }), 'aud'],
   ['of another issuer', () => sign({ iss: 'https://other.test' }), 'iss'],
-  ['signed by another key', () => sign({}, stranger), 'signature'],
+  ['signed by another key', () => sign({}, otherIssuer), 'signature'],
   ['without a name', () => sign({ sub: '' }), 'no username'],
   ['without a signature', () => Promise.resolve(new UnsecuredJWT(claims()).encode()), 'cannot be accepted'],
   ['that is none', () => Promise.resolve('abc'), 'cannot be accepted']
-])('a token %s is refused', async (_, make, problem) => {
-  await expect(enter(await make())).rejects.toThrow(problem)
+])('a token %s is rejected', async (_, make, problem) => {
+  await expect(logIn(await make())).rejects.toThrow(problem)
 })

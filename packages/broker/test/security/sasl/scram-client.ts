@@ -1,4 +1,4 @@
-// A client's side of SCRAM, to test the server's with.
+// A SCRAM client for testing the server.
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
 import type { Conversation, SaslStep } from '../../../src/security/sasl/mechanism.ts'
 
@@ -8,15 +8,15 @@ export interface Login {
   readonly hash: 'sha256' | 'sha512'
   readonly header?: string
   readonly nonce?: string
-  /** Before what the server has sent. */
+  /** A prefix for the nonce that the server has sent. */
   readonly repeatsNonce?: boolean
-  /** Something else than what the client has computed. */
+  /** Replaces the value that the client has computed. */
   readonly change?: (final: string) => string
 }
 
 const escaped = (name: string): string => name.replaceAll('=', '=3D').replaceAll(',', '=2C')
 
-/** Throws like the conversation. */
+/** Throws the server's AuthenticationError. */
 export async function login(
   conversation: Conversation,
   options: Login
@@ -28,11 +28,11 @@ export async function login(
   const [, r = '', s = '', i = ''] = /^r=([^,]+),s=([^,]+),i=(\d+)$/.exec(first) ?? []
   const salted = pbkdf2Sync(password, Buffer.from(s, 'base64'), Number(i), hash === 'sha256' ? 32 : 64, hash)
   const withoutProof = `c=${Buffer.from(header).toString('base64')},r=${repeatsNonce ? nonce : ''}${r}`
-  const said = `${bare},${first},${withoutProof}`
+  const reported = `${bare},${first},${withoutProof}`
   const clientKey = hmac(salted, 'Client Key')
-  const signature = hmac(createHash(hash).update(clientKey).digest(), said)
+  const signature = hmac(createHash(hash).update(clientKey).digest(), reported)
   const proof = Buffer.from(clientKey.map((byte, at) => byte ^ (signature[at] as number)))
   const step = await conversation.next(Buffer.from(change(`${withoutProof},p=${proof.toString('base64')}`)))
-  const expected = hmac(hmac(salted, 'Server Key'), said).toString('base64')
+  const expected = hmac(hmac(salted, 'Server Key'), reported).toString('base64')
   return { ...step, isServerRight: String(step.reply) === `v=${expected}` }
 }

@@ -28,7 +28,7 @@ test('the example of RFC 7677', async () => {
   expect(last.authenticated).toEqual({ user: 'user', expiresAtMs: null })
 })
 
-test('whoever knows the password comes in, and nobody else', async () => {
+test('only the correct password authenticates', async () => {
   const text = fc.string({ minLength: 1, maxLength: 20, unit: 'grapheme' }).filter(each => each.isWellFormed())
   const mechanisms = fc.constantFrom<ScramMechanism>('SCRAM-SHA-256', 'SCRAM-SHA-512')
   await fc.assert(
@@ -52,7 +52,7 @@ test.each([
   ['a short proof', { change: (final: string) => final.replace(/p=.*/, 'p=YQ==') }, 'wrong length'],
   ['a different authorization id', { header: 'n,a=admin,' }, 'differs from the username'],
   ['a wish to bind to the channel', { header: 'p=tls-unique,,' }, 'is malformed']
-])('a client with %s is refused', async (_, more, problem) => {
+])('a client with %s is rejected', async (_, more, problem) => {
   const users = await usersWith('ann', 'secret', 'SCRAM-SHA-256')
   const options = { user: 'ann', password: 'secret', hash: 'sha256', ...more } as const
   await expect(login(scram('SCRAM-SHA-256', users), options)).rejects.toThrow(problem)
@@ -64,7 +64,7 @@ test('the nonce as older versions of librdkafka repeat it is accepted', async ()
   expect(await login(scram('SCRAM-SHA-256', users), options)).toMatchObject({ isServerRight: true })
 })
 
-test('unknown users get a salt that does not change, and nothing is said twice', async () => {
+test('unknown users get a stable salt, and no message is accepted twice', async () => {
   const users = await usersWith('ann', 'secret', 'SCRAM-SHA-256')
   const saltFor = async (user: string): Promise<string | undefined> => {
     const { reply } = await scram('SCRAM-SHA-256', users).next(Buffer.from(`n,,n=${user},r=x`))

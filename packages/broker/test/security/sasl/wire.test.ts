@@ -1,4 +1,4 @@
-// Bytes on a listener that asks for a name: what is served before the name is proved, and tokens without requests.
+// Raw bytes on a SASL listener: the requests allowed before authentication, and tokens without a request header.
 import { once } from 'node:events'
 import net from 'node:net'
 import {
@@ -16,7 +16,7 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const JAAS = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_ann="secret";'
-const UNNAMED = new Set([17, 18, 36])
+const UNAUTHENTICATED_APIS = new Set([17, 18, 36])
 
 let broker: TestBroker
 beforeAll(async () => {
@@ -45,7 +45,7 @@ async function dial() {
   })
   await once(socket, 'connect')
   const next = async (): Promise<Buffer | null> => {
-    // Answers to tokens may be empty, which no frame of a request is.
+    // The response to a token may be empty, unlike any other frame.
     const isWhole = (): boolean => received.length >= 4 && received.length >= 4 + received.readInt32BE(0)
     while (!isWhole() && !isOver) await new Promise(setImmediate)
     if (!isWhole()) return null
@@ -67,7 +67,7 @@ function withLength(bytes: Buffer): Buffer {
   return Buffer.concat([length, bytes])
 }
 
-test('tokens without requests around them, as of clients before Kafka 1.0', async () => {
+test('raw tokens, as clients before Kafka 1.0 send them', async () => {
   const { socket, next } = await dial()
   socket.write(request(saslHandshakeApi, 0, { mechanism: 'PLAIN' }))
   expect((await next())?.readInt16BE(4)).toBe(0)
@@ -83,7 +83,7 @@ test('tokens without requests around them, as of clients before Kafka 1.0', asyn
   expect(await other.next()).toBeNull()
 })
 
-test('whatever else comes before the name ends the connection, and the broker goes on', async () => {
+test('any other input before authentication closes the connection, and the broker stays available', async () => {
   const frame = fc.tuple(
     fc.integer({ min: -1, max: 100 }),
     fc.integer({ min: 0, max: 5 }),
@@ -96,9 +96,9 @@ test('whatever else comes before the name ends the connection, and the broker go
       head.writeInt16BE(key, 0)
       head.writeInt16BE(version, 2)
       socket.write(withLength(Buffer.concat([head, rest])))
-      // An answer may only come to what needs no name. Without one the broker hangs up.
-      const answer = UNNAMED.has(key) && apiByKey(key) !== undefined ? null : await next()
-      expect(answer).toBeNull()
+      // Only an API that needs no authentication may get a response. Otherwise the broker closes the connection.
+      const result = UNAUTHENTICATED_APIS.has(key) && apiByKey(key) !== undefined ? null : await next()
+      expect(result).toBeNull()
       socket.destroy()
     }),
     { numRuns: 300 }
@@ -109,7 +109,7 @@ test('whatever else comes before the name ends the connection, and the broker go
   socket.destroy()
 })
 
-test('a large request before the name is refused by its length alone', async () => {
+test('a large request before authentication is rejected by its length field', async () => {
   const { socket, next } = await dial()
   const length = Buffer.alloc(4)
   length.writeInt32BE(600_000)

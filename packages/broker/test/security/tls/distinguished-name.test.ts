@@ -11,7 +11,7 @@ const attribute = (type: string, text: string): Buffer =>
   der(0x30, der(0x06, Buffer.from(type, 'hex')), der(0x0c, Buffer.from(text)))
 const OTHER = der(0x02)
 
-/** As much of a certificate as has to be read; each part has one attribute or several. */
+/** Builds only the certificate fields that the parser reads. Each RDN has one or more attributes. */
 function certificateOf(...parts: readonly (readonly Buffer[])[]): Buffer {
   const subject = der(0x30, ...parts.map(attributes => der(0x31, ...attributes)))
   return der(0x30, der(0x30, OTHER, OTHER, OTHER, OTHER, subject))
@@ -19,7 +19,7 @@ function certificateOf(...parts: readonly (readonly Buffer[])[]): Buffer {
 
 const CN = '550403'
 
-// What java.security.cert.X509Certificate.getSubjectX500Principal().getName() says of the same subjects.
+// The results of java.security.cert.X509Certificate.getSubjectX500Principal().getName() for the same subjects.
 test.each([
   ['2.5.4.5=#0c023432,CN=ann', [[attribute(CN, 'ann')], [attribute('550405', '42')]]],
   ['CN=ann+OU=ops,O=x', [[attribute('55040a', 'x')], [attribute(CN, 'ann'), attribute('55040b', 'ops')]]],

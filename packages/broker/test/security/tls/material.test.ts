@@ -6,7 +6,7 @@ import { readMaterial, type TlsSettings } from '../../../src/security/tls/materi
 
 const { key, certificate } = makeCertificate({ commonName: 'a', authority: null, fromMs: Date.now(), days: 1 })
 
-const NOTHING: TlsSettings = {
+const EMPTY_SETTINGS: TlsSettings = {
   'ssl.keystore.location': '',
   'ssl.keystore.password': '',
   'ssl.keystore.certificate.chain': '',
@@ -25,7 +25,7 @@ function read(files: Readonly<Record<string, string | Buffer>>, settings: Partia
     file.write([Buffer.from(content)], 0)
     file.close()
   }
-  return readMaterial({ disk, readKeystore }, { ...NOTHING, ...settings })
+  return readMaterial({ disk, readKeystore }, { ...EMPTY_SETTINGS, ...settings })
 }
 
 test('key and chain come from one file, from two, or from the settings themselves', () => {
@@ -57,6 +57,6 @@ test.each([
     { 'ssl.keystore.location': '/k', 'ssl.truststore.location': '/t' },
     /ssl\.truststore\.location \/t is not a valid JKS, PKCS12 or PEM file/
   ]
-])('what is wrong is said with the way out', (files, settings, problem) => {
+])('errors name the problem and a remedy', (files, settings, problem) => {
   expect(() => read(files, settings)).toThrow(problem)
 })

@@ -22,7 +22,7 @@ test.each([
   expect(principalMapper(rules)(SUBJECT)).toBe(principal)
 })
 
-test('rules that are none are refused with the reason', () => {
+test('invalid rules are rejected with the reason', () => {
   expect(mappingProblem('RULE:(/x/')).toMatch(/not a valid regular expression/)
   for (const pattern of ['[a', 'a)', '*a', '\\G', '(?x)a', '\\p{javaLowerCase}', '[z-a]']) {
     expect(mappingProblem(`RULE:${pattern}/x/`), pattern).toMatch(/not a valid regular expression/)

@@ -1,4 +1,4 @@
-// Certificates are renewed under clients that stay, and the log says why others do not come in.
+// Certificate renewal with connected clients, and the log messages for failed handshakes.
 import { renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import tls from 'node:tls'
@@ -18,7 +18,7 @@ const directory = tempDir('certificates')
 const file = path.join(directory.path, 'broker.pem')
 const { log, lines } = capturedLog()
 
-/** What waits for ten seconds or more waits for the test. */
+/** Timers of ten seconds or more fire only when the test triggers them. */
 const late: (() => void)[] = []
 const clock: Clock = {
   ...nodeClock,
@@ -32,8 +32,8 @@ const tenSecondsLater = (): void => {
   for (const run of late.splice(0)) run()
 }
 
-/** In place of the old one, as programs that renew certificates do it. */
-function show(wish: Partial<CertificateWish> = {}): void {
+/** Replaces the old file, as tools that renew certificates do. */
+function installCertificate(wish: Partial<CertificateWish> = {}): void {
   const own = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost'], fromMs, days: 10, ...wish })
   replace(own.key + own.certificate)
 }
@@ -46,7 +46,7 @@ function replace(text: string): void {
 
 let broker: TestBroker
 beforeAll(async () => {
-  show()
+  installCertificate()
   const user = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_ann="right";'
   broker = await startBroker({
     clock,
@@ -94,12 +94,12 @@ async function metric(line: RegExp): Promise<number> {
   return Number(line.exec(await broker.registry.metrics())?.[1])
 }
 
-test('a renewed certificate is shown to new clients, and those that are connected stay', async () => {
+test('new clients get a renewed certificate, and connected ones stay connected', async () => {
   const before = await open()
   const [old] = await serials()
   const expiry = /tls_certificate_expiry_timestamp_seconds\{[^}]*listener="ADMIN"[^}]*\} (\S+)/
   const endOfOld = await metric(expiry)
-  show({ days: 20 })
+  installCertificate({ days: 20 })
   const renewed = await serials()
   expect(renewed).toEqual([renewed[0], renewed[0]])
   expect(renewed[0]).not.toBe(old)
@@ -119,17 +119,17 @@ const reasonsOf = (event: string): string[] =>
   lines.filter(({ fields }) => fields['event'] === event).map(({ fields }) => String(fields['reason']))
 
 const PASSWORD = { error: /username "ann" or password/, reason: /the password is wrong/ }
-const AUTHORITY = { error: /untrusted CA/, reason: /it lacks the CA that signed it/ }
+const UNKNOWN_CA = { error: /untrusted CA/, reason: /it lacks the CA that signed it/ }
 const EXPIRED = { error: /has expired/, reason: /it expired on / }
 const NAME = { error: /for other names/, reason: /for b\.example, and the client connects to localhost/ }
 
 test.each([
   ['a wrong password', {}, { password: 'wrong' }, PASSWORD],
-  ['another authority', {}, { ca: others.certificate }, AUTHORITY],
+  ['another authority', {}, { ca: others.certificate }, UNKNOWN_CA],
   ['a certificate that has run out', { days: -0.5 }, {}, EXPIRED],
   ['another host name', { hosts: ['b.example'] }, {}, NAME]
-])('with %s the client and the log say so', async (_, shown, client, { error, reason }) => {
-  show(shown)
+])('%s is reported by the client and in the log', async (_, shown, client, { error, reason }) => {
+  installCertificate(shown)
   await expect(open(client)).rejects.toThrow(error)
   const reasons = (): string => [...reasonsOf('authentication_failed'), ...reasonsOf('connection_closed')].join('\n')
   await vi.waitFor(() => expect(reasons()).toMatch(reason))

@@ -1,4 +1,4 @@
-// The same questions for an Apache Kafka with the same rules: who is refused here has to be refused there.
+// Runs the ACL cases against Apache Kafka, which must deny the same requests.
 import {
   createAclsApi,
   createTopicsApi,
@@ -10,10 +10,10 @@ import {
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { expect, test } from 'vitest'
 import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES } from '../../src/security/acl/terms.ts'
+import { APIS, casesOf, codesFor, codesIn, DENIALS, REQUESTS } from './acl-cases.ts'
 import { REQUIRED_ACLS, requiredAclsOf, type ServedApi } from './required-acls.ts'
-import { APIS, codesFor, codesIn, DENIALS, questionsOf, REQUESTS } from './rights-questions.ts'
 
-/** With StandardAuthorizer and SASL PLAIN: the super user admin, and users q0 to q299 with the password q. */
+/** A Kafka with StandardAuthorizer and SASL PLAIN: the super user admin, and users q0 to q299 with the password q. */
 const PEER = process.env['STREAMBUS_ACL_PEER'] ?? ''
 
 const [address] = parseBootstrap(PEER || '127.0.0.1:1')
@@ -23,35 +23,35 @@ const connect = (username: string, password: string): Promise<Connection> => {
   return Connection.open({ address, clientId: 'rights', connectTimeoutMs: 60_000, security: { tls: null, login } })
 }
 
-/** After it the group belongs to the other protocol, which changes answers. */
+/** This API runs last, because it converts the group to the consumer protocol, which changes other responses. */
 const LAST: ServedApi = 'ConsumerGroupHeartbeat'
-/** Comma separated, for a few of them. Default: all. */
-const WANTED = process.env['STREAMBUS_ACL_APIS']?.split(',')
+/** A comma-separated list of the APIs to test. Default: all. */
+const SELECTED_APIS = process.env['STREAMBUS_ACL_APIS']?.split(',')
 
-const QUESTIONS = (Object.keys(REQUIRED_ACLS) as ServedApi[])
+const CASES = (Object.keys(REQUIRED_ACLS) as ServedApi[])
   .filter(api => api !== 'ExportMetadata' && api !== 'HoldCommits')
   // These need g to be a share group, and in Kafka it is a classic group throughout.
   .filter(api => !api.includes('Share'))
-  .filter(api => requiredAclsOf(api).length > 0 && (WANTED?.includes(api) ?? true))
+  .filter(api => requiredAclsOf(api).length > 0 && (SELECTED_APIS?.includes(api) ?? true))
   .sort((a, b) => Number(a === LAST) - Number(b === LAST))
-  .flatMap(api => questionsOf(api).map(question => ({ api, ...question })))
+  .flatMap(api => casesOf(api).map(aclCase => ({ api, ...aclCase })))
 
-/** Makes the group, unless it is there; its coordinator needs a while when it is the first. */
+/** Creates the group if it does not exist. For the first group, the coordinator needs time to load. */
 async function commitOffset(admin: Connection): Promise<void> {
   for (let attempt = 0; attempt < 100; attempt++) {
     await admin.send(findCoordinatorApi, { keyType: 0, coordinatorKeys: ['g'] })
-    const answer = await admin.send(offsetCommitApi, REQUESTS.OffsetCommit.body as never, { version: 8 })
-    if (codesIn(answer).every(code => code !== 15 && code !== 14 && code !== 16)) return
+    const response = await admin.send(offsetCommitApi, REQUESTS.OffsetCommit.body as never, { version: 8 })
+    if (codesIn(response).every(code => code !== 15 && code !== 14 && code !== 16)) return
     await new Promise(resolve => setTimeout(resolve, 200))
   }
 }
 
 test.skipIf(PEER === '')(
-  'Apache Kafka refuses the same: needs STREAMBUS_ACL_PEER=host:port of one',
+  'Apache Kafka denies the same requests: needs STREAMBUS_ACL_PEER=host:port',
   { timeout: 600_000 },
   async () => {
     const admin = await connect('admin', 'admin')
-    const creations = QUESTIONS.flatMap(({ rules }, i) =>
+    const creations = CASES.flatMap(({ rules }, i) =>
       rules.map(rule => ({
         resourceType: RESOURCE_CODES[rule.resourceType],
         resourceName: rule.resourceName,
@@ -63,24 +63,24 @@ test.skipIf(PEER === '')(
       }))
     )
     const any = { resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null }
-    // Those of an earlier run.
+    // Deletes the ACLs of an earlier run.
     await admin.send(deleteAclsApi, { filters: [{ ...any, hostFilter: null, operation: 1, permissionType: 1 }] })
     await admin.send(createAclsApi, { creations })
     const topic = { name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
     const wish: Input<Parameters<typeof createTopicsApi.request.encode>[1]> = { topics: [topic], timeoutMs: 30_000 }
     const differences: unknown[] = []
-    for (const [i, { api, rules }] of QUESTIONS.entries()) {
+    for (const [i, { api, rules }] of CASES.entries()) {
       await admin.send(createTopicsApi, wish)
       await commitOffset(admin)
       const client = await connect(`q${i}`, 'q')
       const { version, body } = REQUESTS[api]
-      const answer: unknown = await client.send(APIS.get(api) as never, body as never, { version }).catch(String)
+      const response: unknown = await client.send(APIS.get(api) as never, body as never, { version }).catch(String)
       await client.close()
       const refusals = (codes: readonly number[]) => [...new Set(codes.filter(code => DENIALS.has(code)))]
-      const [theirs, ours] = [refusals(codesIn(answer)), refusals(await codesFor(api, rules))]
+      const [theirs, ours] = [refusals(codesIn(response)), refusals(await codesFor(api, rules))]
       const what = rules.map(({ permission, operation, resourceType }) => `${permission} ${operation} ${resourceType}`)
-      const isSame = typeof answer !== 'string' && theirs.join() === ours.join()
-      if (!isSame) differences.push({ api, what, theirs: typeof answer === 'string' ? answer : theirs, ours })
+      const isSame = typeof response !== 'string' && theirs.join() === ours.join()
+      if (!isSame) differences.push({ api, what, theirs: typeof response === 'string' ? response : theirs, ours })
     }
     await admin.close()
     expect(differences).toEqual([])

@@ -1,4 +1,4 @@
-// Asks every API with some access rules in force, and collects the error codes of its answer; for tests.
+// Calls every API with given ACLs, and collects the error codes of the response.
 
 import * as protocol from '@streambus/protocol'
 import { type AnyApi, Errors } from '@streambus/protocol'
@@ -45,7 +45,7 @@ const voter = { clusterId: null, voterId: 9, voterDirectoryId: 'AAAAAAAAAAAAAAAA
 const filter = { ...anyRule, hostFilter: null, operation: 1, permissionType: 1 }
 const newRule = { resourceType: 2, resourceName: 'z', resourcePatternType: 3, principal: 'User:z', host: '*' }
 
-/** How each API is asked about the topic t, the group g and the transactional id x. */
+/** The request of each API for the topic t, the group g and the transactional id x. */
 export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; readonly body: object }>> = {
   Produce: {
     version: 9,
@@ -197,7 +197,7 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
   DescribeTopicPartitions: { version: 0, body: { topics: [{ name: 't' }], responsePartitionLimit: 10, cursor: null } }
 }
 
-/** Those leave out what somebody may not see, instead of saying so. */
+/** These APIs omit unauthorized resources instead of returning an error. */
 export const FILTERED: ReadonlySet<ServedApi> = new Set(['ListGroups', 'ListTransactions'])
 
 export const APIS = new Map(
@@ -220,17 +220,17 @@ async function settled<T>(plane: DataPlane, work: Promise<T>): Promise<T> {
   return work
 }
 
-/** A fresh broker for each question, because many of them change something. */
+/** Uses a new broker for each case, because many requests change its state. */
 export async function codesFor(api: ServedApi, rules: readonly AclRule[]): Promise<readonly number[]> {
-  // Each question gets a new broker, and creating 100 internal partitions would take most of its time.
+  // Each case gets a new broker, and creating 100 internal partitions would take most of its time.
   const brokerSettings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 }
   const plane = await openDataPlane({ accessOf: accessWith(), brokerSettings })
   await plane.createTopic('t')
   await settled(plane, plane.groups.topic.ensure())
   await settled(plane, plane.transactions.topic.ensure())
-  const answers = await settled(plane, createAcls(plane.controller, rules))
-  expect(answers.every(({ errorCode }) => errorCode === 0)).toBe(true)
-  // Now the group is there.
+  const responses = await settled(plane, createAcls(plane.controller, rules))
+  expect(responses.every(({ errorCode }) => errorCode === 0)).toBe(true)
+  // The group now exists.
   if (api.includes('Share')) {
     await plane.enableShareGroups()
     plane.inject(protocol.alterShareGroupOffsetsApi, 0, REQUESTS.AlterShareGroupOffsets.body as never)
@@ -257,7 +257,7 @@ function requestFor(api: ServedApi, topicId: string): (typeof REQUESTS)[ServedAp
   }
 }
 
-/** Every error code of an answer, wherever it stands. */
+/** Every error code of a response, at any depth. */
 export function codesIn(value: unknown): number[] {
   if (Array.isArray(value)) return value.flatMap(codesIn)
   if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return []
@@ -268,16 +268,16 @@ export function codesIn(value: unknown): number[] {
 
 export const isDenied = (codes: readonly number[]): boolean => codes.some(code => DENIALS.has(code))
 
-export interface Question {
+export interface AclCase {
   readonly rules: readonly AclRule[]
   readonly isDenied: boolean
 }
 
-/** With all rights of the API, without each of them, with each in another way, and with each denied. */
-export function questionsOf(api: ServedApi): Question[] {
+/** The cases for an API: all permissions granted, and each one missing, granted in another way, or denied. */
+export function casesOf(api: ServedApi): AclCase[] {
   const needs = requiredAclsOf(api).map(need => (typeof need === 'string' ? [need] : [...need]))
   const all = needs.flatMap(([first]) => (first === undefined ? [] : [ruleFor(first)]))
-  const questions: Question[] = [{ rules: all, isDenied: false }]
+  const questions: AclCase[] = [{ rules: all, isDenied: false }]
   if (FILTERED.has(api)) return questions
   for (const [at, choices] of needs.entries()) {
     const others = all.filter((_, i) => i !== at)
