@@ -49,7 +49,7 @@ export interface BareBrokerOptions {
   /** A directory in the log directory that belongs to no topic. */
   readonly onStray: (path: string) => void
   readonly onDeletable?: (partition: Replica) => void
-  /** The seed for topic ids, which must differ between starts. Default: the number of starts in this process. */
+  /** Generates topic ids, and must differ between starts. Default: seeded with the number of starts. */
   readonly prng?: Prng
 }
 

@@ -42,7 +42,7 @@ export interface ClusterInput {
   readonly willHaveClusterCa: boolean
 }
 
-export const CLUSTER_PORT = 9093
+const CLUSTER_PORT = 9093
 const PORT_MAX = 65_535
 const KAFKA_DEFAULT_NODE_ID = 1
 

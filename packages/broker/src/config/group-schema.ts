@@ -125,7 +125,7 @@ export function parseOffsetReset(text: string): OffsetReset | null {
 }
 
 /** The value stays text, so that DescribeConfigs returns the duration as it was written. */
-export function offsetResetSetting(doc: string): Setting<string> {
+function offsetResetSetting(doc: string): Setting<string> {
   const allowed = 'latest, earliest, or by_duration: with an ISO 8601 duration, such as by_duration:PT12H'
   return {
     ...string({ default: 'latest', allowed, doc }),

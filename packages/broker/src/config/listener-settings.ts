@@ -25,7 +25,7 @@ export type DynamicLayers = Readonly<Record<'broker' | 'clusterDefault', Readonl
 type HttpPorts = Readonly<Record<'adminListener' | 'schemaRegistryListener', { readonly isTls: boolean } | null>>
 
 /** The names of the HTTP ports in `listener.name.…`. */
-export const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY'] as const
+const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY'] as const
 export const MECHANISM_PREFIXES = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer', 'gssapi'] as const
 
 const NAMES = Object.keys(LISTENER_SETTINGS) as readonly ListenerSettingName[]

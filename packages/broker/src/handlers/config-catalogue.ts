@@ -110,7 +110,7 @@ const DEAD_LETTER_PREFIX = 'errors.deadletterqueue.topic.name.prefix'
  * Validates a group's dead-letter topic only if it is in `changes`, so that a later change of the topic or the prefix
  * does not block the group's other settings. The topic need not exist yet.
  */
-export function deadLetterSettingProblem(
+function deadLetterSettingProblem(
   changes: ReadonlyMap<string, string>,
   broker: ConfigValues,
   image: Pick<MetadataImage, 'topicByName'>

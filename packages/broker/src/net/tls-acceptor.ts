@@ -149,7 +149,7 @@ const PREFERRED_SUITES = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHAC
 const RENEGOTIATION_SIGNAL = 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV'
 
 /** As in Java, a protocol version is served only if the list has a suite for it. Throws TlsProblem. */
-export function cipherOptions(
+function cipherOptions(
   suites: readonly string[],
   protocols: readonly string[]
 ): Pick<tls.SecureContextOptions, 'ciphers' | 'minVersion' | 'maxVersion'> {

@@ -147,7 +147,7 @@ function isRemote({ reader, request }: FetchPartition): boolean {
 }
 
 /** Sets the reader and the preferred read replica of each partition. Adjacent partitions share a topic's ACL check. */
-export function lookUpReaders(
+function lookUpReaders(
   fetched: readonly FetchPartition[],
   { partitions, nearest }: Services<'partitions' | 'nearest'>,
   request: FetchRequest,

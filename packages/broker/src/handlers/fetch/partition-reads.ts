@@ -155,7 +155,7 @@ function emptyResponse({ partition }: PartitionRequest, errorCode: number, repli
 }
 
 /** Wraps records that are read from disk while the response is sent, and reports each chunk to the metrics. */
-export class MeteredRecords implements ByteSource {
+class MeteredRecords implements ByteSource {
   readonly length: number
   readonly #source: ByteSource
   readonly #onChunk: (records: number, bytes: number) => void

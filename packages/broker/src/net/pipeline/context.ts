@@ -7,12 +7,8 @@ import type { Exchange, SentListener } from './exchange.ts'
 import type { RequestClock } from './request-clock.ts'
 import type { RequestProbe, RequestTrack } from './request-probe.ts'
 
-export interface ContextOptions {
-  readonly apiKey: number
-  readonly apiVersion: number
-  readonly correlationId: number
-  readonly clientId: string
-  readonly session: Session
+export interface ContextOptions
+  extends Pick<RequestTrack, 'apiKey' | 'apiVersion' | 'correlationId' | 'clientId' | 'session'> {
   readonly access: Access
   readonly quotas: Quotas | null
   readonly requestBytes: number

@@ -213,7 +213,7 @@ function encode({ api }: ErasedHandler, context: PipelineContext, result: Answer
  * Handles a SASL token without a request header, as clients before Kafka 1.0 send it. The response is a raw token too,
  * so a failure can only close the connection.
  */
-export function handleRawSaslToken(token: Buffer, authentication: Authentication, exchange: Exchange): void {
+function handleRawSaslToken(token: Buffer, authentication: Authentication, exchange: Exchange): void {
   exchange.holdsBack = true
   const close = (): void => exchange.close('policy', 'authentication failed')
   authentication.authenticate(Buffer.from(token)).then(outcome => {

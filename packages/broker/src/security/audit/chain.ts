@@ -22,7 +22,7 @@ export function seal(fields: AuditFields, previousHash: string): SealedLine {
 }
 
 /** Returns the hash and fields of a line, or null if its hash is missing or wrong. */
-export function verifyLine(
+function verifyLine(
   line: string,
   previousHash: string
 ): { readonly hash: string; readonly fields: AuditFields } | null {

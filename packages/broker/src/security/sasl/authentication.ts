@@ -127,17 +127,20 @@ export class Authentication {
   async authenticate(token: Buffer): Promise<AuthenticationResult | null> {
     if (this.#state !== 'chosen' || this.#saslServer === null || this.#mechanism === null) return null
     const { probe, clock, rules } = this.#options
-    const isAgain = this.#user !== null
+    const hadUser = this.#user !== null
     try {
       const { reply, authenticated } = await this.#saslServer.next(token)
       if (authenticated === null) return { reply, lifetimeMs: 0 }
       const lifetimeMs = this.#accept(authenticated)
-      probe.succeeded(this.#mechanism, authenticated.user, { tookMs: clock.monotonicMs() - this.#beganMs, isAgain })
+      probe.succeeded(this.#mechanism, authenticated.user, {
+        tookMs: clock.monotonicMs() - this.#beganMs,
+        isAgain: hadUser
+      })
       return { reply, lifetimeMs }
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
       this.#state = 'failed'
-      probe.failed(this.#mechanism, error, { tookMs: clock.monotonicMs() - this.#beganMs, isAgain })
+      probe.failed(this.#mechanism, error, { tookMs: clock.monotonicMs() - this.#beganMs, isAgain: hadUser })
       await new Promise<void>(resolve => void clock.after(rules.failureDelayMs, resolve))
       return { reply: null, lifetimeMs: 0 }
     }

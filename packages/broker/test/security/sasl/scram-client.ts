@@ -8,9 +8,9 @@ export interface Login {
   readonly hash: 'sha256' | 'sha512'
   readonly header?: string
   readonly nonce?: string
-  /** A prefix for the nonce that the server has sent. */
+  /** Whether to repeat the client's nonce before the one that the server has sent. */
   readonly repeatsNonce?: boolean
-  /** Replaces the value that the client has computed. */
+  /** Alters the client-final message. */
   readonly change?: (final: string) => string
 }
 

@@ -64,7 +64,7 @@ test('the nonce as older versions of librdkafka repeat it is accepted', async ()
   expect(await login(scram('SCRAM-SHA-256', users), options)).toMatchObject({ isServerRight: true })
 })
 
-test('unknown users get a stable salt, and no message is accepted twice', async () => {
+test('unknown users get a stable salt, and a completed exchange accepts no message', async () => {
   const users = await usersWith('ann', 'secret', 'SCRAM-SHA-256')
   const saltFor = async (user: string): Promise<string | undefined> => {
     const { reply } = await scram('SCRAM-SHA-256', users).next(Buffer.from(`n,,n=${user},r=x`))
