@@ -295,7 +295,6 @@ class ProduceCall {
         complete(Errors[error].code)
       }
     })
-    if (response.errorCode !== Errors.NONE.code) leader.replica.probe.produceResponded(response.errorCode)
   }
 
   #beginWait(): void {

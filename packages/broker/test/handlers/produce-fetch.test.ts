@@ -9,7 +9,7 @@ import {
   produceApi
 } from '@streambus/protocol'
 import { MemoryDisk } from '@streambus/testkit'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { completed } from '../completed.ts'
 import { batchOf, type DataPlane, openDataPlane, valuesIn } from '../data-plane.ts'
 
@@ -269,6 +269,19 @@ test('a duplicate whose offsets are no longer known succeeds without them, once 
   expect(produced(repeated)).toMatchObject({ errorCode: code, baseOffset: -1 })
   expect(produced(produce(plane, batchOf(['v'], { ...producer, baseSequence: 1 }), { acks: 1 }))?.errorCode).toBe(code)
   expect(plane.partitions.find('t', 0)?.log.logEndOffset).toBe(8)
+})
+
+test('a duplicate of a committed batch counts once in the topic metrics', async () => {
+  const plane = await openDataPlane()
+  await plane.createTopic('t')
+  const send = (baseSequence: number) =>
+    produce(plane, batchOf(['v'], { producerId: 7, producerEpoch: 0, baseSequence }))
+  for (let sequence = 0; sequence < 8; sequence++) send(sequence)
+  await plane.settle()
+  const responded = vi.spyOn(plane.leader('t', 0).replica.probe, 'produceResponded')
+  send(1)
+  await plane.settle()
+  expect(responded.mock.calls).toEqual([[Errors.DUPLICATE_SEQUENCE_NUMBER.code]])
 })
 
 test('a timed-out acks=all wait returns REQUEST_TIMED_OUT; the batch stays in the log', async () => {
