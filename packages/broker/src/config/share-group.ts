@@ -49,7 +49,7 @@ export function shareGroupSettings(overrides: ReadonlyMap<string, string>, broke
   }
 }
 
-/** Like `shareGroupSettings`, but it parses again only after a change. The metadata image changes `overrides` in place. */
+/** Like `shareGroupSettings`, but cached until a setting changes. The metadata image changes `overrides` in place. */
 export function cachedShareGroupSettings(): typeof shareGroupSettings {
   const cache = new WeakMap<
     object,

@@ -73,5 +73,5 @@ export function standardError(errorName: ErrorName): ErrorFields {
 
 /** Converts the result of a controller command. A successful response has a null message. */
 export function resultFields({ errorCode, errorMessage }: ErrorFields): ErrorFields {
-  return errorCode === Errors.NONE.code ? NO_ERROR : { errorCode, errorMessage }
+  return { errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage }
 }

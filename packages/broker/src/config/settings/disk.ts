@@ -1,5 +1,4 @@
 // Definitions of the settings for slow, stuck and full disks, the scrubber, and for the clock that retention uses.
-import type { ConfigValues } from '../schema.ts'
 import { int, long } from '../setting.ts'
 
 const GIB = 1024 * 1024 * 1024
@@ -70,7 +69,7 @@ export interface DiskLimits {
 }
 
 /** When a log directory counts as stalled or short of space. */
-export function diskLimits(values: ConfigValues): DiskLimits {
+export function diskLimits(values: Readonly<Record<keyof typeof DISK_SETTINGS, number>>): DiskLimits {
   return {
     warnMs: values['log.dir.stall.warn.ms'],
     refuseMs: values['log.dir.stall.refuse.ms'],
