@@ -1,5 +1,4 @@
 // Describes broker, topic and group settings in the form that Kafka's tools show.
-
 import { ConfigSource, dynamicProblem, effectiveValues, type Layer, layersOf } from './dynamic.ts'
 import { groupValue } from './group.ts'
 import { GROUP_CONFIG_NAMES, GROUP_CONFIGS, type GroupSetting, isGroupConfigName } from './group-schema.ts'

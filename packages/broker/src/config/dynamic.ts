@@ -1,5 +1,4 @@
 // Combines settings that were changed at run time with those that the broker was started with.
-
 import { ignoredSettingProblem } from './ignored-dynamic.ts'
 import { isKafkaSetting } from './kafka-settings.ts'
 import { type DynamicLayers, listenerSetting } from './listener-settings.ts'

@@ -1,5 +1,4 @@
 // The table of all group settings, and the broker settings that provide their defaults and bounds.
-
 import { type ConfigValues, SETTINGS, type SettingName } from './schema.ts'
 import { boolean, int, oneOf, type Setting, string, type ValueOf } from './setting.ts'
 

@@ -2,7 +2,6 @@
 // librdkafka up to 2.11.0 sends uncompressed when the minimum is above 0 (KAFKA-18659). v5: log start offset. v7: zstd.
 // v8: record errors. v9: flexible. v10: the current leader (KIP-951). v11: TRANSACTION_ABORTABLE. v12: partitions are
 // added to the transaction implicitly (KIP-890). v13: topic ids instead of names.
-
 import { slicedResult } from '@streambus/base/scheduling'
 import {
   type ErrorName,

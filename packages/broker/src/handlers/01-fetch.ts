@@ -1,7 +1,6 @@
 // Handles Fetch v4–18: reads records, and waits for new ones if there are not enough yet. v7: fetch sessions (KIP-227).
 // v9: current leader epoch. v12: last fetched epoch, diverging epoch. v13: topic ids. v15–18: fields for followers;
 // v16: the current leader.
-
 import { Errors, type FetchRequest, fetchApi } from '@streambus/protocol'
 import { FetchCall } from './fetch/fetch-call.ts'
 import { replicaIdOf } from './fetch/fetch-partition.ts'

@@ -1,6 +1,5 @@
 // Handles ListOffsets v1–11: finds the first, last or time-based offset of partitions. v2: isolation. v4: leader epoch.
 // v7: max timestamp (-3). v8: earliest local (-4). v9: latest tiered (-5). v11: earliest pending upload (-6).
-
 import { resultSoon } from '@streambus/base/scheduling'
 import {
   Errors,

@@ -2,7 +2,6 @@
 // all topics; from v1 null does. v4: auto-creation can be declined. v10: topic ids in responses; v8: authorized
 // operations, of the cluster up to v10; v12: topics requested by id. v13: a top-level error field. Creation is finished
 // before the response.
-
 import {
   Errors,
   type Input,

@@ -1,6 +1,5 @@
 // Handles OffsetCommit v2–10: stores the offsets up to which a group has read. v5: no retention time. v6: leader
 // epochs. v7: static members. v9: members of the consumer protocol. v10: topic ids instead of names.
-
 import { offsetCommitApi } from '@streambus/protocol'
 import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
 import type { HandlerOf } from './handler.ts'

@@ -1,7 +1,6 @@
 // Handles OffsetFetch v1–10: returns the committed offsets of groups. v2: null topics mean all offsets of the group; a
 // top-level error. v5: leader epochs. v7: require stable. v8: many groups. v9: members of the consumer protocol. v10:
 // topic ids instead of names.
-
 import { type ErrorName, Errors, offsetFetchApi } from '@streambus/protocol'
 import type { OffsetCaller } from '../coordinator/group/group.ts'
 import { errorNameOf, type FetchedOffset } from '../coordinator/group/group-coordinator.ts'

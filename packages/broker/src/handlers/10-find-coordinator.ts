@@ -1,6 +1,5 @@
 // Handles FindCoordinator v0–6: tells clients which broker coordinates their group or transaction. v1: other types
 // than groups. v4: many keys per request. Old librdkafka enables LZ4 only when it sees this key.
-
 import { Errors, type FindCoordinatorResponse, findCoordinatorApi, type Input } from '@streambus/protocol'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Access } from '../security/access.ts'

@@ -1,5 +1,4 @@
 // Handles ExportMetadata v0: the committed metadata of the cluster, for a backup.
-
 import { type ErrorName, Errors, type ExportMetadataResponse, exportMetadataApi, type Input } from '@streambus/protocol'
 import { isShownSetting } from '../config/describe.ts'
 import { superUsersOf } from '../config/settings/access.ts'

@@ -1,7 +1,6 @@
 // Handles JoinGroup v0–9: adds a member that uses the classic protocol to a group. v1: rebalance timeout. v4: a member
 // without an id is given one first (KIP-394). v5: static members (KIP-345). v7: protocol type in the response. v8:
 // reason. v9: a leader that need not assign (KIP-814).
-
 import { Errors, joinGroupApi } from '@streambus/protocol'
 import { memberHost } from '../security/session.ts'
 import type { HandlerOf } from './handler.ts'

@@ -1,6 +1,5 @@
 // Handles Heartbeat v0–4: keeps a classic protocol member in its group and tells it of rebalances. v3: static members
 // (KIP-345).
-
 import { Errors, heartbeatApi } from '@streambus/protocol'
 import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
 import type { HandlerOf } from './handler.ts'

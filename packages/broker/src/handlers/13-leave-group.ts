@@ -1,6 +1,5 @@
 // Handles LeaveGroup v0–5: removes members from a group. v3: many members at once, static ones by their instance ids
 // alone. v5: reason.
-
 import { Errors, leaveGroupApi } from '@streambus/protocol'
 import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
 import type { HandlerOf } from './handler.ts'

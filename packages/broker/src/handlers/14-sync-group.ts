@@ -1,6 +1,5 @@
 // Handles SyncGroup v0–5: gives each classic protocol member of a group its assignment. v3: static members (KIP-345).
 // v5: protocol type and name.
-
 import { Errors, syncGroupApi } from '@streambus/protocol'
 import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
 import type { HandlerOf } from './handler.ts'

@@ -1,6 +1,5 @@
 // Handles DescribeGroups v0–6: shows the state and members of classic groups. v3: authorized operations. v4: instance
 // ids. v6: an unknown group is an error, not a dead group.
-
 import { type DescribeGroupsResponse, describeGroupsApi, type ErrorName, Errors, type Input } from '@streambus/protocol'
 import { errorNameOf, type GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { authorizedOperationsOf, OPERATIONS_OMITTED } from './authorized-operations.ts'

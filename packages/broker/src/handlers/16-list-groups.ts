@@ -1,5 +1,4 @@
 // Handles ListGroups v0–5: lists the groups that this broker coordinates. v4: filter by state. v5: filter by type.
-
 import { Errors, listGroupsApi } from '@streambus/protocol'
 import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'

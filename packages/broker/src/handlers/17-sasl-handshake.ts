@@ -1,6 +1,5 @@
 // Handles SaslHandshake v0–1: the client selects a SASL mechanism. After v0 its tokens come without headers, after
 // v1 in SaslAuthenticate requests (KIP-152).
-
 import { Errors, saslHandshakeApi } from '@streambus/protocol'
 import type { HandlerOf } from './handler.ts'
 

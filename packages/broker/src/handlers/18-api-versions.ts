@@ -3,7 +3,6 @@
 // cluster and broker that it expects (KIP-1242). Features: metadata.version is the inter-broker protocol version;
 // group.version 1 is the consumer protocol (KIP-848), share.version 2 share groups with dead-letter topics (KIP-932,
 // KIP-1191), transaction.version 2 the protocol of KIP-890.
-
 import { type ApiVersionsRequest, apiVersionsApi, Errors } from '@streambus/protocol'
 import { FEATURES, levelOf } from './features.ts'
 import type { HandlerOf } from './handler.ts'

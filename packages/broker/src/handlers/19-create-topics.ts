@@ -1,7 +1,6 @@
 // Handles CreateTopics v0–7: creates topics, or only checks whether they could be created. v1: validate_only. −1 counts
 // mean the broker's defaults: from v4 on by the protocol, before that for clients such as KafkaJS. v5: the effective
 // settings. v7: the id.
-
 import {
   type CreateTopicsRequest,
   type CreateTopicsResponse,

@@ -1,6 +1,5 @@
 // Handles DeleteTopics v0–6: deletes topics by name or id. v3: TOPIC_DELETION_DISABLED. v5: messages. v6: topics by
 // name or id.
-
 import { type DeleteTopicsResponse, deleteTopicsApi, Errors, type Input, ZERO_UUID } from '@streambus/protocol'
 import type { Commands, Refusal } from '../controller/controller.ts'
 import type { TopicImage } from '../metadata/image.ts'

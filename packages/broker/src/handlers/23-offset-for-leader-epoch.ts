@@ -1,6 +1,5 @@
 // Handles OffsetForLeaderEpoch v2–4: tells clients where a leader epoch ended, so that they notice lost records. Needs
 // no more than Describe; v3 adds the replica id, which only followers set.
-
 import {
   type ErrorName,
   Errors,

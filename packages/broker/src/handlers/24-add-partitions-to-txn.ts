@@ -1,6 +1,5 @@
 // Handles AddPartitionsToTxn v0–3: a producer names the partitions that its transaction will write to. v2:
 // PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH. Later versions are for brokers.
-
 import { addPartitionsToTxnApi, type ErrorName, Errors } from '@streambus/protocol'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { Access } from '../security/access.ts'

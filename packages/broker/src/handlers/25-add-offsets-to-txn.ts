@@ -1,6 +1,5 @@
 // Handles AddOffsetsToTxn v0–4: a producer will commit offsets of a group with its transaction. v2: PRODUCER_FENCED
 // instead of INVALID_PRODUCER_EPOCH.
-
 import { addOffsetsToTxnApi, Errors } from '@streambus/protocol'
 import { transactionErrorOf } from './errors.ts'
 import type { HandlerOf } from './handler.ts'

@@ -1,6 +1,5 @@
 // Handles EndTxn v0–5: commits or aborts a transaction. v2: PRODUCER_FENCED instead of INVALID_PRODUCER_EPOCH. v5: the
 // producer gets a new epoch for its next transaction (KIP-890).
-
 import { Errors, endTxnApi } from '@streambus/protocol'
 import { transactionErrorOf } from './errors.ts'
 import type { HandlerOf } from './handler.ts'

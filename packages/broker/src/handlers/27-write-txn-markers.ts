@@ -1,6 +1,5 @@
 // Handles WriteTxnMarkers v1–2: ends transactions in single partitions. Clients send it to abort a hanging transaction,
 // which its coordinator does not know. v2: whether the marker bumps the producer epoch (KIP-890).
-
 import { DiskError } from '@streambus/base'
 import {
   type ErrorName,

@@ -1,6 +1,5 @@
 // Handles DescribeAcls, CreateAcls and DeleteAcls v1–3: shows and changes ACLs. Without an authorizer there is no
 // access control: MirrorMaker 2 then does not sync ACLs, and user interfaces hide them.
-
 import {
   type CreateAclsRequest,
   createAclsApi,

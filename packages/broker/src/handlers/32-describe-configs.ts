@@ -1,6 +1,5 @@
 // Handles DescribeConfigs v1–4: shows the settings of topics, brokers and groups. v1: sources and synonyms. v3: types
 // and documentation.
-
 import {
   type DescribeConfigsRequest,
   type DescribeConfigsResponse,

@@ -1,5 +1,4 @@
 // Handles AlterConfigs v0–2: replaces all settings of a resource; those not listed return to their defaults.
-
 import { type AlterConfigsRequest, alterConfigsApi } from '@streambus/protocol'
 import type { ConfigAlteration, ConfigOperation, Refusal } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'

@@ -1,5 +1,4 @@
 // Handles AlterReplicaLogDirs v1–2: starts or cancels moves of this broker's replicas between its log directories.
-
 import { resolve } from 'node:path'
 import { type AlterReplicaLogDirsRequest, alterReplicaLogDirsApi, type ErrorName, Errors } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'

@@ -1,6 +1,5 @@
 // Handles DescribeLogDirs v1–5: shows the log directories, their free space and their partitions. v3: a top-level
 // error. v4: the size of the volume. v5: cordoned directories, which this broker never has.
-
 import {
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponse,

@@ -1,6 +1,5 @@
 // Handles SaslAuthenticate v0–2: tokens of the mechanism that SaslHandshake has chosen. v1: the session lifetime, for
 // re-authentication (KIP-368).
-
 import { Errors, saslAuthenticateApi } from '@streambus/protocol'
 import { authenticationFailureMessage } from '../security/sasl/authentication.ts'
 import type { HandlerOf } from './handler.ts'

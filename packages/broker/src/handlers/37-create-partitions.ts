@@ -1,5 +1,4 @@
 // Handles CreatePartitions v0–3: adds partitions to existing topics. `count` is the new total, which cannot decrease.
-
 import {
   type CreatePartitionsRequest,
   type CreatePartitionsResponse,

@@ -1,5 +1,4 @@
 // Handles DeleteGroups v0–3: deletes groups that have no members, together with their offsets. v3: error messages.
-
 import { deleteGroupsApi } from '@streambus/protocol'
 import { coordinatorErrorFields, type ErrorFields, GROUP_DENIED, NO_ERROR } from './errors.ts'
 import type { HandlerOf } from './handler.ts'

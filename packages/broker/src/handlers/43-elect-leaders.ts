@@ -1,5 +1,4 @@
 // Handles ElectLeaders v0–2: runs preferred or unclean leader elections.
-
 import { type ErrorName, Errors, electLeadersApi } from '@streambus/protocol'
 import type { TopicImage } from '../metadata/image.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'

@@ -1,5 +1,4 @@
 // Handles IncrementalAlterConfigs v0–1 (KIP-339): changes single settings of a resource and leaves the others alone.
-
 import { type IncrementalAlterConfigsRequest, incrementalAlterConfigsApi } from '@streambus/protocol'
 import type { ConfigAlteration, ConfigOperation, Refusal } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'

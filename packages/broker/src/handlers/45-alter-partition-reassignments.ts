@@ -1,5 +1,4 @@
 // Handles AlterPartitionReassignments v0–1: starts or cancels partition reassignments.
-
 import { alterPartitionReassignmentsApi, Errors } from '@streambus/protocol'
 import type { Reassignment } from '../controller/cluster-commands.ts'
 import { originalReplicas } from '../controller/reassignment.ts'

@@ -1,5 +1,4 @@
 // Handles ListPartitionReassignments v0: lists the reassignments in progress.
-
 import { Errors, listPartitionReassignmentsApi } from '@streambus/protocol'
 import { isMoving } from '../controller/reassignment.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'

@@ -1,5 +1,4 @@
 // Handles OffsetDelete v0 (KIP-496): deletes a group's offsets for topics to which it is not subscribed.
-
 import { Errors, offsetDeleteApi } from '@streambus/protocol'
 import { errorNameOf } from '../coordinator/group/group-coordinator.ts'
 import type { HandlerOf } from './handler.ts'

@@ -1,6 +1,5 @@
 // Handles DescribeClientQuotas and AlterClientQuotas v0–1 (KIP-546): shows and changes the quotas of users and client
 // ids.
-
 import {
   alterClientQuotasApi,
   type DescribeClientQuotasRequest,

@@ -1,5 +1,4 @@
 // Handles DescribeUserScramCredentials v0 (KIP-554): lists users and their mechanisms, but never their credentials.
-
 import {
   type DescribeUserScramCredentialsResponse,
   describeUserScramCredentialsApi,

@@ -1,5 +1,4 @@
 // Handles AlterUserScramCredentials v0 (KIP-554): sets and deletes the passwords of users.
-
 import { type AlterUserScramCredentialsRequest, alterUserScramCredentialsApi } from '@streambus/protocol'
 import { alterScramUsers, type ScramChange } from '../controller/scram-commands.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'

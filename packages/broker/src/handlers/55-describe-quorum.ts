@@ -1,5 +1,4 @@
 // Handles DescribeQuorum v0–2: shows the members of the metadata quorum and their log end offsets.
-
 import { type DescribeQuorumResponse, describeQuorumApi, Errors, type Input } from '@streambus/protocol'
 import type { MemberProgress, QuorumDescription } from '../controller/quorum/quorum-admin.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'

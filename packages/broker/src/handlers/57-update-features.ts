@@ -1,6 +1,5 @@
 // Handles UpdateFeatures v0–2: raises or lowers the level of a feature for the whole cluster, while it runs. v1:
 // validate_only and the upgrade type. v2: no per-feature results.
-
 import { Errors, type UpdateFeaturesRequest, updateFeaturesApi } from '@streambus/protocol'
 import type { Commands, ConfigAlteration, Refusal } from '../controller/controller.ts'
 import { metadataLevelOf, SHARE_GROUP_VERSION } from '../rpc/table.ts'

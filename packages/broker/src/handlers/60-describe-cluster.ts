@@ -1,6 +1,5 @@
 // Handles DescribeCluster v0–2: shows the cluster's id, controller and brokers. v1: endpoint types (KIP-919). v2:
 // fenced brokers, if the client wants to see them.
-
 import { describeClusterApi, Errors } from '@streambus/protocol'
 import { addressOf } from './advertised-brokers.ts'
 import { clusterOperations, OPERATIONS_OMITTED } from './authorized-operations.ts'

@@ -1,6 +1,5 @@
 // Handles DescribeProducers v0: shows the producers that partitions know, and where their open transactions begin.
 // Every replica responds from its own log, because `kafka-transactions find-hanging --broker-id` asks followers too.
-
 import { type DescribeProducersResponse, describeProducersApi, Errors, type Input } from '@streambus/protocol'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { HandlerOf } from './handler.ts'

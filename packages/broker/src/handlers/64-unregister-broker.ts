@@ -1,5 +1,4 @@
 // Handles UnregisterBroker v0: permanently removes a broker from the cluster.
-
 import { unregisterBrokerApi } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { standardError } from './errors.ts'

@@ -1,5 +1,4 @@
 // Handles DescribeTransactions v0: shows the state, the producer and the partitions of transactional ids.
-
 import {
   type DescribeTransactionsResponse,
   describeTransactionsApi,

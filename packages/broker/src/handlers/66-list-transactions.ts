@@ -1,6 +1,5 @@
 // Handles ListTransactions v0–2: lists the transactional ids of this coordinator, by state and producer. v1: by the age
 // of their last transaction. v2: by a pattern that the whole id has to match.
-
 import { slicedResult } from '@streambus/base/scheduling'
 import { Errors, type ListTransactionsRequest, listTransactionsApi } from '@streambus/protocol'
 import { loadPatternCompiler } from '../coordinator/group/consumer/subscription-regex.ts'

@@ -1,6 +1,5 @@
 // Handles ConsumerGroupHeartbeat v0–1: lets members of consumer protocol groups join, stay and leave. v1: regex
 // subscriptions and client-generated member ids.
-
 import { consumerGroupHeartbeatApi, Errors } from '@streambus/protocol'
 import { fromList, toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import { memberHost } from '../security/session.ts'

@@ -1,6 +1,5 @@
 // Handles ConsumerGroupDescribe v0–1: shows the state and members of consumer protocol groups. v1: the member type
 // (classic or consumer).
-
 import {
   type ConsumerGroupDescribeResponse,
   consumerGroupDescribeApi,

@@ -1,6 +1,5 @@
 // Handles ListConfigResources v0–1: lists topics, brokers, and groups that have settings of their own. v0 lists client
 // metrics subscriptions, of which there are none; v1 any types (KIP-1142).
-
 import { Errors, type Input, type ListConfigResourcesResponse, listConfigResourcesApi } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
 import { ResourceTypes } from './config-resource.ts'

@@ -1,5 +1,4 @@
 // Handles DescribeTopicPartitions v0 (KIP-966): describes topics and their partitions, page by page.
-
 import {
   type DescribeTopicPartitionsRequest,
   type DescribeTopicPartitionsResponse,

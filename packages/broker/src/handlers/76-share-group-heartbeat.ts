@@ -1,5 +1,4 @@
 // Handles ShareGroupHeartbeat v1 (KIP-932): lets members of share groups join, stay and leave.
-
 import { shareGroupHeartbeatApi } from '@streambus/protocol'
 import { toList } from '../coordinator/group/consumer/topic-partitions.ts'
 import { memberHost } from '../security/session.ts'

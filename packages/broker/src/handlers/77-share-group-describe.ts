@@ -1,5 +1,4 @@
 // Handles ShareGroupDescribe v1 (KIP-932): shows the state and members of share groups.
-
 import { type Input, type ShareGroupDescribeResponse, shareGroupDescribeApi } from '@streambus/protocol'
 import { namedAssignment } from '../coordinator/group/describe.ts'
 import type { Access } from '../security/access.ts'

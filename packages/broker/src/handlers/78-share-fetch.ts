@@ -1,6 +1,5 @@
 // Handles ShareFetch v1–2 (KIP-932): acknowledges records and acquires more. v2: acquire modes (KIP-1206), which do not
 // differ here because a response never exceeds its record limit, and renewals (KIP-1222).
-
 import { type Input, type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
 import type { SharePartitionId } from '../rpc/share-state.ts'
 import { invalidRequest, type ShareError } from '../share/acknowledge.ts'

@@ -1,5 +1,4 @@
 // Handles ShareAcknowledge v1–2 (KIP-932): accepts, releases or rejects acquired records. v2: renewals (KIP-1222).
-
 import { shareAcknowledgeApi } from '@streambus/protocol'
 import type { HandlerOf } from './handler.ts'
 import {

@@ -1,5 +1,4 @@
 // Handles AddRaftVoter v0–1 and RemoveRaftVoter v0: changes the voters of the metadata quorum (KIP-853).
-
 import { addRaftVoterApi, type RemoveRaftVoterRequest, removeRaftVoterApi } from '@streambus/protocol'
 import type { VoterChange } from '../controller/quorum/quorum-admin.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'

@@ -1,5 +1,4 @@
 // Handles DescribeShareGroupOffsets v0–1: the start offsets of share groups. v1: their lag (KIP-1226).
-
 import {
   type DescribeShareGroupOffsetsRequest,
   type DescribeShareGroupOffsetsResponse,

@@ -1,5 +1,4 @@
 // Handles AlterShareGroupOffsets v0: sets the start offsets of a share group without members, and creates it if needed.
-
 import { alterShareGroupOffsetsApi, ZERO_UUID } from '@streambus/protocol'
 import type { TopicImage } from '../metadata/image.ts'
 import {

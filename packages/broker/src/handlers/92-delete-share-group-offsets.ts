@@ -1,5 +1,4 @@
 // Handles DeleteShareGroupOffsets v0: deletes the state that a share group without members has for some topics.
-
 import { deleteShareGroupOffsetsApi, ZERO_UUID } from '@streambus/protocol'
 import {
   coordinatorErrorFields,

@@ -1,5 +1,4 @@
 // Changes the settings of each resource in a request, for AlterConfigs and IncrementalAlterConfigs.
-
 import type { ConfigAlteration, Refusal } from '../controller/controller.ts'
 import { type NamedResource, repeatedResources, resolveResource, resourceKey } from './config-resource.ts'
 import { type ErrorFields, invalid, invalidConfig, resultFields } from './errors.ts'

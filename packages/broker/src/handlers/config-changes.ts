@@ -1,5 +1,4 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
-
 import type { DescribedSetting } from '../config/describe.ts'
 import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
 import { isSettingName, SETTINGS } from '../config/schema.ts'

@@ -1,5 +1,4 @@
 // Finds out which topic, group or broker a request to show or change settings refers to.
-
 import { type ErrorName, Errors } from '@streambus/protocol'
 import type { Refusal } from '../controller/controller.ts'
 import type { MetadataImage } from '../metadata/image.ts'

@@ -1,5 +1,4 @@
 // Creates all request handlers with the parts of the broker that they need.
-
 import type { TopicSettings } from '../config/topic.ts'
 import { produceHandler } from './00-produce.ts'
 import { fetchHandler } from './01-fetch.ts'

@@ -1,5 +1,4 @@
 // The parts of the broker that request handlers use. Each handler picks those that it needs.
-
 import type { Clock } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'

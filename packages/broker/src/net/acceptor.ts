@@ -1,5 +1,4 @@
 // Takes over accepted sockets, so that they read into the broker's own buffers.
-
 import net from 'node:net'
 import type { ReadInto } from '@streambus/base'
 

@@ -1,5 +1,4 @@
 // Keeps the TLS configuration of one port current: applies changed files and settings while the broker runs.
-
 import type { Clock, Disk, Timer } from '@streambus/base'
 import { dynamicLayers } from '../config/dynamic.ts'
 import { type DynamicLayers, type ListenerValues, protocolOf, resolveListener } from '../config/listener-settings.ts'

@@ -1,5 +1,4 @@
 // One client connection: reads requests, sends responses in order, and pauses reading when necessary.
-
 import type net from 'node:net'
 import { type BufferPool, type Clock, microtask, type Timer } from '@streambus/base'
 import type { Session } from '../security/session.ts'

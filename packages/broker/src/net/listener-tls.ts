@@ -1,5 +1,4 @@
 // Builds the TLS configuration of one listener from its settings. Loaded only by brokers that use TLS.
-
 import { createHash } from 'node:crypto'
 import type { Clock, Disk } from '@streambus/base'
 import { withoutExpiry } from '@streambus/base/certificates'

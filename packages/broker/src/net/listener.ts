@@ -1,5 +1,4 @@
 // Accepts client connections within limits and closes those that stall.
-
 import net from 'node:net'
 import { hostname } from 'node:os'
 import type { Clock, Timer } from '@streambus/base'

@@ -1,5 +1,4 @@
 // The TLS acceptor of a listener: holds its reloadable certificate and authenticates client certificates.
-
 import { constants, type X509Certificate } from 'node:crypto'
 import type net from 'node:net'
 import tls from 'node:tls'

@@ -1,5 +1,4 @@
 // Calls every API with given ACLs, and collects the error codes of the response.
-
 import * as protocol from '@streambus/protocol'
 import { type AnyApi, Errors } from '@streambus/protocol'
 import { expect } from 'vitest'

@@ -315,7 +315,7 @@ test('a fetch waits for data, is woken by it, and ends empty when its time is up
   expect([plane.parked.count, plane.clock.timerCount, plane.pool.takenBytes]).toEqual([0, 0, 0])
 })
 
-test("a fetch is empty at the log end and out of range outside the log, and always reports the log's offsets", async () => {
+test("a fetch is empty at the log end and out of range outside, and reports the log's offsets", async () => {
   const plane = await openDataPlane()
   await plane.createTopic('t')
   produce(plane, batchOf(['a', 'b', 'c']))

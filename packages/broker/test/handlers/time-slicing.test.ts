@@ -66,7 +66,7 @@ test('thousands of topics are created and described in time slices, with the sam
   expect((await description).results.map(({ resourceName }) => resourceName)).toEqual(names)
 })
 
-test('config changes of hundreds of topics share a few fsyncs, and a rejected one does not affect the others', async () => {
+test('config changes of hundreds of topics share a few fsyncs, and fail independently', async () => {
   const admin = await openAdmin()
   const names = Array.from({ length: 450 }, (_, i) => `topic-${i}`)
   await admin.controller.createTopics(

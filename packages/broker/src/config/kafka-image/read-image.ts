@@ -1,5 +1,4 @@
 // Reads the configuration of a container that was set up for the Apache, Confluent or Bitnami image of Kafka.
-
 import { ALIASES, classifyEntries, type Diagnostics, type Settings, textIn } from '../entries.ts'
 import { listenerNamesIn } from '../listeners.ts'
 import type { Environment } from '../sources.ts'

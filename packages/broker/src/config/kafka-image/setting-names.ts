@@ -1,5 +1,4 @@
 // Converts `KAFKA_*` and `KAFKA_CFG_*` variables into the Kafka settings that they name.
-
 import { ALIASES } from '../entries.ts'
 import { isKafkaSetting } from '../kafka-settings.ts'
 import { listenerSetting, listenerSettingOf } from '../listener-settings.ts'

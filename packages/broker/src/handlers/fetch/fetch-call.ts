@@ -1,5 +1,4 @@
 // Runs a consumer's Fetch request: finds the replicas to read, and parks the request until it can respond.
-
 import type { Timer } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
 import type { ErrorName, FetchRequest, FetchResponse, Input } from '@streambus/protocol'

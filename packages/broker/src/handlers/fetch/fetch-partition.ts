@@ -1,5 +1,4 @@
 // One partition that a consumer fetches: its position, its replica, and the request fields that apply to it.
-
 import type { ErrorName, FetchRequest } from '@streambus/protocol'
 import type { EpochEnd } from '@streambus/storage-log'
 import { remoteEpochEnd } from '../../replica/across-tiers.ts'

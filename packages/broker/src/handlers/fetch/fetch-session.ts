@@ -1,5 +1,4 @@
 // One consumer's incremental fetch session (KIP-227): its partitions, and which of them a request has to read.
-
 import type { Clock } from '@streambus/base'
 import { Errors, type FetchRequest } from '@streambus/protocol'
 import type { Isolation } from '../../replica/replica.ts'

@@ -1,5 +1,4 @@
 // The bounded cache of consumers' fetch sessions: opens, finds, closes and evicts them.
-
 import type { Clock, Prng, Timer } from '@streambus/base'
 import type { FetchRequest } from '@streambus/protocol'
 import type { RequestContext } from '../handler.ts'

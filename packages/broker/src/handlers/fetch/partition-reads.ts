@@ -1,5 +1,4 @@
 // Reads the partitions of one Fetch response, within the byte limit that they share.
-
 import type { ByteSource } from '@streambus/base'
 import { type ErrorName, Errors } from '@streambus/protocol'
 import { countRecords, RecordCounter, readMaxTimestamp } from '@streambus/protocol/records'

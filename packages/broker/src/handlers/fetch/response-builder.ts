@@ -1,5 +1,4 @@
 // Builds the response to a consumer's Fetch request, time-sliced if it has many partitions.
-
 import { resultSoon } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { Leadership } from '../../replica/leadership.ts'

@@ -1,5 +1,4 @@
 // What ShareFetch and ShareAcknowledge have in common: topic ACLs, acknowledgements, and the parts of their responses.
-
 import { Errors, type ShareAcknowledgeRequest } from '@streambus/protocol'
 import type { PartitionSet } from '../../replica/replica-manager.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'

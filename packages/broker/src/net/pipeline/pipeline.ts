@@ -1,5 +1,4 @@
 // Takes each request through its stages: header, routing, decoding, handler, encoding and response.
-
 import { AssertionError } from '@streambus/base'
 import {
   DecodeError,

@@ -1,5 +1,4 @@
 // SASL PLAIN (RFC 4616): sends the username and password in clear text, so it should be used only with TLS.
-
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { AuthenticationError, type Conversation, EMPTY_TOKEN, type SaslStep } from './mechanism.ts'
 import { hasPassword, type ScramMechanism } from './scram-credential.ts'

@@ -1,5 +1,4 @@
 // The server's side of SASL SCRAM (RFC 5802, RFC 7677): clients prove that they know a password, and never send it.
-
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { AuthenticationError, type Conversation, type SaslStep } from './mechanism.ts'
 import {
