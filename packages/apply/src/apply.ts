@@ -1,4 +1,6 @@
 // Compares a file with a cluster, validates every change, and then makes the changes.
+
+import { readTopics } from '@streambus/admin'
 import { describeClusterApi } from '@streambus/protocol'
 import { planAcls } from './plan/acls.ts'
 import { planBrokerConfig, planGroups } from './plan/configs.ts'
@@ -7,7 +9,6 @@ import { planQuotas } from './plan/quotas.ts'
 import { planSchemas } from './plan/schemas.ts'
 import { isAuthorized, planTopicDeletions, planTopics } from './plan/topics.ts'
 import { planUsers } from './plan/users.ts'
-import { readTopics } from './read/topics.ts'
 import { type Spec, SpecError } from './spec.ts'
 import type { Target } from './target.ts'
 

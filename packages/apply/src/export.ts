@@ -1,14 +1,25 @@
 // Reads a cluster's resources and writes them as a file that `apply` accepts.
+
 import { randomUUID } from 'node:crypto'
-import type { AclRule } from '@streambus/broker/access-rules'
+import {
+  type Configs,
+  configuredGroups,
+  listSubjects,
+  type Registry,
+  readAcls,
+  readConfigs,
+  readQuotas,
+  readRegistryConfig,
+  readSubject,
+  readTopics,
+  readUsers,
+  registryPath
+} from '@streambus/admin'
+import type { AclRule } from '@streambus/admin/acl'
 import { Errors, metadataApi } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
 import { aclEntries, quotaEntries, settingsEntry, sorted, subjectEntry, topicEntries, toYaml } from './file/write.ts'
-import { readAcls, readQuotas, readUsers } from './read/access.ts'
-import { type Configs, configuredGroups, readConfigs } from './read/configs.ts'
-import { listSubjects, pathOf, readRegistryConfig, readSubject } from './read/schemas.ts'
-import { readTopics } from './read/topics.ts'
-import type { Registry, Target } from './target.ts'
+import type { Target } from './target.ts'
 
 export interface Export {
   readonly yaml: string
@@ -81,7 +92,7 @@ async function hasHiddenTopics(target: Target, acls: readonly AclRule[]): Promis
 async function schemasEntry(registry: Registry, acls: readonly AclRule[], gaps: string[]): Promise<object> {
   const config = await readRegistryConfig(registry, '')
   for (const name of probeNames(acls, 'SUBJECT')) {
-    if ((await registry('GET', `${pathOf('subjects', name)}/versions`)).status !== FORBIDDEN) continue
+    if ((await registry('GET', `${registryPath('subjects', name)}/versions`)).status !== FORBIDDEN) continue
     gaps.push('subjects may be missing: you are not authorized to read every subject')
     break
   }

@@ -1,3 +1,4 @@
+export { isStreamBus, type Registry } from '@streambus/admin'
 export { applyPlan, planChanges } from './apply.ts'
 export { type Export, exportCluster } from './export.ts'
 export { loadSpec } from './file/load.ts'
@@ -5,4 +6,4 @@ export { applyAtStartup, applyForTest, checkBeforeStart, localTarget, startupHoo
 export { changeLines, summaryOf } from './plan/format.ts'
 export type { Plan } from './plan/plan.ts'
 export { problemText, type Spec, SpecError } from './spec.ts'
-export { clientTarget, isStreamBus, type Registry, type Target } from './target.ts'
+export { clientTarget, type Target } from './target.ts'

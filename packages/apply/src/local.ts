@@ -1,14 +1,13 @@
 // Applies a file from inside a broker's process, for `streambus start --apply` and the testkit.
+
+import { inProcessRegistry, inProcessSender, liveBrokerCount, readTopics, referencedSubject } from '@streambus/admin'
 import type { Config, LocalAdmin, RunOptions } from '@streambus/broker'
 import { TOPIC_SETTINGS, validateTopicConfigs } from '@streambus/broker/config'
 import { sleep } from '@streambus/wire-client'
 import { applyPlan, planChanges } from './apply.ts'
 import { isForeignSetting, positionOf } from './plan/configs.ts'
 import { titleOf } from './plan/plan.ts'
-import { inProcessRegistry } from './plan/schema-rehearsal.ts'
 import { schemaErrorsOffline } from './plan/schemas.ts'
-import { referencedSubject } from './read/schemas.ts'
-import { liveBrokerCount, readTopics } from './read/topics.ts'
 import { type Problem, problemText, type SchemasSpec, type Spec, SpecError } from './spec.ts'
 import type { Target } from './target.ts'
 
@@ -157,7 +156,7 @@ async function applyAndLog(spec: Spec, admin: LocalAdmin): Promise<void> {
 }
 
 export function localTarget(admin: LocalAdmin): Target {
-  const { clock, send, hasPassword } = admin
+  const { clock, hasPassword } = admin
   const registry = inProcessRegistry(admin.handleSchemaRequest)
-  return { clock, send, hasPassword, registry, principal: null, versionOf: async api => api.accepted.max }
+  return { ...inProcessSender(admin), clock, hasPassword, registry, principal: null }
 }

@@ -1,5 +1,6 @@
 // The resources that a file declares, and the errors that point into the file.
-import type { AclRule } from '@streambus/broker/access-rules'
+import type { QuotaLimits, RegistryConfig, SchemaVersion } from '@streambus/admin'
+import type { AclRule } from '@streambus/admin/acl'
 import type { ScramName } from '@streambus/wire-client'
 
 /** `at` is FILE:LINE:COLUMN. */
@@ -38,34 +39,7 @@ export interface AclSpec extends Located {
   readonly rule: AclRule
 }
 
-/** A null name is the default entity of its type. */
-export type QuotaEntity = readonly { readonly entityType: string; readonly entityName: string | null }[]
-
-export interface QuotaSpec extends Located {
-  readonly entity: QuotaEntity
-  readonly limits: ReadonlyMap<string, number>
-}
-
-export interface SchemaReference {
-  readonly name: string
-  readonly subject: string
-  readonly version: number
-}
-
-/** In the form of the registry's REST API. */
-export interface SchemaVersion {
-  readonly version?: number | undefined
-  readonly id?: number | undefined
-  readonly schemaType: string
-  readonly schema: string
-  readonly references: readonly SchemaReference[]
-  readonly metadata?: object | undefined
-  readonly ruleSet?: object | undefined
-  readonly deleted: boolean
-}
-
-/** The body of `PUT /config`. */
-export type RegistryConfig = Readonly<Record<string, unknown>>
+export interface QuotaSpec extends Located, QuotaLimits {}
 
 export interface SubjectSpec extends Located {
   readonly name: string

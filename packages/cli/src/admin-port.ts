@@ -1,15 +1,14 @@
 // Finds a broker's admin port from --admin, STREAMBUS_ADMIN or the broker's settings.
+
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
+import { ConfigResourceType } from '@streambus/admin'
+import { type AdminAddress, isLoopback, UnreachableError } from '@streambus/admin/monitoring'
 import type { Clock } from '@streambus/base'
 import { describeConfigsApi, Errors, metadataApi } from '@streambus/protocol'
-import { type Address, Connection } from '@streambus/wire-client'
-import { ADMIN_PORT, type AdminAddress, adminAddress } from './admin-address.ts'
+import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
 import { bootstrapAddresses } from './cluster.ts'
-import { ResourceType } from './config-resource.ts'
-import { isLoopback } from './doctor/hosts.ts'
 import type { GlobalOptions } from './io.ts'
-import { UnreachableError } from './unreachable-error.ts'
 import { UsageError } from './usage-error.ts'
 
 export interface AdminOption {
@@ -85,7 +84,7 @@ async function listenerOf(connection: Connection): Promise<string | typeof DENIE
   const { brokers } = await connection.send(metadataApi, { topics: [], allowAutoTopicCreation: false })
   // A broker returns only its own settings, and the connected broker's id is unknown, so request all ids.
   const resources = brokers.map(({ nodeId }) => {
-    return { resourceType: ResourceType.broker, resourceName: String(nodeId), configurationKeys: [SETTING] }
+    return { resourceType: ConfigResourceType.broker, resourceName: String(nodeId), configurationKeys: [SETTING] }
   })
   const { results } = await connection.send(describeConfigsApi, { resources })
   if (results.some(({ errorCode }) => errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED.code)) return DENIED
@@ -112,4 +111,21 @@ async function isThisMachine(host: string): Promise<boolean> {
   const own = new Set(Object.values(networkInterfaces()).flatMap(all => (all ?? []).map(({ address }) => address)))
   const addresses = await lookup(host, { all: true }).catch(() => [])
   return addresses.some(({ address }) => own.has(address))
+}
+
+export const ADMIN_PORT = 8080
+
+/** The path of a URL copied from a browser, such as http://127.0.0.1:8080/metrics. */
+const PAGE = /(?<=^https?:\/\/[^/?#]+)\/.*$/i
+
+/** Parses the value of --admin. Throws UsageError. */
+export function adminAddress(text: string, allowed = 'HOST:PORT'): AdminAddress {
+  const plain = text.trim().replace(PAGE, '')
+  try {
+    const [address] = parseBootstrap(plain.replace(/^https:\/\//i, ''), ADMIN_PORT)
+    if (address !== undefined) return /^https:/i.test(plain) ? { ...address, isTls: true } : address
+  } catch (error) {
+    throw new UsageError(`--admin: ${(error as Error).message}; expected ${allowed}`)
+  }
+  throw new UsageError(`--admin is '${text}'; expected ${allowed}, such as 127.0.0.1:${ADMIN_PORT}`)
 }

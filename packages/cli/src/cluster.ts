@@ -1,8 +1,8 @@
 // Connects a command to the cluster named by --bootstrap, and closes the connection afterwards.
 
+import { quorumError } from '@streambus/admin'
 import { type ClientOptions, withClient } from '@streambus/client'
 import { type Address, BrokerError, type ClusterClient, parseBootstrap, WireError } from '@streambus/wire-client'
-import { quorumError } from './brokers/missing-quorum.ts'
 import type { Call } from './io.ts'
 import { UsageError } from './usage-error.ts'
 

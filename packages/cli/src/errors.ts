@@ -1,13 +1,14 @@
 // Reports any error of a command as one paragraph or a JSON object, and chooses the exit code.
+
+import { printable } from '@streambus/admin/format'
+import { UnreachableError } from '@streambus/admin/monitoring'
 import { BrokerError, WireError } from '@streambus/wire-client'
 import { DamagedError } from './damaged-error.ts'
 import { ExitCode } from './exit-codes.ts'
 import { InterruptedError } from './interrupted-error.ts'
 import type { Io } from './io.ts'
-import { printable } from './output/format.ts'
 import { wrapText } from './output/wrap.ts'
 import { OutputError } from './output-error.ts'
-import { UnreachableError } from './unreachable-error.ts'
 import { UsageError } from './usage-error.ts'
 
 interface Report {

@@ -1,4 +1,5 @@
 // Types of a command and of what it may use: streams, environment, clock, interrupts and options.
+
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
 import type { Clock } from '@streambus/base'
@@ -44,3 +45,7 @@ export interface Call<Options = object> {
 
 /** A command's body. Resolves to the exit code. */
 export type Body<Options> = (call: Call<Options>) => Promise<number>
+
+export interface InternalOption {
+  readonly internal?: boolean
+}

@@ -1,9 +1,8 @@
 // Computes a topic's effective retention, which exceeds its settings because only whole segments are deleted.
+import { type ConfigEntry, ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
+import { formatBytes, formatDuration } from '@streambus/admin/format'
 import { keptAtMost, shorterLimit } from '@streambus/storage-log'
 import type { ClusterClient } from '@streambus/wire-client'
-import { type ConfigEntry, describeConfigs, ResourceType } from './config-resource.ts'
-import { isChanged } from './config-source.ts'
-import { formatBytes, formatDuration } from './output/format.ts'
 
 export interface Kept {
   /** How old a record may get; null: no limit. */
@@ -19,7 +18,7 @@ export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kep
   const number = (name: string): number => Number(byName.get(name)?.value ?? Number.NaN)
   const isOwn = (name: string): boolean => {
     const config = byName.get(name)
-    return config !== undefined && isChanged(config)
+    return config !== undefined && isOverride(config)
   }
   // Only StreamBus rolls segments early to keep retention close to its limits.
   const isOurs = byName.has('flush.policy')
@@ -47,7 +46,7 @@ export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kep
 /** The effective retention of an existing topic. Throws BrokerError. */
 export async function keptByTopic(cluster: ClusterClient, name: string): Promise<KeptByTopic> {
   const partitions = (await cluster.topic(name)).partitions.length
-  const configs = await describeConfigs(cluster, { type: ResourceType.topic, name })
+  const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
   const kept = keptOf(configs, partitions)
   return { kept, text: kept === null ? null : keptText(kept, configs, partitions) }
 }

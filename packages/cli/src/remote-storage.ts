@@ -1,9 +1,10 @@
 // Reads the state of tiered storage and the continuous backup, which only the admin API reports.
+
+import { formatBytes, formatDuration } from '@streambus/admin/format'
+import { getInCamelCase } from '@streambus/admin/monitoring'
 import type { ClusterClient } from '@streambus/wire-client'
-import { getInCamelCase } from './admin-json.ts'
 import { type AdminOption, findAdminPort } from './admin-port.ts'
 import type { Call } from './io.ts'
-import { formatBytes, formatDuration } from './output/format.ts'
 
 /** Above the time for which a broker waits for the others. */
 const ADMIN_MS = 10_000

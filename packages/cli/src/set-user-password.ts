@@ -1,5 +1,6 @@
 // Sets the password of a user, new or not: what `streambus user add` and `user set-password` have in common.
 
+import { ALL_MECHANISMS, alterUser, describeUsers, viaAnyBroker, viaController } from '@streambus/admin'
 import { newPassword } from '@streambus/broker/secure'
 import { withController } from './controller.ts'
 import { ExitCode } from './exit-codes.ts'
@@ -7,7 +8,6 @@ import type { Call } from './io.ts'
 import { printJson } from './output/table.ts'
 import { readPassword } from './password.ts'
 import { UsageError } from './usage-error.ts'
-import { describeUsers, setPassword } from './users.ts'
 
 export interface PasswordOptions {
   readonly generate?: boolean
@@ -21,7 +21,7 @@ export async function setUserPassword(
   const [name = ''] = args
   if (name === '') throw new UsageError('the username is empty')
   return withController(call, async cluster => {
-    const isThere = (await describeUsers(cluster, [name])).length > 0
+    const isThere = (await describeUsers(viaAnyBroker(cluster), [name])).length > 0
     if (isThere === isNew) {
       io.stderr.line(
         isNew
@@ -31,7 +31,7 @@ export async function setUserPassword(
       return ExitCode.failure
     }
     const password = options.generate ? newPassword() : await readPassword(io, `password for ${name}`)
-    await setPassword(cluster, name, password)
+    await alterUser(viaController(cluster), { name, mechanisms: ALL_MECHANISMS, password })
     const shown = options.generate ? { password } : {}
     if (options.json) printJson(io.stdout, { name, ...shown })
     else {

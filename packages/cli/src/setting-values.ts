@@ -1,7 +1,9 @@
-// Parses the NAME=VALUE settings of a command line, with units such as 3d or 5GB.
+// Parses the resource and the NAME=VALUE settings of a command line, with units such as 3d or 5GB.
+
+import { type ConfigResource, ConfigResourceType } from '@streambus/admin'
 import { isSecret } from '@streambus/broker/config'
 import { settingInBaseUnit } from '@streambus/client'
-import { parsePairs, UsageError } from './usage-error.ts'
+import { parsePairs, parseWhole, UsageError } from './usage-error.ts'
 
 export interface SettingPair {
   readonly name: string
@@ -25,4 +27,18 @@ export function settingValue(name: string, text: string): string {
 /** `retention.ms=259200000`, as it is sent, except for secrets. */
 export function settingText({ name, value }: SettingPair): string {
   return `${name}=${isSecret(name) ? '(hidden)' : value}`
+}
+
+const BROKER_ID_MAX = 2 ** 31 - 1
+
+/** Reads `topic NAME`, `group NAME` or `broker ID|default`. Throws UsageError. */
+export function parseResource(kind: string, name: string): ConfigResource {
+  if (kind === 'topic') return { type: ConfigResourceType.topic, name }
+  if (kind === 'group') return { type: ConfigResourceType.group, name }
+  if (kind !== 'broker') throw new UsageError(`kind is '${kind}'; expected 'topic', 'group' or 'broker'`)
+  if (name === 'default') return { type: ConfigResourceType.broker, name: '' }
+  return {
+    type: ConfigResourceType.broker,
+    name: String(parseWhole(name, 'broker id', { min: 0, max: BROKER_ID_MAX }))
+  }
 }

@@ -1,9 +1,10 @@
 // Implements --watch: refreshes a command's output until Ctrl-C.
+
 import { Writable } from 'node:stream'
+import { formatTimestamp } from '@streambus/admin/format'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from './cluster.ts'
 import type { Call } from './io.ts'
-import { formatTimestamp } from './output/format.ts'
 import { requireTerminal, watch } from './output/watch.ts'
 import { Sink } from './sink.ts'
 import { UsageError } from './usage-error.ts'

@@ -1,5 +1,6 @@
 // The `streambus` command that has the same effect as a previewed change. Pure.
-import type { Acl, AdminChange, ChangeOf } from '../src/admin/changes.ts'
+
+import type { Acl, AdminChange, ChangeOf } from '@streambus/admin/changes'
 import { option, program, quoted, subcommand } from './shell.ts'
 
 const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {

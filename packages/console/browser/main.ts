@@ -2,8 +2,8 @@
 
 import { render, type VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { TaskDialog } from './admin/dialog.ts'
 import { absence } from './broker.ts'
+import { TaskDialog } from './dialogs/dialog.ts'
 import { html } from './html.ts'
 import { AccessPage } from './pages/access.ts'
 import { ClusterPage } from './pages/cluster.ts'

@@ -1,5 +1,6 @@
 // The ACLs, SCRAM users and quotas for the Access page, and the authorizer's decision on a request. No secrets.
-import type { Acl, QuotaEntity } from './admin/changes.ts'
+
+import type { Acl, QuotaEntity } from '@streambus/admin/changes'
 import { type ConsoleAnswer, json, refused } from './answer.ts'
 import type { BrokerFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'

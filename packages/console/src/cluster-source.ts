@@ -1,9 +1,9 @@
 // What the console reads of the whole cluster, and the same for a host that only describes one broker.
+
+import type { GroupDetails, GroupFacts } from '@streambus/admin/lag'
 import type {
   BrokerFacts,
   CheckFacts,
-  GroupDetails,
-  GroupFacts,
   HangingFacts,
   PartitionFacts,
   TopicFacts,

@@ -1,8 +1,9 @@
 // Derives the cluster's current problems, each with a next step. Pure.
-import type { ClusterFacts, GroupFacts, HangingFacts } from './broker-facts.ts'
+
+import { agoText, type GroupFacts, type LagReason } from '@streambus/admin/lag'
+import type { ClusterFacts, HangingFacts } from './broker-facts.ts'
 import { replicasOf } from './cluster.ts'
 import { type BrokerReportFacts, brokersText, type Completeness } from './cluster-source.ts'
-import { agoText, type LagReason } from './lag-reason.ts'
 import type { Points } from './ring.ts'
 
 export interface Finding {

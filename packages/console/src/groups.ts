@@ -1,5 +1,6 @@
 // The list of consumer groups, and one of them with its members, partitions and timeline.
-import type { GroupDetails, GroupEvent, GroupFacts } from './broker-facts.ts'
+
+import type { GroupDetails, GroupEvent, GroupFacts } from '@streambus/admin/lag'
 import { type ClusterSource, type Completeness, existing } from './cluster-source.ts'
 import type { History } from './history.ts'
 import { explain, furthest, type GroupLine, lineOf } from './home.ts'

@@ -1,9 +1,10 @@
 // The home page's data: the cluster's problems, its traffic, and the groups with the most lag.
-import type { BrokerFacts, GroupFacts, Totals } from './broker-facts.ts'
+
+import { AT_REST, BEHIND_SECONDS, type GroupFacts, type LagReason, reasonOf } from '@streambus/admin/lag'
+import type { BrokerFacts, Totals } from './broker-facts.ts'
 import { type BrokerReportFacts, type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
 import { type ExplainedGroup, type Finding, findingsOf, fullInMs } from './findings.ts'
 import { DAY_MS, type History } from './history.ts'
-import { AT_REST, BEHIND_SECONDS, type LagReason, reasonOf } from './lag-reason.ts'
 import { NO_QUEUES, type QueueSource, queueFindings } from './queues.ts'
 import { ofRestarts } from './restarts.ts'
 import type { Points } from './ring.ts'

@@ -1,8 +1,17 @@
+export {
+  type Acl,
+  type AdminChange,
+  type AdminTasks,
+  type ChangeOf,
+  ChangeRejected,
+  type Plan,
+  type Reassignment,
+  type ReassignmentList
+} from '@streambus/admin/changes'
 export type { AccessFacts } from './access.ts'
-export { type AdminTasks, ChangeRejected, handleAdminRequest, type Plan } from './admin/admin-api.ts'
-export type { Acl, AdminChange, ChangeOf, Reassignment, ReassignmentList } from './admin/changes.ts'
 export type { ConsoleAnswer, ConsoleRequest, Trust } from './answer.ts'
 export type { CheckFacts, Totals } from './broker-facts.ts'
+export { handleAdminRequest } from './changes/preview-api.ts'
 export { ConsoleApi, type ConsoleSources } from './console-api.ts'
 export type { LogSource, PartitionLog } from './records/log-source.ts'
 export type { NewRecord, RecordStore } from './records/record-store.ts'

@@ -1,4 +1,6 @@
 // Resets the committed offsets of a group: first a preview, then exactly the previewed change.
+
+import { type OffsetTarget, resolveOffsetTarget } from '@streambus/admin/changes'
 import type { BrokerFacts } from './broker-facts.ts'
 import type { Move, MoveRequest, PlanRequest, Target } from './offset-moves.ts'
 import { type LogSource, recordStoreOf } from './records/log-source.ts'
@@ -81,15 +83,16 @@ function moveOf(
   const move = { topic, partition, from: offset }
   if (log instanceof Error) return { ...move, to: offset, problem: log.message }
   if (typeof log === 'string') return { ...move, to: offset, problem: `The partition is unavailable: ${log}.` }
-  const { logStartOffset, highWatermark, timestampOffset } = log
-  const wanted = {
-    oldest: logStartOffset,
-    newest: highWatermark,
-    skip: offset + 1,
-    offset: 'value' in target ? target.value : 0,
-    time: timestampOffset ?? highWatermark
-  }[target.kind]
-  return { ...move, to: Math.min(highWatermark, Math.max(logStartOffset, wanted)), problem: null }
+  const offsets = { start: log.logStartOffset, end: log.highWatermark, atTimestamp: log.timestampOffset ?? -1 }
+  const resolved = resolveOffsetTarget(offsetTargetOf(target), { ...offsets, committed: offset })
+  return { ...move, to: resolved.offset, problem: null }
+}
+
+function offsetTargetOf(target: Target): OffsetTarget {
+  if (target.kind === 'offset') return { kind: 'offset', offset: target.value }
+  if (target.kind === 'time') return { kind: 'time', timestampMs: target.value }
+  if (target.kind === 'skip') return { kind: 'shift', by: 1 }
+  return { kind: target.kind === 'oldest' ? 'earliest' : 'latest' }
 }
 
 /** Null: the body is invalid. */

@@ -1,7 +1,8 @@
 // The list of job queues (share groups), one queue's page, and the queues' problems for the home page.
+
+import { agoText } from '@streambus/admin/lag'
 import { type Completeness, existing, type Gathered } from './cluster-source.ts'
 import { type Finding, HEADROOM_SECONDS } from './findings.ts'
-import { agoText } from './lag-reason.ts'
 
 /** The threshold of the alert QueueJobsOld. */
 const OLD_SECONDS = 900

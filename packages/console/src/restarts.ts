@@ -1,7 +1,7 @@
 // Detects a consumer in a crash loop, and the record that probably causes it.
-import type { GroupDetails } from './broker-facts.ts'
+
+import { agoText, type GroupDetails, type LagReason } from '@streambus/admin/lag'
 import type { ClusterSource } from './cluster-source.ts'
-import { agoText, type LagReason } from './lag-reason.ts'
 
 const WATCHED_MS = 30 * 60_000
 /** Deployments do not replace every consumer this often. */

@@ -1,5 +1,7 @@
 // The list of topics with what they hold, what arrives, and who reads them.
-import type { BrokerFacts, GroupFacts, SettingFacts } from './broker-facts.ts'
+
+import type { GroupFacts } from '@streambus/admin/lag'
+import type { BrokerFacts, SettingFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
 import {
   type ClusterPartitionFacts,

@@ -1,6 +1,7 @@
 // Groups with values of a test's choice.
 
-import type { BrokerFacts, GroupFacts, MemberFacts, PartitionLagFacts } from '../src/broker-facts.ts'
+import type { GroupFacts, MemberFacts, PartitionLagFacts } from '@streambus/admin/lag'
+import type { BrokerFacts } from '../src/broker-facts.ts'
 import { type BrokerSources, type ClusterSource, clusterOfOne } from '../src/cluster-source.ts'
 
 /** A cluster of one broker that has only these facts. */

@@ -1,8 +1,8 @@
 // What the first page calls wrong, and what it leaves alone.
+
+import { type GroupFacts, reasonOf } from '@streambus/admin/lag'
 import { describe, expect, test } from 'vitest'
-import type { GroupFacts } from '../src/broker-facts.ts'
 import { findingsOf, fullInMs, type Situation } from '../src/findings.ts'
-import { reasonOf } from '../src/lag-reason.ts'
 import { group, NOW_MS, partition } from './facts.ts'
 
 const REPORT = {

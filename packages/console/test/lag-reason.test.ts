@@ -1,6 +1,7 @@
 // Why a group is behind: one prepared group for each reason.
+
+import { reasonOf } from '@streambus/admin/lag'
 import { expect, test } from 'vitest'
-import { reasonOf } from '../src/lag-reason.ts'
 import { group, member, NOW_MS, partition } from './facts.ts'
 
 const TWO = [partition(0, { lag: 50 }), partition(1, { lag: 50 })]

@@ -1,7 +1,8 @@
 // The pages while one of five brokers is down: they name it, and never show an unknown value as 0.
+
 import { beginTransaction } from '@streambus/testkit'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { AdminClient, cli } from './admin/admin-client.ts'
+import { AdminClient, cli } from './changes/admin-client.ts'
 import { type ConsoleCluster, type ConsoleTab, HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'
 
 describe.skipIf(!HAS_CHROMIUM)('pages with a broker down (needs Chromium)', () => {

@@ -1,8 +1,9 @@
 // The admin API, the CLI and the console report tiered storage through a broker that has none of the data.
+
 import { pathToFileURL } from 'node:url'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { AUTHORIZER, cli } from './admin/admin-client.ts'
+import { AUTHORIZER, cli } from './changes/admin-client.ts'
 import { type ConsoleCluster, HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'
 
 const POLL = { timeout: 30_000, interval: 200 }

@@ -1,6 +1,8 @@
 // Consumers that fail again and again, beside those that somebody replaces.
+
+import type { GroupDetails, GroupEvent } from '@streambus/admin/lag'
 import { expect, test } from 'vitest'
-import type { GroupDetails, GroupEvent, TopicFacts } from '../src/broker-facts.ts'
+import type { TopicFacts } from '../src/broker-facts.ts'
 import { ofRestarts } from '../src/restarts.ts'
 import { clusterWith, group, member, NOW_MS, partition } from './facts.ts'
 

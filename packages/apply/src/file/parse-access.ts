@@ -1,4 +1,6 @@
 // Parses the sections `users`, `acls` and `quotas`.
+
+import { ALL_MECHANISMS, entityKey } from '@streambus/admin'
 import {
   type AclRule,
   CLUSTER_NAME,
@@ -7,9 +9,8 @@ import {
   type ResourceType,
   ruleProblem,
   WILDCARD
-} from '@streambus/broker/access-rules'
-import { SCRAM_MECHANISMS, settingInBaseUnit } from '@streambus/client'
-import { entityKey } from '../read/access.ts'
+} from '@streambus/admin/acl'
+import { settingInBaseUnit } from '@streambus/client'
 import type { AclSpec, QuotaSpec, UserSpec } from '../spec.ts'
 import { type Inputs, referencedText } from './inputs.ts'
 import type { YamlValue } from './yaml-value.ts'
@@ -34,7 +35,6 @@ export const ENTITY_KEYS = {
 
 const RESOURCES = Object.keys(RESOURCE_KEYS) as (keyof typeof RESOURCE_KEYS)[]
 const OPERATIONS = Object.keys(OPERATION_CODES) as AclRule['operation'][]
-const MECHANISMS = SCRAM_MECHANISMS.map(([, name]) => name)
 /** Bounds the product of an entry's principals, resources, hosts and operations. */
 const ACLS_MAX = 200_000
 
@@ -45,7 +45,7 @@ export function parseUsers(users: YamlValue, inputs: Inputs): UserSpec[] {
     return {
       name,
       at: user.at,
-      mechanisms: [...new Set(mechanisms?.oneOrMore().map(each => each.oneOf(MECHANISMS)) ?? MECHANISMS)],
+      mechanisms: [...new Set(mechanisms?.oneOrMore().map(each => each.oneOf(ALL_MECHANISMS)) ?? ALL_MECHANISMS)],
       password: password && parsePassword(password, inputs)
     }
   })

@@ -1,5 +1,8 @@
 // Parses the section `schemas`.
-import type { Located, RegistryConfig, SchemaReference, SchemasSpec, SchemaVersion } from '../spec.ts'
+
+import type { RegistryConfig, SchemaVersion } from '@streambus/admin'
+import type { SchemaReference } from '@streambus/admin/changes'
+import type { Located, SchemasSpec } from '../spec.ts'
 import { type Inputs, referencedText } from './inputs.ts'
 import type { YamlValue } from './yaml-value.ts'
 

@@ -1,7 +1,8 @@
 // Parses and validates a resource file without contacting a cluster.
+
+import { isBrokerManagedTopic } from '@streambus/admin'
 import { decodeText } from '@streambus/base'
 import { settingInBaseUnit } from '@streambus/client'
-import { isInternalTopic } from '../read/topics.ts'
 import { type Problem, type Settings, type Spec, SpecError, type TopicSpec } from '../spec.ts'
 import type { Inputs } from './inputs.ts'
 import { parseAcls, parseQuotas, parseUsers } from './parse-access.ts'
@@ -90,7 +91,7 @@ function parseTopic(name: string, topic: YamlValue, shared: Settings): TopicSpec
   if (!TOPIC_NAME.test(name)) {
     topic.fail(`'${name}' is not a valid topic name: use 1 to 249 ASCII letters, digits, '.', '_' and '-'`)
   }
-  if (isInternalTopic(name)) topic.fail(`${name} is an internal topic, which the broker manages`)
+  if (isBrokerManagedTopic(name)) topic.fail(`${name} is an internal topic, which the broker manages`)
   const fields = topic.fields(['partitions', 'replicationFactor', 'config', 'defaults'])
   return {
     name,

@@ -1,9 +1,8 @@
 // Converts a cluster's resources into the entries of a resource file, in a stable order.
-import { type AclRule, lower, WILDCARD } from '@streambus/broker/access-rules'
+
+import { type Configs, type Subject, THROTTLE_CONFIG, type Topic } from '@streambus/admin'
+import { type AclRule, lower, WILDCARD } from '@streambus/admin/acl'
 import { Document, isScalar, Scalar, visit } from 'yaml'
-import { type Configs, THROTTLE } from '../read/configs.ts'
-import type { Subject } from '../read/schemas.ts'
-import type { Topic } from '../read/topics.ts'
 import type { QuotaSpec } from '../spec.ts'
 import { ENTITY_KEYS, RESOURCE_KEYS } from './parse-access.ts'
 
@@ -56,7 +55,7 @@ function settingsOf(values: Iterable<readonly [string, string]>): Map<string, un
 export function settingsEntry(configs: Configs): Map<string, unknown> | undefined {
   return settingsOf(
     [...configs].flatMap(([name, { isOwn, value }]) =>
-      isOwn && value !== null && !THROTTLE.test(name) ? [[name, value] as const] : []
+      isOwn && value !== null && !THROTTLE_CONFIG.test(name) ? [[name, value] as const] : []
     )
   )
 }

@@ -1,9 +1,8 @@
 // Plans the creation and deletion of ACLs.
-import { type AclRule, creationOf, exactFilterOf, ruleKey, ruleText } from '@streambus/broker/access-rules'
-import { createAclsApi, deleteAclsApi } from '@streambus/protocol'
-import { readAcls } from '../read/access.ts'
+
+import { createAcls, deleteAcls, isStreamBus, readAcls } from '@streambus/admin'
+import { type AclRule, ruleKey, ruleText } from '@streambus/admin/acl'
 import type { AclSpec } from '../spec.ts'
-import { isStreamBus } from '../target.ts'
 import { change, type Plan } from './plan.ts'
 
 export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: string): Promise<void> {
@@ -25,9 +24,8 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
   const creations = missing
     .sort((a, b) => Number(grantsCaller(plan, b.rule)) - Number(grantsCaller(plan, a.rule)))
     .map(acl => ({ ...acl, change: change('create', 'acl', ruleText(acl.rule)) }))
-  const create = async (batch: readonly AclSpec[]) =>
-    (await target.send(createAclsApi, { creations: batch.map(({ rule }) => creationOf(rule)) })).results
-  plan.add(creations, create, Infinity)
+  const rulesOf = (batch: readonly AclSpec[]): AclRule[] => batch.map(({ rule }) => rule)
+  plan.add(creations, batch => createAcls(target, rulesOf(batch)), Infinity)
 
   const unlisted = plan.pruned(current.filter(rule => !wanted.has(ruleKey(rule))))
   const deletions = unlisted
@@ -45,9 +43,7 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
     )
   }
   plan.add(deletions, async batch => {
-    const { filterResults } = await target.send(deleteAclsApi, {
-      filters: batch.map(({ rule }) => exactFilterOf(rule))
-    })
+    const filterResults = await deleteAcls(target, rulesOf(batch))
     return filterResults.map(result => result.matchingAcls.find(({ errorCode }) => errorCode !== 0) ?? result)
   })
 }

@@ -1,23 +1,22 @@
 // Plans config changes of topics, groups and the cluster-wide broker default.
-import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
-import { incrementalAlterConfigsApi } from '@streambus/protocol'
+
 import {
-  CONFIG_RESOURCES,
+  type ConfigChange,
   type ConfigKind,
+  ConfigResourceType,
   type Configs,
   configuredGroups,
+  incrementalAlterConfigs,
+  isStreamBus,
   readConfigs,
-  THROTTLE
-} from '../read/configs.ts'
+  THROTTLE_CONFIG
+} from '@streambus/admin'
+import { isIgnoredSetting, isSecret, TOPIC_SETTINGS } from '@streambus/broker/config'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
-import { isStreamBus } from '../target.ts'
 import { change, inOrder, type Plan } from './plan.ts'
 
-export interface Edit {
-  readonly name: string
+interface Edit extends ConfigChange {
   readonly before: string | null
-  /** Null removes the override. */
-  readonly after: string | null
 }
 
 export interface Wanted extends Located {
@@ -28,8 +27,6 @@ export interface Wanted extends Located {
   readonly keeps?: string
 }
 
-/** AlterConfigOp.OpType. */
-const [SET, DELETE] = [0, 1]
 const VENDOR_PREFIXES = [
   'streambus.',
   'confluent.',
@@ -67,13 +64,18 @@ export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: Wan
     const before = found?.value ?? null
     const isInForce = before !== null && canonical(before) === canonical(value)
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
-    if (!isInForce || (needsOverride && found?.isOwn !== true)) edits.push({ name, before, after: value })
+    if (!isInForce || (needsOverride && found?.isOwn !== true)) edits.push({ name, before, value })
   }
   const unlisted = [...current].filter(
     ([name, { isOwn, value }]) =>
-      isOwn && value !== null && !config.has(name) && !defaults.has(name) && name !== keeps && !THROTTLE.test(name)
+      isOwn &&
+      value !== null &&
+      !config.has(name) &&
+      !defaults.has(name) &&
+      name !== keeps &&
+      !THROTTLE_CONFIG.test(name)
   )
-  return [...edits, ...plan.pruned(unlisted).map(([name, { value }]) => ({ name, before: value, after: null }))]
+  return [...edits, ...plan.pruned(unlisted).map(([name, { value }]) => ({ name, before: value, value: null }))]
 }
 
 /** Brokers return `compact,delete` for `compact, delete`, `true` for `TRUE` and `0.5` for `0.50`. */
@@ -94,7 +96,7 @@ function wordsOf(message: string): ReadonlySet<string> {
   return new Set(message.match(/[\w-]+(\.[\w-]+)*/g))
 }
 
-function dataLoss({ name, before, after }: Edit): string[] {
+function dataLoss({ name, before, value: after }: Edit): string[] {
   if (RETENTION.test(name)) {
     if (after === null) return [`the default of ${name} may be lower and delete records`]
     if (before === null) return Number(after) < 0 ? [] : [`${name} deletes records if it is below the current default`]
@@ -122,24 +124,16 @@ export async function planConfigs(plan: Plan, kind: ConfigKind, resources: reado
     const edits = configs === undefined ? [] : editsOf(plan, wanted, configs)
     if (edits.length === 0) return []
     const details = edits.map(
-      ({ name, before, after }) => `${name}: ${before ?? '(default)'} -> ${after ?? '(default)'}`
+      ({ name, before, value: after }) => `${name}: ${before ?? '(default)'} -> ${after ?? '(default)'}`
     )
     const update = change('update', kind === 'broker' ? 'brokerConfig' : kind, wanted.name, details)
     const locate = (message: string): string => positionOf(wanted, message)
     return [{ ...wanted, edits, locate, change: { ...update, warnings: edits.flatMap(dataLoss) } }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
-    const changed = batch.map(({ name: resourceName, edits }) => ({
-      resourceType: CONFIG_RESOURCES[kind].type,
-      resourceName,
-      configs: edits.map(({ name, after }) => ({ name, value: after, configOperation: after === null ? DELETE : SET }))
-    }))
-    const { responses } = await plan.target.send(incrementalAlterConfigsApi, { resources: changed, validateOnly })
-    return inOrder(
-      batch.map(({ name }) => name),
-      responses,
-      ({ resourceName }) => resourceName
-    )
+    const updates = batch.map(({ name, edits }) => ({ type: ConfigResourceType[kind], name, changes: edits }))
+    const responses = await incrementalAlterConfigs(plan.target, updates, validateOnly)
+    return inOrder(batch, responses, ({ resourceName }) => resourceName)
   })
   for (const { name: resource, edits } of kind === 'group' ? [] : items) {
     for (const { name } of edits) if (GROUP_LIMIT.test(name)) plan.changingGroupLimits.push({ resource, name })

@@ -1,4 +1,6 @@
 // A plan: the changes that bring a cluster to the state of a file, and the requests that make them.
+
+import type { ResourceResult } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { DEFAULT_RETRY, isRetriable, retry } from '@streambus/wire-client'
 import type { Located, Problem } from '../spec.ts'
@@ -37,15 +39,9 @@ export interface Item extends Located {
   readonly locate?: (message: string) => string
 }
 
-interface Result {
-  readonly errorCode: number
-  readonly errorMessage?: string | null
-}
-
 /** Returns one result per item, in the order of the items. */
-type Send<T> = (items: readonly T[], validateOnly: boolean) => Promise<readonly (Result | undefined)[]>
+type Send<T> = (items: readonly T[], validateOnly: boolean) => Promise<readonly (ResourceResult | undefined)[]>
 
-export const TIMEOUT_MS = 30_000
 const ITEMS_PER_REQUEST = 100
 /** Kafka's controller rejects a request that causes more than 10,000 records. */
 const RECORDS_PER_REQUEST = 5_000
@@ -142,9 +138,13 @@ export function titleOf({ kind, name }: Change): string {
 }
 
 /** Orders results like their items; brokers may respond in any order. */
-export function inOrder<R>(names: readonly string[], results: readonly R[], nameOf: (result: R) => string | null) {
+export function inOrder<R>(
+  items: readonly { readonly name: string }[],
+  results: readonly R[],
+  nameOf: (result: R) => string | null
+) {
   const byName = new Map(results.map(result => [nameOf(result), result]))
-  return names.map(name => byName.get(name))
+  return items.map(({ name }) => byName.get(name))
 }
 
 function batches<T extends Item>(items: readonly T[], itemsMax = ITEMS_PER_REQUEST): T[][] {

@@ -1,8 +1,7 @@
 // Plans changes of client quotas.
-import { alterClientQuotasApi } from '@streambus/protocol'
-import { entityKey, readQuotas } from '../read/access.ts'
+
+import { alterQuotas, entityKey, isStreamBus, readQuotas, userFirst } from '@streambus/admin'
 import type { QuotaSpec } from '../spec.ts'
-import { isStreamBus } from '../target.ts'
 import { change, inOrder, type Plan } from './plan.ts'
 
 export async function planQuotas(plan: Plan, all: readonly QuotaSpec[], file: string): Promise<void> {
@@ -21,22 +20,15 @@ export async function planQuotas(plan: Plan, all: readonly QuotaSpec[], file: st
       ...plan.pruned([...before.keys()].filter(key => !limits.has(key))).map(key => ({ key, value: 0, remove: true }))
     ]
     if (ops.length === 0) return []
-    // An entity that is pruned comes from the broker, which lists the client id before the user.
-    const name = entity
-      .toSorted((a, b) => Number(b.entityType === 'user') - Number(a.entityType === 'user'))
+    const name = userFirst(entity)
       .map(({ entityType, entityName }) => (entityName === null ? `each ${entityType}` : `${entityType} ${entityName}`))
       .join(', ')
     const details = ops.map(op => `${op.key}: ${before.get(op.key) ?? '(none)'} -> ${op.remove ? '(none)' : op.value}`)
     const action = before.size === 0 ? 'create' : limits.size === 0 ? 'delete' : 'update'
-    return [{ at, entity, ops, change: change(action, 'quota', name, details) }]
+    return [{ name: entityKey(entity), at, entity, ops, change: change(action, 'quota', name, details) }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
-    const request = { entries: batch.map(({ entity, ops }) => ({ entity, ops })), validateOnly }
-    const { entries } = await plan.target.send(alterClientQuotasApi, request)
-    return inOrder(
-      batch.map(({ entity }) => entityKey(entity)),
-      entries,
-      ({ entity }) => entityKey(entity)
-    )
+    const entries = await alterQuotas(plan.target, batch, validateOnly)
+    return inOrder(batch, entries, ({ entity }) => entityKey(entity))
   })
 }

@@ -1,9 +1,18 @@
 // Validates schema changes by running them against an in-memory copy of the registry, which has no validateOnly.
+
+import {
+  findInRegistry,
+  inProcessRegistry,
+  type Registry,
+  type RegistryConfig,
+  readSubject,
+  referencedSubject,
+  registryPath,
+  type Subject
+} from '@streambus/admin'
 import { RegistryApi, Registry as RegistryCore } from '@streambus/schema-registry'
 import type { SchemaLog, StoredRecord } from '@streambus/schema-registry/log'
-import { find, pathOf, readSubject, referencedSubject, type Subject } from '../read/schemas.ts'
-import type { Problem, RegistryConfig } from '../spec.ts'
-import type { Registry } from '../target.ts'
+import type { Problem } from '../spec.ts'
 import { register, type SchemaStep, type SubjectVersion, withReferencesFirst } from './schema-steps.ts'
 
 interface Original {
@@ -29,7 +38,7 @@ async function copyOf({ registry, globalConfig, current, added }: Original): Pro
     for (const reference of references) names.add(referencedSubject(subject, reference.subject))
     if (id === undefined) continue
     const path = `/schemas/ids/${id}/subjects?deleted=true&subject=${encodeURIComponent(subject)}`
-    for (const owner of (await find<string[]>(registry, 'GET', path)) ?? []) names.add(owner)
+    for (const owner of (await findInRegistry<string[]>(registry, 'GET', path)) ?? []) names.add(owner)
   }
   const copy = emptyRegistry()
   await copy('PUT', '/config', globalConfig)
@@ -37,7 +46,7 @@ async function copyOf({ registry, globalConfig, current, added }: Original): Pro
   // The loop also visits the names that it adds.
   for (const name of names) {
     const subject = current.get(name) ?? (await readSubject(registry, name))
-    if (Object.keys(subject.config).length > 0) await copy('PUT', pathOf('config', name), subject.config)
+    if (Object.keys(subject.config).length > 0) await copy('PUT', registryPath('config', name), subject.config)
     const context = /^:\.[^:]*:/.exec(name)?.[0]
     if (context !== undefined) names.add(context)
     for (const version of subject.versions) {
@@ -49,12 +58,12 @@ async function copyOf({ registry, globalConfig, current, added }: Original): Pro
   // Another product may have stored a schema that this registry cannot parse; it then takes no part in the checks.
   for (const version of ordered) await register(copy, version.subject, version).catch(() => {})
   for (const { subject, version, deleted } of ordered.reverse()) {
-    if (deleted) await copy('DELETE', `${pathOf('subjects', subject)}/versions/${version}`)
+    if (deleted) await copy('DELETE', `${registryPath('subjects', subject)}/versions/${version}`)
   }
   for (const name of new Set(added.map(({ subject }) => subject))) {
-    const { json } = await registry('GET', `${pathOf('mode', name)}?defaultToGlobal=true`)
+    const { json } = await registry('GET', `${registryPath('mode', name)}?defaultToGlobal=true`)
     const { mode = '' } = json as { readonly mode?: string }
-    if (mode.startsWith('READONLY')) await copy('PUT', pathOf('mode', name), { mode })
+    if (mode.startsWith('READONLY')) await copy('PUT', registryPath('mode', name), { mode })
   }
   return copy
 }
@@ -81,14 +90,4 @@ export function emptyRegistry(): Registry {
     ignore
   )
   return inProcessRegistry(request => api.handle(request))
-}
-
-/** Adapts a handler that takes requests without HTTP. */
-export function inProcessRegistry(handle: RegistryApi['handle']): Registry {
-  return async (method, target, body) => {
-    const [path = '', query] = target.split('?')
-    const request = { method, path, query: new URLSearchParams(query), accept: 'application/json' }
-    const { status, text } = await handle({ ...request, body: JSON.stringify(body) ?? '' })
-    return { status, json: text === '' ? null : JSON.parse(text) }
-  }
 }

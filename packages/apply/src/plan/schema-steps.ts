@@ -1,7 +1,14 @@
 // Registers schema versions, with their ids if they have any, in an order that resolves their references.
-import { bodyOf, find, pathOf, referencedSubject } from '../read/schemas.ts'
-import type { Located, SchemaVersion } from '../spec.ts'
-import type { Registry } from '../target.ts'
+
+import {
+  findInRegistry,
+  type Registry,
+  referencedSubject,
+  registryBody,
+  registryPath,
+  type SchemaVersion
+} from '@streambus/admin'
+import type { Located } from '../spec.ts'
 import type { Change } from './plan.ts'
 
 /** Takes the registry as a parameter, so that it can run against a copy first. */
@@ -17,18 +24,18 @@ export async function register(registry: Registry, subject: string, wanted: Sche
   const { id, version, schemaType, schema, references, metadata, ruleSet } = wanted
   const body = { id, version, schemaType, schema, references, metadata, ruleSet }
   const post = async (): Promise<void> =>
-    void bodyOf(await registry('POST', `${pathOf('subjects', subject)}/versions`, body))
+    void registryBody(await registry('POST', `${registryPath('subjects', subject)}/versions`, body))
   if (id === undefined) return post()
-  const path = pathOf('mode', subject)
-  const { mode } = (await find<{ mode: string }>(registry, 'GET', path)) ?? {}
+  const path = registryPath('mode', subject)
+  const { mode } = (await findInRegistry<{ mode: string }>(registry, 'GET', path)) ?? {}
   // Without `force`, entering IMPORT mode requires an empty subject and purges its soft-deleted versions.
-  bodyOf(await registry('PUT', `${path}?force=true`, { mode: 'IMPORT' }))
+  registryBody(await registry('PUT', `${path}?force=true`, { mode: 'IMPORT' }))
   try {
     await post()
   } finally {
     // An IMPORT mode that was already set belongs to a concurrent or interrupted apply.
-    if (mode === undefined || mode === 'IMPORT') await find(registry, 'DELETE', path)
-    else bodyOf(await registry('PUT', path, { mode }))
+    if (mode === undefined || mode === 'IMPORT') await findInRegistry(registry, 'DELETE', path)
+    else registryBody(await registry('PUT', path, { mode }))
   }
 }
 

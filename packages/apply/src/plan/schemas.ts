@@ -1,18 +1,21 @@
 // Plans changes in the schema registry.
+
 import { isDeepStrictEqual } from 'node:util'
 import {
-  bodyOf,
-  find,
+  findInRegistry,
   listSubjects,
-  pathOf,
+  type Registry,
+  type RegistryConfig,
   readRegistryConfig,
   readSubject,
   referencedSubject,
+  registryBody,
+  registryPath,
+  type SchemaVersion,
   type StoredVersion,
   type Subject
-} from '../read/schemas.ts'
-import type { Located, Problem, RegistryConfig, SchemasSpec, SchemaVersion, SubjectSpec } from '../spec.ts'
-import type { Registry } from '../target.ts'
+} from '@streambus/admin'
+import type { Located, Problem, SchemasSpec, SubjectSpec } from '../spec.ts'
 import { type Change, change, type Plan } from './plan.ts'
 import { emptyRegistry, rehearse } from './schema-rehearsal.ts'
 import { register, type SchemaStep, withReferencesFirst } from './schema-steps.ts'
@@ -74,9 +77,9 @@ export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, regist
 /** An apply that is killed during an import leaves the subject in IMPORT mode, which rejects producers' schemas. */
 async function importModeSteps(registry: Registry, { name, at, versions }: SubjectSpec): Promise<SchemaStep[]> {
   if (versions.every(({ id }) => id === undefined)) return []
-  const path = pathOf('mode', name)
-  if ((await find<{ mode: string }>(registry, 'GET', path))?.mode !== 'IMPORT') return []
-  const run = async (to: Registry): Promise<void> => void (await find(to, 'DELETE', path))
+  const path = registryPath('mode', name)
+  if ((await findInRegistry<{ mode: string }>(registry, 'GET', path))?.mode !== 'IMPORT') return []
+  const run = async (to: Registry): Promise<void> => void (await findInRegistry(to, 'DELETE', path))
   return [{ at, change: change('update', 'subject', name, ['mode: IMPORT -> (default)']), run }]
 }
 
@@ -86,7 +89,8 @@ function configSteps({ name, at, config }: Omit<SubjectSpec, 'versions'>, curren
     .filter(([key, value]) => !isDeepStrictEqual(current[key], value))
     .map(([key, value]) => `${key}: ${text(current[key])} -> ${text(value)}`)
   if (details.length === 0) return []
-  const run = async (to: Registry): Promise<void> => void bodyOf(await to('PUT', pathOf('config', name), config))
+  const run = async (to: Registry): Promise<void> =>
+    void registryBody(await to('PUT', registryPath('config', name), config))
   return [{ at, change: change('update', name === '' ? 'registry' : 'subject', name, details), run }]
 }
 
@@ -122,17 +126,17 @@ async function lookUp(registry: Registry, subject: string, wanted: SchemaVersion
   const content = contentOf(wanted)
   let same = versions.filter(each => isDeepStrictEqual(contentOf(each), content))
   if (same.length === 0) {
-    const { status, json } = await registry('POST', `${pathOf('subjects', subject)}?deleted=true`, content)
+    const { status, json } = await registry('POST', `${registryPath('subjects', subject)}?deleted=true`, content)
     // An invalid schema, or one whose references are not registered yet, is not stored either.
-    const id = status === 404 || status === 422 ? null : bodyOf<StoredVersion>({ status, json }).id
+    const id = status === 404 || status === 422 ? null : registryBody<StoredVersion>({ status, json }).id
     same = versions.filter(each => each.id === id)
   }
   return same.find(({ deleted }) => !deleted) ?? same[0]
 }
 
 function softDelete(subject: string, { at, version }: SchemaVersion & Located, deletion: Change | null): SchemaStep {
-  const path = `${pathOf('subjects', subject)}/versions/${version}`
-  return { at, change: deletion, run: async to => void (await find(to, 'DELETE', path)) }
+  const path = `${registryPath('subjects', subject)}/versions/${version}`
+  return { at, change: deletion, run: async to => void (await findInRegistry(to, 'DELETE', path)) }
 }
 
 /** Soft-deletes unlisted subjects, referrers first. Adds them to `current`. */
@@ -156,7 +160,8 @@ async function pruneSteps(plan: SchemaPlan, registry: Registry, current: Map<str
     .filter(name => isUnlisted.has(name))
     .reverse()
     .map((name): SchemaStep => {
-      const run = async (to: Registry): Promise<void> => void (await find(to, 'DELETE', pathOf('subjects', name)))
+      const run = async (to: Registry): Promise<void> =>
+        void (await findInRegistry(to, 'DELETE', registryPath('subjects', name)))
       return { at, change: change('delete', 'subject', name, ['soft delete: its schemas stay readable by id']), run }
     })
 }

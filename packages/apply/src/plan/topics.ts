@@ -1,14 +1,12 @@
 // Plans the creation, growth, configuration and deletion of topics.
-import { OPERATION_CODES } from '@streambus/broker/access-rules'
-import { createPartitionsApi, createTopicsApi, deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
-import { type Configs, configsOf } from '../read/configs.ts'
-import type { Topic } from '../read/topics.ts'
-import type { TopicSpec } from '../spec.ts'
-import { type Edit, editsOf, planConfigs, positionOf } from './configs.ts'
-import { change, inOrder, type Plan, TIMEOUT_MS } from './plan.ts'
 
-/** Leaves the choice to the broker (KIP-464). */
-const BROKER_DEFAULT = -1
+import { type Configs, configsOf, createPartitions, createTopics, deleteTopics, type Topic } from '@streambus/admin'
+import { OPERATION_CODES } from '@streambus/admin/acl'
+import { Errors } from '@streambus/protocol'
+import type { TopicSpec } from '../spec.ts'
+import { editsOf, planConfigs, positionOf } from './configs.ts'
+import { change, inOrder, type Plan } from './plan.ts'
+
 const SUCCESS = { errorCode: 0 }
 
 export async function planTopics(
@@ -41,40 +39,26 @@ async function planCreations(plan: Plan, topics: readonly TopicSpec[]): Promise<
     const edits = editsOf(plan, topic, inherited)
     const details = [
       `partitions: ${partitions ?? '(default)'}, replication factor: ${replicationFactor ?? '(default)'}`,
-      ...edits.map(edit => `${edit.name}: ${edit.after}`)
+      ...edits.map(edit => `${edit.name}: ${edit.value}`)
     ]
     const records = 1 + (partitions ?? 1) + edits.length
     const locate = (message: string): string => positionOf(topic, message)
-    items.push({ ...topic, edits, records, locate, change: change('create', 'topic', name, details) })
+    items.push({ ...topic, configs: edits, records, locate, change: change('create', 'topic', name, details) })
   }
   await plan.addValidated(items, async (batch, validateOnly) => {
-    const request = { topics: batch.map(item => creationOf(item, item.edits)), timeoutMs: TIMEOUT_MS, validateOnly }
-    const { topics: results } = await plan.target.send(createTopicsApi, request)
+    const results = await createTopics(plan.target, batch, validateOnly)
     // A retried request or another broker that applies the same file may have created the topic.
-    return inOrder(
-      batch.map(({ name }) => name),
-      results,
-      ({ name }) => name
-    ).map(result => (result?.errorCode === Errors.TOPIC_ALREADY_EXISTS.code ? SUCCESS : result))
+    return inOrder(batch, results, ({ name }) => name).map(result =>
+      result?.errorCode === Errors.TOPIC_ALREADY_EXISTS.code ? SUCCESS : result
+    )
   })
 }
 
 /** The config that the topic would inherit; empty if the broker does not return it. */
 async function defaultsOf(plan: Plan, topic: TopicSpec): Promise<Configs> {
-  const request = { topics: [creationOf({ ...topic, partitions: 1 }, [])], timeoutMs: TIMEOUT_MS, validateOnly: true }
-  const [result] = (await plan.target.send(createTopicsApi, request)).topics
+  const [result] = await createTopics(plan.target, [{ ...topic, partitions: 1, configs: [] }], true)
   const configs = configsOf('topic', result?.configs ?? [])
   return new Map([...configs].map(([name, value]) => [name, { ...value, isOwn: false }]))
-}
-
-function creationOf({ name, partitions, replicationFactor }: TopicSpec, edits: readonly Edit[]) {
-  return {
-    name,
-    numPartitions: partitions ?? BROKER_DEFAULT,
-    replicationFactor: replicationFactor ?? BROKER_DEFAULT,
-    assignments: [],
-    configs: edits.map(edit => ({ name: edit.name, value: edit.after }))
-  }
 }
 
 async function planPartitions(plan: Plan, topics: readonly TopicSpec[], current: ReadonlyMap<string, Topic>) {
@@ -95,14 +79,8 @@ async function planPartitions(plan: Plan, topics: readonly TopicSpec[], current:
     return [{ name, at, count, records: count - found.partitions, change: { ...update, warnings } }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {
-    const grown = batch.map(({ name, count }) => ({ name, count, assignments: null }))
-    const request = { topics: grown, timeoutMs: TIMEOUT_MS, validateOnly }
-    const { results } = await plan.target.send(createPartitionsApi, request)
-    return inOrder(
-      batch.map(({ name }) => name),
-      results,
-      ({ name }) => name
-    )
+    const results = await createPartitions(plan.target, batch, validateOnly)
+    return inOrder(batch, results, ({ name }) => name)
   })
 }
 
@@ -116,13 +94,11 @@ export function planTopicDeletions(plan: Plan, unlisted: readonly Topic[], at: s
     return { name, at, change: { ...change('delete', 'topic', name), warnings: ['all its records are deleted'] } }
   })
   plan.add(items, async batch => {
-    const topics = batch.map(({ name }) => ({ name, topicId: ZERO_UUID }))
-    const { responses } = await plan.target.send(deleteTopicsApi, { topics, timeoutMs: TIMEOUT_MS })
-    return inOrder(
-      batch.map(({ name }) => name),
-      responses,
-      ({ name }) => name
-    ).map(result => (result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code ? SUCCESS : result))
+    const names = batch.map(({ name }) => name)
+    const responses = await deleteTopics(plan.target, names)
+    return inOrder(batch, responses, ({ name }) => name).map(result =>
+      result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code ? SUCCESS : result
+    )
   })
 }
 

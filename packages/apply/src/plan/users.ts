@@ -1,17 +1,11 @@
 // Plans changes of SCRAM users. Passwords never appear in a plan.
-import { SCRAM_MECHANISMS, scramUpsertion } from '@streambus/client'
-import { alterUserScramCredentialsApi } from '@streambus/protocol'
+
+import { alterCredentials, type CredentialChange, readUsers, splitByMechanism } from '@streambus/admin'
 import type { ScramName } from '@streambus/wire-client'
-import { readUsers } from '../read/access.ts'
 import type { UserSpec } from '../spec.ts'
 import { type Change, change, type Item, inOrder, type Plan } from './plan.ts'
 
-interface UserItem extends Item {
-  readonly name: string
-  readonly mechanisms: readonly ScramName[]
-  /** Undefined deletes the credentials. */
-  readonly password: string | undefined
-}
+type UserItem = Item & CredentialChange
 
 export async function planUsers(plan: Plan, users: readonly UserSpec[], file: string): Promise<void> {
   const current = await readUsers(plan.target)
@@ -62,26 +56,12 @@ async function changeOf(plan: Plan, user: UserSpec, stored: readonly ScramName[]
   return null
 }
 
-/** One request per mechanism, because Apache Kafka accepts one change per user and request. */
+/** Returns one result per user, in order. */
 async function alter({ target }: Plan, users: readonly UserItem[]) {
   const failed: { readonly user: string; readonly errorCode: number }[] = []
-  for (const [code, mechanism] of SCRAM_MECHANISMS) {
-    const affected = users.filter(({ mechanisms }) => mechanisms.includes(mechanism))
-    if (affected.length === 0) continue
-    const deletions = affected.flatMap(({ name, password }) =>
-      password === undefined ? { name, mechanism: code } : []
-    )
-    const upsertions = await Promise.all(
-      affected.flatMap(({ name, password }) =>
-        password === undefined ? [] : scramUpsertion(name, mechanism, password)
-      )
-    )
-    const { results } = await target.send(alterUserScramCredentialsApi, { deletions, upsertions })
+  for (const batch of splitByMechanism(users)) {
+    const results = await alterCredentials(target, batch)
     failed.push(...results.filter(({ errorCode }) => errorCode !== 0))
   }
-  return inOrder(
-    users.map(({ name }) => name),
-    failed,
-    ({ user }) => user
-  ).map(result => result ?? { errorCode: 0 })
+  return inOrder(users, failed, ({ user }) => user).map(result => result ?? { errorCode: 0 })
 }

@@ -1,11 +1,8 @@
 // Chooses which brokers hold the replicas of new partitions.
+import type { Candidate } from '@streambus/admin/replica-plan'
 import { assert } from '@streambus/base'
 
-export interface Candidate {
-  readonly nodeId: number
-  /** Null: no rack is configured. */
-  readonly rack: string | null
-}
+export type { Candidate } from '@streambus/admin/replica-plan'
 
 /**
  * Assigns replicas for `count` new partitions. Leaders go round robin from `start`. Followers are placed in racks

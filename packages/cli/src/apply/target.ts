@@ -1,12 +1,12 @@
 // Connects `export` and `apply` to the cluster and its schema registry.
+
+import { principalOf } from '@streambus/admin/acl'
+import { askJson, UnreachableError } from '@streambus/admin/monitoring'
 import { clientTarget, isStreamBus, type Registry, type Target } from '@streambus/apply'
-import { principalOf } from '@streambus/broker/access-rules'
 import { type ClusterClient, Connection, WireError } from '@streambus/wire-client'
-import { askJson } from '../admin-http.ts'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
 import type { Call } from '../io.ts'
 import { adminTokenHeader } from '../schema/registry.ts'
-import { UnreachableError } from '../unreachable-error.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface TargetOptions extends AdminOption {

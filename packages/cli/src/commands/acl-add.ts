@@ -1,11 +1,12 @@
 // `streambus acl add`: adds ACLs that allow or deny operations on resources.
-import { type AclRule, creationOf, principalOf, ruleProblem, WILDCARD } from '@streambus/broker/access-rules'
+
+import { createAcls, viaController } from '@streambus/admin'
+import { type AclRule, principalOf, ruleProblem, WILDCARD } from '@streambus/admin/acl'
 import { check } from '@streambus/client'
-import { createAclsApi } from '@streambus/protocol'
-import { operationOf, type ResourceOptions, resourcesOf, ruleText } from '../acl/rules.ts'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { operationOf, type ResourceOptions, resourcesOf, ruleText } from '../options/acl.ts'
 import { printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
@@ -19,10 +20,7 @@ export interface AclAddOptions extends ResourceOptions {
 export async function aclAdd(call: Call<AclAddOptions>): Promise<number> {
   const { io, options } = call
   const rules = rulesOf(call)
-  const creations = rules.map(creationOf)
-  const { results } = await withController(call, cluster =>
-    cluster.retry(async () => (await cluster.controller()).send(createAclsApi, { creations }))
-  )
+  const results = await withController(call, cluster => createAcls(viaController(cluster), rules))
   for (const [i, result] of results.entries()) check(`ACL "${ruleText(rules[i] as AclRule)}"`, result)
   if (options.json) printJson(io.stdout, rules)
   else for (const rule of rules) io.stdout.line(ruleText(rule))

@@ -1,12 +1,13 @@
 // `streambus acl remove`: removes a principal's ACLs after confirmation.
-import { type AclRule, exactFilterOf, principalOf, WILDCARD } from '@streambus/broker/access-rules'
+
+import { deleteAcls, describeAcls, viaAnyBroker, viaController } from '@streambus/admin'
+import { type AclRule, principalOf, WILDCARD } from '@streambus/admin/acl'
 import { check } from '@streambus/client'
-import { deleteAclsApi } from '@streambus/protocol'
-import { allRules, operationOf, type ResourceOptions, resourcesOf, ruleText } from '../acl/rules.ts'
 import { confirm } from '../confirm.ts'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { operationOf, type ResourceOptions, resourcesOf, ruleText } from '../options/acl.ts'
 import { printJson } from '../output/table.ts'
 
 export interface AclRemoveOptions extends ResourceOptions {
@@ -22,7 +23,7 @@ export interface AclRemoveOptions extends ResourceOptions {
 export async function aclRemove(call: Call<AclRemoveOptions>): Promise<number> {
   const { io, options } = call
   return withController(call, async cluster => {
-    const rules = (await allRules(cluster)).filter(chosenBy(call))
+    const rules = (await describeAcls(viaAnyBroker(cluster))).filter(chosenBy(call))
     if (rules.length === 0) {
       io.stderr.line('no matching ACLs')
       return ExitCode.failure
@@ -34,9 +35,8 @@ export async function aclRemove(call: Call<AclRemoveOptions>): Promise<number> {
         return ExitCode.failure
       }
     }
-    const request = { filters: rules.map(exactFilterOf) }
-    const answer = await cluster.retry(async () => (await cluster.controller()).send(deleteAclsApi, request))
-    for (const [i, result] of answer.filterResults.entries()) check(`ACL "${ruleText(rules[i] as AclRule)}"`, result)
+    const results = await deleteAcls(viaController(cluster), rules)
+    for (const [i, result] of results.entries()) check(`ACL "${ruleText(rules[i] as AclRule)}"`, result)
     if (options.json) printJson(io.stdout, rules)
     else for (const rule of rules) io.stdout.line(`removed: ${ruleText(rule)}`)
     return ExitCode.ok

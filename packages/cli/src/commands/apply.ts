@@ -1,12 +1,13 @@
 // `streambus apply`: shows the plan for a resource file and applies it.
+
 import { buffer } from 'node:stream/consumers'
+import { printable } from '@streambus/admin/format'
 import { applyPlan, changeLines, loadSpec, type Plan, planChanges, problemText, summaryOf } from '@streambus/apply'
 import { type TargetOptions, targetOf } from '../apply/target.ts'
 import { confirm } from '../confirm.ts'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
-import { printable } from '../output/format.ts'
 import { printJson } from '../output/table.ts'
 
 export interface ApplyOptions extends TargetOptions {

@@ -1,7 +1,6 @@
 // `streambus cluster describe`: prints the cluster id, the controller and the brokers.
 
-import { check } from '@streambus/client'
-import { describeClusterApi } from '@streambus/protocol'
+import { describeCluster } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -10,22 +9,9 @@ import { printFacts, printJson, printTable } from '../output/table.ts'
 /** Cluster id, controller and brokers, as reported by the first broker that responds. */
 export async function clusterDescribe(call: Call): Promise<number> {
   const { io, options } = call
-  const answer = await withCluster(call, cluster =>
-    cluster.sendToAny(describeClusterApi, {
-      includeClusterAuthorizedOperations: false,
-      includeFencedBrokers: true
-    })
-  )
-  check('cluster', answer)
+  const answer = await withCluster(call, describeCluster)
   const brokers = answer.brokers
-    .map(({ brokerId, host, port, rack, isFenced }) => ({
-      id: brokerId,
-      host,
-      port,
-      rack,
-      isController: brokerId === answer.controllerId,
-      isThere: !isFenced
-    }))
+    .map(({ isThere, ...broker }) => ({ ...broker, isController: broker.id === answer.controllerId, isThere }))
     .sort((a, b) => a.id - b.id)
   if (options.json) {
     printJson(io.stdout, { clusterId: answer.clusterId, controllerId: answer.controllerId, brokers })

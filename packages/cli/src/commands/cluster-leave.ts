@@ -1,26 +1,13 @@
 // `streambus cluster leave`: decommissions a broker by reassigning its partitions and unregistering it.
 
-import { check } from '@streambus/client'
-import { Errors, unregisterBrokerApi } from '@streambus/protocol'
-import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
-import {
-  type ClusterState,
-  nameOf,
-  type PartitionState,
-  readClusterState,
-  readMoves
-} from '../brokers/cluster-state.ts'
-import { counted, listed } from '../brokers/judge-cluster.ts'
-import { readLedCluster } from '../brokers/led-cluster.ts'
-import { beginMoves, fewerCopies, type Plan, planMoves, printPlan, settled, untilMoved } from '../brokers/moves.ts'
-import { readQuorum } from '../brokers/quorum-state.ts'
+import { decommissionBroker, type ReassignmentPlan } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { fewerCopies, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
 import { parseWhole } from '../usage-error.ts'
-import { elect } from './cluster-elect.ts'
 
 export interface LeaveOptions {
   readonly unclean?: boolean
@@ -28,103 +15,26 @@ export interface LeaveOptions {
   readonly yes?: boolean
 }
 
-/** New topics may be placed on the broker while its partitions are reassigned. */
-const ROUNDS_MAX = 5
-const VOTE_MS_MAX = 15_000
-const LOOK_MS = 100
-
-/** Idempotent: running it again resumes an interrupted decommission. */
 export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
-  const { args } = call
+  const { io, args, options } = call
   const id = parseWhole(args[0] as string, 'broker id', { min: 0, max: 2 ** 31 - 1 })
-  return withCluster(call, async cluster => {
-    let moved = 0
-    for (let round = 0; ; round++) {
-      const state = await readLedCluster(call, cluster)
-      const plan = await planFor(call, cluster, state, id)
-      const isKnown = state.brokers.some(broker => broker.id === id)
-      const isDone = !isKnown && plan.moves.length === 0 && (round > 0 || lostWith(state, id).length === 0)
-      if (isDone) return report(call, id, { moved, isOut: round > 0 || moved > 0 })
-      if (round === 0 && !(await mayBegin(call, plan, id))) return call.options.dryRun ? ExitCode.ok : ExitCode.failure
-      await move(call, cluster, state, { id, plan })
-      moved += plan.moves.length
-      if (!isKnown || (await unregister(cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
-        await untilOthersVote(call, cluster, id)
-        if (round < ROUNDS_MAX && isStillInUse(await readClusterState(cluster), id)) continue
-        return report(call, id, { moved, isOut: true })
-      }
-    }
-  })
+  const result = await withCluster(call, cluster =>
+    decommissionBroker(cluster, id, {
+      isUnclean: options.unclean === true,
+      isDryRun: options.dryRun === true,
+      confirm: plan => mayBegin(call, plan, id),
+      notify: message => io.stderr.line(message)
+    })
+  )
+  if (result === null) return options.dryRun ? ExitCode.ok : ExitCode.failure
+  if (options.json) printJson(io.stdout, { broker: id, ...result })
+  else if (result.wasMember)
+    io.stdout.line(`broker ${id} has left the cluster; it shuts down automatically, and its data can be deleted`)
+  else io.stdout.line(`broker ${id} is not a member of the cluster: nothing to do`)
+  return ExitCode.ok
 }
 
-/** Throws BrokerError if the broker holds the only replica of a partition. */
-async function planFor(
-  call: Call<LeaveOptions>,
-  cluster: ClusterClient,
-  state: ClusterState,
-  id: number
-): Promise<Plan> {
-  const onto = state.brokers.filter(broker => broker.isThere && broker.id !== id)
-  if (onto.length === 0) {
-    const wayOut = 'add another broker first, or stop this one and delete its data'
-    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `it is the only live broker: ${wayOut}`)
-  }
-  const lost = lostWith(state, id)
-  if (lost.length > 0 && !call.options.unclean) {
-    requireNoOtherHolder(state, lost, id)
-    const what = `it is down, and no other broker has the records of ${listed(lost.map(nameOf))}`
-    const wayOut = 'restart it, or discard these records with --unclean'
-    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${what}; ${wayOut}`)
-  }
-  const isChosen = ({ replicas }: { readonly replicas: readonly number[] }): boolean => replicas.includes(id)
-  const down = othersDown(state, id).map(({ id: nodeId, rack }) => ({ nodeId, rack }))
-  const plan = await planMoves(cluster, state, { onto, down, isChosen, replicationFactor: null, isSpread: false })
-  if (state.brokers.some(broker => broker.id === id && broker.isThere)) requireOthersLive(state, plan, id)
-  return plan
-}
-
-/**
- * A broker that is down can be unregistered with replicas that the plan has missed, such as those of a new topic. If it
- * was restarting, it registers again.
- */
-function isStillInUse({ brokers, partitions, moves }: ClusterState, id: number): boolean {
-  if (brokers.some(broker => broker.id === id)) return true
-  const leaving = new Set(moves.filter(({ removing }) => removing.includes(id)).map(nameOf))
-  return partitions.some(partition => partition.replicas.includes(id) && !leaving.has(nameOf(partition)))
-}
-
-function othersDown({ brokers }: ClusterState, id: number): ClusterState['brokers'] {
-  return brokers.filter(broker => !broker.isThere && broker.id !== id)
-}
-
-/** A live broker keeps its replicas while another broker that the partition needs is down. Throws BrokerError. */
-function requireOthersLive(state: ClusterState, { moves }: Plan, id: number): void {
-  const isNeeded = ({ id: other }: { readonly id: number }): boolean =>
-    moves.some(({ replicas, target }) => target.includes(other) || target.length < replicas.length)
-  const needed = othersDown(state, id).find(isNeeded)
-  if (needed === undefined) return
-  const remedy = `start it first; if it will not return, run \`streambus cluster leave ${needed.id}\` first`
-  const reason = `it is down, and partitions of broker ${id} would have fewer live replicas without it`
-  throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${needed.id}`, `${reason}: ${remedy}`)
-}
-
-/** An unclean election would discard records that another broker brings back when it restarts. Throws BrokerError. */
-function requireNoOtherHolder(state: ClusterState, offline: readonly PartitionState[], id: number): void {
-  for (const { id: other } of othersDown(state, id)) {
-    const held = offline.filter(({ replicas }) => replicas.includes(other))
-    if (held.length === 0) continue
-    const reason = `it is down, and may have the records of ${listed(held.map(nameOf))}`
-    const remedy = 'start it first; if it will not return, --unclean discards the records of all offline partitions'
-    throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${other}`, `${reason}: ${remedy} of broker ${id}`)
-  }
-}
-
-/** Offline partitions with a replica on the broker. */
-function lostWith({ partitions }: ClusterState, id: number): readonly PartitionState[] {
-  return partitions.filter(({ leader, replicas }) => leader < 0 && replicas.includes(id))
-}
-
-async function mayBegin({ io, options }: Call<LeaveOptions>, plan: Plan, id: number): Promise<boolean> {
+async function mayBegin({ io, options }: Call<LeaveOptions>, plan: ReassignmentPlan, id: number): Promise<boolean> {
   if (!options.json && plan.moves.length > 0) printPlan(io.stdout, plan)
   const fewer = fewerCopies(plan)
   if (fewer !== null) io.stderr.line(`${fewer}: too few brokers remain`)
@@ -132,84 +42,4 @@ async function mayBegin({ io, options }: Call<LeaveOptions>, plan: Plan, id: num
   if (options.yes || (await confirm(io, `decommission broker ${id}?`))) return true
   io.stderr.line('nothing was changed')
   return false
-}
-
-async function move(
-  call: Call<LeaveOptions>,
-  cluster: ClusterClient,
-  state: ClusterState,
-  { id, plan }: { readonly id: number; readonly plan: Plan }
-): Promise<void> {
-  // An earlier run may have started some of the reassignments.
-  const leaving = state.moves.filter(({ removing }) => removing.includes(id))
-  if (plan.moves.length + leaving.length === 0) return
-  await beginMoves(cluster, plan.moves)
-  const lost = lostWith(state, id)
-  const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
-  // The controller elects no empty replica while a registered broker may return with the records.
-  if (lost.length > 0 && !isLive) await unregister(cluster, state, { id, isLast: true })
-  if (lost.length > 0) await elect(cluster, lost)
-  const ours = [...plan.moves, ...leaving]
-  const pending = isLive || othersDown(state, id).length === 0 ? new Set() : await dependOnDown(cluster, id)
-  await untilMoved(
-    call,
-    cluster,
-    ours.filter(each => !pending.has(nameOf(each)))
-  )
-  const count = (await readMoves(cluster)).filter(each => pending.has(nameOf(each))).length
-  if (count === 0) return
-  const what = `${counted(count, 'reassignment')} may not complete until the other brokers that are down return or leave`
-  call.io.stderr.line(`${what}; see \`streambus cluster status\``)
-}
-
-/**
- * Partitions whose target includes another broker that is down. They may stay below the minimum ISR until that broker
- * leaves too, so waiting for them would make it impossible to remove two dead brokers.
- */
-async function dependOnDown(cluster: ClusterClient, id: number): Promise<ReadonlySet<string>> {
-  const state = await readClusterState(cluster)
-  const down = othersDown(state, id).map(broker => broker.id)
-  const pending = settled(state).filter(({ replicas }) => replicas.some(replica => down.includes(replica)))
-  return new Set(pending.map(nameOf))
-}
-
-/** False if the broker received new partitions in the meantime. */
-async function unregister(
-  cluster: ClusterClient,
-  { brokers }: ClusterState,
-  { id, isLast }: { readonly id: number; readonly isLast: boolean }
-): Promise<boolean> {
-  const { id: other } = brokers.find(broker => broker.isThere && broker.id !== id) as { id: number }
-  // Use another broker: this one shuts down when it is unregistered.
-  const answer = await cluster.retry(async () =>
-    (await cluster.node(other)).send(unregisterBrokerApi, { brokerId: id })
-  )
-  if (answer.errorCode === Errors.BROKER_ID_NOT_REGISTERED.code) return true
-  if (answer.errorCode === Errors.INVALID_REQUEST.code && !isLast) return false
-  check(`broker ${id}`, answer)
-  return true
-}
-
-/** Stopping the broker while it is still a voter could cost the quorum its majority. */
-async function untilOthersVote({ io }: Call<LeaveOptions>, cluster: ClusterClient, id: number): Promise<void> {
-  const untilMs = io.clock.monotonicMs() + VOTE_MS_MAX
-  while ((await readQuorum(cluster))?.voters.some(voter => voter.id === id) === true) {
-    if (io.clock.monotonicMs() > untilMs) {
-      const wayOut = 'do not stop it until `streambus quorum describe` no longer lists it as a voter'
-      return io.stderr.line(`broker ${id} is still a voter in the metadata quorum: ${wayOut}`)
-    }
-    await sleep(io.clock, LOOK_MS)
-  }
-}
-
-function report(
-  { io, options }: Call<LeaveOptions>,
-  id: number,
-  { moved, isOut }: { readonly moved: number; readonly isOut: boolean }
-): number {
-  if (options.json) printJson(io.stdout, { broker: id, moved, wasMember: isOut })
-  else if (isOut)
-    io.stdout.line(`broker ${id} has left the cluster; it shuts down automatically, and its data can be deleted`)
-  else io.stdout.line(`broker ${id} is not a member of the cluster: nothing to do`)
-  return ExitCode.ok
 }

@@ -1,13 +1,13 @@
 // `streambus cluster log-dirs`: prints every broker's log directories with the sizes of their partitions.
 
+import { isInternalTopic } from '@streambus/admin'
+import { formatBytes } from '@streambus/admin/format'
 import { check } from '@streambus/client'
 import { describeLogDirsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { type InternalOption, isInternalTopic } from '../internal-topics.ts'
-import type { Call } from '../io.ts'
-import { formatBytes } from '../output/format.ts'
+import type { Call, InternalOption } from '../io.ts'
 import { bold, printJson, printTable } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
 

@@ -1,15 +1,26 @@
 // `streambus cluster reassign`: changes the replication factor or replica placement, after showing the plan.
+
+import {
+  alterConfigs,
+  beginMoves,
+  type ClusterState,
+  nameOf,
+  planAssignment,
+  type ReassignmentPlan,
+  readLedCluster,
+  throttleUpdate,
+  untilMoved,
+  withBytesToCopy
+} from '@streambus/admin'
+import { counted, formatBytes } from '@streambus/admin/format'
+import type { PlannedMove } from '@streambus/admin/replica-plan'
 import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
-import { type BrokerState, type ClusterState, nameOf, type PartitionState } from '../brokers/cluster-state.ts'
-import { counted } from '../brokers/judge-cluster.ts'
-import { readLedCluster } from '../brokers/led-cluster.ts'
-import { parseRate, setMoveRate } from '../brokers/move-rate.ts'
-import { beginMoves, fewerCopies, type Plan, planMoves, printPlan, untilMoved } from '../brokers/moves.ts'
 import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { fewerCopies, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
@@ -37,11 +48,11 @@ export async function clusterReassign(call: Call<ReassignOptions>): Promise<numb
   if (throttle !== undefined) parseRate(throttle)
   return withCluster(call, async cluster => {
     if (isOnlyThrottle) {
-      await readLedCluster(call, cluster)
+      await readLedCluster(cluster, options.dryRun)
       await limitMoves(call, cluster)
       return ExitCode.ok
     }
-    const state = await readLedCluster(call, cluster)
+    const state = await readLedCluster(cluster, options.dryRun)
     for (const topic of args) if (!state.partitions.some(each => each.topic === topic)) await cluster.topic(topic)
     return cancel ? cancelMoves(call, cluster, state) : reassign(call, cluster, state)
   })
@@ -50,29 +61,21 @@ export async function clusterReassign(call: Call<ReassignOptions>): Promise<numb
 /** Called only after the rest of the command is validated, because the throttle persists. */
 async function limitMoves(call: Call<ReassignOptions>, cluster: ClusterClient): Promise<void> {
   const { throttle, dryRun = false } = call.options
-  if (throttle !== undefined && !dryRun) await setMoveRate(call, cluster, throttle)
+  if (throttle === undefined || dryRun) return
+  const rate = parseRate(throttle)
+  await alterConfigs(cluster, throttleUpdate(rate), false)
+  const result =
+    rate === null ? 'removed' : `set to ${formatBytes(rate)} per second per broker; --throttle none removes it`
+  call.io.stderr.line(`replication throttle ${result}`)
 }
 
 async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, state: ClusterState): Promise<number> {
-  const { io, args, options } = call
-  const onto = brokersFor(state, options.brokers)
-  const isChosen = ({ topic }: { readonly topic: string }): boolean => args.length === 0 || args.includes(topic)
-  if (options.brokers === undefined) refuseWhileAway(state, isChosen)
-  const { replicas: replicationFactor = null } = options
-  if (replicationFactor !== null && replicationFactor > onto.length) {
-    const many = counted(onto.length, 'broker')
-    throw new UsageError(`--replicas ${replicationFactor}: each replica needs its own broker, and there are ${many}`)
-  }
-  const plan = await planMoves(cluster, state, {
-    onto,
-    isChosen,
-    replicationFactor,
-    isSpread: replicationFactor === null && options.brokers === undefined
-  })
+  const { io, options } = call
+  const plan = await withBytesToCopy(cluster, state, plannedMoves(call, state))
   const isBegun = plan.moves.length > 0 && (await mayBegin(call, plan))
   if (isBegun || plan.moves.length === 0) await limitMoves(call, cluster)
   if (isBegun) await beginMoves(cluster, plan.moves)
-  if (isBegun && options.watch) await untilMoved(call, cluster, plan.moves)
+  if (isBegun && options.watch) await untilMoved(cluster, plan.moves, message => io.stderr.line(message))
   if (options.json) printJson(io.stdout, { ...plan, isBegun })
   else if (plan.moves.length === 0) io.stdout.line('nothing to reassign: the current assignment already matches')
   else if (isBegun) {
@@ -86,24 +89,37 @@ async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, sta
   return isBegun || options.dryRun || plan.moves.length === 0 ? ExitCode.ok : ExitCode.failure
 }
 
-/** Prevents moving replicas off a broker that is only restarting. Throws BrokerError. */
-function refuseWhileAway(
-  { brokers, partitions }: ClusterState,
-  isChosen: (partition: PartitionState) => boolean
-): void {
-  const holders = new Set(partitions.filter(isChosen).flatMap(({ replicas }) => replicas))
-  const away = brokers.find(({ id, isThere }) => !isThere && holders.has(id))
-  if (away === undefined) return
-  const wayOut = `start it first; if it will not return, \`streambus cluster leave ${away.id}\` replaces its replicas`
-  throw new BrokerError(
-    Errors.REPLICA_NOT_AVAILABLE,
-    `broker ${away.id}`,
-    `it is down and has replicas of these topics: ${wayOut}`
-  )
+/** Throws UsageError or BrokerError if the reassignment is not possible. */
+function plannedMoves({ args: topics, options }: Call<ReassignOptions>, state: ClusterState): readonly PlannedMove[] {
+  const ids = options.brokers?.split(',').map(id => id.trim())
+  const duplicate = ids?.find((id, i) => ids.indexOf(id) !== i)
+  if (duplicate !== undefined) throw new UsageError(`--brokers lists ${duplicate} twice`)
+  const brokers = ids?.map(id => (String(Number(id)) === id ? Number(id) : Number.NaN)) ?? null
+  const outcome = planAssignment(state, { topics, brokers, replicationFactor: options.replicas ?? null })
+  switch (outcome.kind) {
+    case 'planned':
+      return outcome.moves
+    case 'target-not-live': {
+      const live = outcome.liveIds.join(', ')
+      throw new UsageError(`--brokers: '${ids?.[outcome.position]}' is not a live broker; live brokers: ${live}`)
+    }
+    case 'too-few-brokers': {
+      const live = counted(outcome.brokerCount, 'broker')
+      throw new UsageError(
+        `--replicas ${options.replicas ?? 1}: each replica needs its own broker, and there are ${live}`
+      )
+    }
+    case 'replica-down': {
+      const id = outcome.brokerId
+      const remedy = `start it first; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
+      const detail = `it is down and has replicas of these topics: ${remedy}`
+      throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${id}`, detail)
+    }
+  }
 }
 
 /** Prints the plan and prompts for confirmation. */
-async function mayBegin({ io, options }: Call<ReassignOptions>, plan: Plan): Promise<boolean> {
+async function mayBegin({ io, options }: Call<ReassignOptions>, plan: ReassignmentPlan): Promise<boolean> {
   if (!options.json) printPlan(io.stdout, plan)
   const fewer = fewerCopies(plan)
   if (fewer !== null && options.replicas === undefined) io.stderr.line(`${fewer}: each replica needs its own broker`)
@@ -111,19 +127,6 @@ async function mayBegin({ io, options }: Call<ReassignOptions>, plan: Plan): Pro
   if (options.yes || (await confirm(io, 'start the reassignment?'))) return true
   io.stderr.line('nothing was changed')
   return false
-}
-
-/** The brokers in --brokers, or all live brokers. */
-function brokersFor({ brokers }: ClusterState, text: string | undefined): readonly BrokerState[] {
-  const there = brokers.filter(({ isThere }) => isThere)
-  if (text === undefined) return there
-  const ids = text.split(',').map(id => id.trim())
-  const twice = ids.find((id, i) => ids.indexOf(id) !== i)
-  if (twice !== undefined) throw new UsageError(`--brokers lists ${twice} twice`)
-  const unknown = ids.find(id => !there.some(broker => String(broker.id) === id))
-  if (unknown === undefined) return there.filter(({ id }) => ids.includes(String(id)))
-  const names = there.map(({ id }) => id).join(', ')
-  throw new UsageError(`--brokers: '${unknown}' is not a live broker; live brokers: ${names}`)
 }
 
 async function cancelMoves(
@@ -146,4 +149,15 @@ async function cancelMoves(
       `reassignment of ${counted(ours.length, 'partition')} ${options.dryRun ? 'would be cancelled' : 'cancelled'}`
     )
   return ExitCode.ok
+}
+
+const UNITS: Readonly<Record<string, number>> = { '': 1, k: 1e3, m: 1e6, g: 1e9 }
+
+/** Null: no limit. */
+export function parseRate(text: string): number | null {
+  if (text === 'none') return null
+  const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*([kmg]?)b?(?:\/s)?$/i.exec(text.trim()) ?? []
+  const rate = Math.round(Number(digits) * (UNITS[unit.toLowerCase()] ?? 1))
+  if (digits !== '' && rate > 0) return rate
+  throw new UsageError(`--throttle is '${text}'; expected bytes per second, such as 20MB, or none`)
 }

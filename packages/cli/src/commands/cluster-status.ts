@@ -1,32 +1,37 @@
 // `streambus cluster status`: shows the state of the brokers, with a remedy for each problem.
 
-import type { ClusterClient } from '@streambus/wire-client'
-import type { AdminOption } from '../admin-port.ts'
 import {
   type BrokerState,
+  type ClusterFinding,
   type ClusterState,
+  describePendingUpgrade,
+  judgeCluster,
   type MoveState,
   nameOf,
+  type PendingUpgrade,
   type ReplicaSizes,
   readClusterState,
-  readSizes
-} from '../brokers/cluster-state.ts'
-import { counted, judgeCluster, topicsOnOneBroker } from '../brokers/judge-cluster.ts'
-import type { ClusterFinding } from '../brokers/missing-quorum.ts'
-import { shareCopied } from '../brokers/moves.ts'
-import { describePendingUpgrade, type PendingUpgrade, readPendingUpgrade } from '../brokers/pending-upgrade.ts'
+  readPendingUpgrade,
+  readSizes,
+  shareCopied,
+  topicsOnOneBroker
+} from '@streambus/admin'
+import { counted } from '@streambus/admin/format'
+import type { ClusterClient } from '@streambus/wire-client'
+import type { AdminOption } from '../admin-port.ts'
+import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
+import { bold, printFacts, printIndented, printJson, printTable } from '../output/table.ts'
 import {
   type RemoteStatus,
   type RemoteStatusReader,
   remoteFacts,
   remoteFindings,
   remoteStatusReader
-} from '../brokers/remote-status.ts'
-import { withCluster } from '../cluster.ts'
-import { ExitCode } from '../exit-codes.ts'
-import type { Call } from '../io.ts'
-import { bold, printFacts, printIndented, printJson, printTable } from '../output/table.ts'
+} from '../remote-status.ts'
 import type { Sink } from '../sink.ts'
+import { clientSoftware } from '../version.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 interface Status {
@@ -68,7 +73,7 @@ async function look(cluster: ClusterClient, readRemote: RemoteStatusReader): Pro
   const state = await readClusterState(cluster)
   const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readSizes(cluster, state.brokers)
   const [pendingUpgrade, remoteStorage] = await Promise.all([
-    readPendingUpgrade(cluster, state.brokers),
+    readPendingUpgrade(cluster, clientSoftware(), state.brokers),
     readRemote(cluster, state)
   ])
   return {

@@ -1,12 +1,12 @@
 // `streambus complete` (hidden): prints the candidates for the word being typed, for shell completion.
 
+import { listTransactions } from '@streambus/admin'
 import { listGroups } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Command, Option } from 'commander'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { listTransactions } from '../transaction/list-transactions.ts'
 
 interface Candidate {
   readonly value: string

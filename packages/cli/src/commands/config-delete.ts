@@ -1,24 +1,25 @@
 // `streambus config delete`: resets settings of a topic, group or broker to the values they inherit.
 
-import { alterConfigs, DELETE, describeResource, parseResource } from '../config-resource.ts'
+import { alterConfigs, configResourceText } from '@streambus/admin'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
+import { parseResource } from '../setting-values.ts'
 
 /** Resets settings to their inherited values, atomically. */
 export async function configDelete(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {
   const { io, args, options } = call
   const [kind = '', name = '', ...settings] = args
   const resource = parseResource(kind, name)
-  const changes = settings.map(setting => ({ name: setting, value: null, operation: DELETE }) as const)
+  const changes = settings.map(setting => ({ name: setting, value: null }))
   const validateOnly = options.dryRun ?? false
-  await withController(call, cluster => alterConfigs(cluster, { resource, changes, validateOnly }))
+  await withController(call, cluster => alterConfigs(cluster, { ...resource, changes }, validateOnly))
   if (options.json)
-    printJson(io.stdout, { resource: describeResource(resource), deleted: settings, dryRun: validateOnly })
+    printJson(io.stdout, { resource: configResourceText(resource), deleted: settings, dryRun: validateOnly })
   else
     io.stdout.line(
-      `${describeResource(resource)}: ${validateOnly ? 'valid (dry run)' : 'reset to default'}: ${settings.join(', ')}`
+      `${configResourceText(resource)}: ${validateOnly ? 'valid (dry run)' : 'reset to default'}: ${settings.join(', ')}`
     )
   return ExitCode.ok
 }

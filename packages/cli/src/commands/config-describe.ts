@@ -1,10 +1,18 @@
 // `streambus config describe`: prints the settings of a topic, group or broker, by default only changed ones.
+
+import {
+  ConfigResourceType,
+  configResourceText,
+  describeConfigs,
+  isBrokerOverride,
+  isOverride,
+  sourceName
+} from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
-import { describeConfigs, describeResource, parseResource, ResourceType } from '../config-resource.ts'
-import { isChanged, isChangedOnBroker, sourceName } from '../config-source.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
+import { parseResource } from '../setting-values.ts'
 
 /** The source name of static settings, which the table abbreviates. */
 const STARTED_WITH = sourceName(4)
@@ -14,7 +22,7 @@ export async function configDescribe(call: Call<{ readonly all?: boolean }>): Pr
   const { io, args, options } = call
   const resource = parseResource(args[0] as string, args[1] as string)
   const configs = await withCluster(call, cluster => describeConfigs(cluster, resource))
-  const isWanted = resource.type === ResourceType.broker ? isChangedOnBroker : isChanged
+  const isWanted = resource.type === ConfigResourceType.broker ? isBrokerOverride : isOverride
   const rows = configs
     .filter(config => options.all || isWanted(config))
     .map(config => ({
@@ -27,7 +35,7 @@ export async function configDescribe(call: Call<{ readonly all?: boolean }>): Pr
     .sort((a, b) => (a.name < b.name ? -1 : 1))
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length === 0) {
-    io.stderr.line(`${describeResource(resource)}: no overrides; --all shows all settings`)
+    io.stderr.line(`${configResourceText(resource)}: no overrides; --all shows all settings`)
   } else {
     printTable(
       io.stdout,

@@ -1,19 +1,12 @@
 // `streambus config set`: changes settings of a topic, group or broker, either all of them or none.
 
-import {
-  alterConfigs,
-  describeResource,
-  parseResource,
-  ResourceType,
-  SET,
-  settingsWithoutEffect
-} from '../config-resource.ts'
+import { alterConfigs, ConfigResourceType, configResourceText, settingsWithoutEffect } from '@streambus/admin'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { keptByTopic } from '../kept.ts'
 import { printIndented, printJson } from '../output/table.ts'
-import { parseSettings, settingText } from '../setting-values.ts'
+import { parseResource, parseSettings, settingText } from '../setting-values.ts'
 
 /** Applies all settings atomically. */
 export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {
@@ -21,21 +14,20 @@ export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Prom
   const [kind = '', name = '', ...pairs] = args
   const resource = parseResource(kind, name)
   const settings = parseSettings(pairs, 'setting')
-  const changes = settings.map(pair => ({ ...pair, operation: SET }) as const)
   const validateOnly = options.dryRun ?? false
   const keeps = await withController(call, async cluster => {
-    await alterConfigs(cluster, { resource, changes, validateOnly })
+    await alterConfigs(cluster, { ...resource, changes: settings }, validateOnly)
     // The change has succeeded, so a failure to describe it is not an error.
     const names = settings.map(setting => setting.name)
     const ignored = await settingsWithoutEffect(cluster, resource, names).catch(() => [])
     if (ignored.length > 0) io.stderr.line(`streambus: no effect in StreamBus: ${ignored.join(', ')}`)
-    const isTold = resource.type === ResourceType.topic && !validateOnly
+    const isTold = resource.type === ConfigResourceType.topic && !validateOnly
     return isTold ? keptByTopic(cluster, name).catch(() => null) : null
   })
   const set = settings.map(settingText)
-  if (options.json) printJson(io.stdout, { resource: describeResource(resource), set, dryRun: validateOnly })
+  if (options.json) printJson(io.stdout, { resource: configResourceText(resource), set, dryRun: validateOnly })
   else {
-    io.stdout.line(`${describeResource(resource)}: ${validateOnly ? 'valid (dry run)' : 'set'}: ${set.join(', ')}`)
+    io.stdout.line(`${configResourceText(resource)}: ${validateOnly ? 'valid (dry run)' : 'set'}: ${set.join(', ')}`)
     if (keeps?.text) printIndented(io.stdout, `keeps ${keeps.text}`)
   }
   return ExitCode.ok

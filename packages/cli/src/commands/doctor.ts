@@ -1,12 +1,29 @@
 // `streambus doctor`: examines running brokers and reports problems with advice.
+
 import { readFile } from 'node:fs/promises'
+import { styleText } from 'node:util'
+import {
+  type AdminOptions,
+  attempt,
+  examine,
+  type FileFacts,
+  type Finding,
+  type Gathered,
+  gatherAdmin,
+  gatherKafka,
+  type KafkaOptions,
+  type State,
+  tally
+} from '@streambus/admin/doctor'
+import { printable } from '@streambus/admin/format'
+import { type Config, startConfig } from '@streambus/broker/config'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
 import { bootstrapAddresses } from '../cluster.ts'
-import { examine, tally } from '../doctor/examine.ts'
-import { gather } from '../doctor/gather.ts'
-import { printJsonReport, printReport } from '../doctor/report.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { printJson } from '../output/table.ts'
+import { wrapText } from '../output/wrap.ts'
+import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface DoctorOptions extends AdminOption {
@@ -45,4 +62,68 @@ async function fileOf(path: string): Promise<{ readonly path: string; readonly b
   } catch (error) {
     throw new UsageError(`--config: ${path} cannot be read: ${(error as Error).message}`)
   }
+}
+
+const COLORS: Record<State, Parameters<typeof styleText>[0]> = {
+  ok: 'green',
+  warning: 'yellow',
+  failed: 'red',
+  skipped: 'dim'
+}
+
+/** Minimum width of the text column. */
+const MIN = 30
+
+/** One line per finding (state, check, observation, remedy), then the totals. */
+export function printReport(sink: Sink, findings: readonly Finding[]): void {
+  const width = Math.max(...findings.map(({ check }) => check.length))
+  for (const { check, state, found, wayOut } of findings) {
+    const text = state === 'ok' || state === 'skipped' ? state : state.toUpperCase()
+    const shown = text.padEnd('SKIPPED'.length)
+    const colored = sink.isTty ? styleText(COLORS[state], shown, { stream: sink.stream }) : shown
+    const line = wayOut === '' ? found : `${found}. ${capitalized(wayOut)}`
+    const indent = shown.length + width + 4
+    const [first = '', ...more] = wrapText(printable(line), Math.max(MIN, sink.size.columns - indent))
+    sink.line(`${colored}  ${check.padEnd(width)}  ${first}`)
+    for (const each of more) sink.line(`${' '.repeat(indent)}${each}`)
+  }
+  const { failed, warning, ok, skipped } = tally(findings)
+  sink.line(`${failed} failed, ${warning} ${warning === 1 ? 'warning' : 'warnings'}, ${ok} ok, ${skipped} skipped`)
+}
+
+export function printJsonReport(sink: Sink, findings: readonly Finding[]): void {
+  const { failed, warning } = tally(findings)
+  const status = failed > 0 ? 'failed' : warning > 0 ? 'warning' : 'ok'
+  printJson(sink, { status, counts: tally(findings), checks: findings })
+}
+
+function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
+}
+
+export interface GatherOptions extends KafkaOptions, Pick<AdminOptions, 'intervalMs'> {
+  /** Null if there is no admin port. */
+  readonly admin: AdminOptions['address'] | null
+  /** A configuration file, already read. */
+  readonly file: { readonly path: string; readonly bytes: Uint8Array } | null
+}
+
+/** Runs all probes concurrently. A failed probe records its error and blocks no other. Never rejects. */
+export async function gather(options: GatherOptions): Promise<Gathered> {
+  const { admin, file, clock, limitMs } = options
+  const [kafka, adminFacts, fileFacts] = await Promise.all([
+    gatherKafka(options),
+    admin === null ? null : gatherAdmin({ ...options, address: admin }),
+    file === null ? null : readConfig(file, { clock, limitMs })
+  ])
+  return { ...kafka, admin: adminFacts, file: fileFacts }
+}
+
+async function readConfig(
+  { path, bytes }: NonNullable<GatherOptions['file']>,
+  limit: Pick<KafkaOptions, 'clock' | 'limitMs'>
+): Promise<FileFacts> {
+  // This process's environment is not the broker's.
+  const load = (): Promise<Config> => startConfig({ configFile: path, environment: {}, readFile: () => bytes })
+  return { path, config: await attempt(path, load, limit) }
 }

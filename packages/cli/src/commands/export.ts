@@ -1,11 +1,12 @@
 // `streambus export`: writes a cluster's resources as YAML.
+
 import { writeFileSync } from 'node:fs'
+import { printable } from '@streambus/admin/format'
 import { exportCluster } from '@streambus/apply'
 import { type TargetOptions, targetOf } from '../apply/target.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { printable } from '../output/format.ts'
 import { printJson } from '../output/table.ts'
 import { OutputError } from '../output-error.ts'
 

@@ -1,14 +1,16 @@
 // `streambus feature list`: lists the protocol features of the cluster with their levels.
+
+import { describeFeatures } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { describeFeatures } from '../features.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
+import { clientSoftware } from '../version.ts'
 
 /** As reported by the first broker that responds. */
 export async function featureList(call: Call): Promise<number> {
   const { io, options } = call
-  const features = await withCluster(call, cluster => describeFeatures(cluster))
+  const features = await withCluster(call, cluster => describeFeatures(cluster, clientSoftware()))
   if (options.json) printJson(io.stdout, features)
   else {
     printTable(

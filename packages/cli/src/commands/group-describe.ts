@@ -1,5 +1,7 @@
 // `streambus group describe`: prints the offsets, lag, members or state of consumer groups.
 
+import { type GroupLag, lagOfGroups, lagText, rejectShareGroup } from '@streambus/admin'
+import { partialNotice, UNKNOWN } from '@streambus/admin/format'
 import {
   describeGroups,
   type GroupDescription,
@@ -11,11 +13,8 @@ import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import { assignmentText, partitionCount } from '../group/assignment.ts'
-import { type GroupLag, lagOfGroups, lagText } from '../group/partition-lag.ts'
 import type { Call } from '../io.ts'
-import { partialNotice, UNKNOWN } from '../output/partial.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
-import { rejectShareGroup } from '../queue/share-groups.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'

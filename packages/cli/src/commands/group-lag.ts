@@ -1,5 +1,9 @@
 // `streambus group lag`: prints the lag of consumer groups, the largest first.
 
+import { type GroupLag, lagOfGroups, lagText, rejectShareGroup, unreadSeconds } from '@streambus/admin'
+import { formatDuration, partialNotice, UNKNOWN } from '@streambus/admin/format'
+import { type Seen, type Standing, statusOf, statusText } from '@streambus/admin/lag'
+import { findAdminGroups } from '@streambus/admin/monitoring'
 import {
   describeGroups,
   type GroupDescription,
@@ -12,15 +16,9 @@ import type { ClusterClient } from '@streambus/wire-client'
 import { type AdminOption, type AdminPort, findAdminPort } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { findAdminGroups } from '../group/admin-groups.ts'
-import { type GroupLag, lagOfGroups, lagText } from '../group/partition-lag.ts'
-import { type Seen, type Standing, statusOf, statusText } from '../group/standing.ts'
-import { unreadSeconds } from '../group/unread-age.ts'
 import type { Call } from '../io.ts'
-import { formatDuration } from '../output/format.ts'
-import { partialNotice, UNKNOWN } from '../output/partial.ts'
 import { bold, printJson, renderTable } from '../output/table.ts'
-import { rejectShareGroup, SHARE_GROUPS_HINT } from '../queue/share-groups.ts'
+import { SHARE_GROUPS_HINT } from '../queue/queue.ts'
 import { isWatching, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 /** Lag of groups in total and by partition, the largest first; once, or with --watch until interrupted. */

@@ -1,13 +1,13 @@
 // `streambus group list`: lists consumer groups, optionally by state and type.
 
+import { partialNotice } from '@streambus/admin/format'
 import { describeGroups, describeShareGroups, hasCommittedOffsets, listGroups, MissingBrokers } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { partialNotice } from '../output/partial.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
-import { SHARE_GROUPS_HINT } from '../queue/share-groups.ts'
+import { SHARE_GROUPS_HINT } from '../queue/queue.ts'
 import { UsageError } from '../usage-error.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 

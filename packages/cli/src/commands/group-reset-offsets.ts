@@ -1,18 +1,24 @@
 // `streambus group reset-offsets`: shows new offsets for a group without members, and commits them with --execute.
 
-import { commitOffsets, describeGroups, fetchCommitted, isUnknownGroup, type PartitionOffset } from '@streambus/client'
-import { Errors } from '@streambus/protocol'
-import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import {
+  CONSUMER_OFFSETS,
+  type OffsetStore,
+  planReset,
+  type ResetPlan,
+  type ResetRow,
+  type ResetTarget,
+  requireNoMembers,
+  type TopicPartition
+} from '@streambus/admin'
+import { printable } from '@streambus/admin/format'
+import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { formatOffset, type OffsetsFile, readOffsetsFile } from '../group/offsets-file.ts'
-import { planReset, type ResetPlan, type ResetRow } from '../group/reset-plan.ts'
-import { parseTarget, type ResetTarget, type TargetOptions } from '../group/reset-target.ts'
-import { parseTopics, resolveTopics, type TopicSelection } from '../group/topic-selection.ts'
 import type { Call } from '../io.ts'
-import { printable } from '../output/format.ts'
+import { formatOffset, type OffsetsFile, readOffsetsFile } from '../options/offsets-file.ts'
+import { parseTarget, type TargetOptions } from '../options/reset-target.ts'
+import { parseTopics, resolveTopics, type TopicSelection } from '../options/topic-selection.ts'
 import { printJson, printTable } from '../output/table.ts'
-import { rejectShareGroup } from '../queue/share-groups.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface GroupResetOptions extends TargetOptions {
@@ -31,39 +37,9 @@ interface Order {
   readonly file: OffsetsFile
 }
 
-interface Member {
-  readonly clientId: string
-  readonly host: string
-}
-
-/** Where a type of group keeps its offsets. */
-export interface OffsetStore {
-  /** Null: the group does not exist. */
-  find(
-    cluster: ClusterClient,
-    groupId: string
-  ): Promise<{ readonly state: string; readonly members: readonly Member[] } | null>
-  /** A null offset: the group has the partition, but no offset in it yet. */
-  fetch(cluster: ClusterClient, groupId: string): Promise<readonly (Place & { readonly offset: number | null })[]>
-  readonly commit: typeof commitOffsets
-}
-
-type Place = Pick<PartitionOffset, 'topic' | 'partition'>
 type ResetCall = Call<GroupResetOptions>
 
 const NO_FILE: OffsetsFile = { offsets: [], otherCount: 0 }
-const NAMES_MAX = 3
-
-const CONSUMER_OFFSETS: OffsetStore = {
-  async find(cluster, groupId) {
-    const [described] = await describeGroups(cluster, [groupId])
-    if (described?.error && !isUnknownGroup(described)) throw described.error
-    if (!described?.group) await rejectShareGroup(cluster, groupId, 'reset-offsets')
-    return described?.group ?? null
-  },
-  fetch: async (cluster, groupId) => (await fetchCommitted(cluster, [groupId])).flatMap(({ offsets }) => offsets),
-  commit: commitOffsets
-}
 
 export function groupResetOffsets(call: ResetCall): Promise<number> {
   return resetOffsets(call, CONSUMER_OFFSETS)
@@ -116,25 +92,6 @@ async function readOrder({ io, args, options }: ResetCall): Promise<Order> {
   return { groupId, target, topics: texts === undefined ? null : parseTopics(texts), file: NO_FILE }
 }
 
-/** Throws NON_EMPTY_GROUP if the group has members. Returns true if the group does not exist yet. */
-async function requireNoMembers(cluster: ClusterClient, store: OffsetStore, groupId: string): Promise<boolean> {
-  const group = await store.find(cluster, groupId)
-  if (group === null) return true
-  const { state, members } = group
-  if (members.length === 0 && (state === 'Empty' || state === 'Dead')) return false
-  throw new BrokerError(
-    Errors.NON_EMPTY_GROUP,
-    `group ${groupId}`,
-    `has ${members.length} member(s) and is ${state}; offsets can be reset only for an inactive group: stop ${namesOf(members)}, wait until they have left (for a crashed consumer, until its session times out), then retry`
-  )
-}
-
-function namesOf(members: readonly Member[]): string {
-  if (members.length === 0) return 'its consumers'
-  const names = members.slice(0, NAMES_MAX).map(({ clientId, host }) => `${clientId} on ${host}`)
-  return members.length > NAMES_MAX ? `${names.join(', ')} and ${members.length - NAMES_MAX} more` : names.join(', ')
-}
-
 async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, target, topics, file }: Order) {
   const stored = await store.fetch(cluster, groupId)
   const committed = stored.flatMap(({ offset, ...place }) => (offset === null ? [] : [{ ...place, offset }]))
@@ -157,7 +114,7 @@ function nothingToDo(groupId: string, isFile: boolean, { otherCount }: OffsetsFi
   return new UsageError(`--from-file contains no offsets for group ${groupId}${others}`)
 }
 
-function partitionsOf(offsets: readonly Place[]): Map<string, number[]> {
+function partitionsOf(offsets: readonly TopicPartition[]): Map<string, number[]> {
   const topics = Map.groupBy(offsets, ({ topic }) => topic)
   return new Map([...topics].map(([topic, all]) => [topic, all.map(({ partition }) => partition)]))
 }

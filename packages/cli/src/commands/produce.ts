@@ -1,5 +1,7 @@
 // `streambus produce`: sends records from files or standard input to a topic.
+
 import { randomInt } from 'node:crypto'
+import { formatCount } from '@streambus/admin/format'
 import { decodeText, TextError } from '@streambus/base'
 import { Producer } from '@streambus/client'
 import type { CodecName } from '@streambus/protocol/records'
@@ -8,7 +10,6 @@ import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatCount } from '../output/format.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson } from '../output/table.ts'
 import { troubleTeller } from '../output/trouble.ts'

@@ -1,11 +1,12 @@
 // `streambus quorum describe`: prints the metadata quorum's voters and observers with their lag.
+
+import { readQuorum } from '@streambus/admin'
+import { formatDuration } from '@streambus/admin/format'
 import { Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
-import { readQuorum } from '../brokers/quorum-state.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatDuration } from '../output/format.ts'
 import { printFacts, printJson, printTable } from '../output/table.ts'
 
 export async function quorumDescribe(call: Call): Promise<number> {

@@ -1,14 +1,16 @@
 // `streambus quota list`: prints all quotas.
+
+import { describeQuotas, type Quotas, viaAnyBroker } from '@streambus/admin'
+import { formatBytes } from '@streambus/admin/format'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatBytes } from '../output/format.ts'
+import { entityText } from '../options/quota.ts'
 import { printJson, printTable } from '../output/table.ts'
-import { allQuotas, entityText, type Quotas } from '../quota/quotas.ts'
 
 export async function quotaList(call: Call): Promise<number> {
   const { io, options } = call
-  const quotas = await withCluster(call, allQuotas)
+  const quotas = await withCluster(call, cluster => describeQuotas(viaAnyBroker(cluster)))
   if (options.json) printJson(io.stdout, quotas)
   else if (quotas.length === 0) io.stderr.line('no quotas')
   else {

@@ -1,12 +1,12 @@
 // `streambus quota set`: limits what a user or a client id may use.
 
+import { alterQuotas, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
-import { alterClientQuotasApi } from '@streambus/protocol'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { type EntityOptions, entityOf, entityText } from '../options/quota.ts'
 import { printJson } from '../output/table.ts'
-import { type EntityOptions, entityOf, entityText } from '../quota/quotas.ts'
 import { settingValue } from '../setting-values.ts'
 import { UsageError } from '../usage-error.ts'
 
@@ -21,10 +21,7 @@ export async function quotaSet(call: Call<QuotaSetOptions>): Promise<number> {
   const { io, options } = call
   const entity = entityOf(options)
   const ops = opsOf(options)
-  const request = { entries: [{ entity, ops }], validateOnly: false }
-  const { entries } = await withController(call, cluster =>
-    cluster.retry(async () => (await cluster.controller()).send(alterClientQuotasApi, request))
-  )
+  const entries = await withController(call, cluster => alterQuotas(viaController(cluster), [{ entity, ops }], false))
   for (const entry of entries) check(`quota of ${entityText(entity)}`, entry)
   if (options.json) printJson(io.stdout, { entity, values: ops.map(({ key, value }) => ({ key, value })) })
   else

@@ -1,4 +1,6 @@
 // `streambus redrive`: previews the selected dead letters, and sends their jobs back after confirmation.
+
+import { formatCount, printable } from '@streambus/admin/format'
 import {
   countOf,
   type DeadLetterRedrive,
@@ -11,7 +13,6 @@ import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatCount, printable } from '../output/format.ts'
 import { Progress } from '../output/progress.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
 import { KafkaStore } from '../redrive/kafka-store.ts'

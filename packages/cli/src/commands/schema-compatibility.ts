@@ -1,4 +1,6 @@
 // `streambus schema compatibility`: shows, sets or resets the compatibility level of a subject or of the registry.
+
+import { registryPath } from '@streambus/admin'
 import type { AdminOption } from '../admin-port.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -18,7 +20,7 @@ export async function schemaCompatibility(call: Call<Options>): Promise<number> 
   // An unset shell variable must not change the default of all subjects.
   if (subject === '') throw new UsageError("the subject is empty; leave it out for the registry's default")
   const registry = await SchemaRegistry.of(call)
-  const path = subject === null ? '/config' : `/config/${encodeURIComponent(subject)}`
+  const path = registryPath('config', subject ?? '')
   if (options.set !== undefined) await registry.ask(path, { compatibility: options.set.toUpperCase() }, 'PUT')
   if (options.reset) await registry.ask(path, undefined, 'DELETE')
   const { compatibilityLevel: level } = await registry.ask<{ compatibilityLevel: string }>(

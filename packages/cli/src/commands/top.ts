@@ -1,15 +1,13 @@
 // `streambus top`: shows live throughput, latency, lag and disk usage of a cluster and one of its brokers.
 
-import { adminUrl } from '../admin-address.ts'
+import { formatTimestamp } from '@streambus/admin/format'
+import { adminUrl, momentAfter, momentOf } from '@streambus/admin/monitoring'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'
 import { ExitCode } from '../exit-codes.ts'
-import type { InternalOption } from '../internal-topics.ts'
-import type { Call } from '../io.ts'
-import { formatTimestamp } from '../output/format.ts'
+import type { Call, InternalOption } from '../io.ts'
 import { printJson } from '../output/table.ts'
 import { roomFor, watch } from '../output/watch.ts'
 import { sampleCluster } from '../top/cluster.ts'
-import { momentAfter, momentOf } from '../top/moments.ts'
 import { type Reading, readingOf } from '../top/reading.ts'
 import { type ScreenSize, screenOf } from '../top/screen.ts'
 

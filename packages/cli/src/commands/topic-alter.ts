@@ -1,9 +1,7 @@
 // `streambus topic alter`: changes the settings of a topic and adds partitions.
 
+import { alterConfigs, type ConfigChange, ConfigResourceType, createPartitions, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
-import { createPartitionsApi } from '@streambus/protocol'
-import type { ClusterClient } from '@streambus/wire-client'
-import { alterConfigs, type ConfigChange, DELETE, ResourceType, SET } from '../config-resource.ts'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -25,8 +23,8 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
   const name = args[0] as string
   const settings = parseSettings(options.config ?? [], '--config')
   const changes: ConfigChange[] = [
-    ...settings.map(pair => ({ ...pair, operation: SET }) as const),
-    ...(options.deleteConfig ?? []).map(setting => ({ name: setting, value: null, operation: DELETE }) as const)
+    ...settings,
+    ...(options.deleteConfig ?? []).map(setting => ({ name: setting, value: null }))
   ]
   const { partitions, dryRun: validateOnly = false } = options
   if (changes.length === 0 && partitions === undefined) {
@@ -35,11 +33,13 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
   const done: string[] = []
   const keeps = await withController(call, async cluster => {
     if (changes.length > 0) {
-      await alterConfigs(cluster, { resource: { type: ResourceType.topic, name }, changes, validateOnly })
+      await alterConfigs(cluster, { type: ConfigResourceType.topic, name, changes }, validateOnly)
       done.push(`${changes.length} setting(s)`)
     }
     if (partitions !== undefined) {
-      await addPartitions(cluster, { name, count: partitions, timeoutMs: options.timeout, validateOnly })
+      const expansion = { name, count: partitions }
+      const results = await createPartitions(viaController(cluster), [expansion], validateOnly, options.timeout)
+      for (const result of results) check(`topic ${name}`, result)
       done.push(`${partitions} partitions`)
     }
     return validateOnly ? null : keptByTopic(cluster, name).catch(() => null)
@@ -57,13 +57,4 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
   io.stdout.line(`topic ${name}: ${validateOnly ? 'valid (dry run)' : 'changed'}: ${what.join(', ')}`)
   if (keeps?.text) printIndented(io.stdout, `keeps ${keeps.text}`)
   return ExitCode.ok
-}
-
-async function addPartitions(
-  cluster: ClusterClient,
-  { name, count, timeoutMs, validateOnly }: { name: string; count: number; timeoutMs: number; validateOnly: boolean }
-): Promise<void> {
-  const request = { topics: [{ name, count, assignments: null }], timeoutMs, validateOnly }
-  const { results } = await cluster.retry(async () => (await cluster.controller()).send(createPartitionsApi, request))
-  for (const result of results) check(`topic ${name}`, result)
 }

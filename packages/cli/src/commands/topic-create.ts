@@ -1,5 +1,7 @@
 // `streambus topic create`: creates one or more topics.
-import { check, createTopics } from '@streambus/client'
+
+import { createTopics, viaController } from '@streambus/admin'
+import { check } from '@streambus/client'
 import { type CreateTopicsResponse, Errors } from '@streambus/protocol'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -25,7 +27,7 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
   const isTolerated = (code: number): boolean =>
     options.ifNotExists === true && code === Errors.TOPIC_ALREADY_EXISTS.code
   const { topics, kept } = await withController(call, async cluster => {
-    const results = await createTopics(cluster, newTopics, { timeoutMs, validateOnly })
+    const results = await createTopics(viaController(cluster), newTopics, validateOnly, timeoutMs)
     const created = options.dryRun ? [] : results.filter(({ errorCode }) => errorCode === 0)
     const found = new Map<string, KeptByTopic>()
     for (const { name } of created) {

@@ -1,7 +1,8 @@
 // `streambus topic delete`: deletes one or more topics.
 
+import { deleteTopics, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
-import { deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
+import { Errors } from '@streambus/protocol'
 import { withController } from '../controller.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -10,17 +11,7 @@ import { printJson } from '../output/table.ts'
 /** Deletes the named topics, prints the results, then throws the first error. */
 export async function topicDelete(call: Call<{ readonly ifExists?: boolean }>): Promise<number> {
   const { io, args, options } = call
-  const { responses } = await withController(call, cluster =>
-    cluster.retry(async () => {
-      const controller = await cluster.controller()
-      const isByName = controller.requireVersion(deleteTopicsApi) <= 5
-      return controller.send(deleteTopicsApi, {
-        topicNames: isByName ? [...args] : [],
-        topics: isByName ? [] : args.map(name => ({ name, topicId: ZERO_UUID })),
-        timeoutMs: options.timeout
-      })
-    })
-  )
+  const responses = await withController(call, cluster => deleteTopics(viaController(cluster), args, options.timeout))
   const isTolerated = (code: number): boolean =>
     options.ifExists === true && code === Errors.UNKNOWN_TOPIC_OR_PARTITION.code
   const done = responses.filter(({ errorCode }) => errorCode === 0 || isTolerated(errorCode))

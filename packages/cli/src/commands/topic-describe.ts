@@ -1,15 +1,14 @@
 // `streambus topic describe`: prints the partitions, offsets, settings and retention of topics.
 
+import { ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
+import { formatBytes } from '@streambus/admin/format'
 import { EARLIEST, LATEST, listOffsets } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
-import { describeConfigs, ResourceType } from '../config-resource.ts'
-import { isChanged } from '../config-source.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { keptOf, keptText } from '../kept.ts'
-import { formatBytes } from '../output/format.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
 import { type RemoteLog, readRemoteLogs, uploadLagText } from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
@@ -34,7 +33,7 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
   const led = topic.partitions.filter(({ leaderId }) => leaderId >= 0).map(({ partitionIndex }) => partitionIndex)
   const first = await listOffsets(cluster, name, { partitions: led, timestampMs: EARLIEST })
   const next = await listOffsets(cluster, name, { partitions: led, timestampMs: LATEST })
-  const configs = await describeConfigs(cluster, { type: ResourceType.topic, name })
+  const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
   const kept = keptOf(configs, topic.partitions.length)
   const isTiered = configs.some(each => each.name === 'remote.storage.enable' && each.value?.toLowerCase() === 'true')
   const remoteLogs = isTiered ? await remoteLogsOf(call, cluster, name) : null
@@ -42,7 +41,7 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
     name,
     id: topic.topicId,
     isInternal: topic.isInternal,
-    configs: Object.fromEntries(configs.filter(isChanged).map(config => [config.name, config.value])),
+    configs: Object.fromEntries(configs.filter(isOverride).map(config => [config.name, config.value])),
     keptAtMost: kept,
     keeps: kept === null ? null : keptText(kept, configs, topic.partitions.length),
     partitions: topic.partitions

@@ -1,8 +1,7 @@
 // `streambus topic list`: lists all topics; internal ones only with --internal.
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import type { InternalOption } from '../internal-topics.ts'
-import type { Call } from '../io.ts'
+import type { Call, InternalOption } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
 
 /** All topics by name; internal topics only with --internal. */

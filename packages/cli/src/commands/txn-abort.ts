@@ -1,20 +1,13 @@
 // `streambus txn abort`: aborts open transactions after confirmation.
-import { initProducerId } from '@streambus/client'
-import { Errors } from '@streambus/protocol'
-import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+
+import { abortHanging, describeTransactions, fence, openOf } from '@streambus/admin'
+import { printable } from '@streambus/admin/format'
+import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { printable } from '../output/format.ts'
 import { printJson, printTable } from '../output/table.ts'
-import { abortHanging } from '../transaction/hanging.ts'
-import {
-  describeTransactions,
-  isOpen,
-  type TransactionDescription,
-  unknownTransaction
-} from '../transaction/list-transactions.ts'
 import { UsageError } from '../usage-error.ts'
 import { HANGING_COLUMNS, type HangingOptions, hangingOf } from './txn-find-hanging.ts'
 
@@ -72,20 +65,6 @@ async function abortAllHanging(call: Call<TxnAbortOptions>, cluster: ClusterClie
     )
   } else if (hanging.length + offline.length === 0) io.stderr.line('no hanging transactions')
   return ExitCode.ok
-}
-
-/** Throws BrokerError unless the transaction is in state Ongoing. */
-function openOf(id: string, described: readonly TransactionDescription[]): TransactionDescription {
-  const found = described.find(({ transactionalId }) => transactionalId === id)
-  if (found === undefined) throw unknownTransaction(id)
-  if (found.state === 'Ongoing') return found
-  const why = isOpen(found) ? `is already completing: ${found.state}` : `has no open transaction: ${found.state}`
-  throw new BrokerError(Errors.INVALID_TXN_STATE, `transactional id ${id}`, why)
-}
-
-/** InitProducerId bumps the epoch, which makes the coordinator abort the open transaction. */
-async function fence(cluster: ClusterClient, { transactionalId, timeoutMs }: TransactionDescription): Promise<void> {
-  await cluster.retry(() => initProducerId(cluster, transactionalId, timeoutMs))
 }
 
 function nothingDone(io: Call['io']): number {

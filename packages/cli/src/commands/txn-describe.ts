@@ -1,16 +1,12 @@
 // `streambus txn describe`: prints what the coordinator knows of transactional ids.
+
+import { describeTransactions, isOpen, type TransactionDescription, unknownTransaction } from '@streambus/admin'
+import { formatDuration, formatTimestamp } from '@streambus/admin/format'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { formatDuration, formatTimestamp } from '../output/format.ts'
 import { bold, printFacts, printJson } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
-import {
-  describeTransactions,
-  isOpen,
-  type TransactionDescription,
-  unknownTransaction
-} from '../transaction/list-transactions.ts'
 
 /** One id after the other. Throws BrokerError for one that does not exist. */
 export async function txnDescribe(call: Call): Promise<number> {

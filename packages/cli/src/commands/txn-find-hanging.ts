@@ -1,13 +1,13 @@
 // `streambus txn find-hanging`: finds open transactions that no coordinator knows.
+
+import { everyPartition, findHanging, type Hanging, type OpenTransaction, offlineNotice } from '@streambus/admin'
+import { formatTimestamp } from '@streambus/admin/format'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { parseTopics, resolveTopics } from '../group/topic-selection.ts'
 import type { Call } from '../io.ts'
-import { formatTimestamp } from '../output/format.ts'
+import { parseTopics, resolveTopics } from '../options/topic-selection.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
-import { everyPartition, findHanging, type Hanging, type OpenTransaction } from '../transaction/hanging.ts'
-import { offlineNotice } from '../transaction/offline.ts'
 
 export interface HangingOptions {
   readonly topic?: readonly string[]

@@ -1,18 +1,19 @@
 // `streambus txn list`: lists transactional ids, optionally by state.
-import type { ClusterClient } from '@streambus/wire-client'
-import { withCluster } from '../cluster.ts'
-import { ExitCode } from '../exit-codes.ts'
-import type { Call } from '../io.ts'
-import { formatDuration } from '../output/format.ts'
-import { type Column, printJson, printTable } from '../output/table.ts'
+
 import {
   describeTransactions,
   isOpen,
   type ListedTransaction,
   listTransactions,
+  offlineNotice,
   TRANSACTION_STATES
-} from '../transaction/list-transactions.ts'
-import { offlineNotice } from '../transaction/offline.ts'
+} from '@streambus/admin'
+import { formatDuration } from '@streambus/admin/format'
+import type { ClusterClient } from '@streambus/wire-client'
+import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
+import { type Column, printJson, printTable } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 

@@ -1,6 +1,7 @@
 // Prints a record as raw bytes or as a line of JSON.
+
+import { formatTimestamp } from '@streambus/admin/format'
 import type { RecordHeader } from '@streambus/protocol/records'
-import { formatTimestamp } from '../output/format.ts'
 import type { Readable } from '../schema/record-schemas.ts'
 import type { OutputBuffer } from './output-buffer.ts'
 import { jsonContents } from './text.ts'

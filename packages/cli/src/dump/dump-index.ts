@@ -1,6 +1,7 @@
 // Prints offset indexes (.index) and time indexes (.timeindex), for `dump-log`.
+
 import { readFileSync } from 'node:fs'
-import { formatTimestamp } from '../output/format.ts'
+import { formatTimestamp } from '@streambus/admin/format'
 import type { DumpFile } from './file-kinds.ts'
 import type { Report } from './report.ts'
 

@@ -1,4 +1,6 @@
 // Prints and checks a segment file (.log) batch by batch, for `dump-log`.
+
+import { formatTimestamp } from '@streambus/admin/format'
 import type { DiskFile } from '@streambus/base'
 import { nodeDisk } from '@streambus/base/node'
 import {
@@ -31,7 +33,6 @@ import {
 } from '@streambus/protocol/records'
 import { findValidBatch } from '@streambus/storage-log/verify'
 import { jsonContents } from '../consume/text.ts'
-import { formatTimestamp } from '../output/format.ts'
 import type { DumpFile } from './file-kinds.ts'
 import type { Report } from './report.ts'
 

@@ -1,8 +1,9 @@
 // Prints indexes of aborted transactions (.txnindex), for `dump-log`.
+
 import { readFileSync } from 'node:fs'
+import { formatTimestamp } from '@streambus/admin/format'
 import { nodeDisk } from '@streambus/base/node'
 import { readTransactionSeal, TRANSACTION_ENTRY_BYTES, TRANSACTION_SEAL_BYTES } from '@streambus/storage-log/verify'
-import { formatTimestamp } from '../output/format.ts'
 import type { DumpFile } from './file-kinds.ts'
 import type { Report } from './report.ts'
 

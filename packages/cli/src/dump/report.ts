@@ -1,5 +1,6 @@
 // Prints what `dump-log` finds: a line for each batch, record or entry, and a verdict for each file.
-import { formatBytes, formatCount, printable } from '../output/format.ts'
+
+import { formatBytes, formatCount, printable } from '@streambus/admin/format'
 import type { Sink } from '../sink.ts'
 
 export type Fact = string | number | boolean | null | Record<string, unknown> | readonly Record<string, unknown>[]

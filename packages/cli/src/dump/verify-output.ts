@@ -1,6 +1,7 @@
 // Prints the findings, verdicts and summary of `verify-log`, as text or JSON.
+
+import { formatBytes, formatCount, printable } from '@streambus/admin/format'
 import type { CheckedFile, Finding, PartitionFacts } from '@streambus/storage-log/verify'
-import { formatBytes, formatCount, printable } from '../output/format.ts'
 import type { Sink } from '../sink.ts'
 
 /** More findings of one file than this are counted, but not kept and printed. */

@@ -1,7 +1,8 @@
 // Compares topics of two clusters: partition counts, retention settings and records.
+
+import { ConfigResourceType, describeConfigs } from '@streambus/admin'
 import { EARLIEST, LATEST, type LogOffsets, listOffsets, logOffsets, type PartitionOffset } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
-import { describeConfigs, ResourceType } from '../config-resource.ts'
 import { type Comparison, compareByKey, compareInOrder } from './compare-logs.ts'
 import { type LogRead, readLog } from './read-records.ts'
 
@@ -116,7 +117,7 @@ async function lateWrites(source: ClusterClient, topics: Topics, before: LogOffs
 }
 
 async function settingsOf(cluster: ClusterClient, name: string): Promise<Settings> {
-  const entries = await describeConfigs(cluster, { type: ResourceType.topic, name })
+  const entries = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
   return new Map(entries.map(entry => [entry.name, entry.value ?? '']))
 }
 

@@ -1,7 +1,8 @@
 // Shows the progress and speed of long work on stderr.
+
+import { formatBytes, formatCount, formatSeconds } from '@streambus/admin/format'
 import type { Clock, Timer } from '@streambus/base'
 import type { Sink } from '../sink.ts'
-import { formatBytes, formatCount, formatSeconds } from './format.ts'
 
 const EVERY_MS = 500
 

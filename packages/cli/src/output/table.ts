@@ -1,7 +1,8 @@
 // Prints tables, lists of facts and JSON, fitted to the width of the terminal.
+
 import { styleText } from 'node:util'
+import { printable } from '@streambus/admin/format'
 import type { Sink } from '../sink.ts'
-import { printable } from './format.ts'
 import { wrapText } from './wrap.ts'
 
 export interface Column<Row> {

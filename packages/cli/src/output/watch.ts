@@ -1,10 +1,11 @@
 // Redraws the same text in place on a terminal until Ctrl-C.
+
+import { printable } from '@streambus/admin/format'
 import type { Timer } from '@streambus/base'
 import { isRetriable } from '@streambus/wire-client'
 import type { Io } from '../io.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
-import { printable } from './format.ts'
 
 const CLEAR = '\u001b[2J\u001b[H'
 const HOME = '\u001b[H'

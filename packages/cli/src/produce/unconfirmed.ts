@@ -1,6 +1,7 @@
 // Adds the number of unacknowledged records to an error of `produce`.
+
+import { formatCount } from '@streambus/admin/format'
 import { InterruptedError } from '../interrupted-error.ts'
-import { formatCount } from '../output/format.ts'
 
 /** Some of the unacknowledged records may have been stored anyway. */
 export function withUnconfirmed(

@@ -1,10 +1,10 @@
 // Reads the cluster's job queues from the admin API of any broker.
+
+import { unknownQueue } from '@streambus/admin'
+import { type AdminRequest, getInCamelCase as get } from '@streambus/admin/monitoring'
 import { Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
-import { getInCamelCase as get } from '../admin-json.ts'
-import type { AdminRequest } from '../group/admin-groups.ts'
 import type { Queue, QueueDetails, QueueReader } from './queue.ts'
-import { unknownQueue } from './share-groups.ts'
 
 interface Response {
   readonly missingBrokers: readonly number[]

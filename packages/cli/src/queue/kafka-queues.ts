@@ -1,4 +1,6 @@
 // Reads job queues through the Kafka protocol, which has their workers, start offsets and backlog.
+
+import { byTopicAndPartition, unknownQueue } from '@streambus/admin'
 import {
   describeShareGroups,
   fetchShareOffsets,
@@ -8,9 +10,7 @@ import {
   type ShareOffset
 } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
-import { byTopicAndPartition } from '../group/partition-lag.ts'
 import type { Queue, QueueDetails, QueueReader } from './queue.ts'
-import { unknownQueue } from './share-groups.ts'
 
 const UNKNOWN = { runnable: null, jobs: null, oldestAgeSeconds: null, retentionHeadroomSeconds: null, totals: null }
 

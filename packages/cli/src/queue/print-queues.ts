@@ -1,6 +1,6 @@
 // Prints job queues as tables.
-import { formatDuration, printable } from '../output/format.ts'
-import { UNKNOWN } from '../output/partial.ts'
+
+import { formatDuration, printable, UNKNOWN } from '@streambus/admin/format'
 import { bold, type Column, printFacts, printTable } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
 import type { Figures, Queue, QueueDetails, QueuePartition } from './queue.ts'

@@ -1,5 +1,4 @@
 // A job queue as `streambus queues` prints it, in tables and as JSON. Null always means unknown.
-
 type JobState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLetterPending'
 type JobEvent = 'delivered' | 'completed' | 'retried' | 'deadLettered' | 'discarded' | 'deleted'
 
@@ -51,3 +50,5 @@ export interface QueueReader {
   /** Throws BrokerError if one of them does not exist. */
   describe(groupIds: readonly string[]): Promise<Queues<QueueDetails>>
 }
+
+export const SHARE_GROUPS_HINT = 'share groups have a backlog instead of lag: see `streambus queues`'

@@ -1,10 +1,11 @@
 // Reads and prints job queues, once or with --watch until interrupted.
+
+import { partialNotice } from '@streambus/admin/format'
 import type { ClusterClient } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { partialNotice } from '../output/partial.ts'
 import { printJson } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'

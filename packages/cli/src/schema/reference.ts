@@ -1,6 +1,8 @@
 // What `--reference` says: the name by which a schema uses another one, and where that one is registered.
+
+import type { SchemaReference } from '@streambus/admin/changes'
 import { UsageError } from '../usage-error.ts'
-import type { SchemaReference, SchemaRegistry } from './registry.ts'
+import type { SchemaRegistry } from './registry.ts'
 
 /** `common.proto=common:2`; without a number it is the newest version. Subjects of a context have colons, too. */
 export async function referenceOf(text: string, registry: SchemaRegistry): Promise<SchemaReference> {

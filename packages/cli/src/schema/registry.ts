@@ -1,6 +1,7 @@
 // A client for the schema registry on a broker's admin port.
-import type { AdminAddress } from '../admin-address.ts'
-import { askJson } from '../admin-http.ts'
+
+import type { SchemaReference } from '@streambus/admin/changes'
+import { type AdminAddress, askJson } from '@streambus/admin/monitoring'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'
 import type { Call, Io } from '../io.ts'
 
@@ -11,13 +12,6 @@ export interface RegisteredSchema {
   readonly schemaType?: 'AVRO' | 'JSON' | 'PROTOBUF'
   readonly schema: string
   readonly references?: readonly SchemaReference[]
-}
-
-/** One schema uses another by this name: a named type of Avro, a `$ref` of JSON Schema, an import of Protobuf. */
-export interface SchemaReference {
-  readonly name: string
-  readonly subject: string
-  readonly version: number
 }
 
 /** An environment variable, because other users can read command-line arguments. */

@@ -1,7 +1,5 @@
 // The cluster-wide part of `top`, from the admin API: all brokers with their traffic, and all consumer groups.
-import { getJson } from '../admin-http.ts'
-import { type AdminGroups, listAdminGroups } from '../group/admin-groups.ts'
-import type { Scraped } from './moments.ts'
+import { type AdminGroups, getJson, listAdminGroups, type Scraped } from '@streambus/admin/monitoring'
 
 /** Per second. Null values are unknown. */
 export interface Traffic {

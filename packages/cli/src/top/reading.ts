@@ -1,8 +1,8 @@
 // Computes the values that `top` shows from two scrapes of a broker's metrics and two samples of the admin API.
-import type { AdminGroup } from '../group/admin-groups.ts'
-import { isInternalTopic } from '../internal-topics.ts'
+
+import { isInternalTopic } from '@streambus/admin'
+import { type AdminGroup, gauge, type Interval, type Moment, quantile, rate } from '@streambus/admin/monitoring'
 import { type ClusterReading, type ClusterSample, clusterReadingOf } from './cluster.ts'
-import { gauge, type Interval, type Moment, quantile, rate } from './rates.ts'
 
 /**
  * `cluster`, `groups` and `missingBrokers` cover the whole cluster; the other fields describe the scraped broker. Null

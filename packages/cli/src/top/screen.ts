@@ -1,8 +1,14 @@
 // Lays out the values of `top` as lines for a terminal.
 
-import { statusOf, statusText } from '../group/standing.ts'
-import { formatBytes, formatCount, formatDuration, formatSeconds } from '../output/format.ts'
-import { partialNotice, UNKNOWN } from '../output/partial.ts'
+import {
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatSeconds,
+  partialNotice,
+  UNKNOWN
+} from '@streambus/admin/format'
+import { statusOf, statusText } from '@streambus/admin/lag'
 import { type Column, renderTable } from '../output/table.ts'
 import type { BrokerReading } from './cluster.ts'
 import type { Flow, GroupReading, Reading } from './reading.ts'

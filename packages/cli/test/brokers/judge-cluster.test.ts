@@ -1,7 +1,6 @@
+import { type ClusterState, judgeCluster, type PartitionState } from '@streambus/admin'
 import { expect, test } from 'vitest'
-import type { ClusterState, PartitionState } from '../../src/brokers/cluster-state.ts'
-import { judgeCluster } from '../../src/brokers/judge-cluster.ts'
-import { parseRate } from '../../src/brokers/move-rate.ts'
+import { parseRate } from '../../src/commands/cluster-reassign.ts'
 
 function state(away: readonly number[], partitions: readonly Partial<PartitionState>[], leaderId = 1): ClusterState {
   const member = (id: number) => ({ id, directoryId: '', behind: 0, heardMs: 0, caughtUpMs: 0 })

@@ -1,11 +1,11 @@
 import http from 'node:http'
 import net from 'node:net'
 import tls from 'node:tls'
+import { attempt } from '@streambus/admin/doctor'
 import { nodeClock } from '@streambus/base/node'
 import { ManualClock } from '@streambus/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { attempt } from '../../src/doctor/attempt.ts'
-import { gather } from '../../src/doctor/gather.ts'
+import { gather } from '../../src/commands/doctor.ts'
 import { FakeKafka } from '../fake-kafka.ts'
 import { refusingPort } from '../refusing-port.ts'
 

@@ -1,10 +1,9 @@
 import { PassThrough } from 'node:stream'
+import { type Finding, judgeGroups } from '@streambus/admin/doctor'
 import { describe, expect, it } from 'vitest'
-import type { Finding } from '../../src/doctor/finding.ts'
-import { judgeGroups } from '../../src/doctor/judge-groups.ts'
-import { printReport } from '../../src/doctor/report.ts'
+import { admin, DEAD_ADMIN, gathered } from '../../../admin/test/doctor/facts.ts'
+import { printReport } from '../../src/commands/doctor.ts'
 import { Sink } from '../../src/sink.ts'
-import { admin, DEAD_ADMIN, gathered } from './facts.ts'
 
 function judge(text: string) {
   return judgeGroups(gathered({ admin: admin(text) }))

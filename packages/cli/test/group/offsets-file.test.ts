@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { formatOffset, parseOffsets } from '../../src/group/offsets-file.ts'
+import { formatOffset, parseOffsets } from '../../src/options/offsets-file.ts'
 
 const PLACE = { path: 'f.csv', groupId: 'g, "1"' }
 

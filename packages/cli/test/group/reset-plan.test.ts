@@ -1,7 +1,7 @@
+import { planReset } from '@streambus/admin'
 import { createClient } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { planReset } from '../../src/group/reset-plan.ts'
 import { GroupRig } from './group-rig.ts'
 
 let rig: GroupRig

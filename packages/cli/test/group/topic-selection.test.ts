@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseTopics } from '../../src/group/topic-selection.ts'
+import { parseTopics } from '../../src/options/topic-selection.ts'
 
 describe('--topic', () => {
   it('names a topic or partitions, and adds up', () => {

@@ -4,6 +4,8 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { AccessQuota, AccessRule, AccessUser, AccessPage as Page, Part, Verdict } from '../../src/access.ts'
 import { Refusal } from '../access.ts'
+import { usePolled } from '../broker.ts'
+import { aclTestCommand } from '../command.ts'
 import {
   createAcls,
   deleteAcl,
@@ -12,10 +14,8 @@ import {
   removeQuotas,
   setPassword,
   setQuotas
-} from '../admin/access-tasks.ts'
-import { TaskButton } from '../admin/dialog.ts'
-import { usePolled } from '../broker.ts'
-import { aclTestCommand } from '../command.ts'
+} from '../dialogs/access-tasks.ts'
+import { TaskButton } from '../dialogs/dialog.ts'
 import { decimalBytes, whole } from '../format.ts'
 import { type Children, html } from '../html.ts'
 import { amend, route } from '../route.ts'

@@ -2,8 +2,8 @@
 
 import type { VNode } from 'preact'
 import type { ClusterPage as Page } from '../../src/cluster.ts'
-import { Reassignments } from '../admin/reassignments.ts'
 import { usePolled } from '../broker.ts'
+import { Reassignments } from '../dialogs/reassignments.ts'
 import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { MissingBrokers, Pending } from '../status.ts'

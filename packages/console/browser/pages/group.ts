@@ -1,7 +1,7 @@
 // One consumer group: its lag and the cause, its partitions, its members and its membership events.
 
+import type { GroupEvent } from '@streambus/admin/lag'
 import type { VNode } from 'preact'
-import type { GroupEvent } from '../../src/broker-facts.ts'
 import type { GroupPage as Page } from '../../src/groups.ts'
 import { usePolled } from '../broker.ts'
 import { counted, duration, moment, orUnknown, whole } from '../format.ts'

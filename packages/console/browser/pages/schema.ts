@@ -2,9 +2,9 @@
 
 import type { VNode } from 'preact'
 import type { SchemaVersionFacts, SubjectPage } from '../../src/schemas.ts'
-import { TaskButton } from '../admin/dialog.ts'
-import { deleteSchema, registerSchema, setCompatibility } from '../admin/schema-tasks.ts'
 import { usePolled } from '../broker.ts'
+import { TaskButton } from '../dialogs/dialog.ts'
+import { deleteSchema, registerSchema, setCompatibility } from '../dialogs/schema-tasks.ts'
 import { counted, moment } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, amend, route } from '../route.ts'

@@ -2,9 +2,9 @@
 
 import type { VNode } from 'preact'
 import type { SubjectList } from '../../src/schemas.ts'
-import { TaskButton } from '../admin/dialog.ts'
-import { FORMATS, registerSchema, setCompatibility } from '../admin/schema-tasks.ts'
 import { usePolled } from '../broker.ts'
+import { TaskButton } from '../dialogs/dialog.ts'
+import { FORMATS, registerSchema, setCompatibility } from '../dialogs/schema-tasks.ts'
 import { moment, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, route } from '../route.ts'

@@ -2,10 +2,10 @@
 
 import type { VNode } from 'preact'
 import type { TopicPage as Page } from '../../src/topics.ts'
-import { TaskButton } from '../admin/dialog.ts'
-import { Reassignments, reassign } from '../admin/reassignments.ts'
-import { addPartitions, deleteTopic, editOverrides, editSetting } from '../admin/topic-tasks.ts'
 import { usePolled } from '../broker.ts'
+import { TaskButton } from '../dialogs/dialog.ts'
+import { Reassignments, reassign } from '../dialogs/reassignments.ts'
+import { addPartitions, deleteTopic, editOverrides, editSetting } from '../dialogs/topic-tasks.ts'
 import { bytes, counted, meaningOf, moment, orUnknown, partialSum } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, route } from '../route.ts'

@@ -2,9 +2,9 @@
 
 import type { VNode } from 'preact'
 import type { TopicList, TopicOrder, TopicRow } from '../../src/topics.ts'
-import { TaskButton } from '../admin/dialog.ts'
-import { createTopic } from '../admin/topic-tasks.ts'
 import { usePolled } from '../broker.ts'
+import { TaskButton } from '../dialogs/dialog.ts'
+import { createTopic } from '../dialogs/topic-tasks.ts'
 import { bytes, partialSum, short, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, amend, route } from '../route.ts'

@@ -1,8 +1,9 @@
 // The record routes do not reveal or change what a DENY on a subject, group or transactional id protects.
+
 import { Producer, withClient } from '@streambus/client'
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { AUTHORIZER, cli } from '../admin/admin-client.ts'
+import { AUTHORIZER, cli } from '../changes/admin-client.ts'
 
 const SCHEMA = JSON.stringify({ type: 'record', name: 'Pay', fields: [{ name: 'salary', type: 'int' }] })
 

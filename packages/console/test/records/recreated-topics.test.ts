@@ -1,8 +1,9 @@
 // A redrive does not continue on a topic that was deleted and created again with the same name.
+
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Redriven } from '../../src/records/shown.ts'
-import { cli } from '../admin/admin-client.ts'
+import { cli } from '../changes/admin-client.ts'
 
 let broker: TestBroker
 

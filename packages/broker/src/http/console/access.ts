@@ -1,29 +1,34 @@
 // Gives the console the ACLs, SCRAM users and quotas, and the authorizer's decision on a hypothetical request.
+
+import {
+  Authorizer,
+  CLUSTER_NAME,
+  lower,
+  OPERATION_CODES,
+  type Operation,
+  principalOf,
+  RESOURCE_CODES,
+  type ResourceType,
+  UNLISTED_HOST,
+  verdictText
+} from '@streambus/admin/acl'
 import type { AccessFacts } from '@streambus/console'
 import type { ConfigValues } from '../../config/schema.ts'
 import { superUsersOf } from '../../config/settings/access.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import {
-  CLUSTER_NAME,
-  OPERATION_CODES,
-  type Operation,
-  RESOURCE_CODES,
-  type ResourceType
-} from '../../security/acl/terms.ts'
-import { lower, principalOf, verdictText } from '../../security/acl/words.ts'
 import type { QuotaEntity } from '../../security/quota/quota-table.ts'
-import { authorizerOf } from '../../server/wiring/access.ts'
 
 const OPERATIONS = (Object.keys(OPERATION_CODES) as (Operation | 'ALL')[]).filter(word => word !== 'ALL')
 const TYPES = Object.keys(RESOURCE_CODES) as ResourceType[]
-/** An address that no ACL names. */
-const ANYWHERE = 'anywhere'
 
 type Image = Pick<MetadataImage, 'acls' | 'scramUsers' | 'quotas'>
 
 /** Uses the same authorizer as the request handlers, but does not count or log denials. */
-export function consoleAccess(values: ConfigValues, { acls, scramUsers, quotas }: Image): AccessFacts {
-  const authorizer = authorizerOf(values, acls)
+export function consoleAccess(
+  values: ConfigValues,
+  { acls, scramUsers, quotas }: Image,
+  authorizer: Authorizer | null
+): AccessFacts {
   return {
     isOn: authorizer !== null,
     superUsers: [...superUsersOf(values['super.users'])],
@@ -44,7 +49,7 @@ export function consoleAccess(values: ConfigValues, { acls, scramUsers, quotas }
       if (authorizer === null || operation === undefined || type === undefined) return null
       const principal = principalOf(question.principal)
       const resource = { type, name: type === 'CLUSTER' ? CLUSTER_NAME : question.name }
-      const decision = authorizer.decide({ principal, host: question.host || ANYWHERE }, operation, resource)
+      const decision = authorizer.decide({ principal, host: question.host || UNLISTED_HOST }, operation, resource)
       const text = verdictText({ principal, operation, resource, decision })
       return { isAllowed: decision.isAllowed, text }
     }

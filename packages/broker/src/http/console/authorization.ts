@@ -1,4 +1,6 @@
 // Restricts the data sources of the console to what the ACLs allow one caller, with the operations of the Kafka APIs.
+
+import { CLUSTER_NAME, lower, type Operation, type ResourceType, type RuleSet } from '@streambus/admin/acl'
 import type { ConsoleSources } from '@streambus/console'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
@@ -6,9 +8,6 @@ import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import { visibleCluster, visibleTo } from '../../cluster-view/visible-view.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import type { HttpAccess } from '../../security/acl/http-access.ts'
-import type { RuleSet } from '../../security/acl/rule-set.ts'
-import { CLUSTER_NAME, type Operation, type ResourceType } from '../../security/acl/terms.ts'
-import { lower } from '../../security/acl/words.ts'
 import { consoleQueues } from './queues.ts'
 
 /** A sentence for the user, or null when the operation is allowed. */

@@ -1,4 +1,5 @@
 // The console's RecordStore: reads and writes records anywhere in the cluster, with the ACLs of one caller.
+
 import type { Clock } from '@streambus/base'
 import type { NewRecord, RecordStore } from '@streambus/console'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
@@ -6,8 +7,10 @@ import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { ProposalRefused } from '../../controller/quorum/metadata-stream.ts'
 import { asOutcome, DataAccessError, type Outcome } from '../../partition-access/access-error.ts'
+import type { PartitionReader } from '../../partition-access/partition-reader.ts'
+import type { PartitionWriter } from '../../partition-access/partition-writer.ts'
 import type { HttpAccess } from '../../security/acl/http-access.ts'
-import { type CoordinatorParts, NOT_RUNNING } from './offsets.ts'
+import { type CoordinatorParts, NOT_RUNNING } from './coordinator-requests.ts'
 
 /** A new block of producer ids needs the metadata quorum. */
 const PRODUCER_ID_TIMEOUT_MS = 5_000
@@ -20,7 +23,10 @@ const RECORD_ERRORS: ReadonlySet<string> = new Set([
   'CORRUPT_MESSAGE'
 ])
 
-type Parts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
+type Parts = CoordinatorParts & {
+  readonly controller: Pick<Commands, 'image'>
+  readonly data: { readonly reader: PartitionReader; readonly writer: PartitionWriter }
+}
 type Method<Name extends keyof RecordStore> = RecordStore[Name]
 
 export interface ConsoleLogsOptions {

@@ -1,10 +1,18 @@
 // Applies the ACLs to HTTP requests: the console, the admin API and the schema registry.
+
+import {
+  type Authorizer,
+  CLUSTER_NAME,
+  type Decision,
+  type Operation,
+  type ResourceType,
+  type RuleSet,
+  type Subject,
+  WILDCARD
+} from '@streambus/admin/acl'
 import type { Access } from '../access.ts'
 import type { Session } from '../session.ts'
-import type { Authorizer, Decision, Subject } from './authorizer.ts'
-import type { RuleSet } from './rule-set.ts'
 import type { AccessProbe } from './session-access.ts'
-import { CLUSTER_NAME, type Operation, type ResourceType, WILDCARD } from './terms.ts'
 
 /** The principal of every bearer token. Its type keeps it apart from all users. */
 export const TOKEN_PRINCIPAL = 'Token:admin'

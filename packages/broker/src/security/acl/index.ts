@@ -1,18 +1,28 @@
 /** The ACL API that can be imported without loading the broker. */
-export { Authorizer, type Decision } from './authorizer.ts'
-export { type AclRule, ruleKey, ruleProblem } from './rule.ts'
-export { ANY_ACL_FILTER, aclsOf, creationOf, exactFilterOf } from './rule-requests.ts'
-export { RuleSet } from './rule-set.ts'
 export {
+  type AclRule,
+  ANY_ACL_FILTER,
   ANY_CODE,
+  Authorizer,
+  aclsOf,
   CLUSTER_NAME,
+  creationOf,
+  type Decision,
+  exactFilterOf,
+  lower,
   OPERATION_CODES,
   type Operation,
   PATTERN_CODES,
   PERMISSION_CODES,
+  principalOf,
   RESOURCE_CODES,
   type ResourceType,
+  RuleSet,
+  resourceText,
+  ruleKey,
+  ruleProblem,
+  ruleText,
+  verdictText,
   WILDCARD,
   wordOf
-} from './terms.ts'
-export { lower, principalOf, resourceText, ruleText, verdictText } from './words.ts'
+} from '@streambus/admin/acl'

@@ -1,8 +1,8 @@
 // Caches the authorization decisions of one connection until an ACL changes.
+
+import type { Authorizer, Decision, Operation, ResourceType } from '@streambus/admin/acl'
 import type { Access } from '../access.ts'
 import type { Session } from '../session.ts'
-import type { Authorizer, Decision } from './authorizer.ts'
-import type { Operation, ResourceType } from './terms.ts'
 
 /** What is remembered of a connection. Its client chooses the names, so there has to be an end. */
 const DECISIONS_MAX = 10_000

@@ -8,24 +8,22 @@ import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import { clientListeners } from '../../cluster-view/client-listeners.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { Config } from '../../config/load.ts'
-import type { ConfigValues } from '../../config/schema.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { Groups } from '../../coordinator/group/groups.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import { currentConfigs } from '../../handlers/current-configs.ts'
 import { consoleAccess } from '../../http/console/access.ts'
+import type { AdminParts, ConsoleAdminOptions } from '../../http/console/admin-tasks.ts'
 import { restrictedSources } from '../../http/console/authorization.ts'
-import { commitOffsets, committedOffsets } from '../../http/console/offsets.ts'
+import { abortTransaction, commitOffsets, committedOffsets } from '../../http/console/coordinator-requests.ts'
 import { consoleQueues } from '../../http/console/queues.ts'
 import { ConsoleLogs } from '../../http/console/record-store.ts'
-import { abortTransaction } from '../../http/console/transactions.ts'
 import type { CheckReport, Health } from '../../http/health.ts'
 import type { MountedApi, MountedRequest } from '../../http/mounted.ts'
-import type { AuditEvents } from '../../observability/audit-events.ts'
-import { clientText, type Log } from '../../observability/log.ts'
+import { clientText } from '../../observability/log.ts'
 import type { HttpAccess } from '../../security/acl/http-access.ts'
-import { type AdminParts, type ConsoleAdminOptions, handleConsoleAdmin, isConsoleAdminPath } from './console-admin.ts'
+import { authorizerOf } from './access.ts'
 import type { DataAccess } from './data-access.ts'
 import type { SchemaService } from './schemas.ts'
 
@@ -41,11 +39,8 @@ export interface RunningParts extends AdminParts {
 }
 
 export interface WebConsoleOptions extends ConsoleAdminOptions {
-  readonly settings: () => ConfigValues
   readonly config: Config
   readonly clock: Clock
-  readonly log: Log
-  readonly audit: AuditEvents | null
   readonly view: BrokerView
   readonly cluster: ClusterView
   readonly health: Health
@@ -73,8 +68,8 @@ export class WebConsole {
       bodyBytesMax: BODY_BYTES_MAX,
       owns: path => path.startsWith('/console/'),
       handle: async request =>
-        isConsoleAdminPath(request.path)
-          ? handleConsoleAdmin(options, request)
+        request.path.startsWith('/console/api/admin/')
+          ? (await import('../../http/console/admin-tasks.ts')).handleConsoleAdmin(options, request)
           : (await this.#apiFor(request)).handle(request),
       refuse: (status, message) => {
         const text = JSON.stringify({ message })
@@ -138,7 +133,8 @@ export class WebConsole {
       recordsRead: (caller, topic) => this.#options.audit?.consoleRead(caller, topic),
       access: () => {
         const image = this.#options.running()?.controller.image
-        return image === undefined ? null : consoleAccess(this.#options.config.values, image)
+        const { values } = this.#options.config
+        return image === undefined ? null : consoleAccess(values, image, authorizerOf(values, image.acls))
       },
       topicSettings: (own, name) =>
         this.#configs()?.describeTopic(own, this.#options.running()?.controller.image.topicByName(name)) ?? []

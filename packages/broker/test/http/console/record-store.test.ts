@@ -1,7 +1,8 @@
 // The ACLs are checked for each operation, not once per request, so that a new DENY ends a live tail or a redrive.
+
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { committedOffsets } from '../../../src/http/console/offsets.ts'
+import { committedOffsets } from '../../../src/http/console/coordinator-requests.ts'
 import { ConsoleLogs } from '../../../src/http/console/record-store.ts'
 import type { HttpAccess } from '../../../src/security/acl/http-access.ts'
 

@@ -1,10 +1,15 @@
 // Rights by access rules, held against a plain list of the rules.
+
+import {
+  type AclRule,
+  Authorizer,
+  type Operation,
+  type ResourceType,
+  RuleSet,
+  type Subject
+} from '@streambus/admin/acl'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Authorizer, type Subject } from '../../../src/security/acl/authorizer.ts'
-import type { AclRule } from '../../../src/security/acl/rule.ts'
-import { RuleSet } from '../../../src/security/acl/rule-set.ts'
-import type { Operation, ResourceType } from '../../../src/security/acl/terms.ts'
 
 const PRINCIPALS = ['User:ann', 'User:bob', 'User:root']
 const HOSTS = ['10.0.0.1', '10.0.0.2']

@@ -1,7 +1,5 @@
+import { type AclRule, Authorizer, RuleSet } from '@streambus/admin/acl'
 import { expect, test } from 'vitest'
-import { Authorizer } from '../../../src/security/acl/authorizer.ts'
-import type { AclRule } from '../../../src/security/acl/rule.ts'
-import { RuleSet } from '../../../src/security/acl/rule-set.ts'
 import { accessBy } from '../../../src/security/acl/session-access.ts'
 import type { Session } from '../../../src/security/session.ts'
 

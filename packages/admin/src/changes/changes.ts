@@ -1,0 +1,167 @@
+// The administrative changes that the console can request, their previews, and the progress of reassignments.
+
+/** The words are those of Kafka's enums: `TOPIC`, `PREFIXED`, `DESCRIBE_CONFIGS`, `DENY`. */
+export interface Acl {
+  readonly resourceType: string
+  readonly resourceName: string
+  readonly patternType: string
+  readonly principal: string
+  readonly host: string
+  readonly operation: string
+  readonly permission: string
+}
+
+/** A null name is the default entity. A missing name is not part of the entity. */
+export interface QuotaEntity {
+  readonly user?: string | null
+  readonly clientId?: string | null
+}
+
+export interface SchemaReference {
+  readonly name: string
+  readonly subject: string
+  readonly version: number
+}
+
+type Pairs<Value> = readonly (readonly [name: string, value: Value])[]
+
+/** The arguments of each kind of change. No change contains a password. */
+export interface ChangeArguments {
+  /** Null: the broker's default. */
+  readonly 'create-topic': {
+    readonly topic: string
+    readonly partitions: number | null
+    readonly replicationFactor: number | null
+    readonly configs: Pairs<string>
+  }
+  /** A null value removes the override. */
+  readonly 'alter-topic-configs': { readonly topic: string; readonly configs: Pairs<string | null> }
+  /** `partitions` is the new total. */
+  readonly 'add-partitions': { readonly topic: string; readonly partitions: number }
+  readonly 'delete-topic': { readonly topic: string }
+  readonly 'create-acls': Omit<Acl, 'operation'> & { readonly operations: readonly string[] }
+  readonly 'delete-acl': Acl
+  readonly 'set-password': { readonly user: string; readonly isNew: boolean }
+  readonly 'delete-user': { readonly user: string }
+  /** `limits` replaces all quotas of the entity. `removed` is set by the preview: the quotas that this drops. */
+  readonly 'set-quotas': {
+    readonly entity: QuotaEntity
+    readonly limits: Pairs<number>
+    readonly removed?: readonly string[]
+  }
+  readonly 'register-schema': {
+    readonly subject: string
+    readonly schemaType: string
+    readonly schema: string
+    readonly references: readonly SchemaReference[]
+  }
+  /** A null subject is the registry's default. A null level removes the override. */
+  readonly 'set-compatibility': { readonly subject: string | null; readonly level: string | null }
+  /** A soft delete. Null: all versions. */
+  readonly 'delete-schema': { readonly subject: string; readonly version: number | null }
+  /** No topics: all. Without a replication factor and brokers, replicas are spread evenly over the live brokers. */
+  readonly reassign: {
+    readonly topics: readonly string[]
+    readonly replicationFactor: number | null
+    readonly brokers: readonly number[] | null
+  }
+  /** No topics: all. */
+  readonly 'cancel-reassignment': { readonly topics: readonly string[] }
+  /** Null removes the throttle. */
+  readonly 'set-throttle': { readonly bytesPerSecond: number | null }
+}
+
+export type ChangeKind = keyof ChangeArguments
+export type ChangeOf<Kind extends ChangeKind> = { readonly kind: Kind } & ChangeArguments[Kind]
+export type AdminChange = { readonly [Kind in ChangeKind]: ChangeOf<Kind> }[ChangeKind]
+
+/** Null: there is no value before, or none after. */
+export interface Difference {
+  readonly name: string
+  readonly before: string | null
+  readonly after: string | null
+}
+
+export interface ChangeDescription {
+  /** With defaults resolved and no-ops removed: the change to apply, and to print as a command. */
+  readonly change: AdminChange
+  readonly differences: readonly Difference[]
+  /** Risks, such as data loss or reduced durability. */
+  readonly warnings: readonly string[]
+  /** The user must type this text before the change can be applied. */
+  readonly confirmation?: string
+  /** The data that the change deletes or copies. It grows with traffic, so it does not make a preview stale. */
+  readonly volume?: Volume
+}
+
+export interface Volume {
+  readonly action: 'delete' | 'copy'
+  /** A lower bound if `unknownPartitions` is not 0. */
+  readonly bytes: number
+  readonly unknownPartitions: number
+}
+
+export interface Preview extends ChangeDescription {
+  /** With those that `differences` leaves out. */
+  readonly differenceCount: number
+  /** Identifies the change together with the state that it was planned on. */
+  readonly fingerprint: string
+  /** This broker's address, for the command. */
+  readonly bootstrap: string
+}
+
+export interface ApplyRequest {
+  readonly change: AdminChange
+  readonly fingerprint: string
+  /** For `set-password`. */
+  readonly password?: string
+}
+
+export interface Applied {
+  readonly message: string
+}
+
+export interface Reassignment {
+  readonly topic: string
+  readonly partition: number
+  readonly from: readonly number[]
+  readonly to: readonly number[]
+  /** Bytes that the new replicas have, and need. Null: a broker did not report its replica. */
+  readonly progress: { readonly copied: number; readonly total: number } | null
+}
+
+export interface ReassignmentList {
+  readonly reassignments: readonly Reassignment[]
+  /** With those that `reassignments` leaves out. */
+  readonly total: number
+  /** Bytes per second and broker. Null: unthrottled. */
+  readonly throttle: number | null
+  readonly missingBrokers: readonly number[]
+}
+
+export interface Plan extends ChangeDescription {
+  /** State that the change depends on and `differences` does not show, such as a topic id. */
+  readonly basis?: unknown
+  /** Resolves with a message for the user. Rejects with ChangeRejected. */
+  apply(password: string): Promise<string>
+}
+
+/** The broker's side, on behalf of one caller. The methods reject with ChangeRejected. */
+export interface AdminTasks {
+  readonly bootstrap: string
+  /** `isPreview`: also send a validate-only request, where the Kafka API has one. */
+  plan(change: AdminChange, isPreview: boolean): Promise<Plan>
+  /** Null: of all topics. */
+  reassignments(topic: string | null): Promise<ReassignmentList>
+}
+
+/** The message is shown to the user. */
+export class ChangeRejected extends Error {
+  /** HTTP status. */
+  readonly status: number
+
+  constructor(message: string, status = 422) {
+    super(message)
+    this.status = status
+  }
+}

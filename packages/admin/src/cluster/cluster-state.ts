@@ -1,0 +1,166 @@
+// Reads a cluster's brokers, partitions, reassignments and metadata quorum.
+
+import { check } from '@streambus/client'
+import { describeClusterApi, describeLogDirsApi, listPartitionReassignmentsApi, metadataApi } from '@streambus/protocol'
+import { type ClusterClient, WireError } from '@streambus/wire-client'
+import type { Sender } from '../requests/sender.ts'
+import { isInternalTopic } from '../requests/topics.ts'
+import { type QuorumState, quorumError, readQuorum, unreachableVoters } from './quorum.ts'
+
+export interface BrokerState {
+  readonly id: number
+  readonly host: string
+  readonly port: number
+  readonly rack: string | null
+  readonly isThere: boolean
+}
+
+export interface PartitionState {
+  readonly topic: string
+  readonly index: number
+  readonly isInternal: boolean
+  /** −1: none. */
+  readonly leader: number
+  readonly replicas: readonly number[]
+  readonly inSync: readonly number[]
+}
+
+export interface MoveState {
+  readonly topic: string
+  readonly index: number
+  readonly adding: readonly number[]
+  readonly removing: readonly number[]
+}
+
+/** A replica that its broker reports as offline. */
+export interface DamagedReplica {
+  readonly topic: string
+  readonly index: number
+  readonly broker: number
+}
+
+export interface ClusterState {
+  readonly clusterId: string
+  readonly brokers: readonly BrokerState[]
+  /** Sorted by topic and partition. */
+  readonly partitions: readonly PartitionState[]
+  readonly moves: readonly MoveState[]
+  /** Undefined if there are none. */
+  readonly damaged?: readonly DamagedReplica[]
+  /** Null if the cluster does not support DescribeQuorum. */
+  readonly quorum: QuorumState | null
+  /** Voters that cannot be reached; probed only while the quorum has no leader. */
+  readonly unreachable?: readonly number[]
+}
+
+const DESCRIBE_ALL_BROKERS = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true }
+
+export function nameOf({ topic, index }: { readonly topic: string; readonly index: number }): string {
+  return `${topic}-${index}`
+}
+
+/** Throws BrokerError. */
+export async function describeCluster(cluster: ClusterClient) {
+  const response = await cluster.sendToAny(describeClusterApi, DESCRIBE_ALL_BROKERS)
+  check('cluster', response)
+  const brokers = response.brokers.map(({ brokerId: id, host, port, rack, isFenced }): BrokerState => {
+    return { id, host, port, rack, isThere: !isFenced }
+  })
+  return { clusterId: response.clusterId, controllerId: response.controllerId, brokers }
+}
+
+/** Throws BrokerError. */
+export async function readClusterState(cluster: ClusterClient): Promise<ClusterState> {
+  const { clusterId, brokers } = await describeCluster(cluster)
+  const { topics } = await cluster.retry(() => cluster.metadata(null))
+  const partitions = topics.flatMap(({ name, partitions: own }) =>
+    own.map(({ partitionIndex: index, leaderId: leader, replicaNodes: replicas, isrNodes: inSync }) => {
+      return { topic: name ?? '', index, leader, replicas, inSync, isInternal: isInternalTopic(name ?? '') }
+    })
+  )
+  const quorum = await readQuorum(cluster)
+  return {
+    clusterId,
+    brokers: brokers.toSorted((a, b) => a.id - b.id),
+    partitions: partitions.toSorted((a, b) => compare(a.topic, b.topic) || a.index - b.index),
+    moves: await readMoves(cluster),
+    damaged: await readDamaged(cluster, brokers),
+    quorum,
+    unreachable: quorum !== null && quorum.leaderId < 0 ? await unreachableVoters(cluster, quorum) : []
+  }
+}
+
+/** Ids of fenced brokers; empty for older Apache Kafka versions, which do not report them. */
+export async function readAway(sender: Pick<Sender, 'send'>): Promise<readonly number[]> {
+  try {
+    const { brokers } = await sender.send(describeClusterApi, DESCRIBE_ALL_BROKERS)
+    return brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) => brokerId)
+  } catch (error) {
+    if (error instanceof WireError && error.failure === 'unsupported') return []
+    throw error
+  }
+}
+
+export async function readMoves(cluster: ClusterClient): Promise<readonly MoveState[]> {
+  const answer = await cluster.sendToAny(listPartitionReassignmentsApi, { topics: null })
+  check('reassignments', answer)
+  return answer.topics.flatMap(({ name: topic, partitions }) =>
+    partitions.map(({ partitionIndex: index, addingReplicas: adding, removingReplicas: removing }) => {
+      return { topic, index, adding, removing }
+    })
+  )
+}
+
+/** Each broker reports only its own offline replicas. Unresponsive brokers are skipped. */
+async function readDamaged(
+  cluster: ClusterClient,
+  brokers: readonly BrokerState[]
+): Promise<readonly DamagedReplica[]> {
+  const there = brokers.filter(({ isThere }) => isThere)
+  if (there.length < 2) return []
+  const read = async ({ id: broker }: BrokerState): Promise<DamagedReplica[]> => {
+    const { topics } = await (await cluster.node(broker)).send(metadataApi, { topics: null })
+    return topics.flatMap(({ name, partitions }) =>
+      partitions
+        .filter(({ offlineReplicas }) => offlineReplicas.includes(broker))
+        .map(({ partitionIndex: index }) => ({ topic: name ?? '', index, broker }))
+    )
+  }
+  return (await Promise.all(there.map(broker => read(broker).catch(() => [])))).flat()
+}
+
+/** A replica's size on disk in bytes; `ifUnknown`, by default 0, if its broker has not reported it. */
+export type ReplicaSizes = (
+  partition: { readonly topic: string; readonly index: number },
+  broker: number,
+  ifUnknown?: number
+) => number
+
+/** Unresponsive brokers are skipped. */
+export async function readSizes(cluster: ClusterClient, brokers: readonly BrokerState[]): Promise<ReplicaSizes> {
+  const sizes = new Map<string, number>()
+  const there = brokers.filter(({ isThere }) => isThere)
+  const read = async ({ id }: BrokerState): Promise<void> => {
+    const { results } = await (await cluster.node(id)).send(describeLogDirsApi, { topics: null })
+    for (const { topics } of results) {
+      for (const { name: topic, partitions } of topics) {
+        for (const { partitionIndex: index, partitionSize, isFutureKey } of partitions) {
+          if (!isFutureKey) sizes.set(`${nameOf({ topic, index })} ${id}`, partitionSize)
+        }
+      }
+    }
+  }
+  await Promise.all(there.map(broker => read(broker).catch(() => {})))
+  return (partition, broker, ifUnknown = 0) => sizes.get(`${nameOf(partition)} ${broker}`) ?? ifUnknown
+}
+
+function compare(a: string, b: string): number {
+  return a < b ? -1 : Number(a > b)
+}
+
+/** Throws BrokerError without a metadata quorum, because the state is then stale. A dry run needs no quorum. */
+export async function readLedCluster(cluster: ClusterClient, isDryRun = false): Promise<ClusterState> {
+  const error = isDryRun ? null : await quorumError(cluster)
+  if (error !== null) throw error
+  return readClusterState(cluster)
+}

@@ -1,0 +1,124 @@
+// Plans and runs preferred and unclean leader elections.
+
+import { check } from '@streambus/client'
+import { type ElectLeadersResponse, Errors, electLeadersApi, errorByCode } from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
+import {
+  type BrokerState,
+  nameOf,
+  type PartitionState,
+  type ReplicaSizes,
+  readClusterState,
+  readLedCluster,
+  readSizes
+} from './cluster-state.ts'
+import { lastOnes } from './diagnose-cluster.ts'
+import { describeFeatures, LOG_COMPARISON_LEVEL, type SoftwareIdentity } from './features.ts'
+
+export interface Elected {
+  readonly partition: string
+  /** −1: none. */
+  readonly leader: number
+  /** Null if the election succeeded. */
+  readonly problem: string | null
+}
+
+const PREFERRED = 0
+const UNCLEAN = 1
+
+/** Selects the partitions of `topics`, or of all topics if it is empty, that need an election. Throws BrokerError. */
+export async function planElection(
+  cluster: ClusterClient,
+  software: SoftwareIdentity,
+  topics: readonly string[],
+  isUnclean: boolean
+) {
+  for (const topic of topics) await cluster.topic(topic)
+  const state = await readLedCluster(cluster)
+  const isChosen = ({ topic }: { readonly topic: string }): boolean => topics.length === 0 || topics.includes(topic)
+  // These partitions have a live leader, so an election does not apply to them.
+  const unreadable = isUnclean ? lastOnes(state).filter(isChosen) : []
+  const names = new Set(unreadable.map(nameOf))
+  const selected = state.partitions
+    .filter(partition => isChosen(partition) && !names.has(nameOf(partition)))
+    .filter(({ leader, replicas }) => (isUnclean ? leader < 0 : leader !== replicas[0]))
+  const isChecked = isUnclean && selected.length > 0
+  const problems = isChecked
+    ? await findEmptyCandidates(cluster, software, state.brokers, selected)
+    : new Map<string, string>()
+  const refused = [...problems].map(([partition, problem]): Elected => ({ partition, leader: -1, problem }))
+  const due = selected.filter(partition => !problems.has(nameOf(partition)))
+  return { due, refused, unreadable }
+}
+
+export async function elect(
+  cluster: ClusterClient,
+  due: readonly { readonly topic: string; readonly index: number }[],
+  { isUnclean }: { readonly isUnclean: boolean }
+): Promise<readonly Elected[]> {
+  const topics = Map.groupBy(due, ({ topic }) => topic)
+  const topicPartitions = [...topics].map(([topic, own]) => ({ topic, partitions: own.map(({ index }) => index) }))
+  const electionType = isUnclean ? UNCLEAN : PREFERRED
+  const answer = await cluster.sendToAny(electLeadersApi, { electionType, topicPartitions })
+  check('election', answer)
+  cluster.forget()
+  const { partitions } = await readClusterState(cluster)
+  const leaders = new Map(partitions.map(partition => [nameOf(partition), partition.leader]))
+  return answer.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+    partitionResult.map(result => {
+      const partition = nameOf({ topic, index: result.partitionId })
+      return { partition, leader: leaders.get(partition) ?? -1, problem: problemOf(result) }
+    })
+  )
+}
+
+type Result = ElectLeadersResponse['replicaElectionResults'][number]['partitionResult'][number]
+
+function problemOf({ errorCode, errorMessage }: Result): string | null {
+  const isDone = errorCode === Errors.NONE.code || errorCode === Errors.ELECTION_NOT_NEEDED.code
+  return isDone ? null : (errorMessage ?? errorByCode(errorCode).message)
+}
+
+/** StreamBus's lowest metadata.version. Apache Kafka supports lower levels, and its levels have other meanings. */
+const FIRST_LEVEL = 25
+
+/**
+ * Finds the partitions for which an unclean election below metadata.version 26 would choose an empty replica. Returns
+ * the risk and a remedy by partition name.
+ */
+async function findEmptyCandidates(
+  cluster: ClusterClient,
+  software: SoftwareIdentity,
+  brokers: readonly BrokerState[],
+  offline: readonly PartitionState[]
+): Promise<ReadonlyMap<string, string>> {
+  const problems = new Map<string, string>()
+  const version = (await describeFeatures(cluster, software)).find(({ name }) => name === 'metadata.version')
+  if (version?.minLevel !== FIRST_LEVEL || version.level >= LOG_COMPARISON_LEVEL) return problems
+  const sizeOf = await readSizes(cluster, brokers)
+  for (const partition of offline) {
+    const problem = emptyCandidateProblem(partition, brokers, sizeOf)
+    if (problem !== null) problems.set(nameOf(partition), problem)
+  }
+  return problems
+}
+
+/** Without log comparison, the controller elects the first live replica. */
+function emptyCandidateProblem(
+  partition: PartitionState,
+  brokers: readonly BrokerState[],
+  sizeOf: ReplicaSizes
+): string | null {
+  const registered = partition.replicas.flatMap(id => brokers.find(broker => broker.id === id) ?? [])
+  const candidate = registered.find(({ isThere }) => isThere)
+  if (candidate === undefined || sizeOf(partition, candidate.id) > 0) return null
+  const risk = `below metadata.version ${LOG_COMPARISON_LEVEL}, broker ${candidate.id} would be elected although it reports no records`
+  const holder = registered.find(({ id }) => sizeOf(partition, id) > 0)
+  if (holder !== undefined) {
+    const raise = `run \`streambus feature set metadata.version=${LOG_COMPARISON_LEVEL}\`, which rules out a rollback`
+    return `${risk}, and broker ${holder.id} has some: ${raise}, or stop broker ${candidate.id} if the metadata quorum keeps its majority; then retry`
+  }
+  const silent = registered.filter(({ id }) => id !== candidate.id && sizeOf(partition, id, -1) < 0).map(({ id }) => id)
+  if (silent.length === 0) return null
+  return `${risk}, and broker ${silent.join(', ')} has not reported its replica: start or repair it, check your DESCRIBE permission on the cluster, or remove each permanently lost broker with \`streambus cluster leave ID --unclean\``
+}

@@ -1,0 +1,115 @@
+// Reads the state of the metadata quorum, detects a lost quorum, and explains how to recover from it.
+import { check } from '@streambus/client'
+import { type DescribeQuorumResponse, describeQuorumApi, Errors } from '@streambus/protocol'
+import { BrokerError, type ClusterClient, sleep, WireError } from '@streambus/wire-client'
+
+export interface QuorumMemberState {
+  readonly id: number
+  readonly directoryId: string
+  /** Lag in metadata log entries; null if unknown. */
+  readonly behind: number | null
+  /** Epoch milliseconds of the last fetch; −1 if unknown. */
+  readonly heardMs: number
+  readonly caughtUpMs: number
+}
+
+export interface QuorumState {
+  /** −1: none. */
+  readonly leaderId: number
+  readonly epoch: number
+  readonly highWatermark: number
+  readonly voters: readonly QuorumMemberState[]
+  /** Replicas of the metadata log that do not vote. */
+  readonly observers: readonly QuorumMemberState[]
+}
+
+type Partition = DescribeQuorumResponse['topics'][number]['partitions'][number]
+type Replica = Partition['currentVoters'][number]
+
+const METADATA = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }
+
+/** Null if DescribeQuorum is unsupported, as in Kafka before 3.0. Throws BrokerError. */
+export async function readQuorum(cluster: ClusterClient): Promise<QuorumState | null> {
+  try {
+    const answer = await cluster.sendToAny(describeQuorumApi, { topics: [METADATA] })
+    check('quorum', answer)
+    const partition = answer.topics[0]?.partitions[0]
+    if (partition === undefined) return null
+    check('quorum', partition)
+    return stateOf(partition)
+  } catch (error) {
+    if (error instanceof WireError && error.failure === 'unsupported') return null
+    throw error
+  }
+}
+
+function stateOf({ leaderId, leaderEpoch, highWatermark, currentVoters, observers }: Partition): QuorumState {
+  const end = currentVoters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? highWatermark
+  const memberOf = (replica: Replica): QuorumMemberState => ({
+    id: replica.replicaId,
+    directoryId: replica.replicaDirectoryId,
+    behind: replica.logEndOffset < 0 ? null : Math.max(0, end - replica.logEndOffset),
+    heardMs: replica.lastFetchTimestamp,
+    caughtUpMs: replica.lastCaughtUpTimestamp
+  })
+  const byId = (a: QuorumMemberState, b: QuorumMemberState): number => a.id - b.id
+  return {
+    leaderId,
+    epoch: leaderEpoch,
+    highWatermark,
+    voters: currentVoters.map(memberOf).toSorted(byId),
+    observers: observers.map(memberOf).toSorted(byId)
+  }
+}
+
+const ELECTION_MS_MAX = 10_000
+const POLL_MS = 200
+
+export interface ClusterFinding {
+  readonly problem: string
+  readonly wayOut: string
+}
+
+/** For a quorum without a leader. `unreachable` lists the brokers that this command could not connect to. */
+export function missingQuorum({ voters }: QuorumState, unreachable: readonly number[]): ClusterFinding {
+  const ids = voters.map(({ id }) => id)
+  const down = ids.filter(id => unreachable.includes(id))
+  const majority = Math.floor(ids.length / 2) + 1
+  const reachable = ids.length - down.length
+  if (reachable >= majority) {
+    return {
+      problem: `no metadata quorum: voters ${ids.join(', ')} have not elected a controller, although ${reachable} are reachable from here`,
+      wayOut: "check the network between the brokers (cluster.listener) and the brokers' logs"
+    }
+  }
+  const start = down.length === majority - reachable ? 'broker' : `at least ${majority - reachable} of brokers`
+  const lost = voters.map(({ directoryId }) => directoryId).join(',')
+  return {
+    problem: `no metadata quorum: ${reachable} of ${ids.length} voters reachable, ${majority} required (unreachable: broker ${down.join(', ')}), so topics, settings and leaders cannot change`,
+    wayOut: `start ${start} ${down.join(', ')}; if they are permanently lost, restart a surviving broker with --set cluster.voters.lost=${lost}`
+  }
+}
+
+/**
+ * The error for a lost quorum; null if there is an active controller, or the cluster has no DescribeQuorum. Waits for
+ * an election while a majority of the voters is reachable.
+ */
+export async function quorumError(cluster: ClusterClient): Promise<BrokerError | null> {
+  const { clock } = cluster
+  const deadlineMs = clock.monotonicMs() + ELECTION_MS_MAX
+  for (;;) {
+    const quorum = await readQuorum(cluster)
+    if (quorum === null || quorum.leaderId >= 0) return null
+    const unreachable = await unreachableVoters(cluster, quorum)
+    if (unreachable.length * 2 >= quorum.voters.length || clock.monotonicMs() > deadlineMs) {
+      const { problem, wayOut } = missingQuorum(quorum, unreachable)
+      return new BrokerError(Errors.NOT_CONTROLLER, 'the cluster', `the cluster has ${problem}; ${wayOut}`)
+    }
+    await sleep(clock, POLL_MS)
+  }
+}
+
+export async function unreachableVoters(cluster: ClusterClient, { voters }: QuorumState): Promise<number[]> {
+  const results = await Promise.allSettled(voters.map(({ id }) => cluster.node(id)))
+  return voters.filter((_, index) => results[index]?.status === 'rejected').map(({ id }) => id)
+}

@@ -1,0 +1,167 @@
+// Plans, starts and monitors partition reassignments.
+
+import { check } from '@streambus/client'
+import { alterPartitionReassignmentsApi } from '@streambus/protocol'
+import { type ClusterClient, sleep } from '@streambus/wire-client'
+import type { ChangeArguments } from '../changes/changes.ts'
+import { counted } from '../format.ts'
+import { ConfigResourceType, type ConfigUpdate } from '../requests/configs.ts'
+import { type Sender, viaAnyBroker } from '../requests/sender.ts'
+import {
+  type BrokerState,
+  type ClusterState,
+  type MoveState,
+  nameOf,
+  type ReplicaSizes,
+  readMoves,
+  readSizes
+} from './cluster-state.ts'
+import { type Candidate, type HeldPartition, type PlannedMove, planReplicas } from './replica-plan.ts'
+
+const MOVES_PER_REQUEST = 1_000
+const LOOK_MS = 500
+/** Interval between progress lines. */
+const SAY_MS = 5_000
+
+export interface ReassignmentPlan {
+  readonly moves: readonly PlannedMove[]
+  /** Bytes to replicate, by the sizes that brokers report. */
+  readonly bytes: number
+}
+
+export const REPLICATION_THROTTLE = 'follower.replication.throttled.rate'
+
+/** The part of the cluster state that determines a reassignment. */
+export interface Assignment {
+  readonly brokers: readonly Pick<BrokerState, 'id' | 'rack' | 'isThere'>[]
+  readonly partitions: readonly HeldPartition[]
+  readonly moves: readonly MoveState[]
+}
+
+export type ReassignmentOutcome =
+  | { readonly kind: 'planned'; readonly moves: readonly PlannedMove[] }
+  /** `position` is the index of the broker in the request. */
+  | { readonly kind: 'target-not-live'; readonly position: number; readonly liveIds: readonly number[] }
+  | { readonly kind: 'replica-down'; readonly brokerId: number }
+  | { readonly kind: 'too-few-brokers'; readonly brokerCount: number }
+
+/** Validates a reassignment request and computes the new replicas of each partition that changes. */
+export function planAssignment(state: Assignment, request: ChangeArguments['reassign']): ReassignmentOutcome {
+  const { topics, brokers: targetIds, replicationFactor } = request
+  const live = state.brokers.filter(({ isThere }) => isThere)
+  const liveIds = live.map(({ id }) => id)
+  const position = targetIds?.findIndex(id => !liveIds.includes(id)) ?? -1
+  if (position >= 0) return { kind: 'target-not-live', position, liveIds }
+  const names = new Set(topics)
+  const isChosen = ({ topic }: HeldPartition): boolean => names.size === 0 || names.has(topic)
+  // Without this check, the replicas of a broker that is only restarting would be moved.
+  const holders = new Set(state.partitions.filter(isChosen).flatMap(({ replicas }) => replicas))
+  const down = state.brokers.find(({ id, isThere }) => !isThere && holders.has(id))
+  if (targetIds === null && down !== undefined) return { kind: 'replica-down', brokerId: down.id }
+  const brokers = candidatesOf(live.filter(({ id }) => targetIds?.includes(id) ?? true))
+  if ((replicationFactor ?? 1) > brokers.length) return { kind: 'too-few-brokers', brokerCount: brokers.length }
+  const isSpread = replicationFactor === null && targetIds === null
+  const moves = planReplicas({ partitions: settled(state), isChosen, brokers, replicationFactor, isSpread })
+  return { kind: 'planned', moves }
+}
+
+export function candidatesOf(brokers: Assignment['brokers']): Candidate[] {
+  return brokers.map(({ id: nodeId, rack }) => ({ nodeId, rack }))
+}
+
+/** Adds the number of bytes that the new replicas must copy. */
+export async function withBytesToCopy(
+  cluster: ClusterClient,
+  state: ClusterState,
+  moves: readonly PlannedMove[]
+): Promise<ReassignmentPlan> {
+  const sizes = await readSizes(cluster, state.brokers)
+  let bytes = 0
+  for (const move of moves) {
+    const added = move.target.filter(id => !move.replicas.includes(id)).length
+    bytes += added * largest(sizes, move, move.replicas)
+  }
+  return { moves, bytes }
+}
+
+/** The assignment after all current reassignments complete. */
+export function settled({ partitions, moves }: Omit<Assignment, 'brokers'>): readonly HeldPartition[] {
+  const leaving = new Map(moves.map(move => [nameOf(move), move.removing]))
+  return partitions.map(partition => {
+    const removing = leaving.get(nameOf(partition)) ?? []
+    return { ...partition, replicas: partition.replicas.filter(id => !removing.includes(id)) }
+  })
+}
+
+export interface ReassignmentTarget {
+  readonly topic: string
+  readonly index: number
+  /** The new replicas. Null cancels the reassignment in progress. */
+  readonly target: readonly number[] | null
+}
+
+/** Partitions succeed or fail individually, so this returns the failed ones in addition to the response. */
+export async function alterReassignments(
+  sender: Sender,
+  targets: readonly ReassignmentTarget[],
+  options: { readonly timeoutMs?: number } = {}
+) {
+  const topics = [...Map.groupBy(targets, ({ topic }) => topic)].map(([name, own]) => ({
+    name,
+    partitions: own.map(({ index, target }) => ({ partitionIndex: index, replicas: target }))
+  }))
+  const response = await sender.send(alterPartitionReassignmentsApi, { topics, ...options })
+  const results = response.responses.flatMap(({ name, partitions }) =>
+    partitions.map(result => ({ ...result, name: `${name}-${result.partitionIndex}` }))
+  )
+  return { response, failures: results.filter(({ errorCode }) => errorCode !== 0) }
+}
+
+/** Throws BrokerError for the first rejected partition; the other partitions of its request have started. */
+export async function beginMoves(cluster: ClusterClient, targets: readonly ReassignmentTarget[]): Promise<void> {
+  for (let at = 0; at < targets.length; at += MOVES_PER_REQUEST) {
+    const batch = targets.slice(at, at + MOVES_PER_REQUEST)
+    const { response, failures } = await alterReassignments(viaAnyBroker(cluster), batch)
+    check('reassignments', response)
+    for (const failure of failures) check(`partition ${failure.name}`, failure)
+  }
+}
+
+/** The config update that sets the cluster-wide replication throttle. Null removes the throttle. */
+export function throttleUpdate(bytesPerSecond: number | null): ConfigUpdate {
+  const change = { name: REPLICATION_THROTTLE, value: bytesPerSecond?.toString() ?? null }
+  return { type: ConfigResourceType.broker, name: '', changes: [change] }
+}
+
+/** Resolves when the given reassignments are complete. */
+export async function untilMoved(
+  cluster: ClusterClient,
+  ours: readonly { readonly topic: string; readonly index: number }[],
+  onProgress: (message: string) => void
+): Promise<void> {
+  const names = new Set(ours.map(nameOf))
+  let saidMs = cluster.clock.monotonicMs()
+  for (;;) {
+    const left = (await readMoves(cluster)).filter(move => names.has(nameOf(move)))
+    if (left.length === 0) return
+    if (cluster.clock.monotonicMs() - saidMs >= SAY_MS) {
+      saidMs = cluster.clock.monotonicMs()
+      onProgress(`reassigned so far: ${names.size - left.length} of ${counted(names.size, 'partition')}`)
+    }
+    await sleep(cluster.clock, LOOK_MS)
+  }
+}
+
+/** The share (0 … 1) of the partition that its new replicas have copied. */
+export function shareCopied({ partitions }: ClusterState, sizes: ReplicaSizes, move: MoveState): number {
+  if (move.adding.length === 0) return 1
+  const { replicas = [] } = partitions.find(each => each.topic === move.topic && each.index === move.index) ?? {}
+  const whole = largest(sizes, move, replicas)
+  if (whole === 0) return 1
+  const copied = move.adding.reduce((sum, id) => sum + Math.min(whole, sizes(move, id)), 0)
+  return copied / (whole * move.adding.length)
+}
+
+function largest(sizes: ReplicaSizes, partition: { topic: string; index: number }, brokers: readonly number[]): number {
+  return brokers.reduce((most, id) => Math.max(most, sizes(partition, id)), 0)
+}

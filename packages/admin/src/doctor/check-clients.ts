@@ -1,0 +1,109 @@
+// `doctor` check: client versions with known problems, and requests that the broker cannot parse.
+import { formatCount } from '../format.ts'
+import { gauge, type Moment } from '../monitoring/metrics.ts'
+import { type Finding, listed, ok, warning, withoutMetrics } from './finding.ts'
+import type { Gathered } from './gathered.ts'
+import { problemsOf, type Sign, softwareOf } from './known-clients.ts'
+
+const CHECK = 'clients'
+/** The last ApiVersions version without a client software name. */
+const NAMELESS_VERSION_MAX = 2
+/** What KafkaJS reads only with a codec that the application registers. */
+const NEEDS_CODEC: ReadonlySet<string> = new Set(['snappy', 'lz4', 'zstd'])
+
+/** Checks connected client versions against known problems, and reports unsupported requests. */
+export function judgeClients({ admin }: Gathered): Finding[] {
+  const now = admin?.metrics.value?.after
+  if (!now) return [withoutMetrics(CHECK)]
+  const connected = (now.scrape.get('streambus_client_software_connections') ?? [])
+    .filter(({ labels, value }) => value > 0 && labels['name'] !== '')
+    .map(({ labels, value }) => ({ name: labels['name'] ?? '', version: labels['version'] ?? '', connections: value }))
+  const signs = signsOf(now)
+  const found = [
+    ...connected.flatMap(client => judgeSoftware(client, signs)),
+    ...judgeNameless(now),
+    ...judgeMisunderstood(now)
+  ]
+  if (found.length > 0) return found
+  const names = connected.map(({ name, version, connections }) => `${name} ${version} (${connections})`)
+  return [
+    ok(CHECK, names.length === 0 ? 'no client reports its software name' : `no known problems in ${listed(names)}`)
+  ]
+}
+
+interface ConnectedClient {
+  readonly name: string
+  readonly version: string
+  readonly connections: number
+}
+
+function judgeSoftware({ name, version, connections }: ConnectedClient, signs: ReadonlySet<Sign>): Finding[] {
+  const software = softwareOf(name, version)
+  if (software === null) return []
+  const who = `${name} ${version} (${formatCount(connections)} connections)`
+  return problemsOf(software, signs).map(({ problem, fixedIn, source }) =>
+    warning(CHECK, `${who}: ${problem} (${source})`, `upgrade ${software.library} to ${fixedIn}`)
+  )
+}
+
+function signsOf(now: Moment): ReadonlySet<Sign> {
+  const signs = new Set<Sign>()
+  if (requests(now, 'InitProducerId') > 0) signs.add('idempotence')
+  if (requests(now, 'ConsumerGroupHeartbeat') > 0) signs.add('consumer-protocol')
+  if (refused(now, 'unsupported_version') > 0) signs.add('unsupported-version')
+  return signs
+}
+
+/** KafkaJS and old clients report no software name, so their problems are inferred from other metrics. */
+function judgeNameless(now: Moment): Finding[] {
+  const nameless = requests(now, 'ApiVersions', version => version <= NAMELESS_VERSION_MAX)
+  if (nameless === 0) return []
+  const found: Finding[] = []
+  const codecs = (now.scrape.get('streambus_produce_batches_total') ?? [])
+    .filter(({ labels, value }) => value > 0 && NEEDS_CODEC.has(labels['codec'] ?? ''))
+    .map(({ labels }) => labels['codec'] ?? '')
+  if (codecs.length > 0) {
+    const what = `some clients report no software name and may be KafkaJS, which needs an extra codec to read the batches compressed with ${codecs.join(', ')} (tulios/kafkajs#1475)`
+    found.push(warning(CHECK, what, 'register the codecs in KafkaJS, or set compression.type=gzip'))
+  }
+  const outOfOrder = gauge(now, 'streambus_producer_out_of_order_total') ?? 0
+  if (outOfOrder > 0) {
+    const what = `${formatCount(outOfOrder)} batches arrived out of order, and some clients report no software name: idempotent KafkaJS producers before 2.0.0 cause this when they send concurrently (tulios/kafkajs#598)`
+    found.push(warning(CHECK, what, 'upgrade KafkaJS to 2.0.0 or later'))
+  }
+  return found
+}
+
+const MISUNDERSTOOD: Readonly<Record<string, readonly [found: string, wayOut: string]>> = {
+  malformed: ['were malformed', 'identify the client: TLS, HTTP or a port scanner on the Kafka port causes this'],
+  unknown_api: ['used an unsupported API', 'KNOWN-GAPS.md lists the unsupported APIs; the broker log names the client'],
+  unsupported_version: [
+    'used an unsupported API version',
+    'upgrade clients older than Kafka 2.1; the broker log names them'
+  ]
+}
+
+/** Uses counters since startup. */
+function judgeMisunderstood(now: Moment): Finding[] {
+  const found = Object.entries(MISUNDERSTOOD).flatMap(([reason, [what, wayOut]]) => {
+    const count = refused(now, reason)
+    return count === 0 ? [] : [warning(CHECK, `${formatCount(count)} requests since startup ${what}`, wayOut)]
+  })
+  const tooLong = gauge(now, 'streambus_connections_closed_total', ({ reason }) => reason === 'frame_size') ?? 0
+  if (tooLong === 0) return found
+  const what = `${formatCount(tooLong)} connections since startup were closed for an invalid frame size`
+  return [
+    ...found,
+    warning(CHECK, what, 'identify clients that use TLS or HTTP on this port, or exceed socket.request.max.bytes')
+  ]
+}
+
+function requests(now: Moment, api: string, isMeant: (version: number) => boolean = () => true): number {
+  const matching = (labels: Readonly<Record<string, string>>): boolean =>
+    labels['api'] === api && isMeant(Number(labels['version']))
+  return gauge(now, 'streambus_request_versions_total', matching) ?? 0
+}
+
+function refused(now: Moment, reason: string): number {
+  return gauge(now, 'streambus_request_parse_errors_total', labels => labels['reason'] === reason) ?? 0
+}

@@ -1,0 +1,143 @@
+// `doctor` check: whether the Kafka and admin ports respond, and whether they belong to the same cluster.
+
+import { formatAddress, WireError, type WireFailure } from '@streambus/wire-client'
+import { isLoopback } from '../monitoring/admin-http.ts'
+import { MetricsOffError } from '../monitoring/scrape.ts'
+import { type Finding, failed, judged, ok, skipped, warning } from './finding.ts'
+import type { AdminFacts, Gathered, HealthFacts, KafkaPort } from './gathered.ts'
+
+const SLOW_MS = 1_000
+
+/** Diagnosis and remedy for each connection failure. */
+const FAILURES: Partial<Record<WireFailure, readonly [found: string, wayOut: string]>> = {
+  refused: ['refuses connections: nothing is listening', 'start the broker, or set its address with -b HOST:PORT'],
+  unresolved: ['has a host name that cannot be resolved from here', 'check the spelling and the DNS'],
+  unreachable: ['is unreachable from here', 'check address, route and firewall'],
+  'connect-timeout': ['timed out on connect', 'check address, route and firewall (dropped packets cause a timeout)'],
+  'request-timeout': [
+    'accepts connections but does not respond to ApiVersions',
+    'check the broker log: the process may be paused or overloaded, or may not be a broker'
+  ],
+  'http-peer': ['is an HTTP port, not a Kafka port', 'use the port in `listeners` (default: 9092), not the admin port'],
+  'tls-peer': [
+    'is a TLS port',
+    'configure TLS: --command-config FILE, or -X security.protocol=SSL -X ssl.ca.location=ca.pem'
+  ],
+  'not-kafka': [
+    'does not speak Kafka: it closes the connection or sends an invalid response',
+    'use the port in `listeners` (default: 9092); a TLS listener also causes this'
+  ]
+}
+
+/** Diagnosis and remedy for an address that does not respond. */
+export function troubleOf(
+  error: Error,
+  { isTls }: Pick<KafkaPort, 'isTls'>
+): { readonly found: string; readonly wayOut: string } {
+  const known = isTls ? FAILURES['tls-peer'] : error instanceof WireError ? FAILURES[error.failure] : undefined
+  if (known === undefined) return { found: `does not respond: ${error.message}`, wayOut: 'check the broker log' }
+  return { found: known[0], wayOut: known[1] }
+}
+
+/** Checks that every bootstrap address speaks Kafka. One failure among several is only a warning. */
+export function judgeBootstrap(ports: readonly KafkaPort[]): Finding[] {
+  const isAnyReached = ports.some(({ answered }) => answered.error === null)
+  return ports.map(port => {
+    const { address, answered } = port
+    const where = formatAddress(address)
+    if (answered.error !== null) {
+      const { found, wayOut } = troubleOf(answered.error, port)
+      return (isAnyReached ? warning : failed)('kafka port', `${where} ${found}`, wayOut)
+    }
+    const took = `${Math.round(answered.value)} ms`
+    if (answered.value < SLOW_MS) return ok('kafka port', `${where} speaks Kafka, responded in ${took}`)
+    return warning(
+      'kafka port',
+      `${where} speaks Kafka, but connecting and ApiVersions took ${took} (expected below ${SLOW_MS} ms)`,
+      'check the event loop, CPU load and network'
+    )
+  })
+}
+
+/** Checks that the admin port responds, and reports the broker's health checks. */
+export function judgeHealth(admin: AdminFacts | null, missing: string | null = null): Finding[] {
+  if (admin === null)
+    return [skipped('admin port', `it ${missing ?? 'is skipped'}; checks that require metrics are skipped`)]
+  const where = formatAddress(admin.address)
+  const { health, metrics } = admin
+  if (health.error !== null) {
+    return [
+      failed('admin port', about(where, health.error), 'set it with --admin HOST:PORT, or skip it with --admin none')
+    ]
+  }
+  return [ok('admin port', `${where} responds`), ...judgeScrape(where, metrics.error), ...judgeChecks(health.value)]
+}
+
+function judgeScrape(where: string, error: Error | null): Finding[] {
+  if (error === null) return []
+  const found = about(`${where}/metrics`, error)
+  if (error instanceof MetricsOffError)
+    return [skipped('metrics', found, 'set metrics.enabled=true and restart the broker')]
+  return [failed('admin port', found, 'check the broker log')]
+}
+
+function judgeChecks({ status, checks }: HealthFacts): Finding[] {
+  const bad = checks.filter(check => check.status !== 'ok')
+  if (bad.length === 0) return [ok('health', `${status}: all ${checks.length} health checks pass`)]
+  return bad.map(({ name, status: state, message }) =>
+    judged('health', state === 'error' || message.startsWith('no metadata quorum') ? 'failed' : 'warning', {
+      found: `${name} is in state ${state}: ${message === '' ? 'no reason given' : message}`,
+      wayOut: 'check the broker log'
+    })
+  )
+}
+
+/** Checks that the admin port belongs to the cluster of --bootstrap. */
+export function judgeAdminIdentity({ admin, metadata }: Gathered): Finding[] {
+  const cluster = metadata?.value
+  const info = admin?.metrics.value?.after.scrape.get('streambus_broker_info')?.[0]?.labels
+  if (!admin || !cluster || info === undefined) return []
+  const where = formatAddress(admin.address)
+  const wayOut = "pass this cluster's admin port with --admin: all metric-based checks describe that port's broker"
+  if (cluster.clusterId !== null && info['cluster_id'] !== cluster.clusterId) {
+    const found = `${where} belongs to cluster ${info['cluster_id']}, but --bootstrap to cluster ${cluster.clusterId}`
+    return [failed('admin port', found, wayOut)]
+  }
+  if (cluster.brokers.some(({ id }) => String(id) === info['broker_id'])) return []
+  return [failed('admin port', `${where} belongs to broker ${info['broker_id']}, which is not in the metadata`, wayOut)]
+}
+
+/** The error message without its remedy, naming the address once. */
+function about(where: string, { message }: Error): string {
+  const text = message.split('; ')[0] ?? message
+  return text.includes(where) ? text : `${where}: ${text}`
+}
+
+/** Each port of the broker with its encryption and authentication. */
+export function judgeOpenPorts({ admin }: Gathered): Finding[] {
+  if (admin?.ports === undefined || admin.health.error !== null) return []
+  const ports = admin.ports.value ?? []
+  if (ports.length === 0) {
+    return [
+      skipped(
+        'open ports',
+        'the admin port does not list them',
+        'authenticate as a user with Describe permission on the cluster'
+      )
+    ]
+  }
+  return ports.map(port => {
+    const { name, host, encryption, authentication } = port
+    const found = `${name} ${formatAddress(port)}, encryption: ${encryption}, authentication: ${authentication}`
+    if (authentication !== 'none' || isLoopback(host)) return ok('open port', found)
+    return warning('open port', found, 'require authentication, or restrict network access (docs/SECURITY.md)')
+  })
+}
+
+/** Notes that the checks of one process do not cover the other brokers. */
+export function judgeScope({ admin, brokers }: Gathered): Finding[] {
+  if (admin === null || brokers.length < 2) return []
+  const found =
+    'health, limits, event loop, requests, clock and clients are checked only for the broker of the admin port'
+  return [skipped('other brokers', found, 'run `streambus doctor --admin HOST:PORT` for each of them')]
+}

@@ -1,0 +1,215 @@
+// `doctor` checks: disk space and errors, slow fsyncs, offline or under-replicated partitions, and the object store.
+import { formatBytes } from '../format.ts'
+import { gauge, type Moment } from '../monitoring/metrics.ts'
+import { type Finding, failed, listed, ok, skipped, warning } from './finding.ts'
+import type { BrokerFacts, Gathered, LogDirectoryFacts, RemoteFacts, Settings } from './gathered.ts'
+
+const CHECK = 'disk'
+/** The broker caps its two free-space thresholds at these shares, so that small disks stay writable. */
+const WARN_SHARE_MAX = 0.15
+const REFUSE_SHARE_MAX = 0.05
+/** The threshold for brokers without those settings, such as Apache Kafka. */
+const FREE_SHARE_MIN = 0.1
+const INODES_SHARE = { warning: 0.1, failed: 0.02 } as const
+const SYNC_SECONDS = { warning: 5, failed: 30 } as const
+const MAKE_ROOM = 'free disk space: shorten retention, delete topics, or enlarge the disk'
+
+/** Checks every broker's log directories, then the disk metrics of the admin port's broker. */
+export function judgeDisks({ brokers, admin }: Gathered): Finding[] {
+  const spaces = brokers.flatMap(broker => judgeBroker(broker))
+  const now = admin?.metrics.value?.after
+  const begun = (admin?.health.value?.newLogDirs ?? []).map(path =>
+    ok(CHECK, `${path} was empty at startup: if it should contain data, its disk was not mounted`)
+  )
+  const seen = spaces.length === 0 ? [skipped(CHECK, 'no broker responds')] : spaces
+  const paths = brokers.flatMap(({ logDirectories }) => logDirectories?.value?.map(({ path }) => path) ?? [])
+  return [...seen, ...begun, ...(now ? judgeMetrics(withPlaces(now, paths)) : [])]
+}
+
+/** Replaces the `log_dir` labels, which may be relative paths, with absolute ones. */
+function withPlaces(moment: Moment, paths: readonly string[]): Moment {
+  const placeOf = (name: string): string => {
+    const [place, other] = paths.filter(path => path.endsWith(`/${name.replace(/^(?:\.\/)+/, '')}`))
+    return /^([A-Za-z]:)?[\\/]/.test(name) || place === undefined || other !== undefined ? name : place
+  }
+  const scrape = new Map(
+    [...moment.scrape].map(([metric, samples]) => [
+      metric,
+      samples.map(({ labels, value }) => {
+        const { log_dir: name } = labels
+        return { labels: name === undefined ? labels : { ...labels, log_dir: placeOf(name) }, value }
+      })
+    ])
+  )
+  return { ...moment, scrape }
+}
+
+function judgeBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
+  if (logDirectories === null) return []
+  if (logDirectories.error !== null) {
+    return [skipped(CHECK, `DescribeLogDirs failed for broker ${id}: ${logDirectories.error.message}`)]
+  }
+  return logDirectories.value.map(directory =>
+    judgeSpace(`broker ${id}, ${directory.path}`, directory, settings?.value)
+  )
+}
+
+function judgeSpace(where: string, directory: LogDirectoryFacts, settings: Settings | null | undefined): Finding {
+  const { error, totalBytes, usableBytes } = directory
+  if (error !== null) {
+    const wayOut = 'mount or repair it and restart the broker, or accept the loss with log.dirs.lost'
+    return failed(CHECK, `${where} is offline (${error})`, wayOut)
+  }
+  if (totalBytes <= 0 || usableBytes < 0) return skipped(CHECK, `${where}: the broker does not report free space`)
+  const { warnBelow, refuseBelow } = limitsOf(totalBytes, settings)
+  const share = Math.round((usableBytes / totalBytes) * 100)
+  const found = `${where}: ${formatBytes(usableBytes)} of ${formatBytes(totalBytes)} free (${share} %)`
+  if (usableBytes < refuseBelow) {
+    return failed(CHECK, `${found}: writes are rejected below ${formatBytes(refuseBelow)}`, MAKE_ROOM)
+  }
+  if (usableBytes < warnBelow) {
+    const limit = refuseBelow > 0 ? `, and writes are rejected below ${formatBytes(refuseBelow)}` : ''
+    return warning(CHECK, `${found}: expected above ${formatBytes(warnBelow)}${limit}`, MAKE_ROOM)
+  }
+  return ok(CHECK, found)
+}
+
+/** In bytes. */
+function limitsOf(totalBytes: number, settings: Settings | null | undefined) {
+  const refuse = settings?.get('log.dir.free.refuse.bytes')
+  const warn = settings?.get('log.dir.free.warn.bytes')
+  if (refuse === undefined || warn === undefined) return { warnBelow: totalBytes * FREE_SHARE_MIN, refuseBelow: 0 }
+  const refuseBelow = Math.min(Number(refuse), totalBytes * REFUSE_SHARE_MAX)
+  // Warn near the rejection threshold even with log.dir.free.warn.bytes=0.
+  return { refuseBelow, warnBelow: Math.max(Math.min(Number(warn), totalBytes * WARN_SHARE_MAX), refuseBelow * 1.5) }
+}
+
+function judgeMetrics(now: Moment): Finding[] {
+  return [...judgeRefusals(now), ...judgeSyncs(now), ...judgeInodes(now), ...judgeErrors(now), ...judgeDamage(now)]
+}
+
+function judgeRefusals({ scrape }: Moment): Finding[] {
+  const refused = (scrape.get('streambus_log_dir_writes_refused') ?? []).filter(({ value }) => value === 1)
+  return refused.map(({ labels }) =>
+    failed(
+      CHECK,
+      `writes to ${labels['log_dir']} are being rejected (reason ${labels['reason']})`,
+      labels['reason'] === 'stall' ? 'check the device: fsync calls do not complete' : MAKE_ROOM
+    )
+  )
+}
+
+function judgeSyncs({ scrape }: Moment): Finding[] {
+  const running = scrape.get('streambus_log_dir_sync_running_seconds') ?? []
+  const slow = running.filter(({ value }) => value >= SYNC_SECONDS.warning)
+  const wayOut = 'check the device and its other users (iostat, dmesg)'
+  const stuck = slow.map(({ labels, value }) => {
+    const found = `${labels['log_dir']}: an fsync has been running for ${value.toFixed(1)} s (expected below ${SYNC_SECONDS.warning} s)`
+    return (value >= SYNC_SECONDS.failed ? failed : warning)(CHECK, found, wayOut)
+  })
+  const stalled = (scrape.get('streambus_log_dir_stalls_total') ?? []).filter(({ value }) => value > 0)
+  const past = stalled.map(({ labels, value }) =>
+    warning(CHECK, `${labels['log_dir']}: ${value} fsyncs exceeded log.dir.stall.warn.ms since startup`, wayOut)
+  )
+  return [...stuck, ...past]
+}
+
+function judgeInodes({ scrape }: Moment): Finding[] {
+  const free = new Map(
+    (scrape.get('streambus_log_dir_free_inodes') ?? []).map(({ labels, value }) => [labels['log_dir'], value])
+  )
+  return (scrape.get('streambus_log_dir_total_inodes') ?? []).flatMap(({ labels, value: total }) => {
+    const left = free.get(labels['log_dir'])
+    // Filesystems that allocate inodes dynamically report 0.
+    if (left === undefined || !(total > 0)) return []
+    const found = `${labels['log_dir']}: ${left} of ${total} inodes free`
+    if (left >= total * INODES_SHARE.warning) return [ok(CHECK, found)]
+    const judge = left < total * INODES_SHARE.failed ? failed : warning
+    return [
+      judge(CHECK, `${found} (expected above 10 %)`, 'delete small files on that filesystem, or use larger segments')
+    ]
+  })
+}
+
+function judgeErrors({ scrape }: Moment): Finding[] {
+  const errors = (scrape.get('streambus_storage_errors_total') ?? []).filter(({ value }) => value > 0)
+  return errors.map(({ labels, value }) =>
+    warning(
+      CHECK,
+      `${labels['op']} failed ${value} times with ${labels['code']} since startup`,
+      'check the device (dmesg) and the broker log'
+    )
+  )
+}
+
+function judgeDamage(now: Moment): Finding[] {
+  const damaged = gauge(now, 'streambus_log_corruptions_total') ?? 0
+  if (damaged === 0) return []
+  const wayOut =
+    'the broker log names the files; run `streambus verify-log DIRECTORY` on the stopped broker for details'
+  return [warning(CHECK, `corruption was detected ${damaged} times since startup`, wayOut)]
+}
+
+/** Reports offline and under-replicated partitions. */
+export function judgePartitions({ metadata, admin }: Gathered): Finding[] {
+  const partitions = metadata?.value?.partitions
+  if (partitions === undefined) return [skipped('partitions', 'metadata is unavailable')]
+  const leaderless = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
+  const lagging = partitions.filter(({ inSync, replicas }) => inSync < replicas).map(({ name }) => name)
+  const now = admin?.metrics.value?.after
+  const offline = now ? (gauge(now, 'streambus_offline_partitions') ?? 0) : 0
+  const found: Finding[] = []
+  if (leaderless.length > 0) {
+    found.push(
+      failed('partitions', `offline (no leader): ${listed(leaderless)}`, 'start the brokers that host their replicas')
+    )
+  }
+  if (offline > 0) {
+    const wayOut = 'the broker log has the cause; corrupt files are quarantined, never deleted'
+    found.push(
+      failed(
+        'partitions',
+        `${offline} are offline on the broker: they are corrupt, or their directory is missing`,
+        wayOut
+      )
+    )
+  }
+  if (lagging.length > 0) {
+    found.push(
+      warning('partitions', `under-replicated: ${listed(lagging)}`, 'start or repair the brokers that are out of sync')
+    )
+  }
+  return found.length > 0 ? found : [ok('partitions', `all ${partitions.length} have a leader and a full ISR`)]
+}
+
+const STORE_CHECK = 'object store'
+const STORE_REMEDY =
+  'correct it; a broker checks again within a minute, but reads its URL and environment only at startup'
+
+/** Reports each broker's own probe of the object store, because only the broker has the credentials. */
+export function judgeRemote({ admin }: Gathered): Finding[] {
+  const remote = admin?.remote
+  // `judgeHealth` reports an unreachable admin port.
+  if (remote === undefined || admin?.health.error !== null) return []
+  if (remote.error !== null) return [skipped(STORE_CHECK, remote.error.message)]
+  return remote.value === null ? [] : judgeStoreProbes(remote.value)
+}
+
+function judgeStoreProbes({ url, brokers, missingBrokers }: RemoteFacts): Finding[] {
+  const findings = [...Map.groupBy(brokers, ({ state, problem }) => `${state} ${problem}`).values()].map(group => {
+    const { state, problem } = group[0] as RemoteFacts['brokers'][number]
+    const who = named(group.map(({ id }) => id))
+    if (state === 'usable') return ok(STORE_CHECK, `${url ?? 'the store'} passed the probe of ${who}`)
+    if (state === 'checking') return skipped(STORE_CHECK, `the probe of ${who} has not finished`, 'run doctor again')
+    const found = `${who}: ${problem ?? `the store is unusable (${state})`}`
+    // The metadata keeps the store's id after the URL has been removed on purpose.
+    if (state === 'unconfigured') return warning(STORE_CHECK, found, 'set remote.storage.url and restart the broker')
+    return failed(STORE_CHECK, found, STORE_REMEDY)
+  })
+  if (missingBrokers.length === 0) return findings
+  return [...findings, skipped(STORE_CHECK, `${named(missingBrokers)} did not respond`)]
+}
+
+function named(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'broker' : 'brokers'} ${listed(ids.map(String))}`
+}

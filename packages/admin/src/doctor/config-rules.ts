@@ -1,0 +1,195 @@
+// Rules that find unsafe values in a broker's settings.
+import { isLoopback } from '../monitoring/admin-http.ts'
+import type { Settings } from './gathered.ts'
+
+/** An unsafe setting. */
+export interface Danger {
+  readonly state: 'warning' | 'failed'
+  readonly found: string
+  readonly wayOut: string
+}
+
+/** Security protocols that can authenticate clients. */
+const AUTHENTICATES = /^(SSL|SASL_.*)$/
+
+type Rule = (settings: Settings) => Danger | null
+
+const MINUTE_MS = 60_000
+/** The Java client closes idle connections after 9 minutes; the broker's timeout should be longer. */
+const IDLE_MS_MIN = 9 * MINUTE_MS
+/** The default session.timeout.ms of Java and librdkafka. */
+const SESSION_MS = 45_000
+const DAY_MINUTES = 24 * 60
+const NEVER = '-1'
+
+/** Rules that apply to both a file and a running broker. Missing settings are not checked. */
+const RULES: readonly Rule[] = [
+  openListeners,
+  openAdmin,
+  flushPolicy,
+  autoCreate,
+  retention,
+  replication,
+  sizes,
+  is('unclean.leader.election.enable', 'true', 'a replica that lacks acknowledged writes may become leader', 'false'),
+  is('log.cleaner.enable', 'false', 'compacted topics, including __consumer_offsets, grow without limit', 'true'),
+  is('log.cleanup.policy', '', 'no records are ever deleted', 'delete or compact'),
+  is(
+    'log.dir.free.refuse.bytes',
+    '0',
+    'writes are rejected only once the disk is completely full',
+    '1073741824 (1 GiB)'
+  ),
+  is(
+    'log.dir.stall.exit.ms',
+    '0',
+    'a broker with a stalled disk keeps running, so its partitions do not fail over',
+    '60000'
+  ),
+  temporaryDirectory,
+  idleConnections,
+  sessions,
+  offsetsRetention,
+  lostDirectories
+]
+
+/** All unsafe settings. Pure. */
+export function dangersOf(settings: Settings): Danger[] {
+  return RULES.map(rule => rule(settings)).filter(danger => danger !== null)
+}
+
+function is(name: string, value: string, consequence: string, better: string): Rule {
+  return settings =>
+    settings.get(name) === value ? warn(`${name}=${value}: ${consequence}`, `set it to ${better}`) : null
+}
+
+function openListeners(settings: Settings): Danger | null {
+  const listeners = settings.get('listeners') ?? ''
+  const protocols = new Map(
+    (settings.get('listener.security.protocol.map') ?? '').split(',').map(entry => {
+      const [name = '', protocol = ''] = entry.split(':').map(part => part.trim().toUpperCase())
+      return [name, protocol]
+    })
+  )
+  const isOpen = listenersOf(listeners).some(({ name, host }) => {
+    return !isLoopback(host) && !AUTHENTICATES.test(protocols.get(name) ?? name)
+  })
+  if (!isOpen) return null
+  const found = `listeners=${listeners}: unauthenticated clients can read and write all data`
+  return warn(found, 'require authentication, or restrict network access (firewall, loopback)')
+}
+
+function openAdmin(settings: Settings): Danger | null {
+  const listener = settings.get('admin.listener') ?? 'none'
+  const host = /^(?:https?:\/\/)?\[?(.*?)\]?:\d+\/?$/i.exec(listener)?.[1]
+  const hasUsers = (settings.get('admin.users') ?? '') !== ''
+  if (host === undefined || isLoopback(host) || hasUsers) return null
+  const found = `admin.listener=${listener}: unauthenticated clients can read metrics and use the admin API`
+  return warn(found, 'set admin.users, or restrict access to the monitoring network')
+}
+
+function flushPolicy(settings: Settings): Danger | null {
+  if (settings.get('log.flush.policy') !== 'os') return null
+  const everyMs = Number(settings.get('log.flush.interval.ms') ?? Number.POSITIVE_INFINITY)
+  const bound = everyMs < MINUTE_MS ? `up to ${everyMs} ms of writes` : 'up to 30 s of writes in the page cache'
+  const found = `log.flush.policy=os: acks=all is acknowledged before fsync, so a power loss can lose ${bound}`
+  return warn(found, 'set it to synced, unless you accept that loss')
+}
+
+/** Enabled by default, which suits development. */
+function autoCreate(settings: Settings): Danger | null {
+  const environment = settings.get('environment') ?? 'development'
+  if (settings.get('auto.create.topics.enable') !== 'true' || environment === 'development') return null
+  const found = `auto.create.topics.enable=true in environment ${environment}: a misspelled name creates a topic`
+  return warn(found, 'set it to false and create topics explicitly')
+}
+
+/** The first of the three settings that is set takes precedence, as in Kafka. */
+function retention(settings: Settings): Danger | null {
+  const names = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours']
+  const name = names.find(each => (settings.get(each) ?? '') !== '')
+  const time = name === undefined ? null : settings.get(name)
+  const bytes = settings.get('log.retention.bytes')
+  const isDeleted = (settings.get('log.cleanup.policy') ?? 'delete').includes('delete')
+  if (!isDeleted) return null
+  if (time === '0')
+    return warn(`${name}=0: records are deleted as soon as their segment rolls`, 'set it to the retention you need')
+  if (bytes === '0') {
+    return warn(
+      'log.retention.bytes=0: records are deleted as soon as their segment rolls',
+      'set it to -1 for no limit'
+    )
+  }
+  if (time !== NEVER || bytes !== NEVER) return null
+  return warn(`${name}=-1 and log.retention.bytes=-1: topics grow until the disk is full`, 'set one of them')
+}
+
+function replication(settings: Settings): Danger | null {
+  const [least, replicas] = [number(settings, 'min.insync.replicas'), number(settings, 'default.replication.factor')]
+  if (least === null || replicas === null || least <= replicas) return null
+  const found = `min.insync.replicas=${least} exceeds default.replication.factor=${replicas}: for new topics it is capped at ${replicas}`
+  return warn(found, `set default.replication.factor to ${least} or more`)
+}
+
+function sizes(settings: Settings): Danger | null {
+  const [batch, request] = [number(settings, 'message.max.bytes'), number(settings, 'socket.request.max.bytes')]
+  if (batch === null || request === null || batch < request) return null
+  const found = `message.max.bytes=${batch} is not below socket.request.max.bytes=${request}: the broker closes connections that send such a batch`
+  return { state: 'failed', found, wayOut: 'set socket.request.max.bytes above message.max.bytes' }
+}
+
+function temporaryDirectory(settings: Settings): Danger | null {
+  const directories = (settings.get('log.dirs') ?? '').split(',').map(each => each.trim())
+  const temporary = directories.find(each => /^\/(tmp|var\/tmp|dev\/shm|run)(\/|$)/.test(each))
+  if (temporary === undefined) return null
+  return warn(`log.dirs contains ${temporary}: its data may not survive a reboot`, 'use persistent storage')
+}
+
+function idleConnections(settings: Settings): Danger | null {
+  const idleMs = number(settings, 'connections.max.idle.ms')
+  if (idleMs === null || idleMs > IDLE_MS_MIN) return null
+  const found = `connections.max.idle.ms=${idleMs}: the broker closes idle connections before clients do (${IDLE_MS_MIN} ms)`
+  return warn(found, 'set it to 600000 or more')
+}
+
+function sessions(settings: Settings): Danger | null {
+  const least = number(settings, 'group.min.session.timeout.ms') ?? 0
+  const most = number(settings, 'group.max.session.timeout.ms') ?? Number.POSITIVE_INFINITY
+  if (least <= SESSION_MS && most >= SESSION_MS) return null
+  const found = `group.min.session.timeout.ms=${least} and group.max.session.timeout.ms=${most} reject the clients' default session timeout of ${SESSION_MS} ms`
+  return { state: 'failed', found, wayOut: `widen the range to include ${SESSION_MS}` }
+}
+
+function offsetsRetention(settings: Settings): Danger | null {
+  const minutes = number(settings, 'offsets.retention.minutes')
+  if (minutes === null || minutes >= DAY_MINUTES) return null
+  const found = `offsets.retention.minutes=${minutes}: a group that is inactive for longer loses its committed offsets`
+  return warn(found, `set it to ${DAY_MINUTES} or more (default ${7 * DAY_MINUTES})`)
+}
+
+function lostDirectories(settings: Settings): Danger | null {
+  const lost = settings.get('log.dirs.lost') ?? ''
+  if (lost === '') return null
+  return warn(
+    `log.dirs.lost=${lost}: the partitions of these directories are recreated empty`,
+    'remove it once the broker has started with it'
+  )
+}
+
+function number(settings: Settings, name: string): number | null {
+  const text = settings.get(name)
+  return text === undefined || text === '' ? null : Number(text)
+}
+
+function warn(found: string, wayOut: string): Danger {
+  return { state: 'warning', found, wayOut }
+}
+
+/** The names and hosts in a listener list: NAME://host:port, … */
+export function listenersOf(text: string): { readonly name: string; readonly host: string }[] {
+  return text
+    .split(',')
+    .map(each => /^\s*(\w+):\/\/(?:\[([^\]]*)\]|([^:/]*)):\d+\s*$/.exec(each))
+    .filter(match => match !== null)
+    .map(([, name = '', v6, host = '']) => ({ name: name.toUpperCase(), host: v6 ?? host }))
+}

@@ -1,0 +1,56 @@
+// The result of one `doctor` check (ok, warning, failed or skipped), and helpers to create it.
+
+/** Skipped: the data for the check is unavailable, or the check does not apply. */
+export type State = 'ok' | 'warning' | 'failed' | 'skipped'
+
+/** One line of the report. */
+export interface Finding {
+  readonly check: string
+  readonly state: State
+  /** The observed values and their expected range. */
+  readonly found: string
+  /** The remedy; empty if no action is needed. */
+  readonly wayOut: string
+}
+
+export function ok(check: string, found: string): Finding {
+  return { check, state: 'ok', found, wayOut: '' }
+}
+
+export function warning(check: string, found: string, wayOut: string): Finding {
+  return { check, state: 'warning', found, wayOut }
+}
+
+export function failed(check: string, found: string, wayOut: string): Finding {
+  return { check, state: 'failed', found, wayOut }
+}
+
+export function skipped(check: string, why: string, wayOut = ''): Finding {
+  return { check, state: 'skipped', found: why, wayOut }
+}
+
+export interface Levels {
+  readonly warning: number
+  readonly failed: number
+}
+
+/** For checks that depend on metrics. */
+export function withoutMetrics(check: string): Finding {
+  return skipped(check, 'requires metrics from the admin port, which are unavailable')
+}
+
+/** The state of a value for which higher is worse. Thresholds are inclusive. */
+export function stateAbove(value: number, levels: Levels): State {
+  if (value >= levels.failed) return 'failed'
+  return value >= levels.warning ? 'warning' : 'ok'
+}
+
+/** A finding with a computed state. The remedy is omitted if the state is ok. */
+export function judged(check: string, state: State, { found, wayOut }: Pick<Finding, 'found' | 'wayOut'>): Finding {
+  return { check, state, found, wayOut: state === 'ok' ? '' : wayOut }
+}
+
+/** Lists the first few items. */
+export function listed(items: readonly string[], max = 5): string {
+  return items.length <= max ? items.join(', ') : `${items.slice(0, max).join(', ')}, … (${items.length} in total)`
+}

@@ -1,0 +1,110 @@
+// Collects facts for `doctor` from a broker's admin port: its health and two scrapes of its metrics.
+
+import type { Clock } from '@streambus/base'
+import { type AdminAddress, askJson, getJson } from '../monitoring/admin-http.ts'
+import { listAdminGroups, topicHeadrooms } from '../monitoring/groups.ts'
+import type { Moment } from '../monitoring/metrics.ts'
+import { momentAfter, momentOf, NEW_MS_MAX } from '../monitoring/scrape.ts'
+import { HEADROOM_SECONDS_MIN } from './check-groups.ts'
+import {
+  type AdminFacts,
+  attempt,
+  type GroupFacts,
+  type HealthFacts,
+  type PortFacts,
+  type RemoteFacts
+} from './gathered.ts'
+
+const REMOTE_PATH = '/api/v1/remote-storage'
+
+export interface AdminOptions {
+  readonly address: AdminAddress
+  readonly clock: Clock
+  /** Timeout per request. */
+  readonly limitMs: number
+  /** Interval between the two scrapes. */
+  readonly intervalMs: number
+}
+
+/** Reads the broker's health, its ports, the cluster's groups and two scrapes of its metrics. Never rejects. */
+export async function gatherAdmin(options: AdminOptions): Promise<AdminFacts> {
+  const { address, clock, limitMs, intervalMs } = options
+  const [health, ports, groups, remote, metrics] = await Promise.all([
+    attempt('/health', () => healthOf(options), { clock, limitMs: 2 * limitMs }),
+    attempt('/api/v1/cluster', () => portsOf(options), { clock, limitMs: 2 * limitMs }),
+    attempt('/api/v1/groups', () => groupsOf(options), { clock, limitMs: 2 * limitMs }),
+    attempt(REMOTE_PATH, () => remoteOf(options), { clock, limitMs: 2 * limitMs }),
+    attempt('/metrics', () => metricsOf(options), { clock, limitMs: 2 * limitMs + intervalMs + NEW_MS_MAX })
+  ])
+  return { address, health, ports, groups, remote, metrics }
+}
+
+async function groupsOf({ address, limitMs: timeoutMs }: AdminOptions): Promise<GroupFacts | null> {
+  const { groups, missingBrokers } = await listAdminGroups({ address, timeoutMs })
+  if (missingBrokers === null) return null
+  const headrooms = []
+  for (const { group, headroomSeconds } of groups) {
+    if (headroomSeconds === null || headroomSeconds >= HEADROOM_SECONDS_MIN) continue
+    for (const [topic, seconds] of await topicHeadrooms({ address, timeoutMs }, group))
+      headrooms.push({ group, topic, seconds })
+  }
+  return { groups, headrooms, missingBrokers }
+}
+
+async function remoteOf({ address, limitMs }: AdminOptions): Promise<RemoteFacts | null> {
+  const { status, json } = await askJson(address, { path: REMOTE_PATH }, limitMs)
+  if (status === 404) return null
+  if (status !== 200) throw new Error(`${REMOTE_PATH} responded with HTTP ${status}`)
+  const body = json as { remote_storage?: RemoteFacts | null; missing_brokers?: number[] }
+  return body.remote_storage ? { ...body.remote_storage, missingBrokers: body.missing_brokers ?? [] } : null
+}
+
+async function portsOf({ address, limitMs }: AdminOptions): Promise<readonly PortFacts[]> {
+  const body = (await getJson(address, '/api/v1/cluster', limitMs)) as { this_broker?: { ports?: PortFacts[] } } | null
+  return body?.this_broker?.ports ?? []
+}
+
+async function healthOf(options: AdminOptions): Promise<HealthFacts> {
+  const { address, clock, limitMs } = options
+  const sentMs = clock.wallMs()
+  const body = await getJson(address, '/health?verbose=1', limitMs)
+  const receivedMs = clock.wallMs()
+  if (typeof body !== 'object' || body === null || !('checks' in body)) throw notOurs()
+  const { status, timestamp, checks, log_dirs: logDirs } = body as Record<string, unknown>
+  if (typeof checks !== 'object' || checks === null) throw notOurs()
+  return {
+    status: String(status),
+    timestamp: typeof timestamp === 'string' ? timestamp : '',
+    sentMs,
+    receivedMs,
+    newLogDirs: newLogDirs(logDirs),
+    checks: Object.entries(checks).map(([name, value]) => ({ name, ...checkOf(value) }))
+  }
+}
+
+function newLogDirs(directories: unknown): readonly string[] {
+  if (!Array.isArray(directories)) return []
+  return (directories as Record<string, unknown>[]).filter(each => each['new'] === true).map(({ path }) => String(path))
+}
+
+/** Parses a check from the verbose response, or from the plain one, where it is 'ok' or a message. */
+function checkOf(value: unknown): { readonly status: string; readonly message: string } {
+  if (typeof value === 'object' && value !== null) {
+    const { status, message } = value as Record<string, unknown>
+    return { status: String(status), message: typeof message === 'string' ? message : '' }
+  }
+  const [, state, rest] = /^(warning|degraded): (.*)$/s.exec(String(value)) ?? []
+  if (state !== undefined) return { status: state, message: rest ?? '' }
+  return value === 'ok' ? { status: 'ok', message: '' } : { status: 'error', message: String(value) }
+}
+
+function notOurs(): Error {
+  return new Error('the /health response has no checks, so this is not a StreamBus admin port')
+}
+
+async function metricsOf(options: AdminOptions): Promise<{ readonly before: Moment; readonly after: Moment }> {
+  const { address, clock, limitMs: timeoutMs, intervalMs } = options
+  const before = await momentOf({ address, clock, timeoutMs })
+  await new Promise<void>(resolve => void clock.after(intervalMs, resolve))
+  return { before, after: await momentAfter(before, { address, clock, timeoutMs }) }
+}

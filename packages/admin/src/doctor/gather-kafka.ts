@@ -1,0 +1,204 @@
+// Collects facts for `doctor` through the Kafka protocol, from every broker at its advertised address.
+import tls from 'node:tls'
+import type { Clock } from '@streambus/base'
+import { check } from '@streambus/client'
+import { describeConfigsApi, describeLogDirsApi, errorByCode, metadataApi } from '@streambus/protocol'
+import { type Address, type ClientSecurity, Connection, WireError, type WireFailure } from '@streambus/wire-client'
+import { readAway } from '../cluster/cluster-state.ts'
+import { ConfigResourceType, isOverride } from '../requests/configs.ts'
+import {
+  type Attempt,
+  attempt,
+  type BrokerFacts,
+  type ClusterFacts,
+  type Gathered,
+  type KafkaPort,
+  type LogDirectoryFacts,
+  type Settings,
+  type TopicFacts
+} from './gathered.ts'
+
+export interface KafkaOptions {
+  readonly bootstrap: readonly Address[]
+  readonly clock: Clock
+  /** Timeout per connection and request. */
+  readonly limitMs: number
+  readonly security?: ClientSecurity | null
+}
+
+const CLIENT_ID = 'streambus-doctor'
+/** At most this many brokers are probed. */
+const BROKERS_MAX = 100
+/** Settings are read for at most this many topics. */
+const TOPICS_MAX = 1_000
+/** The topic settings that are checked. */
+const TOPIC_SETTINGS = ['flush.policy', 'min.insync.replicas', 'retention.ms', 'retention.bytes', 'cleanup.policy']
+/** Failures that suggest another protocol on the port. */
+const STRANGERS: ReadonlySet<WireFailure> = new Set(['not-kafka', 'tls-peer', 'closed', 'request-timeout'])
+
+/** Probes every bootstrap address, then every broker in the first metadata response. Never rejects. */
+export async function gatherKafka(
+  options: KafkaOptions
+): Promise<Pick<Gathered, 'bootstrap' | 'metadata' | 'brokers'>> {
+  const bootstrap = await Promise.all(
+    options.bootstrap.map(async address => (await visit(address, options, async () => null)).port)
+  )
+  const reached = bootstrap.find(({ answered }) => answered.error === null)
+  if (reached === undefined) return { bootstrap, metadata: null, brokers: [] }
+  const { result } = await visit(reached.address, options, connection => clusterOf(connection, options))
+  const known = result?.value?.brokers ?? []
+  const brokers = await Promise.all(known.slice(0, BROKERS_MAX).map(broker => brokerOf(broker, options)))
+  return { bootstrap, metadata: result, brokers }
+}
+
+/** Connects, and runs `run` when the port speaks Kafka; `result` is null when it does not. */
+async function visit<T>(
+  address: Address,
+  { clock, limitMs, security = null }: KafkaOptions,
+  run: (connection: Connection) => Promise<T>
+): Promise<{ readonly port: KafkaPort; readonly result: Attempt<T> | null }> {
+  const startedMs = clock.monotonicMs()
+  const limit = { clock, limitMs: limitMs + 1000 }
+  const opened = await attempt(
+    'connecting',
+    () =>
+      Connection.open({
+        address,
+        clientId: CLIENT_ID,
+        connectTimeoutMs: limitMs,
+        requestTimeoutMs: limitMs,
+        clock,
+        security
+      }),
+    limit
+  )
+  if (opened.error !== null) {
+    const isStranger = opened.error instanceof WireError && STRANGERS.has(opened.error.failure)
+    const isTls = isStranger && (await speaksTls(address, { clock, limitMs }))
+    return { port: { address, answered: opened, isTls }, result: null }
+  }
+  const port = { address, answered: { value: clock.monotonicMs() - startedMs, error: null }, isTls: false }
+  try {
+    return { port, result: await attempt('requests', () => run(opened.value), { clock, limitMs: 3 * limitMs }) }
+  } finally {
+    opened.value.destroy()
+  }
+}
+
+async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOptions): Promise<ClusterFacts> {
+  const { brokers, clusterId, topics } = await connection.send(metadataApi, {
+    topics: null,
+    allowAutoTopicCreation: false
+  })
+  const known = topics
+    .filter(({ isInternal }) => !isInternal)
+    .map(({ name, partitions }) => ({ name: name ?? '', replicas: partitions[0]?.replicaNodes.length ?? 0 }))
+  // Older Apache Kafka versions do not report fenced brokers.
+  const away = await attempt('DescribeCluster', () => readAway(connection), { clock, limitMs })
+  return {
+    clusterId,
+    topics: await attempt('DescribeConfigs', () => topicsOf(connection, known.slice(0, TOPICS_MAX)), {
+      clock,
+      limitMs
+    }),
+    brokers: brokers.map(({ nodeId, host, port }) => {
+      return { id: nodeId, address: { host, port }, isAway: away.value?.includes(nodeId) === true }
+    }),
+    partitions: topics.flatMap(({ name, partitions }) =>
+      partitions.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
+        name: `${name}-${partitionIndex}`,
+        leaderId,
+        replicas: replicaNodes.length,
+        inSync: isrNodes.length
+      }))
+    )
+  }
+}
+
+async function topicsOf(
+  connection: Connection,
+  topics: readonly Pick<TopicFacts, 'name' | 'replicas'>[]
+): Promise<readonly TopicFacts[]> {
+  const resources = topics.map(({ name }) => {
+    return { resourceType: ConfigResourceType.topic, resourceName: name, configurationKeys: TOPIC_SETTINGS }
+  })
+  const { results } = await connection.send(describeConfigsApi, { resources })
+  const own = new Map(
+    results.map(({ resourceName, configs }) => {
+      const set = configs.filter(config => isOverride(config) && config.value !== null)
+      return [resourceName, new Map(set.map(({ name, value }) => [name, value ?? '']))]
+    })
+  )
+  const described = topics.map(topic => ({ ...topic, settings: own.get(topic.name) ?? new Map<string, string>() }))
+  return described.filter(({ settings }) => settings.size > 0)
+}
+
+async function brokerOf(
+  { id, address, isAway = false }: ClusterFacts['brokers'][number],
+  options: KafkaOptions
+): Promise<BrokerFacts> {
+  const { clock, limitMs } = options
+  const { port, result } = await visit(address, options, connection => {
+    const within = { clock, limitMs }
+    return Promise.all([
+      attempt('Metadata', () => identityOf(connection), within),
+      attempt('DescribeConfigs', () => settingsOf(connection, id), within),
+      attempt('DescribeLogDirs', () => logDirectoriesOf(connection, id), within)
+    ])
+  })
+  const [identity, settings, logDirectories] = result?.value ?? [null, null, null]
+  return { ...port, id, isAway, identity, settings, logDirectories }
+}
+
+async function identityOf(connection: Connection) {
+  const { brokers, clusterId } = await connection.send(metadataApi, { topics: [], allowAutoTopicCreation: false })
+  return { clusterId, ids: brokers.map(({ nodeId }) => nodeId) }
+}
+
+/** Throws BrokerError: INVALID_REQUEST if a different broker responds. */
+async function settingsOf(connection: Connection, id: number): Promise<Settings> {
+  const resource = { resourceType: ConfigResourceType.broker, resourceName: String(id), configurationKeys: null }
+  const { results } = await connection.send(describeConfigsApi, { resources: [resource] })
+  for (const result of results) check(`broker ${id}`, result)
+  const settings = new Map<string, string>()
+  for (const { name, value, isSensitive } of results.flatMap(({ configs }) => configs)) {
+    if (value !== null && !isSensitive) settings.set(name, value)
+  }
+  return settings
+}
+
+async function logDirectoriesOf(connection: Connection, id: number): Promise<readonly LogDirectoryFacts[]> {
+  const { errorCode, results } = await connection.send(describeLogDirsApi, { topics: null })
+  check(`broker ${id}`, { errorCode })
+  return results.map(({ logDir, errorCode: code, totalBytes, usableBytes }) => ({
+    path: logDir,
+    error: code === 0 ? null : errorByCode(code).name,
+    totalBytes,
+    usableBytes
+  }))
+}
+
+/**
+ * Whether a TLS server responds, regardless of its certificate. A TLS port just closes the connection on a Kafka
+ * request, so only a handshake identifies it. Never rejects.
+ */
+export function speaksTls(
+  { host, port }: Address,
+  { clock, limitMs }: { readonly clock: Clock; readonly limitMs: number }
+): Promise<boolean> {
+  return new Promise(resolve => {
+    // No data is exchanged, so the certificate need not be trusted.
+    const socket = tls.connect({ host, port, rejectUnauthorized: false })
+    const end = (answer: boolean): void => {
+      timer.cancel()
+      socket.destroy()
+      resolve(answer)
+    }
+    const timer = clock.after(limitMs, () => end(false))
+    socket.once('secureConnect', () => end(true))
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      // A TLS server that requires a client certificate or rejects the ciphers sends an alert.
+      end(error.code?.startsWith('ERR_SSL_') === true && error.code.includes('ALERT'))
+    })
+  })
+}

@@ -1,0 +1,156 @@
+// The facts that `doctor` collects, and the time-limited probe that collects each of them.
+
+import type { Clock } from '@streambus/base'
+import type { Address } from '@streambus/wire-client'
+import type { Interval } from '../monitoring/metrics.ts'
+
+// The input of the checks, as observed from the operator's machine.
+
+export interface Gathered {
+  /** Every address of --bootstrap. */
+  readonly bootstrap: readonly KafkaPort[]
+  /** Null if no bootstrap address responds. */
+  readonly metadata: Attempt<ClusterFacts> | null
+  /** Every broker in the metadata, probed at its advertised address. */
+  readonly brokers: readonly BrokerFacts[]
+  /** Null if there is no admin port. */
+  readonly admin: AdminFacts | null
+  /** Why there is no admin port, worded to follow 'the admin port'. */
+  readonly adminMissing?: string | null
+  /** Null: no --config. */
+  readonly file: FileFacts | null
+}
+
+/** An address, and the result of connecting and sending ApiVersions. */
+export interface KafkaPort {
+  readonly address: Address
+  /** Milliseconds from connecting to the response. */
+  readonly answered: Attempt<number>
+  /** The port did not respond to Kafka requests, but completes a TLS handshake. */
+  readonly isTls: boolean
+}
+
+export interface ClusterFacts {
+  readonly clusterId: string | null
+  readonly brokers: readonly { readonly id: number; readonly address: Address; readonly isAway?: boolean }[]
+  readonly partitions: readonly PartitionFacts[]
+  /** Non-internal topics with setting overrides. */
+  readonly topics: Attempt<readonly TopicFacts[]>
+}
+
+export interface TopicFacts {
+  readonly name: string
+  readonly replicas: number
+  /** The topic's overrides among the checked settings. */
+  readonly settings: Settings
+}
+
+export interface PartitionFacts {
+  /** 'topic-0' */
+  readonly name: string
+  /** −1: none. */
+  readonly leaderId: number
+  readonly replicas: number
+  readonly inSync: number
+}
+
+export interface BrokerFacts extends KafkaPort {
+  readonly id: number
+  /** The broker is fenced. Default: false. */
+  readonly isAway?: boolean
+  /** The cluster and broker ids reported at this address; null if it is unreachable. */
+  readonly identity: Attempt<{ readonly clusterId: string | null; readonly ids: readonly number[] }> | null
+  /** Effective values by name, without sensitive or unset ones; an error if a different broker responds. */
+  readonly settings: Attempt<Settings> | null
+  readonly logDirectories: Attempt<readonly LogDirectoryFacts[]> | null
+}
+
+export type Settings = ReadonlyMap<string, string>
+
+export interface LogDirectoryFacts {
+  readonly path: string
+  /** Kafka's error name; null if there is no error. */
+  readonly error: string | null
+  /** −1: not known. */
+  readonly totalBytes: number
+  readonly usableBytes: number
+}
+
+export interface AdminFacts {
+  readonly address: Address
+  readonly health: Attempt<HealthFacts>
+  /** Missing or empty: the broker does not list them. */
+  readonly ports?: Attempt<readonly PortFacts[]>
+  /** Two scrapes, one after the other. */
+  readonly metrics: Attempt<Interval>
+  /** The groups of the whole cluster. The value is null for an older release, whose metrics are checked instead. */
+  readonly groups?: Attempt<GroupFacts | null>
+  /** The value is null if the cluster has no object store, or for an older release. */
+  readonly remote?: Attempt<RemoteFacts | null>
+}
+
+export interface RemoteFacts {
+  /** Null: the ACLs hide it. */
+  readonly url: string | null
+  readonly brokers: readonly { readonly id: number; readonly state: string; readonly problem: string | null }[]
+  readonly missingBrokers: readonly number[]
+}
+
+export interface GroupFacts {
+  /** Null values are unknown. */
+  readonly groups: readonly { readonly group: string; readonly lag: number | null; readonly status: string | null }[]
+  /** Time until retention may delete unread records, at least for the groups at risk. */
+  readonly headrooms: readonly { readonly group: string; readonly topic: string; readonly seconds: number }[]
+  readonly missingBrokers: readonly number[]
+}
+
+export interface PortFacts extends Address {
+  readonly name: string
+  /** Encryption and authentication are `none` if disabled. */
+  readonly encryption: string
+  readonly authentication: string
+}
+
+export interface HealthFacts {
+  readonly status: string
+  /** The broker's time in RFC 3339, to the second; '' if it is not reported. */
+  readonly timestamp: string
+  /** The local wall clock before the request and after the response. */
+  readonly sentMs: number
+  readonly receivedMs: number
+  /** Log directories that had no data before the broker started. */
+  readonly newLogDirs?: readonly string[]
+  readonly checks: readonly { readonly name: string; readonly status: string; readonly message: string }[]
+}
+
+/** The part of a broker's parsed configuration that the checks read. */
+export interface Config {
+  readonly values: { readonly 'node.id': number }
+  /** Has an entry for each setting that the file sets. */
+  readonly sources: ReadonlyMap<string, unknown>
+}
+
+export interface FileFacts {
+  readonly path: string
+  readonly config: Attempt<Config>
+}
+
+/** The result of one probe, or its error. Null in place of an attempt means that the probe was not run. */
+export type Attempt<T> = { readonly value: T; readonly error: null } | { readonly value: null; readonly error: Error }
+
+/** Never rejects. Returns an error after `limitMs`; `what` names the probe in its message. */
+export async function attempt<T>(
+  what: string,
+  run: () => Promise<T>,
+  { clock, limitMs }: { readonly clock: Clock; readonly limitMs: number }
+): Promise<Attempt<T>> {
+  const late = Promise.withResolvers<never>()
+  const timer = clock.after(limitMs, () => late.reject(new Error(`${what}: timed out after ${limitMs} ms`)))
+  try {
+    return { value: await Promise.race([run(), late.promise]), error: null }
+  } catch (error) {
+    return { value: null, error: error instanceof Error ? error : new Error(String(error)) }
+  } finally {
+    timer.cancel()
+  }
+}

@@ -1,0 +1,6 @@
+export { judgeGroups } from './check-groups.ts'
+export { examine, tally } from './examine.ts'
+export type { Finding, State } from './finding.ts'
+export { type AdminOptions, gatherAdmin } from './gather-admin.ts'
+export { gatherKafka, type KafkaOptions } from './gather-kafka.ts'
+export { attempt, type FileFacts, type Gathered } from './gathered.ts'

@@ -1,0 +1,86 @@
+// Formats numbers, times, lists and shell commands for messages, and makes untrusted text safe to print.
+const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB'] as const
+
+/** 1234567 → '1,234,567' */
+export function formatCount(value: number): string {
+  return String(value).replace(/\B(?=(\d{3})+$)/g, ',')
+}
+
+/** Decimal units, three significant digits: 1234567 → '1.23 MB'. Negative (unknown) → '?'. */
+export function formatBytes(bytes: number): string {
+  if (bytes < 0) return '?'
+  let value = bytes
+  let unit = 0
+  while (value >= 999.5 && unit < BYTE_UNITS.length - 1) {
+    value /= 1000
+    unit++
+  }
+  const text = unit === 0 ? String(value) : value.toFixed(value < 9.995 ? 2 : value < 99.95 ? 1 : 0)
+  return `${text} ${BYTE_UNITS[unit]}`
+}
+
+/** Three significant digits or whole seconds: 12345 → '12.3 s'. */
+export function formatSeconds(milliseconds: number): string {
+  const seconds = milliseconds / 1000
+  return seconds < 100 ? `${seconds.toFixed(seconds < 10 ? 2 : 1)} s` : `${Math.round(seconds)} s`
+}
+
+/** Two units at most: 93784000 → '1d 2h'. */
+export function formatDuration(milliseconds: number): string {
+  const seconds = milliseconds / 1000
+  const units = [
+    ['d', 86_400],
+    ['h', 3_600],
+    ['m', 60],
+    ['s', 1]
+  ] as const
+  const at = units.findIndex(([, size]) => seconds >= size)
+  if (at === -1) return seconds > 0 ? `${seconds.toFixed(1)}s` : '0s'
+  const [name, size] = units[at] as (typeof units)[number]
+  const next = units[at + 1]
+  const rest = next === undefined ? 0 : Math.floor((seconds % size) / next[1])
+  return `${Math.floor(seconds / size)}${name}${next === undefined || rest === 0 ? '' : ` ${rest}${next[0]}`}`
+}
+
+/** Milliseconds since the epoch as RFC 3339; '-' for none (negative) and for what no calendar holds. */
+export function formatTimestamp(timestampMs: number): string {
+  return timestampMs < 0 || timestampMs > 8.64e15 ? '-' : new Date(timestampMs).toISOString()
+}
+
+// Control characters of a topic name or config value must not reach a terminal as commands.
+// oxlint-disable-next-line no-control-regex -- they are what is looked for
+const CONTROL = /[\u0000-\u001f\u007f-\u009f]/g
+
+/** Makes text that came from elsewhere safe to print. */
+export function printable(text: string): string {
+  return text.replace(CONTROL, character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
+}
+
+const PLAIN = /^[\w@%+=:,./][\w@%+=:,./-]*$/
+
+/** Text as one word of a command line, to be copied into a POSIX shell; into bash where it has control characters. */
+export function shellWord(text: string): string {
+  if (PLAIN.test(text)) return text
+  const quoted = printable(text)
+  if (quoted === text) return `'${text.replaceAll("'", "'\\''")}'`
+  return `$'${printable(text.replace(/[\\']/g, '\\$&'))}'`
+}
+
+/** Words that are data, so that none of them is taken for an option. */
+export function shellArguments(words: readonly string[]): string {
+  const text = words.map(shellWord).join(' ')
+  return words.some(word => word.startsWith('-')) ? `-- ${text}` : text
+}
+
+export const UNKNOWN = '?'
+
+/** One line that names the missing brokers; none if the result is complete. */
+export function partialNotice(missingBrokers: readonly number[]): string[] {
+  if (missingBrokers.length === 0) return []
+  return [`partial result: no response from broker ${missingBrokers.join(', ')}`]
+}
+
+/** '1 partition', '3 partitions'. */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`
+}

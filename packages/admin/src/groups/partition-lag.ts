@@ -1,0 +1,173 @@
+// Computes the lag of groups through the Kafka protocol: in offsets, and in seconds from record timestamps.
+
+import {
+  EARLIEST,
+  fetchCommitted,
+  fetchPartition,
+  type GroupDescription,
+  LATEST,
+  type LogOffsets,
+  logOffsets,
+  type MemberDescription,
+  type MissingBrokers,
+  type PartitionOffset,
+  walkRecords
+} from '@streambus/client'
+import type { ClusterClient } from '@streambus/wire-client'
+import { UNKNOWN } from '../format.ts'
+
+/** One partition of one group. */
+export interface PartitionLag {
+  readonly topic: string
+  readonly partition: number
+  /** Null: nothing committed. */
+  readonly committed: number | null
+  /** Null if the partition is deleted or unavailable. */
+  readonly end: number | null
+  /** `end` − `committed`, as in Kafka's tools; null if either is missing. */
+  readonly lag: number | null
+  /** Explains unusual or missing values; otherwise empty. */
+  readonly note: string
+  readonly owner: MemberDescription | null
+}
+
+export interface GroupLag {
+  readonly group: GroupDescription
+  /** By topic and partition. */
+  readonly partitions: readonly PartitionLag[]
+  /** Null if a partition with a committed offset is unavailable. */
+  readonly totalLag: number | null
+  /** The lag of the available partitions: a lower bound. */
+  readonly knownLag: number
+  /** The part of `knownLag` that is below the log start, so that it can no longer be consumed. */
+  readonly deletedLag: number
+}
+
+/** Lag of all partitions that the groups have committed or are assigned. In the order of `groups`. */
+export async function lagOfGroups(
+  cluster: ClusterClient,
+  groups: readonly GroupDescription[],
+  missing: MissingBrokers
+): Promise<GroupLag[]> {
+  const ids = groups.map(({ groupId }) => groupId)
+  // Read the log ends last, or a concurrent commit could appear to be beyond them.
+  const committed = new Map((await fetchCommitted(cluster, ids)).map(({ groupId, offsets }) => [groupId, offsets]))
+  const wanted = groups.map(group => wantedOf(group, committed.get(group.groupId) ?? []))
+  const partitions = union(wanted)
+  const starts = await logOffsets(cluster, partitions, EARLIEST, missing)
+  const ends = await logOffsets(cluster, partitions, LATEST, missing)
+  return groups.map((group, index) => groupLag(group, wanted[index] ?? [], { starts, ends }))
+}
+
+interface Wanted {
+  readonly topic: string
+  readonly partition: number
+  committed: number | null
+  owner: MemberDescription | null
+}
+
+function wantedOf({ members }: GroupDescription, committed: readonly PartitionOffset[]): Wanted[] {
+  const found = new Map<string, Wanted>()
+  for (const { topic, partition, offset } of committed) {
+    found.set(`${topic}-${partition}`, { topic, partition, committed: offset, owner: null })
+  }
+  for (const member of members) {
+    for (const { topic, partitions } of member.assignment ?? []) {
+      for (const partition of partitions) {
+        const known = found.get(`${topic}-${partition}`)
+        if (known === undefined)
+          found.set(`${topic}-${partition}`, { topic, partition, committed: null, owner: member })
+        else known.owner = member
+      }
+    }
+  }
+  return [...found.values()].sort(byTopicAndPartition)
+}
+
+/** For sorting. */
+export function byTopicAndPartition(
+  a: { readonly topic: string; readonly partition: number },
+  b: { readonly topic: string; readonly partition: number }
+): number {
+  return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
+}
+
+function union(wanted: readonly (readonly Wanted[])[]): Map<string, number[]> {
+  const topics = new Map<string, Set<number>>()
+  for (const { topic, partition } of wanted.flat()) {
+    const partitions = topics.get(topic)
+    if (partitions === undefined) topics.set(topic, new Set([partition]))
+    else partitions.add(partition)
+  }
+  return new Map([...topics].map(([topic, partitions]) => [topic, [...partitions]]))
+}
+
+function groupLag(
+  group: GroupDescription,
+  wanted: readonly Wanted[],
+  { starts, ends }: { readonly starts: LogOffsets; readonly ends: LogOffsets }
+): GroupLag {
+  let [knownLag, deletedLag, isComplete] = [0, 0, true]
+  const partitions = wanted.map(({ topic, partition, committed, owner }): PartitionLag => {
+    if (ends.isUnavailable(topic, partition)) {
+      isComplete &&= committed === null
+      return { topic, partition, committed, end: null, lag: null, note: 'offline, or its leader is unreachable', owner }
+    }
+    const log = { start: starts.get(topic, partition), end: ends.get(topic, partition) }
+    const { lag, note } = lagOf(committed, log)
+    knownLag += lag ?? 0
+    if (lag !== null && committed !== null) deletedLag += Math.max(0, (log.start ?? 0) - committed)
+    return { topic, partition, committed, end: log.end, lag, note, owner }
+  })
+  return { group, partitions, totalLag: isComplete ? knownLag : null, knownLag, deletedLag }
+}
+
+/** One partition's lag, which is never negative. Pure. */
+export function lagOf(
+  committed: number | null,
+  { start, end }: { readonly start: number | null; readonly end: number | null }
+): { readonly lag: number | null; readonly note: string } {
+  if (end === null) return { lag: null, note: 'the partition does not exist' }
+  if (committed === null) return { lag: null, note: '' }
+  if (committed > end) return { lag: 0, note: 'committed above the end' }
+  const lost = Math.max(0, (start ?? 0) - committed)
+  return { lag: end - committed, note: lost > 0 ? `${lost} below the log start` : '' }
+}
+
+/** A partition's lag for tables: '-' without a committed offset, '?' if it is unknown. */
+export function lagText({ committed, lag }: PartitionLag): string | number {
+  return lag ?? (committed === null ? '-' : UNKNOWN)
+}
+
+/** One batch is read from each of at most this many partitions, those with the largest lag. */
+const PARTITIONS_MAX = 50
+
+/** Seconds since the oldest unread record of a group was written; null: not known. */
+export async function unreadSeconds(
+  cluster: ClusterClient,
+  { partitions }: GroupLag,
+  nowMs: number
+): Promise<number | null> {
+  const behind = partitions.filter(({ lag }) => (lag ?? 0) > 0).sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0))
+  const times = await Promise.all(
+    behind.slice(0, PARTITIONS_MAX).map(partition => writtenMs(cluster, partition).catch(() => null))
+  )
+  const known = times.filter(time => time !== null && time >= 0) as number[]
+  return known.length === 0 ? null : Math.max(0, nowMs - Math.min(...known)) / 1000
+}
+
+/** When the first unread record was written. Throws BrokerError and WireError. */
+async function writtenMs(
+  cluster: ClusterClient,
+  { topic, partition, committed }: PartitionLag
+): Promise<number | null> {
+  if (committed === null) return null
+  const { records } = await fetchPartition(cluster, { topic, partition, offset: committed, bytesMax: 1 })
+  let found: number | null = null
+  walkRecords(records ?? Buffer.alloc(0), ({ offset, timestamp }) => {
+    if (offset < committed) return true
+    found = timestamp
+    return false
+  })
+  return found
+}

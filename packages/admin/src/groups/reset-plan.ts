@@ -1,0 +1,104 @@
+// Computes the new offset of each partition for `group reset-offsets`, clamped to the partition's log.
+
+import { EARLIEST, LATEST, LogOffsets, logOffsets, type PartitionOffset, type Partitions } from '@streambus/client'
+import { Errors } from '@streambus/protocol'
+import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import { type OffsetTarget, resolveOffsetTarget } from '../changes/offset-target.ts'
+import { byTopicAndPartition } from './partition-lag.ts'
+
+/** `file` has an offset per partition; `current` keeps the committed offsets. */
+export type ResetTarget = OffsetTarget | { readonly kind: 'file'; readonly path: string } | { readonly kind: 'current' }
+
+/** One partition of a reset. */
+export interface ResetRow {
+  readonly topic: string
+  readonly partition: number
+  /** Null: nothing committed. */
+  readonly old: number | null
+  readonly new: number
+  /** The requested offset, before clamping. */
+  readonly wanted: number
+  readonly start: number
+  readonly end: number
+}
+
+export interface ResetPlan {
+  /** By topic and partition. */
+  readonly rows: readonly ResetRow[]
+  readonly warnings: readonly string[]
+}
+
+export interface PlanOptions {
+  readonly target: ResetTarget
+  readonly partitions: Partitions
+  /** All committed offsets of the group. */
+  readonly committed: readonly PartitionOffset[]
+  /** Offsets from --from-file; empty for the other targets. */
+  readonly fromFile: readonly PartitionOffset[]
+  /** Skip missing partitions with a warning instead of failing. */
+  readonly skipsMissing: boolean
+}
+
+/**
+ * Each partition's new offset, clamped as in Kafka's tool. Changes nothing. Throws BrokerError for a missing partition,
+ * and Error for --shift-by without a committed offset.
+ */
+export async function planReset(cluster: ClusterClient, options: PlanOptions): Promise<ResetPlan> {
+  const { target, partitions, skipsMissing } = options
+  const starts = await logOffsets(cluster, partitions, EARLIEST)
+  const times = target.kind === 'time' ? await logOffsets(cluster, partitions, target.timestampMs) : null
+  const ends = await logOffsets(cluster, partitions, LATEST)
+  const committed = offsetsOf(options.committed)
+  const fromFile = offsetsOf(options.fromFile)
+  const rows: ResetRow[] = []
+  const warnings: string[] = []
+  for (const [topic, numbers] of partitions) {
+    for (const partition of numbers) {
+      const start = starts.get(topic, partition)
+      const end = ends.get(topic, partition)
+      if (start === null || end === null) {
+        if (!skipsMissing) throw missing(topic, partition)
+        warnings.push(`skipped partition ${partition} of ${topic}: it no longer exists or has no leader`)
+        continue
+      }
+      const old = committed.get(topic, partition)
+      if (target.kind === 'shift' && old === null) throw nothingToShift(topic, partition)
+      const own = partitionTarget(target, target.kind === 'file' ? fromFile.get(topic, partition) : old)
+      if (own === null) continue
+      const atTimestamp = times?.get(topic, partition) ?? -1
+      const { wanted, offset } = resolveOffsetTarget(own, { start, end, committed: old ?? 0, atTimestamp })
+      // Exported offsets are not clamped.
+      const row = { topic, partition, start, end, old, wanted, new: target.kind === 'current' ? wanted : offset }
+      rows.push(row)
+      if (row.new !== wanted) warnings.push(clampText(row))
+    }
+  }
+  return { rows: rows.sort(byTopicAndPartition), warnings }
+}
+
+/** The targets `file` and `current` use the partition's own `offset`. Null skips a partition that has none. */
+function partitionTarget(target: ResetTarget, offset: number | null): OffsetTarget | null {
+  if (target.kind !== 'file' && target.kind !== 'current') return target
+  return offset === null ? null : { kind: 'offset', offset }
+}
+
+function nothingToShift(topic: string, partition: number): Error {
+  const remedy = `exclude it with --topic ${topic}:…, or use --to-offset`
+  return new Error(`--shift-by: the group has no committed offset in partition ${partition} of ${topic}; ${remedy}`)
+}
+
+function offsetsOf(all: readonly PartitionOffset[]): LogOffsets {
+  const offsets = new LogOffsets()
+  for (const { topic, partition, offset } of all) offsets.set(topic, partition, offset)
+  return offsets
+}
+
+function missing(topic: string, partition: number): BrokerError {
+  const detail = `does not exist or has no leader; see \`streambus topic describe ${topic}\``
+  return new BrokerError(Errors.UNKNOWN_TOPIC_OR_PARTITION, `partition ${partition} of topic ${topic}`, detail)
+}
+
+function clampText({ topic, partition, wanted, new: taken, start }: ResetRow): string {
+  const [side, end] = wanted < start ? ['below', 'start'] : ['above', 'end']
+  return `partition ${partition} of ${topic}: offset ${wanted} is ${side} the log ${end} offset; using ${taken} instead`
+}

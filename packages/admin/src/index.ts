@@ -1,0 +1,137 @@
+export {
+  type BrokerState,
+  type ClusterState,
+  describeCluster,
+  type MoveState,
+  nameOf,
+  type PartitionState,
+  type ReplicaSizes,
+  readAway,
+  readClusterState,
+  readLedCluster,
+  readSizes
+} from './cluster/cluster-state.ts'
+export { decommissionBroker } from './cluster/decommission.ts'
+export { judgeCluster, listed, topicsOnOneBroker, wayOutOf } from './cluster/diagnose-cluster.ts'
+export { type Elected, elect, planElection } from './cluster/elections.ts'
+export {
+  describeFeatures,
+  describePendingUpgrade,
+  type PendingUpgrade,
+  readPendingUpgrade,
+  updateFeatures
+} from './cluster/features.ts'
+export { type ClusterFinding, quorumError, readQuorum } from './cluster/quorum.ts'
+export {
+  beginMoves,
+  planAssignment,
+  type ReassignmentPlan,
+  shareCopied,
+  throttleUpdate,
+  untilMoved,
+  withBytesToCopy
+} from './cluster/reassignments.ts'
+export { deleteGroups, deleteShareGroups, type Refusal, unknownQueue } from './groups/delete-groups.ts'
+export {
+  CONSUMER_OFFSETS,
+  type OffsetStore,
+  rejectShareGroup,
+  requireNoMembers,
+  SHARE_OFFSETS,
+  type TopicPartition
+} from './groups/offset-stores.ts'
+export { byTopicAndPartition, type GroupLag, lagOfGroups, lagText, unreadSeconds } from './groups/partition-lag.ts'
+export { planReset, type ResetPlan, type ResetRow, type ResetTarget } from './groups/reset-plan.ts'
+export { createAcls, deleteAcls, describeAcls, readAcls, readAuthorizer } from './requests/acls.ts'
+export {
+  alterConfigs,
+  type ConfigChange,
+  type ConfigEntry,
+  type ConfigKind,
+  type ConfigResource,
+  ConfigResourceType,
+  type Configs,
+  configResourceText,
+  configsOf,
+  configuredGroups,
+  describeConfigs,
+  incrementalAlterConfigs,
+  isBrokerOverride,
+  isOverride,
+  readConfigs,
+  settingsWithoutEffect,
+  sourceName,
+  THROTTLE_CONFIG
+} from './requests/configs.ts'
+export {
+  alterQuotas,
+  describeQuotas,
+  type EntityPart,
+  entityKey,
+  entityParts,
+  type QuotaLimits,
+  type Quotas,
+  readQuotas,
+  userFirst
+} from './requests/quotas.ts'
+export {
+  findInRegistry,
+  inProcessRegistry,
+  listSubjects,
+  type Registry,
+  type RegistryConfig,
+  readRegistryConfig,
+  readSubject,
+  referencedSubject,
+  registryBody,
+  registryPath,
+  type SchemaVersion,
+  type StoredVersion,
+  type Subject
+} from './requests/schemas.ts'
+export {
+  inProcessSender,
+  isStreamBus,
+  type ResourceResult,
+  type Sender,
+  viaAnyBroker,
+  viaController
+} from './requests/sender.ts'
+export {
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  isBrokerManagedTopic,
+  isInternalTopic,
+  liveBrokerCount,
+  readTopics,
+  type Topic
+} from './requests/topics.ts'
+export {
+  ALL_MECHANISMS,
+  alterCredentials,
+  alterUser,
+  type CredentialChange,
+  describeUsers,
+  readUsers,
+  splitByMechanism
+} from './requests/users.ts'
+export {
+  abortHanging,
+  everyPartition,
+  findHanging,
+  type Hanging,
+  type OpenTransaction
+} from './transactions/hanging.ts'
+export {
+  describeTransactions,
+  fence,
+  isOpen,
+  type ListedTransaction,
+  listTransactions,
+  offlineNotice,
+  openOf,
+  TRANSACTION_STATES,
+  type TransactionDescription,
+  unknownTransaction
+} from './transactions/transactions.ts'

@@ -1,0 +1,223 @@
+// Explains why a consumer group lags, and what to do next. Pure.
+import type { GroupFacts, MemberFacts, PartitionLagFacts } from './group-facts.ts'
+
+export type ReasonKind =
+  | 'unknown'
+  | 'stopped'
+  | 'waiting'
+  | 'restarting'
+  | 'rebalancing'
+  | 'stuck'
+  | 'silent'
+  | 'neglected'
+  | 'rewound'
+  | 'hot'
+  | 'unbalanced'
+  | 'catching-up'
+  | 'slow'
+  | 'lasting'
+  | 'steady'
+
+export interface LagReason {
+  readonly kind: ReasonKind
+  /** A few words for a table. */
+  readonly label: string
+  readonly text: string
+  /** Empty: there is nothing to do. */
+  readonly next: string
+  /** The group's next unread record, if it may be the cause. */
+  readonly record: { readonly topic: string; readonly partition: number; readonly offset: number } | null
+}
+
+type KnownPartition = PartitionLagFacts & { readonly lag: number }
+type KnownGroup = Omit<GroupFacts, 'partitions'> & {
+  readonly lag: number
+  readonly partitions: readonly KnownPartition[]
+}
+
+/** A partition or member with this share of the group's lag is its cause. */
+const BLAMED_SHARE = 0.8
+/** A group counts as lagging from here on. */
+export const BEHIND_SECONDS = 10
+/** A consumer that has committed anything within this time is active. */
+const ACTIVE_MS = 60_000
+/** The states of a group that is not rebalancing. */
+export const AT_REST: ReadonlySet<string> = new Set(['Stable', 'Empty', 'Dead'])
+
+/** Null for a group without lag. */
+export function reasonOf(group: GroupFacts, members: readonly MemberFacts[], nowMs: number): LagReason | null {
+  if (!isKnown(group)) return ofUnknown(group)
+  if (group.lag === 0) return null
+  if (group.memberCount === 0) {
+    const since = agoText(nowMs - group.partitions.reduce((last, { commitMs }) => Math.max(last, commitMs), 0))
+    const behind = group.partitions.filter(({ lag }) => lag !== 0).toSorted((a, b) => b.commitMs - a.commitMs)
+    return reason('stopped', 'no consumer', {
+      text: `No consumer is connected. The last commit was ${since} ago.`,
+      next: 'Start its consumers, or delete the group if it is unused. If they stop again, they may be failing on the next record.',
+      at: behind[0]
+    })
+  }
+  if (!AT_REST.has(group.group.stateName)) {
+    return reason('rebalancing', 'rebalancing', {
+      text: 'The group is rebalancing, and some partitions are not consumed meanwhile.',
+      next: 'If this lasts or repeats, the timeline shows which member keeps joining and leaving.'
+    })
+  }
+  return (
+    ofTransaction(group.partitions) ??
+    ofStatus(group, members, nowMs) ??
+    ofPace(group) ??
+    ofShares(group, members) ??
+    ofTrend(group, members)
+  )
+}
+
+function isKnown(group: GroupFacts): group is GroupFacts & KnownGroup {
+  return group.lag !== null
+}
+
+function ofUnknown({ partitions }: GroupFacts): LagReason {
+  const [first, ...others] = partitions.filter(({ lag }) => lag === null)
+  const where = first === undefined ? 'a partition' : nameOf(first)
+  return reason('unknown', 'lag unknown', {
+    text: `No leader reports the end offset of ${where}${others.length === 0 ? '' : ` and ${others.length} more`}.`,
+    next: 'Check the Cluster page for a broker that is down.'
+  })
+}
+
+/** Every lagging partition waits for an open transaction. */
+function ofTransaction(partitions: readonly KnownPartition[]): LagReason | null {
+  const behind = partitions.filter(({ lag }) => lag > 0).toSorted((a, b) => b.lag - a.lag)
+  const first = behind[0]
+  if (first === undefined || !behind.every(({ isHeldBack }) => isHeldBack)) return null
+  return reason('waiting', 'open transaction', {
+    text: `The group has read everything up to an open transaction in ${nameOf(first)}.`,
+    next: 'Find the transaction under Transactions, and abort it if its producer is gone.'
+  })
+}
+
+function ofStatus({ partitions }: KnownGroup, members: readonly MemberFacts[], nowMs: number): LagReason | null {
+  const worst = (status: string): PartitionLagFacts | undefined =>
+    partitions.filter(each => each.status === status).toSorted((a, b) => b.lag - a.lag)[0]
+  const stuck = worst('STALL')
+  if (stuck !== undefined) {
+    return reason('stuck', 'stuck at a record', {
+      text: `Partition ${stuck.partition} of ${stuck.topic} stays at offset ${stuck.committedOffset}: its consumer keeps committing that offset.`,
+      next: 'Inspect that record: the consumer probably cannot process it.',
+      at: stuck
+    })
+  }
+  const silent = worst('STOP')
+  if (silent !== undefined && isOwnerActive(silent, { partitions, members, nowMs })) {
+    return reason('neglected', 'one partition waits', {
+      text: `The consumer commits other partitions, but has not committed ${nameOf(silent)} for ${agoText(nowMs - silent.commitMs)}.`,
+      next: 'Add consumers if it is overloaded. Otherwise it may be failing on the next record: inspect that record.',
+      at: silent
+    })
+  }
+  if (silent !== undefined) {
+    return reason('silent', 'commits nothing', {
+      text: `A consumer is connected, but has not committed ${nameOf(silent)} for ${agoText(nowMs - silent.commitMs)}.`,
+      next: 'The consumer hangs or fails on the next record. Check its log and that record.',
+      at: silent
+    })
+  }
+  const rewound = worst('REWIND')
+  if (rewound === undefined) return null
+  return reason('rewound', 'rewound', {
+    text: `The group committed an earlier offset of ${nameOf(rewound)} and is reading those records again.`,
+    next: 'This is expected after an offset reset. Otherwise two consumers may be committing the same partition.'
+  })
+}
+
+/** Whether the consumer of a partition has recently committed any of its partitions. */
+function isOwnerActive(
+  { topic, partition }: PartitionLagFacts,
+  group: {
+    readonly partitions: readonly PartitionLagFacts[]
+    readonly members: readonly MemberFacts[]
+    readonly nowMs: number
+  }
+): boolean {
+  const owner = group.members.find(({ owned }) => owned?.get(topic)?.includes(partition))
+  const isOwned = (of: PartitionLagFacts): boolean => owner?.owned?.get(of.topic)?.includes(of.partition) ?? true
+  return group.partitions.some(each => isOwned(each) && group.nowMs - each.commitMs < ACTIVE_MS)
+}
+
+/** Records that have only just arrived need no explanation. */
+function ofPace({ lagSeconds }: KnownGroup): LagReason | null {
+  if (lagSeconds === null || lagSeconds >= BEHIND_SECONDS) return null
+  return reason('steady', 'keeps up', { text: 'The group consumes as fast as records arrive.', next: '' })
+}
+
+/** One partition or one member has nearly all of the lag. */
+function ofShares({ lag, partitions }: KnownGroup, members: readonly MemberFacts[]): LagReason | null {
+  if (partitions.length < 2) return null
+  const share = (part: number): string => `${Math.floor((part / lag) * 100)} %`
+  const highest = partitions.toSorted((a, b) => b.lag - a.lag)[0]
+  if (highest !== undefined && highest.lag >= lag * BLAMED_SHARE) {
+    return reason('hot', 'one hot partition', {
+      text: `Partition ${highest.partition} of ${highest.topic} has ${share(highest.lag)} of the lag.`,
+      next: 'Many records may share one key. More consumers do not help; better distributed keys do.',
+      at: highest
+    })
+  }
+  if (members.length < 2) return null
+  const lagOf = ({ owned }: MemberFacts): number =>
+    partitions.reduce((sum, each) => sum + (owned?.get(each.topic)?.includes(each.partition) ? each.lag : 0), 0)
+  const [slowest] = members.map(member => ({ ...member, lag: lagOf(member) })).sort((a, b) => b.lag - a.lag)
+  if (slowest === undefined || slowest.lag < lag * BLAMED_SHARE) return null
+  return reason('unbalanced', 'one slow member', {
+    text: `The partitions of one member, ${slowest.clientId} at ${slowest.clientHost.replace(/^\//, '')}, have ${share(slowest.lag)} of the lag.`,
+    next: 'Check that consumer: its host may be slow, or it has more load than the others.'
+  })
+}
+
+function ofTrend({ lag, trend, memberCount, partitions }: KnownGroup, members: readonly MemberFacts[]): LagReason {
+  const rate = Math.abs(trend?.recordsPerSecond ?? 0)
+  if (trend?.direction === 'shrinking') {
+    return reason('catching-up', 'catching up', {
+      text: `The group is catching up and will be done in about ${agoText((lag / rate) * 1000)}.`,
+      next: ''
+    })
+  }
+  // Some assigned partitions may have no commit yet.
+  const owned = members.flatMap(member => [...(member.owned ?? new Map()).values()].flat())
+  const shared = Math.max(partitions.length, owned.length)
+  const more =
+    memberCount < shared
+      ? `Start more consumers: the group has ${memberCount} for ${shared} partitions.`
+      : 'Make the consumers faster, or add partitions: each partition already has a consumer.'
+  if (trend?.direction === 'growing') {
+    return reason('slow', 'too slow', {
+      text: `The lag grows by ${rate < 10 ? rate.toFixed(1) : Math.round(rate)} records per second.`,
+      next: more
+    })
+  }
+  return reason('lasting', 'not catching up', {
+    text: 'The group consumes only as fast as records arrive, so its lag stays.',
+    next: more
+  })
+}
+
+function reason(
+  kind: ReasonKind,
+  label: string,
+  { text, next, at }: { readonly text: string; readonly next: string; readonly at?: PartitionLagFacts | undefined }
+): LagReason {
+  const record = at === undefined ? null : { topic: at.topic, partition: at.partition, offset: at.committedOffset }
+  return { kind, label, text, next, record }
+}
+
+function nameOf({ topic, partition }: PartitionLagFacts): string {
+  return `partition ${partition} of ${topic}`
+}
+
+/** '40 s', '12 min', '3 h', '5 days'. */
+export function agoText(ms: number): string {
+  const seconds = Math.max(0, ms / 1000)
+  if (seconds < 90) return `${Math.round(seconds)} s`
+  if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`
+  if (seconds < 48 * 3600) return `${Math.round(seconds / 3600)} h`
+  return `${Math.round(seconds / 86_400)} days`
+}

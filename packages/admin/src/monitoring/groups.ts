@@ -1,0 +1,101 @@
+// Reads the lag and status of the cluster's consumer groups from the admin API of any broker.
+import type { Seen } from '../lag/group-status.ts'
+import { type AdminRequest, getJson } from './admin-http.ts'
+
+/** Null values are unknown. */
+export interface AdminGroup extends Seen {
+  readonly group: string
+  /** Records that a consumer would receive. */
+  readonly lag: number | null
+  readonly members: number | null
+  /** Time until retention may delete an unread record; null also if it never will. */
+  readonly headroomSeconds: number | null
+}
+
+export interface AdminGroups {
+  readonly groups: readonly AdminGroup[]
+  /** Brokers whose groups or log ends are missing. Null for an older release, which lists only its own groups. */
+  readonly missingBrokers: readonly number[] | null
+}
+
+interface GroupJson {
+  readonly group: string
+  readonly members: number | readonly unknown[]
+  readonly lag: number | null
+  /** Absent in older releases. */
+  readonly hidden_offsets?: number | null
+  readonly retention_headroom_seconds?: number | null
+  readonly lag_seconds: number | null
+  readonly status: string | null
+  readonly trend: { readonly direction: Seen['trend'] } | null
+  readonly offsets?: readonly { readonly topic: string; readonly retention_headroom_seconds: number | null }[]
+}
+
+interface PageJson {
+  readonly groups?: readonly GroupJson[]
+  readonly next_after?: string | null
+  readonly missing_brokers?: readonly number[]
+  readonly message?: string
+}
+
+/** Up to this many groups are requested individually, which returns current values instead of the latest sample. */
+const SINGLE_MAX = 20
+
+/** Throws UnreachableError, or the API's error message. */
+export async function listAdminGroups({ address, timeoutMs }: AdminRequest): Promise<AdminGroups> {
+  const pages: PageJson[] = []
+  for (let after: string | null = ''; after !== null; ) {
+    const query = after === '' ? '' : `?after=${encodeURIComponent(after)}`
+    const page = (await getJson(address, `/api/v1/groups${query}`, timeoutMs)) as PageJson
+    if (page.groups === undefined) throw new Error(page.message ?? '/api/v1/groups did not return a list of groups')
+    pages.push(page)
+    after = page.next_after ?? null
+  }
+  const missing = [...new Set(pages.flatMap(page => page.missing_brokers ?? []))].sort((a, b) => a - b)
+  return {
+    groups: pages.flatMap(({ groups = [] }) => groups.map(groupOf)),
+    missingBrokers: pages[0]?.missing_brokers === undefined ? null : missing
+  }
+}
+
+/** The groups that the API knows, by id. Empty if the admin port belongs to another cluster. */
+export async function findAdminGroups(
+  request: AdminRequest,
+  { groupIds, clusterId }: { readonly groupIds: readonly string[]; readonly clusterId: string | null }
+): Promise<ReadonlyMap<string, AdminGroup>> {
+  const cluster = (await getJson(request.address, '/api/v1/cluster', request.timeoutMs)) as { cluster_id?: string }
+  if (cluster.cluster_id !== clusterId) return new Map()
+  const groups =
+    groupIds.length > SINGLE_MAX
+      ? (await listAdminGroups(request)).groups
+      : (await Promise.all(groupIds.map(id => getGroup(request, id)))).filter(json => json !== null).map(groupOf)
+  return new Map(groups.map(each => [each.group, each]))
+}
+
+/** The shortest retention headroom of each topic of a group, for topics that have one. */
+export async function topicHeadrooms(request: AdminRequest, groupId: string): Promise<ReadonlyMap<string, number>> {
+  const headrooms = new Map<string, number>()
+  for (const { topic, retention_headroom_seconds: seconds } of (await getGroup(request, groupId))?.offsets ?? []) {
+    if (seconds !== null) headrooms.set(topic, Math.min(seconds, headrooms.get(topic) ?? seconds))
+  }
+  return headrooms
+}
+
+async function getGroup({ address, timeoutMs }: AdminRequest, groupId: string): Promise<GroupJson | null> {
+  const json = (await getJson(address, `/api/v1/groups/${encodeURIComponent(groupId)}`, timeoutMs)) as GroupJson
+  return typeof json.group === 'string' ? json : null
+}
+
+function groupOf(json: GroupJson): AdminGroup {
+  const { group, members, lag, hidden_offsets: hiddenOffsets = 0, lag_seconds: lagSeconds, status, trend } = json
+  return {
+    group,
+    members: typeof members === 'number' ? members : members.length,
+    lag,
+    hiddenOffsets,
+    lagSeconds,
+    headroomSeconds: json.retention_headroom_seconds ?? null,
+    status,
+    trend: trend?.direction ?? null
+  }
+}

@@ -1,0 +1,66 @@
+// The checks of `cluster health`: brokers, controller and partitions from the metadata, and the /health route.
+
+import type { MetadataResponse } from '@streambus/protocol'
+import { type AdminAddress, adminUrl, getJson } from './admin-http.ts'
+
+export interface Check {
+  readonly check: string
+  readonly isHealthy: boolean
+  readonly detail: string
+}
+
+const NAMES_MAX = 5
+
+export function checkBrokers({ brokers }: MetadataResponse, away: readonly number[]): Check {
+  const there = brokers.filter(({ nodeId }) => !away.includes(nodeId)).length
+  if (away.length === 0) return { check: 'brokers', isHealthy: there > 0, detail: `${there} live` }
+  const detail = `${there} of ${there + away.length} live, down: ${away.join(', ')}`
+  return { check: 'brokers', isHealthy: false, detail }
+}
+
+export function checkMetadata({ brokers, controllerId, topics }: MetadataResponse, noQuorum: Error | null): Check[] {
+  const partitions = topics.flatMap(topic =>
+    topic.partitions.map(partition => ({ ...partition, name: `${topic.name}-${partition.partitionIndex}` }))
+  )
+  const leaderless = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
+  const lagging = partitions
+    .filter(({ isrNodes, replicaNodes }) => isrNodes.length < replicaNodes.length)
+    .map(({ name }) => name)
+  const controller = noQuorum === null && brokers.some(({ nodeId }) => nodeId === controllerId)
+  return [
+    {
+      check: 'controller',
+      isHealthy: controller,
+      detail: controller ? `broker ${controllerId}` : (noQuorum?.message ?? 'none')
+    },
+    {
+      check: 'leaders',
+      isHealthy: leaderless.length === 0,
+      detail: listed(leaderless, partitions.length, 'are offline')
+    },
+    {
+      check: 'replicas',
+      isHealthy: lagging.length === 0,
+      detail: listed(lagging, partitions.length, 'are under-replicated')
+    }
+  ]
+}
+
+function listed(names: readonly string[], total: number, what: string): string {
+  if (names.length === 0) return `all ${total} partitions`
+  const more = names.length > NAMES_MAX ? ', …' : ''
+  return `${names.length} of ${total} partitions ${what}: ${names.slice(0, NAMES_MAX).join(', ')}${more}`
+}
+
+export async function checksOf(address: AdminAddress, timeoutMs: number): Promise<Check[]> {
+  const body = await getJson(address, '/health', timeoutMs)
+  const { checks } = body as { checks?: Record<string, unknown> }
+  if (typeof checks !== 'object' || checks === null) {
+    throw new Error(`${adminUrl(address)}/health is not a StreamBus admin port: the response has no checks`)
+  }
+  return Object.entries(checks).map(([check, value]) => {
+    const detail = String(value)
+    // A warning is informational: the broker still serves requests.
+    return { check, isHealthy: detail === 'ok' || detail.startsWith('warning:'), detail }
+  })
+}

@@ -1,0 +1,113 @@
+// Parses Prometheus' text format, and computes rates and quantiles from two scrapes.
+
+/** One line of a metric: its labels and its value. */
+export interface Sample {
+  readonly labels: Readonly<Record<string, string>>
+  readonly value: number
+}
+
+/** Samples by metric name. */
+export type Scrape = ReadonlyMap<string, readonly Sample[]>
+
+const LINE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?[ \t]+(\S+)/
+const LABEL = /([a-zA-Z_]\w*)="((?:\\.|[^"\\])*)"/g
+const ESCAPES: Readonly<Record<string, string>> = { '\\\\': '\\', '\\"': '"', '\\n': '\n' }
+
+/** Parses Prometheus text format 0.0.4, skipping comments and invalid lines. */
+export function parseExposition(text: string): Scrape {
+  const scrape = new Map<string, Sample[]>()
+  for (const line of text.split('\n')) {
+    const match = line.startsWith('#') ? null : LINE.exec(line)
+    if (match === null) continue
+    const [, name = '', labels = '', value = ''] = match
+    const sample = { labels: parseLabels(labels), value: parseValue(value) }
+    const samples = scrape.get(name)
+    if (samples === undefined) scrape.set(name, [sample])
+    else samples.push(sample)
+  }
+  return scrape
+}
+
+function parseLabels(text: string): Record<string, string> {
+  const labels: Record<string, string> = {}
+  for (const [, name = '', value = ''] of text.matchAll(LABEL)) {
+    labels[name] = value.replace(/\\[\\"n]/g, escape => ESCAPES[escape] ?? escape)
+  }
+  return labels
+}
+
+function parseValue(text: string): number {
+  if (text === '+Inf') return Number.POSITIVE_INFINITY
+  return text === '-Inf' ? Number.NEGATIVE_INFINITY : Number(text)
+}
+
+export interface Moment {
+  readonly atMs: number
+  readonly scrape: Scrape
+}
+
+/** Two scrapes of one broker, one after the other. */
+export interface Interval {
+  readonly before: Moment
+  readonly after: Moment
+}
+
+/** Selects a metric's samples by label. */
+export type Matching = (labels: Sample['labels']) => boolean
+
+const ALL: Matching = () => true
+
+/** The sum of a gauge's samples; null if there are none. */
+export function gauge({ scrape }: Moment, name: string, matching = ALL): number | null {
+  const found = (scrape.get(name) ?? []).filter(({ labels }) => matching(labels))
+  return found.length === 0 ? null : found.reduce((sum, { value }) => sum + value, 0)
+}
+
+/** A counter's increase per second, allowing for a reset. Null if the counter is absent. */
+export function rate({ before, after }: Interval, name: string, matching = ALL): number | null {
+  const now = gauge(after, name, matching)
+  const then = gauge(before, name, matching) ?? 0
+  const seconds = (after.atMs - before.atMs) / 1000
+  if (now === null || seconds <= 0) return null
+  return (now < then ? now : now - then) / seconds
+}
+
+/**
+ * A histogram's quantile over the interval, interpolated like Prometheus' histogram_quantile and capped at the largest
+ * bound. Null if nothing was observed.
+ */
+export function quantile(interval: Interval, name: string, share: number): number | null {
+  const buckets = growthOf(interval, `${name}_bucket`)
+  const total = buckets.at(-1)?.count ?? 0
+  if (total <= 0) return null
+  const rank = share * total
+  let from = { bound: 0, count: 0 }
+  for (const { bound, count } of buckets) {
+    if (count >= rank) {
+      if (!Number.isFinite(bound)) return from.bound
+      const within = count - from.count
+      return within === 0 ? bound : from.bound + ((bound - from.bound) * (rank - from.count)) / within
+    }
+    from = { bound, count }
+  }
+  return from.bound
+}
+
+/** Cumulative, in order of bounds. */
+function growthOf({ before, after }: Interval, name: string): { bound: number; count: number }[] {
+  const then = countsByBound(before.scrape.get(name) ?? [])
+  const now = countsByBound(after.scrape.get(name) ?? [])
+  const isReset = (now.get(Number.POSITIVE_INFINITY) ?? 0) < (then.get(Number.POSITIVE_INFINITY) ?? 0)
+  return [...now]
+    .map(([bound, count]) => ({ bound, count: isReset ? count : count - (then.get(bound) ?? 0) }))
+    .sort((a, b) => a.bound - b.bound)
+}
+
+function countsByBound(samples: readonly Sample[]): Map<number, number> {
+  const counts = new Map<number, number>()
+  for (const { labels, value } of samples) {
+    const bound = labels['le'] === '+Inf' ? Number.POSITIVE_INFINITY : Number(labels['le'])
+    counts.set(bound, (counts.get(bound) ?? 0) + value)
+  }
+  return counts
+}

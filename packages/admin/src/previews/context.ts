@@ -1,0 +1,120 @@
+// What the planners of the console's admin tasks get from the broker, and their shared authorization and error checks.
+
+import { errorByCode } from '@streambus/protocol'
+import type { ScramName } from '@streambus/wire-client'
+import { RuleSet } from '../acl/rule-set.ts'
+import { CLUSTER_NAME, type Operation, type ResourceType } from '../acl/terms.ts'
+import { ChangeRejected, type QuotaEntity } from '../changes/changes.ts'
+import type { Candidate } from '../cluster/replica-plan.ts'
+import { type ConfigChange } from '../requests/configs.ts'
+import type { Registry } from '../requests/schemas.ts'
+import type { ResourceResult, Sender } from '../requests/sender.ts'
+import type { ReplicaSizeSource } from './replica-sizes.ts'
+
+export interface PartitionImage {
+  readonly index: number
+  readonly leader: number
+  readonly replicas: readonly number[]
+  readonly adding?: readonly number[]
+  readonly removing?: readonly number[]
+}
+
+export interface TopicImage {
+  readonly id: string
+  readonly name: string
+  readonly partitions: readonly PartitionImage[]
+}
+
+/** The part of the broker's metadata image that the planners read. */
+export interface MetadataImage {
+  readonly brokers: ReadonlyMap<number, Candidate & { readonly isFenced: boolean; readonly isFull?: boolean }>
+  readonly acls: RuleSet
+  readonly quotas: { all(): Iterable<{ readonly entity: QuotaEntity; readonly values: ReadonlyMap<string, number> }> }
+  readonly scramUsers: {
+    mechanismsOf(user: string): readonly ScramName[]
+    find(user: string, mechanism: ScramName): { readonly salt: string } | undefined
+  }
+  topics(): Iterable<TopicImage>
+  topicByName(name: string): TopicImage | undefined
+  configsOf(type: 'broker', name: string): ReadonlyMap<string, string>
+}
+
+/** Topic properties that only the broker can compute. The topics and partitions passed in come from its own image. */
+export interface TopicRules {
+  isInternal(name: string): boolean
+  /** The configs that a user has set on the topic. */
+  overridesOf(topic: TopicImage): ReadonlyMap<string, string>
+  /** The effective configs with these overrides. Without `topic`, those of a new topic. */
+  effectiveConfigs(overrides: ReadonlyMap<string, string>, topic?: TopicImage): readonly ConfigChange[]
+  minInSyncOf(topic: TopicImage): number | null
+  canCancelReassignment(topic: TopicImage, partition: PartitionImage): boolean
+}
+
+type AccessCheck = (operation: Operation, type: ResourceType, name: string) => boolean
+
+/** The inputs of the planners for one request of one caller. */
+export interface TaskContext {
+  readonly image: MetadataImage
+  readonly topicRules: TopicRules
+  readonly settings: {
+    readonly 'authorizer.class.name': string
+    readonly 'allow.everyone.if.no.acl.found': boolean
+    readonly 'delete.topic.enable': boolean
+  }
+  readonly superUsers: ReadonlySet<string>
+  readonly principal: string
+  /** Sends Kafka requests as `principal`. */
+  readonly sender: Sender
+  /** Authorizes `principal` as a Kafka request would. `isAllowed` counts and audits a denial; `wouldAllow` does not. */
+  readonly access: { readonly isAllowed: AccessCheck; readonly wouldAllow: AccessCheck }
+  /** Sends requests to the schema registry's REST API as `principal`. */
+  readonly registry: Registry
+  /** The authorizer as HTTP requests see it, where a role or token may stand in for an ALLOW. */
+  readonly isAllowedOverHttp: AccessCheck
+  readonly replicaSizes: ReplicaSizeSource
+  /** False while a change is being applied: the real request then validates it. */
+  readonly isPreview: boolean
+}
+
+/** Throws ChangeRejected with every distinct error among the results. */
+export function requireSuccess(results: readonly ResourceResult[]): void {
+  const failed = results.filter(({ errorCode }) => errorCode !== 0)
+  if (failed.length === 0) return
+  const names = failed.map(({ errorCode }) => errorByCode(errorCode).name)
+  const isDenied = names.some(name => name.endsWith('_AUTHORIZATION_FAILED'))
+  const isUncertain = names.some(name => name === 'NOT_CONTROLLER' || name === 'REQUEST_TIMED_OUT')
+  const remedy = isUncertain ? ' The change may have been applied: check before you retry.' : ''
+  throw new ChangeRejected(`${[...new Set(failed.map(errorText))].join('; ')}${remedy}`, isDenied ? 403 : 422)
+}
+
+export function errorText({ errorCode, errorMessage }: ResourceResult): string {
+  const { name, message } = errorByCode(errorCode)
+  return `${name}: ${errorMessage || message}`
+}
+
+/** A preview must not reveal anything to a caller whom the handler would deny. */
+export function requirePermission(
+  { access, principal }: TaskContext,
+  operation: Operation,
+  type: ResourceType = 'CLUSTER',
+  name: string = CLUSTER_NAME
+): void {
+  if (!access.isAllowed(operation, type, name)) throw denied(principal, operation, type, name)
+}
+
+/** A preview shows the current values. ALTER_CONFIGS implies DESCRIBE_CONFIGS, unless an ACL denies that. */
+export function requireConfigAccess(context: TaskContext, type?: ResourceType, name?: string): void {
+  requirePermission(context, 'ALTER_CONFIGS', type, name)
+  requirePermission(context, 'DESCRIBE_CONFIGS', type, name)
+}
+
+export function denied(principal: string, operation: Operation, type: ResourceType, name: string): ChangeRejected {
+  const resource = type === 'CLUSTER' ? 'the cluster' : `${type.toLowerCase()} ${name}`
+  return new ChangeRejected(`The ACLs do not allow ${principal} the operation ${operation} on ${resource}.`, 403)
+}
+
+export function requireTopic({ image }: TaskContext, name: string): TopicImage {
+  const topic = image.topicByName(name)
+  if (topic === undefined) throw new ChangeRejected(`Topic ${name} does not exist.`, 404)
+  return topic
+}

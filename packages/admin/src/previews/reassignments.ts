@@ -1,0 +1,238 @@
+// Plans partition reassignments, their cancellation and their throttle, and reports their progress.
+import { CLUSTER_NAME } from '../acl/terms.ts'
+import {
+  type ChangeOf,
+  ChangeRejected,
+  type Plan,
+  type Reassignment,
+  type ReassignmentList
+} from '../changes/changes.ts'
+import {
+  alterReassignments,
+  planAssignment,
+  REPLICATION_THROTTLE,
+  type ReassignmentTarget,
+  throttleUpdate
+} from '../cluster/reassignments.ts'
+import type { PlannedMove } from '../cluster/replica-plan.ts'
+import { counted } from '../format.ts'
+import { incrementalAlterConfigs } from '../requests/configs.ts'
+import { TIMEOUT_MS } from '../requests/sender.ts'
+import {
+  denied,
+  errorText,
+  type MetadataImage,
+  type PartitionImage,
+  requireConfigAccess,
+  requirePermission,
+  requireSuccess,
+  requireTopic,
+  type TaskContext,
+  type TopicImage
+} from './context.ts'
+import { collectSizes, measure } from './replica-sizes.ts'
+import { minIsrWarning } from './topic-warnings.ts'
+
+const ERRORS_SHOWN = 10
+
+type Reassign = ChangeOf<'reassign'>
+
+export async function planReassignment(context: TaskContext, change: Reassign): Promise<Plan> {
+  const moves = plannedMoves(context, change)
+  if (moves.length === 0) throw new ChangeRejected('Nothing would change: the replicas are already placed this way.')
+  const measured = moves.map(({ topic, index, replicas, target }) => {
+    const { id: topicId, partitions } = requireTopic(context, topic)
+    const copies = target.filter(id => !replicas.includes(id)).length
+    return { topicId, index, leader: partitions[index]?.leader ?? -1, copies }
+  })
+  return {
+    change,
+    differences: moves.map(({ topic, index, replicas, target }) => {
+      return { name: `${topic}-${index}`, before: replicas.join(', '), after: target.join(', ') }
+    }),
+    warnings: reassignmentWarnings(context, moves),
+    ...(context.isPreview && { volume: { action: 'copy', ...(await measure(context.replicaSizes, measured)) } }),
+    basis: [...new Set(measured.map(({ topicId }) => topicId))],
+    async apply() {
+      await applyTargets(context, moves)
+      return `Started the reassignment of ${counted(moves.length, 'partition')}.`
+    }
+  }
+}
+
+export async function planCancellation(context: TaskContext, change: ChangeOf<'cancel-reassignment'>): Promise<Plan> {
+  const moving = topicsOf(context, change.topics).chosen.flatMap(topic =>
+    topic.partitions.filter(isMoving).map(partition => ({ topic, partition, name: `${topic.name}-${partition.index}` }))
+  )
+  if (moving.length === 0) throw new ChangeRejected('No reassignment is in progress.')
+  const blocked = moving.filter(({ topic, partition }) => !context.topicRules.canCancelReassignment(topic, partition))
+  return {
+    change,
+    differences: moving.map(({ name, partition }) => ({
+      name,
+      before: `moving to ${targetReplicas(partition).join(', ')}`,
+      after: originalReplicas(partition).join(', ')
+    })),
+    warnings: [
+      'Data copied so far is discarded. Partitions whose reassignment has completed stay on their new brokers.',
+      ...blocked
+        .slice(0, ERRORS_SHOWN)
+        .map(({ name }) => `${name} cannot be cancelled: too few of its original replicas are in the ISR.`)
+    ],
+    async apply() {
+      const targets = moving.map(({ topic, partition }) => ({
+        topic: topic.name,
+        index: partition.index,
+        target: null
+      }))
+      await applyTargets(context, targets)
+      return `Cancelled the reassignment of ${counted(moving.length, 'partition')}.`
+    }
+  }
+}
+
+export async function planThrottle(context: TaskContext, change: ChangeOf<'set-throttle'>): Promise<Plan> {
+  requireConfigAccess(context)
+  const before = throttleOf(context.image)?.toString() ?? null
+  const after = change.bytesPerSecond?.toString() ?? null
+  if (before === after) throw new ChangeRejected('Nothing would change: this throttle is already set.')
+  const update = throttleUpdate(change.bytesPerSecond)
+  if (context.isPreview) requireSuccess(await incrementalAlterConfigs(context.sender, [update], true))
+  return {
+    change,
+    differences: [{ name: REPLICATION_THROTTLE, before, after }],
+    warnings:
+      after === null ? [] : ['A reassignment never completes if producers write faster than the throttle allows.'],
+    async apply() {
+      requireSuccess(await incrementalAlterConfigs(context.sender, [update], false))
+      return after === null ? 'Removed the throttle.' : 'Set the throttle.'
+    }
+  }
+}
+
+/** The cluster-wide throttle in bytes per second. Null: none. */
+export function throttleOf(image: MetadataImage): number | null {
+  const value = image.configsOf('broker', '').get(REPLICATION_THROTTLE)
+  return value === undefined ? null : Number(value)
+}
+
+function isMoving({ adding = [], removing = [] }: PartitionImage): boolean {
+  return adding.length + removing.length > 0
+}
+
+/** The replicas from before a reassignment in progress. */
+export function originalReplicas({ replicas, adding = [] }: PartitionImage): readonly number[] {
+  return replicas.filter(id => !adding.includes(id))
+}
+
+/** The replicas once a reassignment in progress has completed. */
+export function targetReplicas({ replicas, removing = [] }: PartitionImage): readonly number[] {
+  return replicas.filter(id => !removing.includes(id))
+}
+
+/** Sorted and filtered as the CLI sees them, so that both plan the same. No names: all topics are chosen. */
+function topicsOf(
+  context: TaskContext,
+  names: readonly string[]
+): { readonly all: readonly TopicImage[]; readonly chosen: readonly TopicImage[] } {
+  requirePermission(context, 'ALTER')
+  for (const name of names) {
+    requirePermission(context, 'DESCRIBE', 'TOPIC', name)
+    requireTopic(context, name)
+  }
+  const { access } = context
+  const all = [...context.image.topics()]
+    .filter(({ name }) => access.wouldAllow('DESCRIBE', 'TOPIC', name))
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+  return { all, chosen: all.filter(({ name }) => names.length === 0 || names.includes(name)) }
+}
+
+function plannedMoves(context: TaskContext, change: Reassign): readonly PlannedMove[] {
+  const partitions = topicsOf(context, change.topics).all.flatMap(({ name: topic, partitions: own }) =>
+    own.map(({ index, replicas, adding = [], removing = [] }) => ({ topic, index, replicas, adding, removing }))
+  )
+  const brokers = [...context.image.brokers.values()]
+    .map(({ nodeId: id, rack, isFenced }) => ({ id, rack, isThere: !isFenced }))
+    .sort((a, b) => a.id - b.id)
+  const moves = partitions.filter(({ removing }) => removing.length > 0)
+  const outcome = planAssignment({ brokers, partitions, moves }, change)
+  switch (outcome.kind) {
+    case 'planned':
+      return outcome.moves
+    case 'target-not-live':
+      throw new ChangeRejected(
+        `Broker ${change.brokers?.[outcome.position]} is not live. Live brokers: ${outcome.liveIds.join(', ')}.`
+      )
+    case 'replica-down':
+      throw new ChangeRejected(
+        `Broker ${outcome.brokerId} is down and holds replicas. Start it, or list the target brokers.`
+      )
+    case 'too-few-brokers': {
+      const needed = change.replicationFactor ?? 1
+      throw new ChangeRejected(
+        `Replication factor ${needed} exceeds the number of target brokers, ${outcome.brokerCount}.`
+      )
+    }
+  }
+}
+
+function reassignmentWarnings(context: TaskContext, moves: readonly PlannedMove[]): string[] {
+  const warnings = new Set<string>()
+  const reduced = moves.filter(({ replicas, target }) => target.length < replicas.length)
+  if (reduced.length > 0) {
+    warnings.add(`Reduced durability: the replication factor of ${counted(reduced.length, 'partition')} decreases.`)
+  }
+  for (const move of moves) {
+    const topic = requireTopic(context, move.topic)
+    const partition = topic.partitions[move.index] as PartitionImage
+    const [minIsr, count] = [context.topicRules.minInSyncOf(topic) ?? 0, move.target.length]
+    if (count !== move.replicas.length && count > 1 && minIsr >= count) warnings.add(minIsrWarning(minIsr, count))
+    if (partition.leader === -1) warnings.add('Offline partitions cannot be copied until they have a leader again.')
+    if (isMoving(partition)) warnings.add('This replaces the target of a reassignment that is in progress.')
+    const full = move.target.find(id => !move.replicas.includes(id) && context.image.brokers.get(id)?.isFull === true)
+    if (full !== undefined) warnings.add(`The disk of broker ${full} is full, so its new replicas cannot catch up.`)
+  }
+  return [...warnings]
+}
+
+/** A null target cancels. Partitions succeed or fail individually, so an error reports both. */
+async function applyTargets({ sender }: TaskContext, targets: readonly ReassignmentTarget[]): Promise<void> {
+  const { response, failures } = await alterReassignments(sender, targets, { timeoutMs: TIMEOUT_MS })
+  requireSuccess([response])
+  const errors = failures.map(failure => `${failure.name}: ${errorText(failure)}`)
+  if (errors.length === 0) return
+  const outcome = `${errors.length} of ${counted(targets.length, 'partition')} failed; ${targets.length - errors.length} succeeded`
+  const more = errors.length > ERRORS_SHOWN ? `; and ${errors.length - ERRORS_SHOWN} more` : ''
+  throw new ChangeRejected(`${outcome}. ${errors.slice(0, ERRORS_SHOWN).join('; ')}${more}`)
+}
+
+const ROWS_MAX = 200
+
+/** `only`: a topic name, or null for all topics. */
+export async function listReassignments(context: TaskContext, only: string | null): Promise<ReassignmentList> {
+  const { image, principal, isAllowedOverHttp } = context
+  const [type, name] = only === null ? (['CLUSTER', CLUSTER_NAME] as const) : (['TOPIC', only] as const)
+  if (!isAllowedOverHttp('DESCRIBE', type, name)) throw denied(principal, 'DESCRIBE', type, name)
+  const topics = only === null ? [...image.topics()] : [image.topicByName(only) ?? []].flat()
+  const moving = topics.flatMap(({ id: topicId, name: topic, partitions }) =>
+    partitions.filter(isMoving).map(partition => {
+      const [from, to] = [originalReplicas(partition), targetReplicas(partition)]
+      const { index, leader } = partition
+      return { topicId, topic, index, leader, from, to, adding: to.filter(id => !from.includes(id)) }
+    })
+  )
+  const shown = moving.slice(0, ROWS_MAX)
+  const sizes = await collectSizes(
+    context.replicaSizes,
+    shown.map(each => ({ ...each, brokers: [...new Set([each.leader, ...each.adding])] }))
+  )
+  const reassignments = shown.map((each): Reassignment => {
+    const { topic, index: partition, from, to } = each
+    const size = sizes.of(each, each.leader)
+    const copies = each.adding.map(id => sizes.of(each, id))
+    if (size === null || copies.includes(null)) return { topic, partition, from, to, progress: null }
+    const copied = copies.reduce<number>((sum, bytes) => sum + Math.min(size, bytes ?? 0), 0)
+    return { topic, partition, from, to, progress: { copied, total: size * copies.length } }
+  })
+  return { reassignments, total: moving.length, throttle: throttleOf(image), missingBrokers: sizes.missingBrokers }
+}

@@ -1,0 +1,160 @@
+// Plans changes in the schema registry, through its REST API.
+import { CLUSTER_NAME, type Operation } from '../acl/terms.ts'
+import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
+import { type Registry, registryPath } from '../requests/schemas.ts'
+import { denied, type TaskContext } from './context.ts'
+
+const NOT_FOUND = 404
+/** What each compatibility level guarantees. */
+const LEVELS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['NONE', []],
+  ['BACKWARD', ['backward']],
+  ['BACKWARD_TRANSITIVE', ['backward', 'transitive']],
+  ['FORWARD', ['forward']],
+  ['FORWARD_TRANSITIVE', ['forward', 'transitive']],
+  ['FULL', ['backward', 'forward']],
+  ['FULL_TRANSITIVE', ['backward', 'forward', 'transitive']]
+])
+
+type RegistryResult = Awaited<ReturnType<Registry>>
+
+interface Version {
+  readonly version: number
+  readonly id: number
+}
+
+export async function planRegisterSchema(context: TaskContext, change: ChangeOf<'register-schema'>): Promise<Plan> {
+  const { subject, schemaType, schema, references } = change
+  await requireWritable(context, 'WRITE', subject)
+  const path = registryPath('subjects', subject)
+  const body = { schemaType, schema, references }
+  const check = bodyOf<{ is_compatible: boolean; messages?: readonly string[] }>(
+    await context.registry('POST', `/compatibility${path}/versions?verbose=true`, body)
+  )
+  if (!check.is_compatible) throw new ChangeRejected(`The schema is rejected: ${check.messages?.join('; ')}`)
+  const same = found<Version>(await context.registry('POST', path, body))
+  if (same !== null) throw new ChangeRejected(`Nothing would change: this schema is already version ${same.version}.`)
+  const versions = found<number[]>(await context.registry('GET', `${path}/versions`)) ?? []
+  const latest = versions.at(-1)
+  const isUnchecked = latest !== undefined && (await visibleLevel(context, subject)) === 'NONE'
+  return {
+    change,
+    differences: [
+      { name: subject, before: latest === undefined ? null : `version ${latest}`, after: `new ${schemaType} version` }
+    ],
+    warnings: isUnchecked
+      ? ['The compatibility level is NONE: consumers may fail to read records of this version.']
+      : [],
+    basis: versions,
+    async apply() {
+      const { version, id } = bodyOf<Version>(await context.registry('POST', `${path}/versions`, body))
+      return `Registered version ${version} of ${subject} with id ${id}.`
+    }
+  }
+}
+
+export async function planCompatibility(context: TaskContext, change: ChangeOf<'set-compatibility'>): Promise<Plan> {
+  const { subject, level } = change
+  await requireWritable(context, 'ALTER_CONFIGS', subject)
+  if (level === null ? subject === null : !LEVELS.has(level)) {
+    throw new ChangeRejected(`The compatibility level must be one of ${[...LEVELS.keys()].join(', ')}.`)
+  }
+  const path = registryPath('config', subject ?? '')
+  const own = found<Config>(await context.registry('GET', path))?.compatibilityLevel ?? null
+  if (own === level) throw new ChangeRejected('Nothing would change: this level is already set.')
+  const before = own ?? (await visibleLevel(context, subject))
+  const after = level ?? (await visibleLevel(context, null))
+  const guarantees = (name: string | null): readonly string[] => LEVELS.get(name ?? '') ?? []
+  const lost = guarantees(before).filter(each => !guarantees(after).includes(each))
+  const warnings =
+    lost.length === 0 ? [] : [`New versions may no longer be checked for ${lost.join(' or ')} compatibility.`]
+  if (subject === null) warnings.push('The default applies to every subject without a level of its own.')
+  if (level === null)
+    warnings.push('This removes the whole configuration of the subject, including any alias and rules.')
+  const shown = (name: string | null, isOwn: boolean): string => `${name ?? ''}${isOwn ? '' : ' (default)'}`.trim()
+  return {
+    change,
+    differences: [
+      { name: subject ?? 'Default level', before: shown(before, own !== null), after: shown(after, level !== null) }
+    ],
+    warnings,
+    async apply() {
+      const sent =
+        level === null ? context.registry('DELETE', path) : context.registry('PUT', path, { compatibility: level })
+      bodyOf(await sent)
+      return `Set the compatibility level of ${subject ?? 'the registry'} to ${level ?? 'the default'}.`
+    }
+  }
+}
+
+export async function planDeleteSchema(context: TaskContext, change: ChangeOf<'delete-schema'>): Promise<Plan> {
+  const { subject, version } = change
+  await requireWritable(context, 'DELETE', subject)
+  const path = registryPath('subjects', subject)
+  const all = bodyOf<number[]>(await context.registry('GET', `${path}/versions`))
+  if (version !== null && !all.includes(version)) {
+    throw new ChangeRejected(`Subject ${subject} has no version ${version}.`, NOT_FOUND)
+  }
+  const versions = version === null ? all : [version]
+  if (context.isPreview) await requireUnreferenced(context, change, versions)
+  return {
+    change,
+    differences: versions.map(each => ({ name: subject, before: `version ${each}`, after: null })),
+    warnings: [
+      'This is a soft delete: consumers can still fetch the schemas by id, but producers that look them up by subject will fail.'
+    ],
+    ...(version === null && { confirmation: subject }),
+    basis: all,
+    async apply() {
+      bodyOf(await context.registry('DELETE', version === null ? path : `${path}/versions/${version}`))
+      return `Deleted ${version === null ? 'all versions' : `version ${version}`} of ${subject}.`
+    }
+  }
+}
+
+/** The versions of a subject may reference each other if they are deleted together. */
+async function requireUnreferenced(
+  { registry }: TaskContext,
+  { subject, version }: ChangeOf<'delete-schema'>,
+  versions: readonly number[]
+): Promise<void> {
+  const get = async <T>(each: number, suffix = ''): Promise<T> =>
+    bodyOf<T>(await registry('GET', `${registryPath('subjects', subject)}/versions/${each}${suffix}`))
+  const referrers = new Set<number>()
+  for (const each of versions) for (const id of await get<number[]>(each, '/referencedby')) referrers.add(id)
+  if (version === null && referrers.size > 0)
+    for (const each of versions) referrers.delete((await get<Version>(each)).id)
+  if (referrers.size > 0) {
+    throw new ChangeRejected(`Other schemas reference ${subject}. Delete them first: id ${[...referrers].join(', ')}.`)
+  }
+}
+
+/** The mode is checked only if the caller may describe it. The registry checks it again in any case. */
+async function requireWritable(context: TaskContext, operation: Operation, subject: string | null): Promise<void> {
+  const bare = subject?.replace(/^:\.[^:]*:/, '') ?? ''
+  const [type, name] = bare === '' ? (['CLUSTER', CLUSTER_NAME] as const) : (['SUBJECT', bare] as const)
+  if (!context.isAllowedOverHttp(operation, type, name)) throw denied(context.principal, operation, type, name)
+  const path = registryPath('mode', subject ?? '')
+  const { mode = '' } = (await context.registry('GET', `${path}?defaultToGlobal=true`)).json as { mode?: string }
+  if (mode.startsWith('READONLY')) throw new ChangeRejected(`The mode of ${subject ?? 'the registry'} is ${mode}.`)
+}
+
+interface Config {
+  readonly compatibilityLevel?: string
+}
+
+/** The effective level. Null: the caller may not describe it. */
+async function visibleLevel({ registry }: TaskContext, subject: string | null): Promise<string | null> {
+  const result = await registry('GET', `${registryPath('config', subject ?? '')}?defaultToGlobal=true`)
+  return result.status === 403 ? null : (bodyOf<Config>(result).compatibilityLevel ?? null)
+}
+
+function found<T>(result: RegistryResult): T | null {
+  return result.status === NOT_FOUND ? null : bodyOf<T>(result)
+}
+
+function bodyOf<T>({ status, json: body }: RegistryResult): T {
+  if (status < 400) return body as T
+  const { message = `status ${status}` } = body as { readonly message?: string }
+  throw new ChangeRejected(`Schema registry: ${message}`, status === 409 ? 422 : status)
+}

@@ -1,0 +1,155 @@
+// Plans the creation, configuration, expansion and deletion of a topic.
+
+import { deleteTopicsApi } from '@streambus/protocol'
+import { CLUSTER_NAME } from '../acl/terms.ts'
+import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
+import { counted } from '../format.ts'
+import { type ConfigChange, ConfigResourceType, incrementalAlterConfigs } from '../requests/configs.ts'
+import { TIMEOUT_MS } from '../requests/sender.ts'
+import { createPartitions, createTopics } from '../requests/topics.ts'
+import {
+  requireConfigAccess,
+  requirePermission,
+  requireSuccess,
+  requireTopic,
+  type TaskContext,
+  type TopicImage
+} from './context.ts'
+import { originalReplicas } from './reassignments.ts'
+import { measure } from './replica-sizes.ts'
+import { configWarnings, type Values } from './topic-warnings.ts'
+
+export async function planCreateTopic(context: TaskContext, wanted: ChangeOf<'create-topic'>): Promise<Plan> {
+  const { topic: name } = wanted
+  if (!context.access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME)) {
+    requirePermission(context, 'CREATE', 'TOPIC', name)
+  }
+  const send = async ({ partitions, replicationFactor, configs }: typeof wanted, validateOnly: boolean) => {
+    const topic = { name, partitions, replicationFactor, configs: configChangesOf(configs) }
+    const topics = await createTopics(context.sender, [topic], validateOnly)
+    requireSuccess(topics)
+    return topics[0]
+  }
+  // The response has the defaults, unless the caller lacks DESCRIBE_CONFIGS.
+  const validated = context.isPreview ? await send(wanted, true) : undefined
+  const known = (count = -1): number | null => (count > 0 ? count : null)
+  const partitions = wanted.partitions ?? known(validated?.numPartitions)
+  const replicationFactor = wanted.replicationFactor ?? known(validated?.replicationFactor)
+  const change = { ...wanted, partitions, replicationFactor }
+  const own = new Map(wanted.configs)
+  const values = [...valuesOf(context, own)].filter(([key]) => own.has(key))
+  const isUnreplicated = replicationFactor === 1 && context.image.brokers.size > 1
+  return {
+    change,
+    differences: [
+      { name: 'Topic', before: null, after: name },
+      { name: 'Partitions', before: null, after: String(partitions ?? 'broker default') },
+      { name: 'Replication factor', before: null, after: String(replicationFactor ?? 'broker default') },
+      ...values.map(([key, value]) => ({ name: key, before: null, after: value }))
+    ],
+    warnings: [
+      ...(isUnreplicated
+        ? ['Reduced durability: with replication factor 1, a lost disk loses the records on it.']
+        : []),
+      ...configWarnings(null, new Map(values), replicationFactor ?? 1)
+    ],
+    async apply() {
+      await send(change, false)
+      return `Created topic ${name}.`
+    }
+  }
+}
+
+export async function planTopicConfigs(context: TaskContext, wanted: ChangeOf<'alter-topic-configs'>): Promise<Plan> {
+  requireConfigAccess(context, 'TOPIC', wanted.topic)
+  const topic = requireTopic(context, wanted.topic)
+  const own = context.topicRules.overridesOf(topic)
+  const configs = wanted.configs.filter(([name, value]) => value !== (own.get(name) ?? null))
+  if (configs.length === 0) throw new ChangeRejected('Nothing would change: the topic already has this configuration.')
+  const update = { type: ConfigResourceType.topic, name: topic.name, changes: configChangesOf(configs) }
+  if (context.isPreview) requireSuccess(await incrementalAlterConfigs(context.sender, [update], true))
+  const next = new Map(own)
+  for (const [name, value] of configs) {
+    if (value === null) next.delete(name)
+    else next.set(name, value)
+  }
+  const [before, after] = [valuesOf(context, own, topic), valuesOf(context, next, topic)]
+  const shown = (name: string, values: Values, overrides: Values): string =>
+    `${values.get(name) ?? ''}${overrides.has(name) ? '' : ' (default)'}`.trim()
+  return {
+    change: { ...wanted, configs },
+    differences: configs.map(([name]) => ({ name, before: shown(name, before, own), after: shown(name, after, next) })),
+    warnings: [...internalWarnings(context, topic), ...configWarnings(before, after, lowestReplicationFactor(topic))],
+    basis: topic.id,
+    async apply() {
+      requireSuccess(await incrementalAlterConfigs(context.sender, [update], false))
+      return `Updated the configuration of topic ${topic.name}.`
+    }
+  }
+}
+
+export async function planAddPartitions(context: TaskContext, change: ChangeOf<'add-partitions'>): Promise<Plan> {
+  requirePermission(context, 'ALTER', 'TOPIC', change.topic)
+  const topic = requireTopic(context, change.topic)
+  const expansion = { name: topic.name, count: change.partitions }
+  if (context.isPreview) requireSuccess(await createPartitions(context.sender, [expansion], true))
+  return {
+    change,
+    differences: [{ name: 'Partitions', before: String(topic.partitions.length), after: String(change.partitions) }],
+    warnings: [
+      ...internalWarnings(context, topic),
+      'Partitions cannot be removed again. Keys will map to other partitions, which breaks per-key ordering across this change.'
+    ],
+    basis: topic.id,
+    async apply() {
+      requireSuccess(await createPartitions(context.sender, [expansion], false))
+      return `Topic ${topic.name} now has ${counted(change.partitions, 'partition')}.`
+    }
+  }
+}
+
+export async function planDeleteTopic(context: TaskContext, change: ChangeOf<'delete-topic'>): Promise<Plan> {
+  if (!context.access.wouldAllow('DELETE', 'CLUSTER', CLUSTER_NAME)) {
+    requirePermission(context, 'DELETE', 'TOPIC', change.topic)
+  }
+  if (!context.settings['delete.topic.enable']) {
+    throw new ChangeRejected('Topic deletion is disabled: delete.topic.enable is false.')
+  }
+  const topic = requireTopic(context, change.topic)
+  const { id: topicId, name, partitions } = topic
+  const measured = partitions.map(({ index, leader }) => ({ topicId, index, leader, copies: 1 }))
+  return {
+    change,
+    differences: [{ name: 'Topic', before: `${name}, ${counted(partitions.length, 'partition')}`, after: null }],
+    warnings: [
+      ...internalWarnings(context, topic),
+      'Data loss: all records of the topic, and the offsets that groups have committed for it, are deleted permanently.'
+    ],
+    confirmation: name,
+    ...(context.isPreview && { volume: { action: 'delete', ...(await measure(context.replicaSizes, measured)) } }),
+    basis: topicId,
+    async apply() {
+      // By id, so that a topic that was just created with the same name is safe.
+      const request = { topics: [{ name: null, topicId }], timeoutMs: TIMEOUT_MS }
+      requireSuccess((await context.sender.send(deleteTopicsApi, request)).responses)
+      return `Deleted topic ${name}.`
+    }
+  }
+}
+
+function valuesOf({ topicRules }: TaskContext, own: ReadonlyMap<string, string>, topic?: TopicImage): Values {
+  return new Map(topicRules.effectiveConfigs(own, topic).map(({ name, value }) => [name, value]))
+}
+
+function lowestReplicationFactor({ partitions }: TopicImage): number {
+  return partitions.reduce((least, each) => Math.min(least, originalReplicas(each).length), Number.POSITIVE_INFINITY)
+}
+
+function internalWarnings({ topicRules }: TaskContext, { name }: TopicImage): string[] {
+  if (!topicRules.isInternal(name)) return []
+  return [`${name} is an internal topic. Changing it can break consumer groups, transactions or the schema registry.`]
+}
+
+function configChangesOf(pairs: readonly (readonly [string, string | null])[]): ConfigChange[] {
+  return pairs.map(([name, value]) => ({ name, value }))
+}

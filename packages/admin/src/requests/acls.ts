@@ -1,0 +1,54 @@
+// Lists, creates and deletes ACLs, and reads the settings of the authorizer.
+
+import { check } from '@streambus/client'
+import { createAclsApi, deleteAclsApi, describeAclsApi, Errors } from '@streambus/protocol'
+import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import { Authorizer } from '../acl/authorizer.ts'
+import { ANY_ACL_FILTER, aclsOf, creationOf, exactFilterOf } from '../acl/encoding.ts'
+import type { AclRule } from '../acl/rule.ts'
+import { RuleSet } from '../acl/rule-set.ts'
+import { ANY_CODE, RESOURCE_CODES } from '../acl/terms.ts'
+import { ConfigResourceType, describeConfigs } from './configs.ts'
+import { isStreamBus, type Sender, viaAnyBroker } from './sender.ts'
+
+/** All ACLs, except those with unknown codes. Throws BrokerError: SECURITY_DISABLED if there is no authorizer. */
+export async function describeAcls(sender: Sender): Promise<AclRule[]> {
+  // Apache Kafka closes the connection if a request names the resource type SUBJECT.
+  const types = (await isStreamBus(sender)) ? [ANY_CODE, RESOURCE_CODES.SUBJECT] : [ANY_CODE]
+  const responses = await Promise.all(
+    types.map(resourceTypeFilter => sender.send(describeAclsApi, { ...ANY_ACL_FILTER, resourceTypeFilter }))
+  )
+  for (const response of responses) check('listing ACLs', response)
+  return responses.flatMap(aclsOf)
+}
+
+/** Like `describeAcls`, but returns null if the cluster has no authorizer. */
+export function readAcls(sender: Sender): Promise<AclRule[] | null> {
+  return describeAcls(sender).catch((error: unknown) => {
+    if (error instanceof BrokerError && error.code === Errors.SECURITY_DISABLED.code) return null
+    throw error
+  })
+}
+
+/** Returns one result per ACL, in order. */
+export async function createAcls(sender: Sender, rules: readonly AclRule[]) {
+  return (await sender.send(createAclsApi, { creations: rules.map(creationOf) })).results
+}
+
+/** Returns one result per ACL, in order. */
+export async function deleteAcls(sender: Sender, rules: readonly AclRule[]) {
+  return (await sender.send(deleteAclsApi, { filters: rules.map(exactFilterOf) })).filterResults
+}
+
+/** Builds a local authorizer from the cluster's ACLs and settings. A broker may hide `super.users`. */
+export async function readAuthorizer(cluster: ClusterClient) {
+  const rules = new RuleSet()
+  for (const rule of await describeAcls(viaAnyBroker(cluster))) rules.add(rule)
+  const { controllerId } = await cluster.metadata([])
+  const settings = await describeConfigs(cluster, { type: ConfigResourceType.broker, name: String(controllerId) })
+  const valueOf = (name: string): string | null | undefined => settings.find(each => each.name === name)?.value
+  const names = valueOf('super.users')
+  const superUsers = new Set(names?.split(';').map(each => each.trim()))
+  const allowsUnruled = valueOf('allow.everyone.if.no.acl.found') === 'true'
+  return { authorizer: new Authorizer({ rules, superUsers, allowsUnruled }), hidesSuperUsers: names === null }
+}

@@ -1,0 +1,157 @@
+// Lists, describes and aborts the transactions that coordinators know.
+
+import { check, fromCoordinators, initProducerId } from '@streambus/client'
+import {
+  type DescribeTransactionsResponse,
+  describeTransactionsApi,
+  Errors,
+  errorByCode,
+  listTransactionsApi,
+  type MetadataResponse
+} from '@streambus/protocol'
+import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import { printable } from '../format.ts'
+
+const STATE_TOPIC = '__transaction_state'
+
+export interface ListedTransaction {
+  readonly transactionalId: string
+  readonly state: string
+  readonly producerId: number
+  /** The broker that coordinates it. */
+  readonly coordinator: number
+}
+
+export interface TransactionList {
+  readonly transactions: readonly ListedTransaction[]
+  /** Partitions of the transaction state topic whose ids are missing, because no broker coordinates them. */
+  readonly offline: readonly OfflinePartition[]
+}
+
+export interface TransactionDescription extends ListedTransaction {
+  readonly producerEpoch: number
+  readonly timeoutMs: number
+  /** Wall time; null: no transaction has begun yet. */
+  readonly startedMs: number | null
+  /** What the open transaction has written to. */
+  readonly topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
+}
+
+/** Kafka's names; `Dead` is an id that is about to be forgotten. */
+export const TRANSACTION_STATES = [
+  'Empty',
+  'Ongoing',
+  'PrepareCommit',
+  'PrepareAbort',
+  'CompleteCommit',
+  'CompleteAbort',
+  'PrepareEpochFence',
+  'Dead'
+]
+
+/** Whether the transaction still blocks read_committed consumers. */
+export function isOpen({ state }: Pick<ListedTransaction, 'state'>): boolean {
+  return state === 'Ongoing' || state.startsWith('Prepare')
+}
+
+/** By id; with `producerIds` only those of these producers. Throws BrokerError. */
+export async function listTransactions(
+  cluster: ClusterClient,
+  { states = [], producerIds = [] }: { readonly states?: readonly string[]; readonly producerIds?: readonly number[] }
+): Promise<TransactionList> {
+  const request = { stateFilters: [...states], producerIdFilters: [...producerIds] }
+  return cluster.retry(async () => {
+    const { topics } = await cluster.metadata([STATE_TOPIC])
+    // A response with topics may still list a broker that was fenced recently.
+    const { brokers } = await cluster.metadata([])
+    const found: ListedTransaction[] = []
+    for (const { nodeId: coordinator } of brokers) {
+      const answer = await (await cluster.node(coordinator)).send(listTransactionsApi, request)
+      check(`transactions of broker ${coordinator}`, answer)
+      for (const { transactionalId, producerId, transactionState: state } of answer.transactionStates)
+        found.push({ transactionalId, state, producerId, coordinator })
+    }
+    found.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
+    return { transactions: found, offline: offlineIn(topics) }
+  })
+}
+
+/** In no particular order; unknown ids are omitted. Throws BrokerError. */
+export function describeTransactions(
+  cluster: ClusterClient,
+  transactionalIds: readonly string[]
+): Promise<TransactionDescription[]> {
+  const ask = async (...[connection, { nodeId, keys }]: Parameters<Parameters<typeof fromCoordinators>[2]>) => {
+    const { transactionStates } = await connection.send(describeTransactionsApi, { transactionalIds: [...keys] })
+    const known = transactionStates.filter(({ errorCode }) => errorCode !== Errors.TRANSACTIONAL_ID_NOT_FOUND.code)
+    return known.map(answer => descriptionOf(answer, nodeId))
+  }
+  return fromCoordinators(cluster, transactionalIds, ask, 'transaction')
+}
+
+export function unknownTransaction(transactionalId: string): BrokerError {
+  const detail = 'does not exist; `streambus txn list` lists the ids'
+  return new BrokerError(Errors.TRANSACTIONAL_ID_NOT_FOUND, `transactional id ${transactionalId}`, detail)
+}
+
+function descriptionOf(
+  answer: DescribeTransactionsResponse['transactionStates'][number],
+  coordinator: number
+): TransactionDescription {
+  const { errorCode, transactionalId, transactionState: state, transactionStartTimeMs, topics } = answer
+  if (errorCode !== 0) throw new BrokerError(errorByCode(errorCode), `transactional id ${transactionalId}`)
+  const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = answer
+  const startedMs = transactionStartTimeMs < 0 ? null : transactionStartTimeMs
+  return { transactionalId, state, producerId, producerEpoch, coordinator, timeoutMs, startedMs, topics }
+}
+
+/** Throws BrokerError unless the transaction is in state Ongoing. */
+export function openOf(id: string, described: readonly TransactionDescription[]): TransactionDescription {
+  const found = described.find(({ transactionalId }) => transactionalId === id)
+  if (found === undefined) throw unknownTransaction(id)
+  if (found.state === 'Ongoing') return found
+  const why = isOpen(found) ? `is already completing: ${found.state}` : `has no open transaction: ${found.state}`
+  throw new BrokerError(Errors.INVALID_TXN_STATE, `transactional id ${id}`, why)
+}
+
+/** InitProducerId bumps the epoch, which makes the coordinator abort the open transaction. */
+export async function fence(
+  cluster: ClusterClient,
+  { transactionalId, timeoutMs }: TransactionDescription
+): Promise<void> {
+  await cluster.retry(() => initProducerId(cluster, transactionalId, timeoutMs))
+}
+
+const NAMED_MAX = 20
+
+export interface OfflinePartition {
+  readonly topic: string
+  readonly partition: number
+  readonly replicas: readonly number[]
+}
+
+export function offlineIn(topics: MetadataResponse['topics']): OfflinePartition[] {
+  return topics.flatMap(({ name, partitions }) =>
+    partitions
+      .filter(({ leaderId }) => leaderId < 0)
+      .map(({ partitionIndex, replicaNodes }) => ({
+        topic: name ?? '',
+        partition: partitionIndex,
+        replicas: replicaNodes
+      }))
+  )
+}
+
+/** `orders:0, orders:3 are offline (assigned to broker 2)`. */
+export function offlineText(offline: readonly OfflinePartition[]): string {
+  const names = offline.slice(0, NAMED_MAX).map(({ topic, partition }) => `${printable(topic)}:${partition}`)
+  const more = offline.length > NAMED_MAX ? ` and ${offline.length - NAMED_MAX} more` : ''
+  const brokers = [...new Set(offline.flatMap(({ replicas }) => replicas))].sort((a, b) => a - b)
+  const verb = offline.length === 1 ? 'is' : 'are'
+  return `${names.join(', ')}${more} ${verb} offline (assigned to broker ${brokers.join(', ')})`
+}
+
+/** One line; none if the result is complete. */
+export function offlineNotice(offline: readonly OfflinePartition[]): string[] {
+  return offline.length === 0 ? [] : [`partial result: ${offlineText(offline)}`]
+}

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest'
+import { judgeRemote } from '../../src/doctor/check-storage.ts'
+import type { AdminFacts } from '../../src/doctor/gathered.ts'
+import { admin, gathered, there } from './facts.ts'
+
+function judged(remote: NonNullable<AdminFacts['remote']>): string[] {
+  const findings = judgeRemote(gathered({ admin: { ...(admin('') as AdminFacts), remote } }))
+  return findings.map(({ state, found }) => `${state}: ${found}`)
+}
+
+test('a cluster without a store has no finding', () => {
+  expect(judged(there(null))).toEqual([])
+})
+
+test('brokers are grouped by their result, and a missing one does not count as passed', () => {
+  const usable = { state: 'usable', problem: null }
+  const brokers = [
+    { id: 1, ...usable },
+    { id: 2, state: 'denied', problem: 'no access' },
+    { id: 3, ...usable }
+  ]
+  expect(judged(there({ url: 's3://bucket/a', brokers, missingBrokers: [4] }))).toEqual([
+    'ok: s3://bucket/a passed the probe of brokers 1, 3',
+    'failed: broker 2: no access',
+    'skipped: broker 4 did not respond'
+  ])
+})

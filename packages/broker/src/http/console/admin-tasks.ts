@@ -1,0 +1,101 @@
+// Serves the console's preview and apply routes with the planners of the admin package. Loaded by the first request.
+
+import { inProcessRegistry, inProcessSender } from '@streambus/admin'
+import { type AdminChange, ChangeRejected } from '@streambus/admin/changes'
+import { adminTasks, type ReplicaSizeSource, type TopicRules } from '@streambus/admin/previews'
+import { type ConsoleAnswer, handleAdminRequest } from '@streambus/console'
+import { EncodeError } from '@streambus/protocol'
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import type { Peers } from '../../cluster/peers.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import { superUsersOf } from '../../config/settings/access.ts'
+import { isAvailable } from '../../controller/cluster-commands.ts'
+import { cancelReassignment } from '../../controller/reassignment.ts'
+import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/image.ts'
+import { explicitConfigs } from '../../metadata/min-in-sync.ts'
+import { INTERNAL_TOPICS } from '../../metadata/topic-names.ts'
+import { type LocalConnector, LocalRequestFailed } from '../../net/pipeline/local-connection.ts'
+import type { AuditEvents } from '../../observability/audit-events.ts'
+import { clientText, type Log } from '../../observability/log.ts'
+import type { MountedApi, MountedRequest } from '../mounted.ts'
+
+const CLIENT_ID = 'streambus-console'
+/** The audit log gets the other changes from the request pipeline, as `change` events. */
+const SCHEMA_CHANGES: readonly AdminChange['kind'][] = ['register-schema', 'set-compatibility', 'delete-schema']
+
+/** The parts of the running broker that the planners use. */
+export interface AdminParts {
+  readonly controller: { readonly image: MetadataImage }
+  readonly replicaSizes: { readonly of: ReplicaSizeSource }
+  readonly configs: ConfigCatalogue
+  readonly settingsOf: (topic: TopicImage) => { readonly minInsyncReplicas: number | null }
+  readonly peers: Pick<Peers, 'isUpToDate'>
+  readonly connector: LocalConnector
+}
+
+export interface ConsoleAdminOptions {
+  readonly settings: () => ConfigValues
+  readonly log: Log
+  readonly audit: AuditEvents | null
+  readonly schemas: { readonly mounted: MountedApi }
+  /** The advertised `host:port` of the first listener. */
+  readonly kafkaAddress: () => string
+  /** Null during startup and shutdown. */
+  readonly running: () => AdminParts | null
+}
+
+export async function handleConsoleAdmin(
+  options: ConsoleAdminOptions,
+  request: MountedRequest
+): Promise<ConsoleAnswer> {
+  const running = options.running()
+  if (running === null) return handleAdminRequest(request, null)
+  const { principal, client: host, access } = request
+  const settings = options.settings()
+  const connection = running.connector.connect({ principal, host, listener: 'ADMIN' }, CLIENT_ID)
+  const tasks = adminTasks({
+    image: running.controller.image,
+    topicRules: topicRulesOf(running),
+    settings,
+    superUsers: superUsersOf(settings['super.users']),
+    principal,
+    sender: inProcessSender({ send: (api, body) => connection.send(api, body).catch(rethrow) }),
+    access: connection.access,
+    registry: inProcessRegistry(async sent => options.schemas.mounted.handle({ ...request, ...sent })),
+    isAllowedOverHttp: (operation, type, name) => access?.isAllowed(operation, type, name) ?? true,
+    replicaSizes: (brokerId, partitions) => running.replicaSizes.of(brokerId, partitions),
+    bootstrap: options.kafkaAddress(),
+    catchUp: () => running.peers.isUpToDate(),
+    onApplied({ kind }, message) {
+      const fields = { ...request.caller, change: kind, result: clientText(message) }
+      options.log.named('admin.console').info('change applied in the console', { event: 'console_change', ...fields })
+      if (SCHEMA_CHANGES.includes(kind)) options.audit?.consoleChanged('schema changed', fields)
+    }
+  })
+  return handleAdminRequest(request, tasks)
+}
+
+function topicRulesOf(running: AdminParts): TopicRules {
+  const minInSyncOf = (topic: TopicImage): number | null => running.settingsOf(topic).minInsyncReplicas
+  return {
+    isInternal: name => INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC,
+    overridesOf: (topic: TopicImage) => explicitConfigs(topic),
+    effectiveConfigs: (overrides, topic?: TopicImage) => running.configs.describeTopic(overrides, topic),
+    minInSyncOf,
+    canCancelReassignment(topic: TopicImage, partition: PartitionImage) {
+      const electorate = {
+        isAvailable: (id: number) => isAvailable(running.controller.image, id),
+        minInSync: minInSyncOf(topic)
+      }
+      return typeof cancelReassignment(partition, electorate) !== 'string'
+    }
+  }
+}
+
+function rethrow(error: unknown): never {
+  if (error instanceof EncodeError) throw new ChangeRejected(`A value is out of range: ${error.message}`, 400)
+  if (!(error instanceof LocalRequestFailed)) throw error
+  const message = `${error.message}; the broker's log has the cause. Check the cluster's state before you retry.`
+  throw new ChangeRejected(message, 500)
+}

@@ -1,0 +1,130 @@
+// Sends the console's offset resets and transaction aborts to the responsible coordinator or partition leader.
+
+import type { AbortTarget, ConsoleSources } from '@streambus/console'
+import type { Commands } from '../../controller/controller.ts'
+import type { Coordinators } from '../../coordinator/coordinators.ts'
+import { asOutcome, DataAccessError, type Outcome } from '../../partition-access/access-error.ts'
+import { leaderOf, WRITE_LEADERLESS_MS, WRITE_TIMEOUT_MS } from '../../partition-access/cluster-access.ts'
+import type { PeerCall } from '../../partition-access/peer-access.ts'
+import type { Router } from '../../partition-access/router.ts'
+import type { RpcResponse } from '../../rpc/table.ts'
+import type { HttpAccess } from '../../security/acl/http-access.ts'
+
+export const NOT_RUNNING = 'The broker is starting or shutting down: try again.'
+
+const HAS_MEMBERS: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'STALE_MEMBER_EPOCH'])
+const STOP_CONSUMERS = 'The group has active members: stop the consumers of the group first.'
+
+export interface CoordinatorParts {
+  readonly coordinators: Pick<Coordinators, 'groups' | 'transactions'>
+  readonly data: { readonly router: Router; readonly broker: (brokerId: number) => PeerCall }
+}
+
+export interface Routed<T> {
+  readonly outcome: Outcome<T>
+  /** An attempt, possibly an earlier one, may have taken effect without a response. */
+  readonly wasUncertain: boolean
+}
+
+type NewOffsets = Parameters<ConsoleSources['commitOffsets']>[1]
+type GroupOffsets = Awaited<ReturnType<NonNullable<ConsoleSources['committedOffsets']>>>
+
+/** Sends a request to the broker that `locate` returns, across a failover. */
+export async function onBroker<T>(
+  { router, broker }: CoordinatorParts['data'],
+  locate: () => Outcome<number>,
+  send: (call: PeerCall) => Promise<T>
+): Promise<Routed<T>> {
+  let wasUncertain = false
+  const attempt = (brokerId: number): Promise<T> =>
+    send(broker(brokerId)).catch((error: unknown) => {
+      wasUncertain ||= asOutcome(error).isUncertain
+      throw error
+    })
+  const route = { locate, timeoutMs: WRITE_TIMEOUT_MS, leaderlessMs: WRITE_LEADERLESS_MS }
+  const outcome = await router.one(route, attempt).catch(asOutcome)
+  return { outcome, wasUncertain: wasUncertain || (outcome instanceof DataAccessError && outcome.isUncertain) }
+}
+
+export function coordinatorOf(topic: Coordinators['groups']['topic'], key: string): () => Outcome<number> {
+  return () => {
+    const brokerId = topic.coordinatorOf(key)
+    if (brokerId >= 0) return brokerId
+    return new DataAccessError('LEADER_NOT_AVAILABLE', `its partition of ${topic.name} has no leader`)
+  }
+}
+
+/** As on the Kafka port, groups and topics that the caller may not describe look absent. */
+export async function committedOffsets(
+  running: CoordinatorParts | null,
+  groupId: string,
+  access: HttpAccess | undefined
+): Promise<GroupOffsets> {
+  if (running === null) return NOT_RUNNING
+  const { topic } = running.coordinators.groups
+  if (topic.partitionCount === 0 || access?.wouldAllow('DESCRIBE', 'GROUP', groupId) === false) return null
+  const { outcome } = await onBroker(running.data, coordinatorOf(topic, groupId), call =>
+    call('committedOffsets', [groupId])
+  )
+  if (outcome instanceof DataAccessError) return `The group's coordinator is unavailable: ${outcome.message}.`
+  return outcome?.filter(each => access?.wouldAllow('DESCRIBE', 'TOPIC', each.topic) ?? true) ?? null
+}
+
+/** Resolves with an error message, or null, for each offset. */
+export async function commitOffsets(
+  running: CoordinatorParts | null,
+  groupId: string,
+  offsets: NewOffsets
+): Promise<readonly (string | null)[]> {
+  if (running === null) return offsets.map(() => NOT_RUNNING)
+  const locate = coordinatorOf(running.coordinators.groups.topic, groupId)
+  const { outcome, wasUncertain } = await onBroker(running.data, locate, call =>
+    call('resetOffsets', [groupId, offsets])
+  )
+  if (!(outcome instanceof DataAccessError))
+    return offsets.map((reset, at) => problemOf(reset, outcome[at] as Result, wasUncertain))
+  if (HAS_MEMBERS.has(outcome.errorName)) return offsets.map(() => STOP_CONSUMERS)
+  const result = wasUncertain ? 'The reset is not confirmed and may have taken effect' : 'The offset was not reset'
+  return offsets.map(() => `${result}: ${outcome.message}.`)
+}
+
+type Result = RpcResponse<'resetOffsets'>[number]
+
+function problemOf({ from, offset }: NewOffsets[number], { previous, error }: Result, isRetry: boolean): string | null {
+  if (previous === null) return 'The group no longer has an offset for this partition.'
+  if (previous !== from)
+    return isRetry && previous === offset ? null : `The committed offset is now ${previous}: preview the reset again.`
+  if (error === 'NONE') return null
+  return HAS_MEMBERS.has(error) ? STOP_CONSUMERS : `The coordinator rejected the offset (${error}).`
+}
+
+const ENDED = 'The transaction has already ended.'
+
+type Parts = CoordinatorParts & { readonly controller: Pick<Commands, 'image'> }
+
+/** Resolves with an error message, or with null once the abort is decided. */
+export async function abortTransaction(running: Parts | null, target: AbortTarget): Promise<string | null> {
+  if (running === null) return NOT_RUNNING
+  if (target.kind === 'known' && running.coordinators.transactions.topic.partitionCount === 0) return ENDED
+  const { outcome, wasUncertain } = await send(running, target)
+  if (outcome === true) return null
+  if (outcome instanceof DataAccessError) {
+    const result = wasUncertain ? 'The abort is not confirmed and may have taken effect' : 'The abort failed'
+    return `${result}: ${outcome.message}.`
+  }
+  return wasUncertain ? 'The transaction ended during a failover, either by this abort or by its producer.' : ENDED
+}
+
+function send({ data, coordinators, controller }: Parts, target: AbortTarget): Promise<Routed<boolean>> {
+  const { producerId, producerEpoch } = target
+  if (target.kind === 'known') {
+    const locate = coordinatorOf(coordinators.transactions.topic, target.id)
+    return onBroker(data, locate, call => call('abortTransaction', [target.id, { producerId, producerEpoch }]))
+  }
+  const { topic, partition, firstOffset } = target
+  return onBroker(
+    data,
+    () => leaderOf(controller.image, topic, partition),
+    call => call('abortHanging', [{ topic, partition, producerId, firstOffset }])
+  )
+}

@@ -1,0 +1,114 @@
+// Reads and writes offsets in the CSV format of Kafka's `kafka-consumer-groups` tool.
+
+import { open } from 'node:fs/promises'
+import { decodeText } from '@streambus/base'
+import type { PartitionOffset } from '@streambus/client'
+import { dropEmptyEnd, saidSeparator, separatorsFor, splitRow } from '../csv.ts'
+import { parseWhole, UsageError } from '../usage-error.ts'
+
+/** Enough for over a million partitions. */
+const FILE_BYTES_MAX = 64 << 20
+const COLUMNS_MIN = 3
+const PARTITION_MAX = 2 ** 31 - 1
+const EXPECTED = 'topic,partition,offset (or group,topic,partition,offset)'
+
+export interface OffsetsFile {
+  readonly offsets: readonly PartitionOffset[]
+  /** Lines for other groups, which are left out. */
+  readonly otherCount: number
+}
+
+/** Reads such a file. Throws UsageError that names file and line. */
+export async function readOffsetsFile(path: string, groupId: string): Promise<OffsetsFile> {
+  return parseOffsets(await readText(path), { path, groupId })
+}
+
+async function readText(path: string): Promise<string> {
+  try {
+    const file = await open(path)
+    try {
+      const { size } = await file.stat()
+      if (size > FILE_BYTES_MAX) throw new UsageError(`has ${size} bytes; the limit is ${FILE_BYTES_MAX}`)
+      return decodeText(await file.readFile())
+    } finally {
+      await file.close()
+    }
+  } catch (error) {
+    throw new UsageError(`--from-file ${path}: ${(error as Error).message}`)
+  }
+}
+
+/**
+ * Parses the CSV of `kafka-consumer-groups --export`, also with semicolons or tabs: three columns, or four with the
+ * group first. Empty rows and a header row are skipped. Throws UsageError with the file and line, also for a duplicate
+ * partition.
+ */
+export function parseOffsets(
+  text: string,
+  { path, groupId }: { readonly path: string; readonly groupId: string }
+): OffsetsFile {
+  const offsets: PartitionOffset[] = []
+  const lineOf = new Map<string, number>()
+  let otherCount = 0
+  let separator: string | null = null
+  let titles: readonly string[] = []
+  for (const [index, line] of text.split(/\r\n|\r|\n/).entries()) {
+    if (/^[\s,;"]*$/.test(line)) continue
+    const said: string | null = separator === null ? saidSeparator(line) : null
+    const where = `--from-file ${path}, line ${index + 1}`
+    const isFirst = separator === null || offsets.length + otherCount + titles.length === 0
+    separator ??= said ?? separatorsFor(line, count => count >= COLUMNS_MIN)[0] ?? ','
+    if (said !== null) continue
+    const found = splitColumns(line, separator)
+    if (found === null) throw new UsageError(`${where}: unterminated quote`)
+    if (isFirst && found.some(column => column.toLowerCase() === 'offset')) {
+      titles = found.map(column => column.toLowerCase())
+      continue
+    }
+    const columns = inOrder(found, titles)
+    if (columns.length !== COLUMNS_MIN && columns.length !== 4) {
+      throw new UsageError(`${where} has ${columns.length} column(s): '${line.slice(0, 100)}'; expected ${EXPECTED}`)
+    }
+    if (columns.length === 4 && columns[0] !== groupId) {
+      otherCount++
+      continue
+    }
+    const [topic = '', partitionText = '', offsetText = ''] = columns.slice(-3)
+    if (topic === '') throw new UsageError(`${where}: the topic is empty; expected ${EXPECTED}`)
+    const partition = parseWhole(withoutPoint(partitionText), `${where}: partition`, { min: 0, max: PARTITION_MAX })
+    const offset = parseWhole(withoutPoint(offsetText), `${where}: offset`, { min: 0, max: Number.MAX_SAFE_INTEGER })
+    const before = lineOf.get(`${topic}-${partition}`)
+    if (before !== undefined) {
+      throw new UsageError(
+        `${where}: partition ${partition} of ${topic} is already on line ${before}; remove one of them`
+      )
+    }
+    lineOf.set(`${topic}-${partition}`, index + 1)
+    offsets.push({ topic, partition, offset })
+  }
+  return { offsets, otherCount }
+}
+
+/** One line of that CSV. Names of topics need no quotes. */
+export function formatOffset({ topic, partition, offset }: PartitionOffset): string {
+  return `${topic},${partition},${offset}`
+}
+
+/** Columns without the space around them. */
+function splitColumns(line: string, separator: string): string[] | null {
+  const columns = splitRow(line, separator)
+  return columns && dropEmptyEnd(columns, COLUMNS_MIN).map(column => column.trim())
+}
+
+/** Reorders the columns by the header row, if it names all required ones. */
+function inOrder(columns: readonly string[], titles: readonly string[]): readonly string[] {
+  const isNamed = ['topic', 'partition', 'offset'].every(name => titles.includes(name))
+  if (!isNamed || columns.length !== titles.length) return columns
+  const wanted = ['group', 'topic', 'partition', 'offset'].filter(name => titles.includes(name))
+  return wanted.map(name => columns[titles.indexOf(name)] ?? '')
+}
+
+/** Data tools write whole numbers as 5.0 where another row of the column is empty. */
+function withoutPoint(text: string): string {
+  return text.replace(/\.0+$/, '')
+}

@@ -1,0 +1,62 @@
+// Parses the target options of `group reset-offsets`.
+
+import type { ResetTarget } from '@streambus/admin'
+import { parseDuration, parseTime } from '../time-text.ts'
+import { parseWhole, UsageError } from '../usage-error.ts'
+
+export interface TargetOptions {
+  readonly toEarliest?: boolean
+  readonly toLatest?: boolean
+  readonly toOffset?: string
+  readonly shiftBy?: string
+  readonly toDatetime?: string
+  readonly byDuration?: string
+  readonly fromFile?: string
+  readonly export?: boolean
+}
+
+const ALL = [
+  '--to-earliest',
+  '--to-latest',
+  '--to-offset N',
+  '--shift-by N',
+  '--to-datetime TIME',
+  '--by-duration DURATION',
+  '--from-file FILE'
+].join(', ')
+
+/** Exactly one target must be given, except with --export, which defaults to `current`. Throws UsageError. */
+export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget {
+  const { toOffset, shiftBy, toDatetime, byDuration, fromFile } = options
+  const { MIN_SAFE_INTEGER: min, MAX_SAFE_INTEGER: max } = Number
+  const given: [option: string, target: () => ResetTarget][] = []
+  if (options.toEarliest) given.push(['--to-earliest', () => ({ kind: 'earliest' })])
+  if (options.toLatest) given.push(['--to-latest', () => ({ kind: 'latest' })])
+  if (toOffset !== undefined) {
+    given.push([
+      '--to-offset',
+      () => ({ kind: 'offset', offset: parseWhole(toOffset, '--to-offset', { min: 0, max }) })
+    ])
+  }
+  if (shiftBy !== undefined) {
+    given.push(['--shift-by', () => ({ kind: 'shift', by: parseWhole(shiftBy, '--shift-by', { min, max }) })])
+  }
+  if (toDatetime !== undefined) {
+    given.push(['--to-datetime', () => ({ kind: 'time', timestampMs: parseTime(toDatetime, '--to-datetime', nowMs) })])
+  }
+  if (byDuration !== undefined) {
+    given.push(['--by-duration', () => ({ kind: 'time', timestampMs: ago(byDuration, nowMs) })])
+  }
+  if (fromFile !== undefined) given.push(['--from-file', () => ({ kind: 'file', path: fromFile })])
+  const [first, second] = given
+  if (first === undefined && options.export) return { kind: 'current' }
+  if (first === undefined) throw new UsageError(`specify a target: one of ${ALL}`)
+  if (second !== undefined) throw new UsageError(`${first[0]} and ${second[0]} are mutually exclusive`)
+  return first[1]()
+}
+
+function ago(text: string, nowMs: number): number {
+  const timestampMs = nowMs - parseDuration(text, '--by-duration')
+  if (timestampMs >= 0) return timestampMs
+  throw new UsageError(`--by-duration is '${text}', which reaches before 1970; use --to-earliest`)
+}

@@ -1,0 +1,99 @@
+// The form controls of the admin dialogs, and the parsing of their values.
+
+import type { VNode } from 'preact'
+import { type Children, html } from '../html.ts'
+
+/** Input that cannot be parsed. The message is shown to the user. */
+export class FormProblem extends Error {}
+
+/** The current values of a form, by control name. */
+export class Fields {
+  readonly #data: FormData
+
+  constructor(form: HTMLFormElement) {
+    this.#data = new FormData(form)
+  }
+
+  /** Untrimmed; empty if there is no such control. */
+  raw(name: string): string {
+    return this.all(name)[0] ?? ''
+  }
+
+  text(name: string): string {
+    return this.raw(name).trim()
+  }
+
+  all(name: string): string[] {
+    return this.#data.getAll(name).filter(value => typeof value === 'string')
+  }
+
+  /** For `<input type="number">`, which the browser validates. Null: empty. */
+  number(name: string): number | null {
+    return this.text(name) === '' ? null : Number(this.text(name))
+  }
+
+  /** Separated by commas or spaces. */
+  words(name: string): string[] {
+    return this.text(name).match(/[^\s,]+/g) ?? []
+  }
+
+  /** One `name=value` per line. */
+  pairs(name: string): [name: string, value: string][] {
+    const lines = this.text(name).match(/\S.*/g) ?? []
+    const pairs = lines.map((line): [string, string] => {
+      const at = line.indexOf('=')
+      if (at <= 0) throw new FormProblem(`"${line}" does not have the form name=value.`)
+      return [line.slice(0, at).trim(), line.slice(at + 1).trim()]
+    })
+    const repeated = pairs.find(([key], at) => pairs.findIndex(([other]) => other === key) !== at)
+    if (repeated !== undefined) throw new FormProblem(`${repeated[0]} appears twice.`)
+    return pairs
+  }
+}
+
+interface FieldProps {
+  readonly label: string
+  readonly name: string
+  readonly hint?: string
+  /** Takes the whole width of the form. */
+  readonly isWide?: boolean
+  readonly children?: Children
+}
+
+/** The hint is outside the label, so that it is not part of the control's accessible name. */
+function Field({ label, name, hint, isWide = false, children }: FieldProps): VNode {
+  return html`<div class=${isWide ? 'field row' : 'field'}>
+    <label for=${`field-${name}`}>${label}</label>
+    ${children}
+    ${hint === undefined ? null : html`<small id=${`hint-${name}`} class="soft">${hint}</small>`}
+  </div>`
+}
+
+function attributesOf({ name, hint }: FieldProps): Readonly<Record<string, unknown>> {
+  return { id: `field-${name}`, name, 'aria-describedby': hint === undefined ? undefined : `hint-${name}` }
+}
+
+/** Other properties become attributes of the input. With `rows` it is a text area. */
+export function Input(props: FieldProps & Readonly<Record<string, unknown>>): VNode {
+  const { label: _label, hint: _hint, isWide: _isWide, ...attributes } = props
+  const tag = 'rows' in attributes ? 'textarea' : 'input'
+  return html`<${Field} ...${props}>
+    <${tag} autocomplete="off" spellcheck=${false} ...${attributes} ...${attributesOf(props)} />
+  <//>`
+}
+
+interface SelectProps extends FieldProps {
+  readonly options: readonly (readonly [value: string, label: string])[]
+  readonly initial?: string
+  readonly onChange?: (value: string) => void
+}
+
+export function Select(props: SelectProps): VNode {
+  const { options, initial, onChange } = props
+  const changed = (event: Event): void => onChange?.((event.currentTarget as HTMLSelectElement).value)
+  return html`<${Field} ...${props}>
+    <select ...${attributesOf(props)} onChange=${changed}>
+      ${options.map(([value, label]) => html`<option value=${value} selected=${value === initial}>${label}</option>`)}
+    </select>
+  <//>`
+}

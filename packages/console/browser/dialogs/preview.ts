@@ -1,0 +1,85 @@
+// Shows the preview of a change: its differences, warnings and equivalent command, and the button that applies it.
+
+import type { Difference, Preview, Volume } from '@streambus/admin/changes'
+import type { VNode } from 'preact'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { changeCommand } from '../change-command.ts'
+import { bytes, counted, decimalBytes, meaningOf, whole } from '../format.ts'
+import { type Children, html } from '../html.ts'
+import { Command } from '../pages/command-line.ts'
+import type { Task } from './task.ts'
+
+interface PreviewProps {
+  readonly task: Task
+  readonly preview: Preview
+  readonly isBusy: boolean
+  readonly apply: (preview: Preview) => void
+  /** Other buttons. */
+  readonly children: Children
+}
+
+export function PreviewPanel({ task, preview, isBusy, apply, children }: PreviewProps): VNode {
+  const { differences, differenceCount, warnings, confirmation, volume } = preview
+  const [typed, setTyped] = useState('')
+  const section = useRef<HTMLElement>(null)
+  useLayoutEffect(() => section.current?.focus(), [])
+  const onInput = (event: Event): void => setTyped((event.currentTarget as HTMLInputElement).value)
+  // The second half of a double click on Preview lands on this button.
+  const onApply = (event: MouseEvent): void => void (event.detail > 1 || apply(preview))
+  const isConfirmed = confirmation === undefined || typed === confirmation
+  const hidden = differenceCount - differences.length
+  return html`<section ref=${section} class="preview" aria-label="Preview" tabindex="-1">
+    <div class="scrolling">
+      <table class="named">
+        <thead>
+          <tr><th scope="col">Change</th><th scope="col">Before</th><th scope="col">After</th></tr>
+        </thead>
+        <tbody>${differences.map(difference => html`<${Row} ...${difference} />`)}</tbody>
+      </table>
+    </div>
+    ${hidden > 0 ? html`<p class="soft">And ${whole(hidden)} more.</p>` : null}
+    ${volume === undefined ? null : html`<p class="soft">${volumeText(volume)}</p>`}
+    ${warnings.map(warning => html`<p class="notice">${warning}</p>`)}
+    <${EquivalentCommand} preview=${preview} />
+    ${
+      confirmation === undefined
+        ? null
+        : html`<label class="field">
+            <span>Type <b>${confirmation}</b> to confirm</span>
+            <input autocomplete="off" spellcheck=${false} value=${typed} onInput=${onInput} />
+          </label>`
+    }
+    <div class="buttons">
+      ${children}
+      <button
+        type="button" class=${task.isDestructive ? 'main danger' : 'main'}
+        disabled=${isBusy || !isConfirmed} onClick=${onApply}
+      >${task.action}</button>
+    </div>
+  </section>`
+}
+
+export function EquivalentCommand({ preview: { change, bootstrap } }: { readonly preview: Preview }): VNode {
+  const text = changeCommand(change, bootstrap)
+  if (text === null) return html`<p class="soft">The CLI has no equivalent command for this change.</p>`
+  const label =
+    change.kind === 'set-password' ? 'Equivalent command (prompts for the password):' : 'Equivalent command:'
+  return html`<${Command} label=${label} text=${text} />`
+}
+
+function Row({ name, before, after }: Difference): VNode {
+  const cell = (value: string | null): VNode => {
+    if (value === null) return html`<span class="soft">–</span>`
+    const number = value.replace(/ \(default\)$/, '')
+    const meaning = /byte_rate$|throttled\.rate$/.test(name)
+      ? `${decimalBytes(Number(number))}/s`
+      : meaningOf(name, number)
+    return html`<span>${value}${meaning === null ? null : html` <small class="soft unit">${meaning}</small>`}</span>`
+  }
+  return html`<tr><th scope="row">${name}</th><td>${cell(before)}</td><td class="strong">${cell(after)}</td></tr>`
+}
+
+function volumeText({ action, bytes: size, unknownPartitions }: Volume): string {
+  if (unknownPartitions === 0) return `Data to ${action}: ${bytes(size)}.`
+  return `Data to ${action}: ${size === 0 ? 'unknown' : `at least ${bytes(size)}`}. No leader reported the size of ${counted(unknownPartitions, 'partition')}.`
+}

@@ -1,0 +1,103 @@
+// The routes below /console/api/admin/: preview a change, apply it unless the preview is stale, list reassignments.
+
+import { createHash } from 'node:crypto'
+import {
+  type AdminChange,
+  type AdminTasks,
+  type Applied,
+  type ChangeKind,
+  ChangeRejected,
+  isObject,
+  type Plan,
+  type Preview,
+  parseChange
+} from '@streambus/admin/changes'
+import { type ConsoleAnswer, type ConsoleRequest, json, refused } from '../answer.ts'
+import { forTrusted } from '../trusted.ts'
+
+const ROUTES = '/console/api/admin/'
+const DIFFERENCES_MAX = 200
+/** These control access to the cluster: with them, the role `operate` could grant itself `admin`. */
+const SECURITY_CHANGES: ReadonlySet<ChangeKind> = new Set<ChangeKind>([
+  'create-acls',
+  'delete-acl',
+  'set-password',
+  'delete-user',
+  'set-quotas'
+])
+const STALE = 'The cluster has changed since this preview, so nothing was applied. Preview the change again.'
+
+export interface AdminRequest extends ConsoleRequest {
+  /** False: the caller has logged in with a role below `admin`. */
+  readonly isAdmin: boolean
+}
+
+/** `tasks` is null during startup and shutdown. */
+export async function handleAdminRequest(request: AdminRequest, tasks: AdminTasks | null): Promise<ConsoleAnswer> {
+  if (tasks === null) return refused(ROUTES, 503, 'The broker is starting or shutting down.')
+  const { method, path, query } = request
+  try {
+    switch (`${method} ${path.slice(ROUTES.length)}`) {
+      case 'GET reassignments':
+        return json(path, await tasks.reassignments(query.get('topic')))
+      case 'POST preview':
+        return await forTrusted(async () => json(path, await preview(request, tasks)))(request)
+      case 'POST apply':
+        return await forTrusted(async () => json(path, await apply(request, tasks)))(request)
+      default:
+        return refused(ROUTES, 404, 'The console has no such route.')
+    }
+  } catch (error) {
+    if (!(error instanceof ChangeRejected)) throw error
+    return refused(path, error.status, error.message)
+  }
+}
+
+async function preview(request: AdminRequest, tasks: AdminTasks): Promise<Preview> {
+  const plan = await tasks.plan(changeOf(bodyOf(request), request), true)
+  const { apply: _apply, basis: _basis, differences, ...description } = plan
+  return {
+    ...description,
+    differences: differences.slice(0, DIFFERENCES_MAX),
+    differenceCount: differences.length,
+    fingerprint: fingerprintOf(plan),
+    bootstrap: tasks.bootstrap
+  }
+}
+
+/** Plans again and compares, so the broker keeps no state between preview and apply. */
+async function apply(request: AdminRequest, tasks: AdminTasks): Promise<Applied> {
+  const body = bodyOf(request)
+  const { fingerprint, password = '' } = body
+  if (typeof fingerprint !== 'string') throw new ChangeRejected('Preview the change before applying it.', 400)
+  if (typeof password !== 'string') throw new ChangeRejected('The password is not a string.', 400)
+  const plan = await tasks.plan(changeOf(body, request), false)
+  if (fingerprintOf(plan) !== fingerprint) throw new ChangeRejected(STALE, 409)
+  return { message: await plan.apply(password) }
+}
+
+function bodyOf({ body }: AdminRequest): Readonly<Record<string, unknown>> {
+  let parsed: unknown = null
+  try {
+    parsed = JSON.parse(body)
+  } catch {
+    // The parser's message quotes the body, which may contain a password.
+  }
+  if (!isObject(parsed)) throw new ChangeRejected('The request body is not a JSON object.', 400)
+  return parsed
+}
+
+function changeOf(body: Readonly<Record<string, unknown>>, { isAdmin }: AdminRequest): AdminChange {
+  const change = parseChange(body['change'])
+  if (typeof change === 'string') throw new ChangeRejected(change, 400)
+  if (SECURITY_CHANGES.has(change.kind) && !isAdmin) {
+    throw new ChangeRejected('Changing ACLs, users or quotas requires the role admin in admin.users.', 403)
+  }
+  return change
+}
+
+function fingerprintOf({ change, differences, warnings, basis }: Plan): string {
+  return createHash('sha256')
+    .update(JSON.stringify([change, differences, warnings, basis]))
+    .digest('base64url')
+}
