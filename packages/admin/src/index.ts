@@ -31,7 +31,7 @@ export {
   untilMoved,
   withBytesToCopy
 } from './cluster/reassignments.ts'
-export { deleteGroups, deleteShareGroups, type Refusal, unknownQueue } from './groups/delete-groups.ts'
+export { deleteGroups, deleteShareGroups, type Refusal } from './groups/delete-groups.ts'
 export {
   CONSUMER_OFFSETS,
   type OffsetStore,
@@ -40,7 +40,7 @@ export {
   SHARE_OFFSETS,
   type TopicPartition
 } from './groups/offset-stores.ts'
-export { byTopicAndPartition, type GroupLag, lagOfGroups, lagText, unreadSeconds } from './groups/partition-lag.ts'
+export { type GroupLag, lagOfGroups, lagText, unreadSeconds } from './groups/partition-lag.ts'
 export { planReset, type ResetPlan, type ResetRow, type ResetTarget } from './groups/reset-plan.ts'
 export { createAcls, deleteAcls, describeAcls, readAcls, readAuthorizer } from './requests/acls.ts'
 export {

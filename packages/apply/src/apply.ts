@@ -1,13 +1,14 @@
 // Compares a file with a cluster, validates every change, and then makes the changes.
 
 import { readTopics } from '@streambus/admin'
+import { isAuthorized } from '@streambus/admin/acl'
 import { describeClusterApi } from '@streambus/protocol'
 import { planAcls } from './plan/acls.ts'
 import { planBrokerConfig, planGroups } from './plan/configs.ts'
 import { Plan, type PlanOptions } from './plan/plan.ts'
 import { planQuotas } from './plan/quotas.ts'
 import { planSchemas } from './plan/schemas.ts'
-import { isAuthorized, planTopicDeletions, planTopics } from './plan/topics.ts'
+import { planTopicDeletions, planTopics } from './plan/topics.ts'
 import { planUsers } from './plan/users.ts'
 import { type Spec, SpecError } from './spec.ts'
 import type { Target } from './target.ts'

@@ -1,6 +1,7 @@
-// Connects a command to the cluster named by --bootstrap, and closes the connection afterwards.
+// Connects a command to the cluster named by --bootstrap, reports retries, and detects a lost metadata quorum.
 
 import { quorumError } from '@streambus/admin'
+import type { Timer } from '@streambus/base'
 import { type ClientOptions, withClient } from '@streambus/client'
 import { type Address, BrokerError, type ClusterClient, parseBootstrap, WireError } from '@streambus/wire-client'
 import type { Call } from './io.ts'
@@ -74,5 +75,55 @@ export function bootstrapAddresses(text: string): Address[] {
     return parseBootstrap(text)
   } catch (error) {
     throw new UsageError(`--bootstrap: ${(error as Error).message}`)
+  }
+}
+
+const CHECK_INTERVAL_MS = 1_000
+
+/**
+ * Like `withCluster`. A broker holds a request while there is no controller, so the quorum is checked whenever `run`
+ * is slow. It is not checked up front, because DescribeQuorum needs a permission that the command itself may not need.
+ */
+export async function withController<T>(call: Call, run: (cluster: ClusterClient) => Promise<T>): Promise<T> {
+  const lost = Promise.withResolvers<never>()
+  let client: ClusterClient | undefined
+  let timer: Timer | undefined
+  let isOver = false
+  const schedule = (): void => {
+    timer = call.io.clock.after(CHECK_INTERVAL_MS, () => void check())
+  }
+  const check = async (): Promise<void> => {
+    const error = await findQuorumError(call)
+    if (isOver || error === 'unknown') return
+    if (error === null) return schedule()
+    error.message += '; a change that was already sent may still be applied when the quorum returns'
+    lost.reject(error)
+  }
+  schedule()
+  try {
+    const start = (cluster: ClusterClient): Promise<T> => {
+      client = cluster
+      return run(cluster)
+    }
+    return await Promise.race([withCluster(call, start, () => isOver), lost.promise])
+  } finally {
+    isOver = true
+    timer?.cancel()
+    void client?.destroy()
+  }
+}
+
+/**
+ * Stays silent on the first failure, which is usually just a leader change. `refusal` is the text for an error
+ * response.
+ */
+export function troubleTeller(call: Call, refusal: string): (error: unknown, failures: number) => void {
+  let isTold = false
+  return (error, failures) => {
+    sayTryingAgain(call, error)
+    if (isTold || failures === 0) return
+    isTold = true
+    const what = error instanceof BrokerError ? refusal : 'the broker is unreachable'
+    call.io.stderr.line(`streambus: ${what}: ${(error as Error).message}; retrying`)
   }
 }

@@ -1,15 +1,32 @@
-// Reports any error of a command as one paragraph or a JSON object, and chooses the exit code.
+// The errors of commands, their exit codes, and their output as one paragraph or a JSON object.
 
 import { printable } from '@streambus/admin/format'
 import { UnreachableError } from '@streambus/admin/monitoring'
 import { BrokerError, WireError } from '@streambus/wire-client'
-import { DamagedError } from './damaged-error.ts'
 import { ExitCode } from './exit-codes.ts'
-import { InterruptedError } from './interrupted-error.ts'
 import type { Io } from './io.ts'
 import { wrapText } from './output/wrap.ts'
-import { OutputError } from './output-error.ts'
 import { UsageError } from './usage-error.ts'
+
+/** Input that cannot be sent as a record. The records before it are still sent. */
+export class InputError extends Error {
+  override readonly name = 'InputError'
+}
+
+/** A write failure such as a full disk. A reader that closes the pipe is not an error. */
+export class OutputError extends Error {
+  override readonly name = 'OutputError'
+}
+
+/** A signal interrupted unfinished work. The message describes what is incomplete. */
+export class InterruptedError extends Error {
+  override readonly name = 'InterruptedError'
+}
+
+/** A command stopped because stored data is corrupt. */
+export class DamagedError extends Error {
+  override readonly name = 'DamagedError'
+}
 
 interface Report {
   readonly exitCode: number

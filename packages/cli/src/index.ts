@@ -1,7 +1,7 @@
 export { findAdminPort } from './admin-port.ts'
-export { ADMIN_OPTION, BOOTSTRAP_OPTION, brokerOf } from './broker-names.ts'
 export { ExitCode } from './exit-codes.ts'
 export { onInterrupt } from './interrupts.ts'
 export type { Io } from './io.ts'
+export { ADMIN_OPTION, BOOTSTRAP_OPTION, brokerOf } from './options/connection.ts'
 export { runCli } from './program.ts'
 export { Sink } from './sink.ts'

@@ -1,11 +1,10 @@
 #!/usr/bin/env node
-// Runs the command line with the streams and signals of this process, and exits with its code.
 import { nodeClock } from '@streambus/base/node'
-import { wholeWrites } from './file-output.ts'
+// Runs the command line with the streams and signals of this process, and exits with its code.
 import { onInterrupt } from './interrupts.ts'
 import type { Io } from './io.ts'
 import { runCli } from './program.ts'
-import { Sink } from './sink.ts'
+import { Sink, wholeWrites } from './sink.ts'
 
 export function processIo(): Io {
   return {

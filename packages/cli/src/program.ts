@@ -1,10 +1,11 @@
 // Defines the global options, and runs one command line from its arguments to the exit code.
+
 import { Command, CommanderError } from 'commander'
-import { ADMIN_OPTION, BOOTSTRAP_OPTION, brokerOf, CLIENT_OPTIONS } from './broker-names.ts'
 import { collect, type Definition, examples, milliseconds } from './definitions/define.ts'
 import { defineStart } from './definitions/start.ts'
 import { EXIT_CODE_HELP, ExitCode } from './exit-codes.ts'
 import type { Io } from './io.ts'
+import { ADMIN_OPTION, BOOTSTRAP_OPTION, brokerOf, CLIENT_OPTIONS } from './options/connection.ts'
 import { fitHelp } from './output/wrap.ts'
 import { packageVersion } from './version.ts'
 
@@ -22,7 +23,7 @@ export async function runCli(args: readonly string[], io: Io): Promise<number> {
   await io.stdout.flushed()
   const { failure } = io.stdout
   if (failure === null || !run.isOutputNeeded) return exitCode
-  const { OutputError } = await import('./output-error.ts')
+  const { OutputError } = await import('./errors.ts')
   const failed = await report(definition, new OutputError(`cannot write to standard output: ${failure.message}`))
   return exitCode === ExitCode.ok ? failed : exitCode
 }

@@ -1,7 +1,9 @@
-// Reads the state of tiered storage and the continuous backup, which only the admin API reports.
+// Reads and formats the state of tiered storage and the continuous backup, which only the admin API reports.
 
-import { formatBytes, formatDuration } from '@streambus/admin/format'
+import { type ClusterFinding, type ClusterState, ConfigResourceType } from '@streambus/admin'
+import { counted, formatBytes, formatCount, formatDuration, printable } from '@streambus/admin/format'
 import { getInCamelCase } from '@streambus/admin/monitoring'
+import { describeConfigsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from './admin-port.ts'
 import type { Call } from './io.ts'
@@ -66,4 +68,104 @@ export function uploadLagText(lag: UploadLag | null | undefined): string {
   const { uploadLagBytes: bytes = null, uploadLagMs: ms = null } = lag ?? {}
   if (bytes === null || ms === null) return '?'
   return bytes === 0 ? 'none' : `${formatBytes(bytes)}, ${formatDuration(ms)}`
+}
+
+const SETTING = 'remote.storage.url'
+
+interface StoreBroker extends UploadLag {
+  readonly id: number
+  readonly state: string
+  readonly problem: string | null
+  readonly requests: Readonly<Record<string, { readonly count: number; readonly failed: number }>>
+}
+
+interface KnownStatus extends RemoteSize, UploadLag {
+  readonly url: string
+  readonly backup: {
+    readonly intervalMs: number | null
+    readonly lastCutAgeMs: number | null
+    readonly overdue: boolean
+  }
+  readonly brokers: readonly StoreBroker[]
+  readonly missingBrokers: readonly number[]
+}
+
+/** `unknown`: why the admin API could not be read. */
+export type RemoteStatus = KnownStatus | { readonly url: string; readonly unknown: string }
+
+type Fact = readonly [name: string, value: string]
+
+/** Resolves with null, and skips the admin port, if no reachable broker reports a `remote.storage.url`. */
+export type RemoteStatusReader = (cluster: ClusterClient, state: ClusterState) => Promise<RemoteStatus | null>
+
+export function remoteStatusReader(call: Call<AdminOption>): RemoteStatusReader {
+  // Each broker responds once, so that --watch does not repeat a request that the ACLs deny.
+  const urls = new Map<number, string>()
+  return async (cluster, { brokers, unreachable }) => {
+    const left = brokers.filter(({ id, isThere }) => isThere && !unreachable?.includes(id) && !urls.has(id))
+    await Promise.allSettled(left.map(async ({ id }) => urls.set(id, await storeUrlOf(cluster, id))))
+    const url = [...urls.values()].find(each => each !== '')
+    return url === undefined ? null : readStatus(call, cluster, url)
+  }
+}
+
+function readStatus(call: Call<AdminOption>, cluster: ClusterClient, url: string): Promise<RemoteStatus | null> {
+  type Response = {
+    readonly remoteStorage: (Omit<KnownStatus, 'url'> & { readonly url: string | null }) | null
+  } & Pick<KnownStatus, 'missingBrokers'>
+  return readFromAdmin<Response>(call, cluster, '/api/v1/remote-storage').then(
+    ({ remoteStorage, missingBrokers }) =>
+      remoteStorage && { ...remoteStorage, url: remoteStorage.url ?? url, missingBrokers },
+    (error: Error) => ({ url, unknown: error.message })
+  )
+}
+
+/** One attempt: a broker that has just failed must not delay the status. */
+async function storeUrlOf(cluster: ClusterClient, id: number): Promise<string> {
+  const resource = { resourceType: ConfigResourceType.broker, resourceName: String(id), configurationKeys: [SETTING] }
+  const { results } = await (await cluster.node(id)).send(describeConfigsApi, { resources: [resource] })
+  return results.flatMap(({ configs }) => configs).find(({ name }) => name === SETTING)?.value ?? ''
+}
+
+export function remoteFacts(status: RemoteStatus | null): Fact[] {
+  if (status === null) return []
+  const store: Fact = ['object store', status.url]
+  if ('unknown' in status) return [store, ['store state', `unknown: ${status.unknown}`]]
+  const { sizeBytes, segments, originSegments, backup } = status
+  const age = backup.lastCutAgeMs === null ? 'none' : `${formatDuration(backup.lastCutAgeMs)} ago`
+  const left = originSegments === 0 ? '' : `, ${formatCount(originSegments)} left to copy after the restore`
+  return [
+    store,
+    ['last cut', backup.intervalMs === 0 ? `${age} (the continuous backup is off)` : age],
+    ['tiered', `${formatBytes(sizeBytes)} in ${counted(segments, 'segment')}${left}`],
+    ['upload lag', uploadLagText(status)],
+    ['store requests', requestsText(status)]
+  ]
+}
+
+export function remoteFindings(status: RemoteStatus | null): ClusterFinding[] {
+  if (status === null || 'unknown' in status) return []
+  const failing = status.brokers.filter(({ state }) => state !== 'usable' && state !== 'checking')
+  const findings = Array.from(
+    Map.groupBy(failing, ({ state }) => state),
+    ([state, brokers]): ClusterFinding => ({
+      problem: `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.map(({ id }) => id).join(', ')} cannot use the object store (${state})`,
+      wayOut: printable(brokers[0]?.problem ?? 'the broker log has the cause (event remote_store_unusable)')
+    })
+  )
+  if (!status.backup.overdue) return findings
+  const problem = `the continuous backup ${status.backup.lastCutAgeMs === null ? 'has no restorable cut' : 'is overdue'}`
+  return [...findings, { problem, wayOut: "the active controller's log has the cause (event backup_cut_failed)" }]
+}
+
+function requestsText({ brokers, missingBrokers }: KnownStatus): string {
+  const all = brokers.flatMap(({ requests }) => Object.entries(requests))
+  const sum = (name: 'count' | 'failed', of = all): string =>
+    formatCount(of.reduce((total, [, counts]) => total + counts[name], 0))
+  const counts = Array.from(
+    Map.groupBy(all, ([operation]) => operation),
+    ([name, of]) => `${sum('count', of)} ${name.toUpperCase()}`
+  )
+  const missing = missingBrokers.length === 0 ? '' : ` (missing brokers: ${missingBrokers.join(', ')})`
+  return `${[...counts, `${sum('failed')} failed`].join(', ')}${missing}`
 }

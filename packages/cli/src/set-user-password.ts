@@ -2,11 +2,11 @@
 
 import { ALL_MECHANISMS, alterUser, describeUsers, viaAnyBroker, viaController } from '@streambus/admin'
 import { newPassword } from '@streambus/broker/secure'
-import { withController } from './controller.ts'
+import { withController } from './cluster.ts'
 import { ExitCode } from './exit-codes.ts'
 import type { Call } from './io.ts'
 import { printJson } from './output/table.ts'
-import { readPassword } from './password.ts'
+import { readPassword } from './prompt.ts'
 import { UsageError } from './usage-error.ts'
 
 export interface PasswordOptions {

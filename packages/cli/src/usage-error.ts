@@ -1,4 +1,5 @@
-// The error for invalid arguments, and parsers for integers and name=value pairs that throw it.
+// The error for invalid arguments, and parsers for option values: integers, name=value pairs and escape sequences.
+
 /** The message states what is expected. */
 export class UsageError extends Error {
   override readonly name = 'UsageError'
@@ -24,4 +25,14 @@ export function parsePairs(pairs: readonly string[], option: string): { name: st
 function shownPair(pair: string, index: number): string {
   const isName = /^[a-z]+(\.[a-z]+)+$/.test(pair) && !/(password|secret|token|key|jaas)./.test(pair)
   return isName ? `'${pair}'` : `number ${index + 1}`
+}
+
+/** Resolves \t, \n, \0, \\ and \xNN, which is a byte, of an option's text. */
+export function unescape(text: string): Buffer {
+  const bytes = Buffer.from(text).toString('latin1')
+  const resolved = bytes.replace(/\\(?:([tn0\\])|x([0-9a-fA-F]{2}))/g, (_, letter?: string, hex?: string) => {
+    if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16))
+    return letter === 't' ? '\t' : letter === 'n' ? '\n' : letter === '0' ? '\0' : '\\'
+  })
+  return Buffer.from(resolved, 'latin1')
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { settingValue } from '../src/setting-values.ts'
+import { settingValue } from '../src/options/settings.ts'
 
 it.each([
   ['retention.ms', '3d', '259200000'],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { unescape } from '../src/unescape.ts'
+import { unescape } from '../src/usage-error.ts'
 
 it.each([
   ['\\t', '\t'],

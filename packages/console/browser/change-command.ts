@@ -1,7 +1,7 @@
 // The `streambus` command that has the same effect as a previewed change. Pure.
 
 import type { Acl, AdminChange, ChangeOf } from '@streambus/admin/changes'
-import { option, program, quoted, subcommand } from './shell.ts'
+import { option, program, quoted, subcommand } from './command.ts'
 
 const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {
   TOPIC: '--topic',

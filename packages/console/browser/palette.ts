@@ -1,12 +1,13 @@
 // Ctrl-K: goes to any page, topic, group, transaction or schema by a part of its name.
+
 import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Names } from '../src/names.ts'
 import { ask } from './broker.ts'
+import { MissingBrokers } from './components.ts'
 import { html } from './html.ts'
 import { addressOf, go } from './route.ts'
-import { MissingBrokers } from './status.ts'
 import { switchTheme } from './theme.ts'
 
 interface Entry {

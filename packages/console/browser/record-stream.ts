@@ -1,6 +1,7 @@
 // Follows the streamed response of a browse, search or live tail.
+
 import { useEffect, useState } from 'preact/hooks'
-import type { Line, PartitionProblem, ShownRecord } from '../src/records/shown.ts'
+import type { Line, PartitionProblem, ShownRecord } from '../src/records/record-json.ts'
 import { noteAbsence, Refused, refusedBy, request, token } from './broker.ts'
 
 export interface Stream {

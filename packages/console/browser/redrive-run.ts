@@ -1,5 +1,5 @@
 // Runs a redrive as a series of short requests, and keeps its cursor in the browser so that it survives a reload.
-import type { RecordPlace, RedriveBody, RedriveLine, Redriven } from '../src/records/shown.ts'
+import type { RecordPlace, RedriveBody, RedriveLine, Redriven } from '../src/records/record-json.ts'
 import { Refused, refusedBy, request } from './broker.ts'
 import { linesOf } from './record-stream.ts'
 

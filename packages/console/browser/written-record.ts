@@ -1,5 +1,5 @@
 // Converts between a record and the texts of the produce form. Pure.
-import type { Produced, ShownRecord } from '../src/records/shown.ts'
+import type { Produced, ShownRecord } from '../src/records/record-json.ts'
 
 export interface RecordTexts {
   readonly key: string
@@ -49,4 +49,11 @@ function headersOf(text: string): Produced['headers'] {
 
 function unix(text: string): string {
   return text.replaceAll(/\r\n?/g, '\n')
+}
+
+const FAILED = /[._-](dlq|dlt|dead[._-]?letters?|retry|errors?|failed)$/i
+
+/** The source topic of a dead letter topic, by its suffix; any other topic maps to itself. */
+export function homeTopicOf(topic: string): string {
+  return topic.replace(FAILED, '')
 }

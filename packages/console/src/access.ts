@@ -1,13 +1,11 @@
 // The ACLs, SCRAM users and quotas for the Access page, and the authorizer's decision on a request. No secrets.
 
 import type { Acl, QuotaEntity } from '@streambus/admin/changes'
-import { type ConsoleAnswer, json, refused } from './answer.ts'
 import type { BrokerFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
 import { ROWS_MAX } from './groups.ts'
-import { type ScanHost, turnsOf } from './turns.ts'
-
-export type AccessRule = Acl
+import { type ConsoleAnswer, json, refused } from './http.ts'
+import { type ScanHost, turnsOf } from './time-slice.ts'
 
 export interface AccessUser {
   readonly name: string
@@ -46,7 +44,7 @@ export interface AccessFacts {
   /** `allow.everyone.if.no.acl.found`. */
   readonly allowsUnruled: boolean
   readonly operations: readonly string[]
-  rules(): Iterable<AccessRule>
+  rules(): Iterable<Acl>
   users(): Iterable<AccessUser>
   quotas(): Iterable<AccessQuota>
   /** Null: there is no authorizer, or no such operation or type. */
@@ -65,7 +63,7 @@ export interface Part<Row> {
 export interface AccessPage extends Pick<AccessFacts, 'isOn' | 'superUsers' | 'allowsUnruled' | 'operations'> {
   /** For commands. */
   readonly bootstrap: string
-  readonly rules: Part<AccessRule>
+  readonly rules: Part<Acl>
   readonly users: Part<AccessUser>
   readonly quotas: Part<AccessQuota>
 }

@@ -6,11 +6,11 @@ import type {
   CheckFacts,
   HangingFacts,
   PartitionFacts,
+  RemoteFacts,
   TopicFacts,
   Totals,
   TransactionFacts
 } from './broker-facts.ts'
-import type { RemoteFacts } from './remote-facts.ts'
 
 /** Part of every response that several brokers contribute to. */
 export interface Completeness {

@@ -1,7 +1,13 @@
 // The cluster page's data: every broker with its disks, the metadata quorum, and this broker's listeners.
-import type { BrokerFacts, ClusterFacts, DirectoryFacts, QuorumFacts, ReplicaFacts } from './broker-facts.ts'
+import type {
+  BrokerFacts,
+  ClusterFacts,
+  DirectoryFacts,
+  QuorumFacts,
+  RemoteFacts,
+  ReplicaFacts
+} from './broker-facts.ts'
 import type { BrokerReportFacts, ClusterSource, Completeness } from './cluster-source.ts'
-import type { RemoteFacts } from './remote-facts.ts'
 
 export interface ClusterPage extends ClusterFacts, Completeness {
   /** One for each broker that responded. */

@@ -1,21 +1,20 @@
 // Everything below /console/ on the admin port: the files of the pages, and the data that the pages ask for.
 import { type AccessSources, accessPage, accessVerdict } from './access.ts'
-import { type ConsoleAnswer, type ConsoleRequest, json, refused } from './answer.ts'
 import { Assets } from './assets.ts'
-import { type ChangeSources, changeHandlers } from './changes.ts'
+import { type ChangeSources, changeHandlers } from './changes/routes.ts'
 import { clusterOf } from './cluster.ts'
 import { type BrokerSources, BrokersMissing, type ClusterSource, clusterOfOne, existing } from './cluster-source.ts'
 import { DeadLettersApi } from './dead-letters/dead-letters-api.ts'
 import { clusterGraphs, lagGraphs, rangeOf } from './graphs.ts'
 import { groupList, groupPage, ROWS_MAX } from './groups.ts'
 import { type HomeSources, homeOf } from './home.ts'
+import { type ConsoleAnswer, type ConsoleRequest, forTrusted, type Handler, json, refused } from './http.ts'
 import { namesOf } from './names.ts'
 import { NO_QUEUES, queueList, queuePage } from './queues.ts'
 import { RecordsApi, type RecordsSources } from './records/records-api.ts'
 import { RegistryUnreadable, type SchemaFacts, subjectList, subjectPage } from './schemas.ts'
 import { TOPIC_ORDERS, type TopicSources, Topics } from './topics.ts'
 import { transactionList, transactionPage } from './transactions.ts'
-import { forTrusted, type Handler } from './trusted.ts'
 
 /**
  * Nothing but our own files runs, and nothing is loaded from elsewhere: markup that somebody wrote into a record stays

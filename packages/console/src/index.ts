@@ -9,10 +9,10 @@ export {
   type ReassignmentList
 } from '@streambus/admin/changes'
 export type { AccessFacts } from './access.ts'
-export type { ConsoleAnswer, ConsoleRequest, Trust } from './answer.ts'
 export type { CheckFacts, Totals } from './broker-facts.ts'
 export { handleAdminRequest } from './changes/preview-api.ts'
 export { ConsoleApi, type ConsoleSources } from './console-api.ts'
+export type { ConsoleAnswer, ConsoleRequest, Trust } from './http.ts'
 export type { LogSource, PartitionLog } from './records/log-source.ts'
 export type { NewRecord, RecordStore } from './records/record-store.ts'
 export type { AbortTarget } from './transactions.ts'

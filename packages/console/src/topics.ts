@@ -1,7 +1,7 @@
 // The list of topics with what they hold, what arrives, and who reads them.
 
 import type { GroupFacts } from '@streambus/admin/lag'
-import type { BrokerFacts, SettingFacts } from './broker-facts.ts'
+import type { BrokerFacts, RemoteLogFacts, SettingFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
 import {
   type ClusterPartitionFacts,
@@ -11,8 +11,7 @@ import {
   missingIn
 } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
-import type { RemoteLogFacts } from './remote-facts.ts'
-import { type ScanHost, turnsOf } from './turns.ts'
+import { type ScanHost, turnsOf } from './time-slice.ts'
 
 export interface TopicReader {
   readonly id: string

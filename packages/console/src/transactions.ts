@@ -2,6 +2,7 @@
 import type { HangingFacts, TransactionFacts } from './broker-facts.ts'
 import { type ClusterSource, type Completeness, existing, type Gathered, missingIn } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
+import { isWhole, objectOf } from './http.ts'
 
 /** What a person has seen of a transaction, so that no later one is aborted in its place. */
 export type AbortTarget =
@@ -109,19 +110,9 @@ async function placesOf(
 
 /** What a page has sent; null when it is nothing of that kind. */
 export function readAbortTarget(text: string): AbortTarget | null {
-  let target: Partial<Record<string, unknown>> | null
-  try {
-    target = JSON.parse(text) as typeof target
-  } catch {
-    return null
-  }
-  const { kind, id, topic, partition, producerId, producerEpoch, firstOffset } = target ?? {}
+  const { kind, id, topic, partition, producerId, producerEpoch, firstOffset } = objectOf<Record<string, unknown>>(text)
   if (!isWhole(producerId) || !isWhole(producerEpoch)) return null
   if (kind === 'known') return typeof id === 'string' ? { kind, id, producerId, producerEpoch } : null
   if (kind !== 'hanging' || typeof topic !== 'string' || !isWhole(partition) || !isWhole(firstOffset)) return null
   return { kind, topic, partition, producerId, producerEpoch, firstOffset }
-}
-
-function isWhole(value: unknown): value is number {
-  return Number.isSafeInteger(value) && Number(value) >= 0
 }

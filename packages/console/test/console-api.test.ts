@@ -1,7 +1,8 @@
 // The status of a subject's page.
+
 import { expect, test } from 'vitest'
-import type { ConsoleRequest } from '../src/answer.ts'
 import { ConsoleApi, type ConsoleSources } from '../src/console-api.ts'
+import type { ConsoleRequest } from '../src/http.ts'
 
 test.each([
   [undefined, 404, 'Not found'],

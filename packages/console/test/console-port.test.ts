@@ -1,11 +1,12 @@
 // The console on the admin port of a real broker: what browsers and programs get, without a browser.
+
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { Move } from '../src/changes/reset-types.ts'
 import type { GroupPage } from '../src/groups.ts'
 import type { Home } from '../src/home.ts'
-import type { Move } from '../src/offset-moves.ts'
-import type { Found, ShownRecord } from '../src/records/shown.ts'
+import type { Found, ShownRecord } from '../src/records/record-json.ts'
 import type { TopicList } from '../src/topics.ts'
 
 const HTML = { Accept: 'text/html,application/xhtml+xml;q=0.9,*/*;q=0.8' }

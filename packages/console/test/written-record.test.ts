@@ -1,7 +1,8 @@
 // A record that is edited and sent keeps everything that nobody has changed.
+
 import { expect, test } from 'vitest'
 import { producedOf, textsOf } from '../browser/written-record.ts'
-import type { Field } from '../src/records/shown.ts'
+import type { Field } from '../src/records/record-json.ts'
 
 const TRACE = 'java.lang.Error: x\n\tat A.b(C.java:12)\n\n at D.e(F.java:3)'
 const field = (text: string): Field => ({ kind: 'text', text, bytes: text.length, isCut: false })

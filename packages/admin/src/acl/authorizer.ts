@@ -1,8 +1,7 @@
 // Evaluates ACLs with the semantics of Kafka's StandardAuthorizer.
 
-import { type AclRule, canonicalHost } from './rule.ts'
+import { type AclRule, canonicalHost, type Operation, type ResourceType, WILDCARD } from './rule.ts'
 import type { IndexedRule, RuleSet } from './rule-set.ts'
-import { type Operation, type ResourceType, WILDCARD } from './terms.ts'
 
 const EVERYBODY = 'User:*'
 

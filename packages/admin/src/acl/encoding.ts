@@ -1,8 +1,17 @@
-// Encodes ACLs for CreateAcls and DeleteAcls requests, and decodes them from DescribeAcls responses.
+// Converts ACLs, ACL filters and authorized operations to and from their form in the Kafka protocol.
 
 import type { CreateAclsRequest, DeleteAclsRequest, DescribeAclsResponse } from '@streambus/protocol'
-import type { AclRule } from './rule.ts'
-import { ANY_CODE, OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES, wordOf } from './terms.ts'
+import {
+  type AclRule,
+  ANY_CODE,
+  MATCH_CODE,
+  OPERATION_CODES,
+  PATTERN_CODES,
+  PERMISSION_CODES,
+  RESOURCE_CODES,
+  WILDCARD,
+  wordOf
+} from './rule.ts'
 
 /** With a `resourceTypeFilter`, it matches every ACL of that type. */
 export const ANY_ACL_FILTER = {
@@ -53,4 +62,55 @@ export function aclsOf({ resources }: DescribeAclsResponse): AclRule[] {
       return [{ ...(words as AclRule), resourceName: resource.resourceName, principal, host }]
     })
   )
+}
+
+/** A negative bit field means that the broker did not report the operations. */
+export function isAuthorized(operations: number, operation: keyof typeof OPERATION_CODES): boolean {
+  return operations < 0 || (operations & (1 << OPERATION_CODES[operation])) !== 0
+}
+
+/** Numbers as requests have them; null names match any. */
+export interface FilterCodes {
+  readonly resourceType: number
+  readonly resourceName: string | null
+  readonly patternType: number
+  readonly principal: string | null
+  readonly host: string | null
+  readonly operation: number
+  readonly permission: number
+}
+
+/** What the filter lets through; a sentence when it says something that does not exist. */
+export function ruleFilter(filter: FilterCodes): ((rule: AclRule) => boolean) | string {
+  const type = wordIn(RESOURCE_CODES, filter.resourceType)
+  const operation = wordIn(OPERATION_CODES, filter.operation)
+  const permission = wordIn(PERMISSION_CODES, filter.permission)
+  const pattern = filter.patternType === MATCH_CODE ? null : wordIn(PATTERN_CODES, filter.patternType)
+  if (type === undefined) return `resource type ${filter.resourceType} does not exist`
+  if (operation === undefined) return `operation ${filter.operation} does not exist`
+  if (permission === undefined) return `permission ${filter.permission} does not exist`
+  if (pattern === undefined) return `pattern type ${filter.patternType} does not exist`
+  const { resourceName: name, principal, host } = filter
+  const isNamed = (rule: AclRule): boolean =>
+    name === null || (filter.patternType === MATCH_CODE ? matchesResourceName(rule, name) : rule.resourceName === name)
+  return rule =>
+    // Kafka's clients cannot represent a subject, so only a filter for that type matches one.
+    (type === null ? rule.resourceType !== 'SUBJECT' : rule.resourceType === type) &&
+    (pattern === null || rule.patternType === pattern) &&
+    (operation === null || rule.operation === operation) &&
+    (permission === null || rule.permission === permission) &&
+    (principal === null || rule.principal === principal) &&
+    (host === null || rule.host === host) &&
+    isNamed(rule)
+}
+
+/** Whether the ACL's pattern matches the name: literally, by prefix or by wildcard. */
+export function matchesResourceName({ patternType, resourceName }: AclRule, name: string): boolean {
+  if (patternType === 'PREFIXED') return name.startsWith(resourceName)
+  return resourceName === WILDCARD || resourceName === name
+}
+
+/** Null: any. Undefined: there is no such thing. */
+function wordIn<Word extends string>(codes: Readonly<Record<Word, number>>, code: number): Word | null | undefined {
+  return code === ANY_CODE ? null : wordOf(codes, code)
 }

@@ -1,7 +1,6 @@
 // Formats ACLs and authorization decisions as sentences. Client-supplied names are not escaped.
 import type { Decision } from './authorizer.ts'
-import type { AclRule } from './rule.ts'
-import { type Operation, type ResourceType, WILDCARD } from './terms.ts'
+import { type AclRule, type Operation, type ResourceType, WILDCARD } from './rule.ts'
 
 /** `alice` is `User:alice`. */
 export function principalOf(text: string): string {

@@ -1,10 +1,16 @@
 export { Authorizer, type Decision, type Subject } from './authorizer.ts'
-export { ANY_ACL_FILTER, aclsOf, creationOf, exactFilterOf } from './encoding.ts'
-export { matchesResourceName, ruleFilter } from './filter.ts'
-export { lower, principalOf, resourceText, ruleText, verdictText } from './format.ts'
-export { type AclRule, ruleKey, ruleProblem } from './rule.ts'
-export { RuleSet } from './rule-set.ts'
 export {
+  ANY_ACL_FILTER,
+  aclsOf,
+  creationOf,
+  exactFilterOf,
+  isAuthorized,
+  matchesResourceName,
+  ruleFilter
+} from './encoding.ts'
+export { lower, principalOf, resourceText, ruleText, verdictText } from './format.ts'
+export {
+  type AclRule,
   ANY_CODE,
   CLUSTER_NAME,
   OPERATION_CODES,
@@ -13,7 +19,10 @@ export {
   PERMISSION_CODES,
   RESOURCE_CODES,
   type ResourceType,
+  ruleKey,
+  ruleProblem,
   UNLISTED_HOST,
   WILDCARD,
   wordOf
-} from './terms.ts'
+} from './rule.ts'
+export { RuleSet } from './rule-set.ts'

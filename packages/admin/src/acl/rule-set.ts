@@ -1,6 +1,5 @@
 // All ACLs, indexed by resource.
-import { type AclRule, canonicalHost, ruleKey } from './rule.ts'
-import { type ResourceType, WILDCARD } from './terms.ts'
+import { type AclRule, canonicalHost, type ResourceType, ruleKey, WILDCARD } from './rule.ts'
 
 /** A rule, with its host as addresses are compared. */
 export interface IndexedRule {

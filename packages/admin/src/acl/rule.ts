@@ -1,12 +1,62 @@
-// One ACL: allows or denies a principal an operation on a resource pattern.
-import {
-  CLUSTER_NAME,
-  type Operation,
-  type PatternType,
-  type Permission,
-  type ResourceType,
-  WILDCARD
-} from './terms.ts'
+// An ACL allows or denies a principal an operation on a resource pattern. Defines its fields and their protocol codes.
+
+/** What can be done to a resource. */
+export type Operation = Exclude<keyof typeof OPERATION_CODES, 'ALL'>
+export type ResourceType = keyof typeof RESOURCE_CODES
+export type PatternType = keyof typeof PATTERN_CODES
+export type Permission = keyof typeof PERMISSION_CODES
+
+export const OPERATION_CODES = {
+  ALL: 2,
+  READ: 3,
+  WRITE: 4,
+  CREATE: 5,
+  DELETE: 6,
+  ALTER: 7,
+  DESCRIBE: 8,
+  CLUSTER_ACTION: 9,
+  DESCRIBE_CONFIGS: 10,
+  ALTER_CONFIGS: 11,
+  IDEMPOTENT_WRITE: 12,
+  CREATE_TOKENS: 13,
+  DESCRIBE_TOKENS: 14,
+  TWO_PHASE_COMMIT: 15
+} as const
+
+export const RESOURCE_CODES = {
+  TOPIC: 2,
+  GROUP: 3,
+  CLUSTER: 4,
+  TRANSACTIONAL_ID: 5,
+  DELEGATION_TOKEN: 6,
+  USER: 7,
+  /** A subject of the schema registry. Not one of Kafka's types, so the code is far from theirs. */
+  SUBJECT: 100
+} as const
+
+/** LITERAL: one resource, or with the name `*` all. PREFIXED: all whose names begin so. */
+export const PATTERN_CODES = { LITERAL: 3, PREFIXED: 4 } as const
+
+export const PERMISSION_CODES = { DENY: 2, ALLOW: 3 } as const
+
+/** In filters: any of them. */
+export const ANY_CODE = 1
+/** In filters: every rule that applies to the resource of this name, whatever its pattern is. */
+export const MATCH_CODE = 2
+
+/** The one resource of the type CLUSTER. */
+export const CLUSTER_NAME = 'kafka-cluster'
+
+/** For names of resources, and hosts. */
+export const WILDCARD = '*'
+
+/** The word for a number of `codes`; undefined when there is none. */
+export function wordOf<Word extends string>(codes: Readonly<Record<Word, number>>, code: number): Word | undefined {
+  return (Object.keys(codes) as Word[]).find(word => codes[word] === code)
+}
+
+/** A host that matches no ACL's address. */
+export const UNLISTED_HOST = 'anywhere'
 
 export interface AclRule {
   readonly resourceType: ResourceType

@@ -1,7 +1,14 @@
 // Plans the creation and deletion of ACLs.
 import { principalOf, resourceText } from '../acl/format.ts'
-import { type AclRule, ruleProblem } from '../acl/rule.ts'
-import { OPERATION_CODES, PATTERN_CODES, PERMISSION_CODES, RESOURCE_CODES, WILDCARD } from '../acl/terms.ts'
+import {
+  type AclRule,
+  OPERATION_CODES,
+  PATTERN_CODES,
+  PERMISSION_CODES,
+  RESOURCE_CODES,
+  ruleProblem,
+  WILDCARD
+} from '../acl/rule.ts'
 import { type Acl, type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { counted } from '../format.ts'
 import { createAcls, deleteAcls } from '../requests/acls.ts'

@@ -2,11 +2,11 @@
 
 import { errorByCode } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
+import { CLUSTER_NAME, type Operation, type ResourceType } from '../acl/rule.ts'
 import { RuleSet } from '../acl/rule-set.ts'
-import { CLUSTER_NAME, type Operation, type ResourceType } from '../acl/terms.ts'
 import { ChangeRejected, type QuotaEntity } from '../changes/changes.ts'
 import type { Candidate } from '../cluster/replica-plan.ts'
-import { type ConfigChange } from '../requests/configs.ts'
+import type { ConfigChange } from '../requests/configs.ts'
 import type { Registry } from '../requests/schemas.ts'
 import type { ResourceResult, Sender } from '../requests/sender.ts'
 import type { ReplicaSizeSource } from './replica-sizes.ts'

@@ -1,5 +1,5 @@
 // Plans partition reassignments, their cancellation and their throttle, and reports their progress.
-import { CLUSTER_NAME } from '../acl/terms.ts'
+import { CLUSTER_NAME } from '../acl/rule.ts'
 import {
   type ChangeOf,
   ChangeRejected,

@@ -1,5 +1,5 @@
 // Plans changes in the schema registry, through its REST API.
-import { CLUSTER_NAME, type Operation } from '../acl/terms.ts'
+import { CLUSTER_NAME, type Operation } from '../acl/rule.ts'
 import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { type Registry, registryPath } from '../requests/schemas.ts'
 import { denied, type TaskContext } from './context.ts'

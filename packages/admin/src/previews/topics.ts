@@ -1,7 +1,7 @@
 // Plans the creation, configuration, expansion and deletion of a topic.
 
 import { deleteTopicsApi } from '@streambus/protocol'
-import { CLUSTER_NAME } from '../acl/terms.ts'
+import { CLUSTER_NAME } from '../acl/rule.ts'
 import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { counted } from '../format.ts'
 import { type ConfigChange, ConfigResourceType, incrementalAlterConfigs } from '../requests/configs.ts'

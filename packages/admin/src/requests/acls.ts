@@ -5,9 +5,8 @@ import { createAclsApi, deleteAclsApi, describeAclsApi, Errors } from '@streambu
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { Authorizer } from '../acl/authorizer.ts'
 import { ANY_ACL_FILTER, aclsOf, creationOf, exactFilterOf } from '../acl/encoding.ts'
-import type { AclRule } from '../acl/rule.ts'
+import { type AclRule, ANY_CODE, RESOURCE_CODES } from '../acl/rule.ts'
 import { RuleSet } from '../acl/rule-set.ts'
-import { ANY_CODE, RESOURCE_CODES } from '../acl/terms.ts'
 import { ConfigResourceType, describeConfigs } from './configs.ts'
 import { isStreamBus, type Sender, viaAnyBroker } from './sender.ts'
 

@@ -1,9 +1,10 @@
 // Loads a resource file from disk.
+
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { type Spec, SpecError } from '../spec.ts'
-import type { Inputs } from './inputs.ts'
 import { parseSpec } from './parse.ts'
+import type { Inputs } from './yaml-value.ts'
 
 /** `bytes` replaces the file's content, for standard input. Throws SpecError. */
 export function loadSpec(file: string, env: Inputs['env'], bytes: Uint8Array = read(file)): Spec {

@@ -12,8 +12,7 @@ import {
 } from '@streambus/admin/acl'
 import { settingInBaseUnit } from '@streambus/client'
 import type { AclSpec, QuotaSpec, UserSpec } from '../spec.ts'
-import { type Inputs, referencedText } from './inputs.ts'
-import type { YamlValue } from './yaml-value.ts'
+import { type Inputs, referencedText, type YamlValue } from './yaml-value.ts'
 
 /** The keys of an ACL that name its resource. */
 export const RESOURCE_KEYS = {

@@ -3,8 +3,7 @@
 import type { RegistryConfig, SchemaVersion } from '@streambus/admin'
 import type { SchemaReference } from '@streambus/admin/changes'
 import type { Located, SchemasSpec } from '../spec.ts'
-import { type Inputs, referencedText } from './inputs.ts'
-import type { YamlValue } from './yaml-value.ts'
+import { type Inputs, referencedText, type YamlValue } from './yaml-value.ts'
 
 const LEVELS = ['NONE', ...['BACKWARD', 'FORWARD', 'FULL'].flatMap(level => [level, `${level}_TRANSITIVE`])]
 const VERSION_KEYS = [

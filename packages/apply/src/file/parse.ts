@@ -4,10 +4,9 @@ import { isBrokerManagedTopic } from '@streambus/admin'
 import { decodeText } from '@streambus/base'
 import { settingInBaseUnit } from '@streambus/client'
 import { type Problem, type Settings, type Spec, SpecError, type TopicSpec } from '../spec.ts'
-import type { Inputs } from './inputs.ts'
 import { parseAcls, parseQuotas, parseUsers } from './parse-access.ts'
 import { parseSchemas } from './parse-schemas.ts'
-import { parseYaml, type YamlValue } from './yaml-value.ts'
+import { type Inputs, parseYaml, type YamlValue } from './yaml-value.ts'
 
 const SECTIONS = ['brokerConfig', 'topicDefaults', 'topics', 'groups', 'users', 'acls', 'quotas', 'schemas'] as const
 const FILE_BYTES_MAX = 32 * 1024 * 1024

@@ -1,5 +1,6 @@
 // Reads typed values from a YAML document and records each error with its line and column.
 
+import { decodeText } from '@streambus/base'
 import { didYouMean } from '@streambus/broker/config'
 import { type Alias, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit } from 'yaml'
 import { type Problem, SpecError } from '../spec.ts'
@@ -165,5 +166,23 @@ export class YamlValue {
 
   #child(node: unknown, label: string, positioned: unknown): YamlValue {
     return new YamlValue(this.#source, node, label, (positioned as Node | null)?.range?.[0] ?? this.#offset)
+  }
+}
+
+export interface Inputs {
+  readonly env: Readonly<Record<string, string | undefined>>
+  /** A relative path starts at the directory of the resource file. */
+  readFile(path: string): Uint8Array
+}
+
+/** The text of the file that `path` names; undefined after an error. */
+export function referencedText(path: YamlValue, inputs: Inputs, isSecret = false): string | undefined {
+  try {
+    return decodeText(inputs.readFile(path.text()))
+  } catch (error) {
+    const { name, message } = error as Error
+    // A decoding error quotes the text.
+    path.fail(`cannot read ${path.text()}: ${isSecret && name === 'TextError' ? 'it is not UTF-8 text' : message}`)
+    return undefined
   }
 }

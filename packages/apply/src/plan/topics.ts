@@ -1,7 +1,7 @@
 // Plans the creation, growth, configuration and deletion of topics.
 
 import { type Configs, configsOf, createPartitions, createTopics, deleteTopics, type Topic } from '@streambus/admin'
-import { OPERATION_CODES } from '@streambus/admin/acl'
+import { isAuthorized } from '@streambus/admin/acl'
 import { Errors } from '@streambus/protocol'
 import type { TopicSpec } from '../spec.ts'
 import { editsOf, planConfigs, positionOf } from './configs.ts'
@@ -100,9 +100,4 @@ export function planTopicDeletions(plan: Plan, unlisted: readonly Topic[], at: s
       result?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code ? SUCCESS : result
     )
   })
-}
-
-/** A negative bit field means that the broker did not report the operations. */
-export function isAuthorized(operations: number, operation: keyof typeof OPERATION_CODES): boolean {
-  return operations < 0 || (operations & (1 << OPERATION_CODES[operation])) !== 0
 }

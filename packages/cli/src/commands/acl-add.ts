@@ -3,7 +3,7 @@
 import { createAcls, viaController } from '@streambus/admin'
 import { type AclRule, principalOf, ruleProblem, WILDCARD } from '@streambus/admin/acl'
 import { check } from '@streambus/client'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { operationOf, type ResourceOptions, resourcesOf, ruleText } from '../options/acl.ts'

@@ -3,12 +3,12 @@
 import { deleteAcls, describeAcls, viaAnyBroker, viaController } from '@streambus/admin'
 import { type AclRule, principalOf, WILDCARD } from '@streambus/admin/acl'
 import { check } from '@streambus/client'
-import { confirm } from '../confirm.ts'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { operationOf, type ResourceOptions, resourcesOf, ruleText } from '../options/acl.ts'
 import { printJson } from '../output/table.ts'
+import { confirm } from '../prompt.ts'
 
 export interface AclRemoveOptions extends ResourceOptions {
   readonly yes?: boolean

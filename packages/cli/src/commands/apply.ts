@@ -4,11 +4,11 @@ import { buffer } from 'node:stream/consumers'
 import { printable } from '@streambus/admin/format'
 import { applyPlan, changeLines, loadSpec, type Plan, planChanges, problemText, summaryOf } from '@streambus/apply'
 import { type TargetOptions, targetOf } from '../apply/target.ts'
-import { confirm } from '../confirm.ts'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { printJson } from '../output/table.ts'
+import { confirm } from '../prompt.ts'
 
 export interface ApplyOptions extends TargetOptions {
   readonly file: string

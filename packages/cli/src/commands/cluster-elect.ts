@@ -3,10 +3,10 @@
 import { type Elected, elect, listed, nameOf, type PartitionState, planElection, wayOutOf } from '@streambus/admin'
 import { counted } from '@streambus/admin/format'
 import { withCluster } from '../cluster.ts'
-import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
+import { confirm } from '../prompt.ts'
 import { clientSoftware } from '../version.ts'
 
 export interface ElectOptions {

@@ -2,11 +2,11 @@
 
 import { decommissionBroker, type ReassignmentPlan } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
-import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { fewerCopies, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
+import { confirm } from '../prompt.ts'
 import { parseWhole } from '../usage-error.ts'
 
 export interface LeaveOptions {

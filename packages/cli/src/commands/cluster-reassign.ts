@@ -17,11 +17,11 @@ import type { PlannedMove } from '@streambus/admin/replica-plan'
 import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
-import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { fewerCopies, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
+import { confirm } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface ReassignOptions {

@@ -23,16 +23,16 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { bold, printFacts, printIndented, printJson, printTable } from '../output/table.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import {
   type RemoteStatus,
   type RemoteStatusReader,
   remoteFacts,
   remoteFindings,
   remoteStatusReader
-} from '../remote-status.ts'
+} from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
 import { clientSoftware } from '../version.ts'
-import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 interface Status {
   readonly state: ClusterState

@@ -1,11 +1,11 @@
 // `streambus config delete`: resets settings of a topic, group or broker to the values they inherit.
 
 import { alterConfigs, configResourceText } from '@streambus/admin'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { parseResource } from '../options/settings.ts'
 import { printJson } from '../output/table.ts'
-import { parseResource } from '../setting-values.ts'
 
 /** Resets settings to their inherited values, atomically. */
 export async function configDelete(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {

@@ -11,8 +11,8 @@ import {
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { parseResource } from '../options/settings.ts'
 import { printJson, printTable } from '../output/table.ts'
-import { parseResource } from '../setting-values.ts'
 
 /** The source name of static settings, which the table abbreviates. */
 const STARTED_WITH = sourceName(4)

@@ -1,12 +1,12 @@
 // `streambus config set`: changes settings of a topic, group or broker, either all of them or none.
 
 import { alterConfigs, ConfigResourceType, configResourceText, settingsWithoutEffect } from '@streambus/admin'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { keptByTopic } from '../kept.ts'
+import { parseResource, parseSettings, settingText } from '../options/settings.ts'
+import { keptByTopic } from '../output/effective-retention.ts'
 import { printIndented, printJson } from '../output/table.ts'
-import { parseResource, parseSettings, settingText } from '../setting-values.ts'
 
 /** Applies all settings atomically. */
 export async function configSet(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {

@@ -1,28 +1,26 @@
 // `streambus consume`: prints the records of a topic.
 
-import type { Fetched } from '@streambus/client'
 import {
   Consumer,
   CorruptPartitionsError,
+  type Fetched,
   GroupConsumer,
   type Range,
   resolveRanges,
+  type Start,
   StartOutOfRangeError,
   walkRecords
 } from '@streambus/client'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
-import { withCluster } from '../cluster.ts'
-import { OutputBuffer } from '../consume/output-buffer.ts'
-import { parseStart } from '../consume/parse-start.ts'
-import { jsonPrinter, type Printer, rawPrinter } from '../consume/printers.ts'
+import { troubleTeller, withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
-import { troubleTeller } from '../output/trouble.ts'
+import { jsonPrinter, OutputBuffer, type Printer, rawPrinter } from '../output/records.ts'
 import type { ReadSchemas } from '../schema/record-schemas.ts'
-import { unescape } from '../unescape.ts'
-import { parseWhole, UsageError } from '../usage-error.ts'
+import { parseTime } from '../time-text.ts'
+import { parseWhole, UsageError, unescape } from '../usage-error.ts'
 
 export interface ConsumeOptions extends AdminOption {
   readonly offset: string
@@ -228,4 +226,18 @@ function choosePartitions({ name, partitions }: TopicMetadata, wanted: readonly 
       if (all.includes(partition)) return partition
       throw new UsageError(`--partition is ${partition}; topic ${name} has partitions 0 … ${all.length - 1}`)
     })
+}
+
+/** --timestamp overrides --offset and may be relative to `nowMs`. Throws UsageError. */
+export function parseStart(offset: string, timestamp: string | undefined, nowMs: number): Start {
+  if (timestamp !== undefined) return { kind: 'time', timestampMs: parseTime(timestamp, '--timestamp', nowMs) }
+  if (offset === 'beginning' || offset === 'earliest') return { kind: 'beginning' }
+  if (offset === 'end' || offset === 'latest') return { kind: 'end' }
+  if (!/^-?\d+$/.test(offset)) {
+    throw new UsageError(`--offset is '${offset}'; expected 'beginning', 'end', an offset N or -N (the last N records)`)
+  }
+  if (offset.startsWith('-')) {
+    return { kind: 'last', count: parseWhole(offset.slice(1), '--offset', { min: 0, max: Number.MAX_SAFE_INTEGER }) }
+  }
+  return { kind: 'offset', offset: parseWhole(offset, '--offset', { min: 0, max: Number.MAX_SAFE_INTEGER }) }
 }

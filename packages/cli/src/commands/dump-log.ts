@@ -1,10 +1,8 @@
 // `streambus dump-log`: prints and checks the contents of log files without a broker.
-import { dumpCheckpoint, dumpMarker } from '../dump/dump-checkpoint.ts'
-import { dumpOffsetIndex, dumpTimeIndex } from '../dump/dump-index.ts'
+import { dumpCheckpoint, dumpMarker, dumpSnapshot } from '../dump/dump-checkpoint.ts'
+import { dumpOffsetIndex, dumpTimeIndex, dumpTransactionIndex } from '../dump/dump-index.ts'
 import { SegmentDump } from '../dump/dump-segment.ts'
-import { dumpSnapshot } from '../dump/dump-snapshot.ts'
-import { dumpTransactionIndex } from '../dump/dump-transactions.ts'
-import { type DumpFile, findFiles } from '../dump/file-kinds.ts'
+import { type DumpFile, findFiles } from '../dump/find-files.ts'
 import { Report } from '../dump/report.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'

@@ -5,10 +5,10 @@ import { printable } from '@streambus/admin/format'
 import { exportCluster } from '@streambus/apply'
 import { type TargetOptions, targetOf } from '../apply/target.ts'
 import { withCluster } from '../cluster.ts'
+import { OutputError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
-import { OutputError } from '../output-error.ts'
 
 export async function exportResources(
   call: Call<TargetOptions & { readonly allowPartial?: boolean }>

@@ -2,7 +2,7 @@
 
 import { updateFeatures } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'

@@ -5,10 +5,10 @@ import { printable } from '@streambus/admin/format'
 import { Errors, errorByCode } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
-import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
+import { confirm } from '../prompt.ts'
 
 export interface GroupDeleteOptions {
   readonly yes?: boolean

@@ -9,15 +9,15 @@ import {
   type MemberDescription,
   MissingBrokers
 } from '@streambus/client'
+import type { TopicPartitions } from '@streambus/protocol/consumer-protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import { assignmentText, partitionCount } from '../group/assignment.ts'
 import type { Call } from '../io.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
-import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 export interface GroupDescribeOptions extends WatchOptions {
   readonly members?: boolean
@@ -159,4 +159,13 @@ function printMembers(sink: Sink, { members, type }: GroupDescription): void {
 function memberAssignment({ assignment, assignmentBytes }: MemberDescription): string {
   if (assignment === null) return `(${assignmentBytes} bytes)`
   return assignmentText(assignment) || '-'
+}
+
+/** As Kafka's tools write it: `orders:0,1,2 clicks:0`. */
+export function assignmentText(assignment: readonly TopicPartitions[]): string {
+  return assignment.map(({ topic, partitions }) => `${topic}:${partitions.join(',')}`).join(' ')
+}
+
+export function partitionCount(assignment: readonly TopicPartitions[]): number {
+  return assignment.reduce((count, { partitions }) => count + partitions.length, 0)
 }

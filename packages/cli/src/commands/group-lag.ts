@@ -18,8 +18,8 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { bold, printJson, renderTable } from '../output/table.ts'
-import { SHARE_GROUPS_HINT } from '../queue/queue.ts'
-import { isWatching, type WatchOptions, watchCluster } from '../watch-cluster.ts'
+import { isWatching, type WatchOptions, watchCluster } from '../output/watch.ts'
+import { SHARE_GROUPS_HINT } from './group-list.ts'
 
 /** Lag of groups in total and by partition, the largest first; once, or with --watch until interrupted. */
 export async function groupLag(call: Call<LagOptions>): Promise<number> {

@@ -7,9 +7,10 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
-import { SHARE_GROUPS_HINT } from '../queue/queue.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import { UsageError } from '../usage-error.ts'
-import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
+
+export const SHARE_GROUPS_HINT = 'share groups have a backlog instead of lag: see `streambus queues`'
 
 export interface GroupListOptions extends WatchOptions {
   readonly state?: readonly string[]

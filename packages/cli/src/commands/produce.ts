@@ -7,19 +7,16 @@ import { Producer } from '@streambus/client'
 import type { CodecName } from '@streambus/protocol/records'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
-import { withCluster } from '../cluster.ts'
+import { troubleTeller, withCluster } from '../cluster.ts'
+import { InputError, InterruptedError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson } from '../output/table.ts'
-import { troubleTeller } from '../output/trouble.ts'
-import { InputError } from '../produce/input-error.ts'
 import { type InputFormat, type LineRules, lineRecords, type RecordTaker } from '../produce/line-records.ts'
 import { openSources, readAll, type Source } from '../produce/source.ts'
 import { TextLines } from '../produce/text-lines.ts'
-import { withUnconfirmed } from '../produce/unconfirmed.ts'
-import { unescape } from '../unescape.ts'
-import { parsePairs, UsageError } from '../usage-error.ts'
+import { parsePairs, UsageError, unescape } from '../usage-error.ts'
 
 export interface ProduceOptions extends AdminOption {
   readonly file?: readonly string[]
@@ -263,4 +260,16 @@ function report(
       partitions
     })
   } else io.stderr.line(`sent to ${topic}: ${summary}`)
+}
+
+/** Some of the unacknowledged records may have been stored anyway. */
+export function withUnconfirmed(
+  error: unknown,
+  counts: { readonly read: number; readonly confirmed: number; readonly isInterrupted: boolean }
+): unknown {
+  const unconfirmed = counts.read - counts.confirmed
+  const what = `${formatCount(unconfirmed)} of ${formatCount(counts.read)} records were not acknowledged`
+  if (counts.isInterrupted) return new InterruptedError(`interrupted: ${what}`, { cause: error })
+  if (error instanceof Error && unconfirmed > 0) error.message += `; ${what}`
+  return error
 }

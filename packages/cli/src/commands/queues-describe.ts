@@ -1,6 +1,5 @@
 // `streambus queues describe`: prints the partitions, workers and settings of job queues.
-import { printQueue } from '../queue/print-queues.ts'
-import { type QueuesCall, showQueues } from '../queue/show-queues.ts'
+import { printQueue, type QueuesCall, showQueues } from '../output/queues.ts'
 
 export function queuesDescribe(call: QueuesCall): Promise<number> {
   return showQueues(

@@ -2,7 +2,7 @@
 
 import { alterQuotas, describeQuotas, entityKey, viaAnyBroker, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { type EntityOptions, entityOf, entityText } from '../options/quota.ts'

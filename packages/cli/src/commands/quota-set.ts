@@ -2,12 +2,12 @@
 
 import { alterQuotas, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { type EntityOptions, entityOf, entityText } from '../options/quota.ts'
+import { settingValue } from '../options/settings.ts'
 import { printJson } from '../output/table.ts'
-import { settingValue } from '../setting-values.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface QuotaSetOptions extends EntityOptions {

@@ -2,12 +2,12 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import type { SchemaReference } from '@streambus/admin/changes'
 import { decodeText } from '@streambus/base'
 import type { AdminOption } from '../admin-port.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { printIndented, printJson } from '../output/table.ts'
-import { referenceOf } from '../schema/reference.ts'
 import { SchemaRegistry } from '../schema/registry.ts'
 import { UsageError } from '../usage-error.ts'
 
@@ -57,4 +57,15 @@ async function readText({ stdin }: Io, file: string): Promise<string> {
   } catch (error) {
     throw new UsageError(`${file} cannot be read: ${(error as Error).message}`)
   }
+}
+
+/** `common.proto=common:2`; without a number it is the newest version. Subjects of a context have colons, too. */
+export async function referenceOf(text: string, registry: SchemaRegistry): Promise<SchemaReference> {
+  const [, name, subject, version] = /^(.+)=(.+?)(?::(\d+))?$/.exec(text) ?? []
+  if (name === undefined || subject === undefined) {
+    throw new UsageError(`--reference must be NAME=SUBJECT or NAME=SUBJECT:VERSION, not ${text}`)
+  }
+  // The number is kept: what is registered later does not change this schema.
+  const found = await registry.version(subject, version === undefined ? 'latest' : Number(version))
+  return { name, subject, version: found.version }
 }

@@ -11,7 +11,7 @@ import {
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'
-import { clientHints } from '../secure/client-hints.ts'
+import { clientHints } from '../secure/secured-start.ts'
 
 export interface SecureInitOptions {
   readonly dir: string

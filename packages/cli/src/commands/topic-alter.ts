@@ -2,12 +2,12 @@
 
 import { alterConfigs, type ConfigChange, ConfigResourceType, createPartitions, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { keptByTopic } from '../kept.ts'
+import { parseSettings, settingText } from '../options/settings.ts'
+import { keptByTopic } from '../output/effective-retention.ts'
 import { printIndented, printJson } from '../output/table.ts'
-import { parseSettings, settingText } from '../setting-values.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface TopicAlterOptions {

@@ -3,12 +3,12 @@
 import { createTopics, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { type CreateTopicsResponse, Errors } from '@streambus/protocol'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { type KeptByTopic, keptByTopic } from '../kept.ts'
+import { parseSettings, settingText } from '../options/settings.ts'
+import { type KeptByTopic, keptByTopic } from '../output/effective-retention.ts'
 import { printIndented, printJson } from '../output/table.ts'
-import { parseSettings, settingText } from '../setting-values.ts'
 
 export interface TopicCreateOptions {
   readonly partitions?: number

@@ -3,7 +3,7 @@
 import { deleteTopics, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'

@@ -4,10 +4,10 @@ import { abortHanging, describeTransactions, fence, openOf } from '@streambus/ad
 import { printable } from '@streambus/admin/format'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
-import { confirm } from '../confirm.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
+import { confirm } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
 import { HANGING_COLUMNS, type HangingOptions, hangingOf } from './txn-find-hanging.ts'
 

@@ -14,8 +14,8 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import { UsageError } from '../usage-error.ts'
-import { isWatching, printedLines, type WatchOptions, watchCluster } from '../watch-cluster.ts'
 
 export interface TxnListOptions extends WatchOptions {
   readonly state?: readonly string[]

@@ -1,7 +1,7 @@
 // `streambus user delete`: deletes a user's SCRAM credentials.
 
 import { alterUser, describeUsers, viaAnyBroker, viaController } from '@streambus/admin'
-import { withController } from '../controller.ts'
+import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson } from '../output/table.ts'

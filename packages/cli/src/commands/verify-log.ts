@@ -1,7 +1,8 @@
 // `streambus verify-log`: checks log directories, partitions or files without changing them.
+
 import { dirname } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { nodeDisk } from '@streambus/base/node'
+import { lockHolder as holderOfFile, nodeDisk } from '@streambus/base/node'
 import {
   readDirectoryContext,
   type VerifyOptions,
@@ -9,9 +10,8 @@ import {
   verifyLogDirectory,
   verifyPartition
 } from '@streambus/storage-log/verify'
-import { lockHolder } from '../dump/lock-holder.ts'
+import { findTarget, type VerifyTarget } from '../dump/find-files.ts'
 import { VerifyOutput } from '../dump/verify-output.ts'
-import { findTarget, type VerifyTarget } from '../dump/verify-targets.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, Io } from '../io.ts'
 import { Progress } from '../output/progress.ts'
@@ -89,4 +89,16 @@ function sayWhoHolds(io: Io, { kind, directory }: VerifyTarget): boolean {
   const what = `${logDirectory} is in use by ${holder}`
   io.stderr.line(`streambus: ${what}: each partition's active segment may change during the check`)
   return true
+}
+
+/**
+ * Describes the process that holds a log directory's lock; null if there is none or it cannot be determined. Does not
+ * take the lock, which would write to the directory.
+ */
+export function lockHolder(logDirectory: string): string | null {
+  try {
+    return holderOfFile(`${logDirectory}/.lock`)
+  } catch {
+    return null
+  }
 }

@@ -1,13 +1,20 @@
 // `streambus verify-mirror`: checks that this cluster has the records of another, and translates group offsets.
 
 import { printable } from '@streambus/admin/format'
+import {
+  type GroupResult,
+  groupsOf,
+  type Mirror,
+  type PartitionResult,
+  topicsOf,
+  verifyGroups,
+  verifyTopics
+} from '@streambus/admin/mirror'
 import type { ClusterClient } from '@streambus/wire-client'
 import { readClientSettings } from '../client-security.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { type GroupResult, groupsOf, verifyGroups } from '../mirror/verify-groups.ts'
-import { type Mirror, type PartitionResult, topicsOf, verifyTopics } from '../mirror/verify-topics.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson, printTable } from '../output/table.ts'
 import { parseTime } from '../time-text.ts'

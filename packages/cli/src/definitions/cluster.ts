@@ -1,4 +1,5 @@
-// Arguments and help of the `streambus cluster` commands.
+// Arguments and help of the `streambus cluster`, `quorum` and `feature` commands.
+
 import type { Command } from 'commander'
 import { type Definition, examples, INTERNAL_OPTION, lazy, whole, withWatch } from './define.ts'
 
@@ -110,5 +111,52 @@ function defineLeave(definition: Definition, cluster: Command): void {
       'after',
       `${examples([['streambus cluster leave 3', 'works for a running or a failed broker']])}
 If the command is interrupted, run it again to resume. A running broker shuts down once it is unregistered.`
+    )
+}
+
+/** `quorum describe` */
+export function defineQuorum(definition: Definition): void {
+  const quorum = definition.program.command('quorum').description('inspect the metadata quorum')
+  quorum.addHelpText('after', examples([['streambus quorum describe', '']]))
+
+  quorum
+    .command('describe')
+    .description('show the active controller, voters, observers and their replication lag')
+    .action(lazy(definition, async () => (await import('../commands/quorum-describe.ts')).quorumDescribe))
+    .addHelpText(
+      'after',
+      `${examples([['streambus quorum describe', '']])}
+Metadata changes require a majority of the voters. Voters are chosen automatically: an odd number of brokers, at most
+five. Use \`streambus cluster leave\` to remove a broker that will not return.`
+    )
+}
+
+const MEANING = `
+A feature level applies to the whole cluster (KIP-584). Clients see a change when they reconnect, and keep using the
+previous level until then.`
+
+/** `feature list|set` */
+export function defineFeature(definition: Definition): void {
+  const feature = definition.program.command('feature').description("show and change the cluster's feature levels")
+  feature.addHelpText('after', `${examples([['streambus feature list', '']])}\n${MEANING}`)
+
+  feature
+    .command('list')
+    .description('list all features and their levels')
+    .action(lazy(definition, async () => (await import('../commands/feature-list.ts')).featureList))
+    .addHelpText('after', `${examples([['streambus feature list', '']])}\n${MEANING}`)
+
+  feature
+    .command('set <feature=level...>')
+    .description('upgrade or downgrade feature levels online, atomically')
+    .option('--dry-run', 'validate without changing anything')
+    .action(lazy(definition, async () => (await import('../commands/feature-set.ts')).featureSet))
+    .addHelpText(
+      'after',
+      `${examples([
+        ['streambus feature set metadata.version=28', 'finalizes a rolling upgrade; cannot be reverted'],
+        ['streambus feature set transaction.version=1', 'the transaction protocol before KIP-890'],
+        ['streambus feature set transaction.version=2 --dry-run', '']
+      ])}\n${MEANING}`
     )
 }

@@ -1,6 +1,7 @@
-// Arguments and help of the `streambus queues` commands.
+// Arguments and help of the `streambus queues` commands and `streambus redrive`.
+
 import type { Command } from 'commander'
-import { type Definition, examples, lazy, withWatch } from './define.ts'
+import { type Definition, examples, lazy, whole, withWatch } from './define.ts'
 import { withResetOptions } from './group.ts'
 
 const LEGEND = `BACKLOG is all unfinished jobs. OLDEST is the age of the oldest one, counted from the end of
@@ -63,5 +64,34 @@ function defineReset(definition: Definition, queues: Command): void {
 
 Every record from the new offset on becomes a new job, even if it was completed. Unfinished jobs below it are dropped
 without a dead letter. Stop the group's workers first.`
+    )
+}
+
+export function defineRedrive(definition: Definition): void {
+  definition.program
+    .command('redrive <dead-letter-topic>')
+    .description("send a share group's dead letters back to their source topics")
+    .option('-g, --group <group>', 'only the letters of this share group')
+    .option('-t, --topic <topic>', 'only the letters from this source topic')
+    .option('-p, --partition <n>', 'only this partition of the dead-letter topic', whole('--partition', 0))
+    .option('--offset <n[-m]>', 'with --partition: only the letter at this offset, or those from n to m')
+    .option('--since <time>', 'only letters written at or after this time: 2026-11-01T12:00Z, 2h')
+    .option('--until <time>', 'only letters written before this time')
+    .option('--include-unverified', 'also send jobs that may have been redriven before')
+    .option('--dry-run', 'print what would be sent')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .action(lazy(definition, async () => (await import('../commands/redrive.ts')).redrive))
+    .addHelpText(
+      'after',
+      `${examples([
+        ['streambus redrive dlq.emails', 'previews, then prompts'],
+        ['streambus redrive dlq.emails --group mailer --since 2h --dry-run', ''],
+        ['streambus redrive dlq.emails --topic emails --yes', 'in a script']
+      ])}
+
+Each job returns to its source partition, where every group of that topic receives it. A job that was redriven before is
+skipped, so the command is safe to repeat. Letters name their source topic in a header: use --topic with --yes unless
+you trust every producer of the dead-letter topic. The exit code is 1 if a selected letter cannot be redriven.
+See docs/QUEUES.md.`
     )
 }

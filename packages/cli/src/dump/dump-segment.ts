@@ -32,8 +32,8 @@ import {
   readTimestampType
 } from '@streambus/protocol/records'
 import { findValidBatch } from '@streambus/storage-log/verify'
-import { jsonContents } from '../consume/text.ts'
-import type { DumpFile } from './file-kinds.ts'
+import { jsonContents } from '../output/records.ts'
+import type { DumpFile } from './find-files.ts'
 import type { Report } from './report.ts'
 
 export interface SegmentOptions {

@@ -1,10 +1,12 @@
-// Redraws the same text in place on a terminal until Ctrl-C.
+// Implements --watch: redraws a command's output in place until Ctrl-C.
 
-import { printable } from '@streambus/admin/format'
+import { Writable } from 'node:stream'
+import { formatTimestamp, printable } from '@streambus/admin/format'
 import type { Timer } from '@streambus/base'
-import { isRetriable } from '@streambus/wire-client'
-import type { Io } from '../io.ts'
-import type { Sink } from '../sink.ts'
+import { type ClusterClient, isRetriable } from '@streambus/wire-client'
+import { withCluster } from '../cluster.ts'
+import type { Call, Io } from '../io.ts'
+import { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
 
 const CLEAR = '\u001b[2J\u001b[H'
@@ -12,7 +14,7 @@ const HOME = '\u001b[H'
 const CLEAR_LINE = '\u001b[K'
 const CLEAR_BELOW = '\u001b[J'
 
-export interface WatchOptions {
+export interface RedrawOptions {
   readonly io: Io
   readonly intervalMs: number
   /** The text to show now, line by line. */
@@ -33,7 +35,7 @@ export function requireTerminal({ stdout }: Io, isJson: boolean): void {
  * Redraws `frame` in place until interrupted. Retriable errors are shown above the last frame; other errors, and any
  * error of the first frame, are thrown.
  */
-export async function watch({ io, intervalMs, frame, abort }: WatchOptions): Promise<void> {
+export async function watch({ io, intervalMs, frame, abort }: RedrawOptions): Promise<void> {
   const { stdout } = io
   let isInterrupted = false
   let wake: (() => void) | null = null
@@ -83,4 +85,81 @@ function show(sink: Sink, lines: readonly string[], isFirst: boolean): void {
   const shown = fits ? lines : [...lines.slice(0, room - 1), `… ${lines.length - room + 1} more lines`]
   const text = shown.map(line => `${printable(line).slice(0, columns)}${CLEAR_LINE}\n`).join('')
   sink.write(`${isFirst ? CLEAR : HOME}${text}${CLEAR_BELOW}`)
+}
+
+export interface WatchOptions {
+  readonly watch?: boolean
+  /** Milliseconds. */
+  readonly interval?: number
+}
+
+const INTERVAL_MS = 2000
+
+/** Whether --watch is given. Throws UsageError for conflicting options. */
+export function isWatching({ io, options }: Call<WatchOptions>): boolean {
+  if (options.interval !== undefined && !options.watch) {
+    throw new UsageError('--interval requires --watch')
+  }
+  if (options.watch !== true) return false
+  requireTerminal(io, options.json === true)
+  return true
+}
+
+/** Redraws `frame` under a title line until interrupted. */
+export async function watchCluster(
+  call: Call<WatchOptions>,
+  { what, frame }: { readonly what: string; readonly frame: (cluster: ClusterClient) => Promise<readonly string[]> }
+): Promise<void> {
+  const { io, options } = call
+  const intervalMs = options.interval ?? INTERVAL_MS
+  const stop = Promise.withResolvers<void>()
+  let isStopped = false
+  const watching = withCluster(
+    call,
+    cluster =>
+      watch({
+        io,
+        intervalMs,
+        frame: async () => {
+          const lines = await frame(cluster)
+          const now = formatTimestamp(io.clock.wallMs())
+          return [`${now}  Ctrl-C to exit; every ${intervalMs} ms: ${what}`, '', ...lines]
+        },
+        abort() {
+          isStopped = true
+          stop.resolve()
+          void cluster.destroy()
+        }
+      }),
+    () => isStopped
+  )
+  // An interrupt must not wait for an unresponsive broker.
+  await Promise.race([watching, stop.promise])
+}
+
+/** A sink with the width of another one, but without terminal styles. */
+class Page extends Sink {
+  readonly #like: Sink
+
+  constructor(stream: Writable, like: Sink) {
+    super(stream)
+    this.#like = like
+  }
+
+  override get size(): Sink['size'] {
+    return this.#like.size
+  }
+}
+
+/** What `print` prints, line by line, without styles, as wide as `like`. */
+export function printedLines(like: Sink, print: (sink: Sink) => void): string[] {
+  const chunks: string[] = []
+  const stream = new Writable({
+    write(chunk: Buffer, _encoding, done) {
+      chunks.push(chunk.toString())
+      done()
+    }
+  })
+  print(new Page(stream, like))
+  return chunks.join('').replace(/\n$/, '').split('\n')
 }

@@ -1,6 +1,6 @@
 // Turns the rows of a CSV file into records: a value, or a key and a value.
 import { dropEmptyEnd, saidSeparator, separatorsFor, splitRow } from '../csv.ts'
-import { InputError } from './input-error.ts'
+import { InputError } from '../errors.ts'
 
 const COLUMNS_MAX = 2
 const TITLES = new Set(['value', 'key,value', 'value,key'])

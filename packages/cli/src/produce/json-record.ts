@@ -1,8 +1,8 @@
 // Parses records from lines of JSON, as `consume --json` prints them.
 
 import type { Header } from '@streambus/client'
+import { InputError } from '../errors.ts'
 import { parseMoment } from '../time-text.ts'
-import { InputError } from './input-error.ts'
 
 export interface JsonRecord {
   readonly key: Buffer | null

@@ -1,8 +1,9 @@
 // Turns lines of input into records, for the formats raw, JSON and CSV.
+
 import { isUtf8 } from 'node:buffer'
 import type { RecordExtras } from '@streambus/client'
+import { InputError } from '../errors.ts'
 import { CsvRecords } from './csv-records.ts'
-import { InputError } from './input-error.ts'
 import { parseJsonRecord } from './json-record.ts'
 
 export type InputFormat = 'raw' | 'json' | 'csv'

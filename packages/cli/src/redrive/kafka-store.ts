@@ -1,4 +1,5 @@
 // The DeadLetterStore over the Kafka protocol. The brokers apply the caller's ACLs.
+import { isAuthorized } from '@streambus/admin/acl'
 import {
   check,
   committedBatches,
@@ -16,8 +17,6 @@ import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 /** The last version of Produce that names topics. */
 const PRODUCE_VERSION_MAX = 12
 const PRODUCE_TIMEOUT_MS = 15_000
-/** The bits of the authorized operations in a Metadata response. */
-const OPERATION_BITS = { READ: 1 << 3, WRITE: 1 << 4 } as const
 /** Errors that the records of a batch cause, so that other records may succeed. */
 const RECORD_ERRORS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE'])
 
@@ -38,9 +37,7 @@ export class KafkaStore implements DeadLetterStore {
     if (topic?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code)
       throw new BrokerError(Errors.UNKNOWN_TOPIC_OR_PARTITION, `topic ${name}`, `topic ${name} does not exist`)
     check(`topic ${name}`, topic)
-    // A negative value means that the broker does not report them.
-    const allowed = topic.topicAuthorizedOperations
-    const denied = operations.find(operation => allowed >= 0 && (allowed & OPERATION_BITS[operation]) === 0)
+    const denied = operations.find(operation => !isAuthorized(topic.topicAuthorizedOperations, operation))
     if (denied === undefined) return { id: topic.topicId, partitionCount: topic.partitions.length }
     const detail = `a redrive needs the ${denied.toLowerCase()} permission on it`
     throw new BrokerError(Errors.TOPIC_AUTHORIZATION_FAILED, `topic ${name}`, detail)

@@ -1,9 +1,10 @@
 // Turns records that were written with schemas into JSON, and JSON into such records.
+
 import { isUtf8 } from 'node:buffer'
 import { CorruptBatchError, walkRecords } from '@streambus/client'
 import type { RecordView } from '@streambus/protocol/records'
 import { type CodecOptions, type RecordCodec, recordCodec } from '@streambus/schema-registry/codec'
-import { InputError } from '../produce/input-error.ts'
+import { InputError } from '../errors.ts'
 import type { RegisteredSchema, SchemaRegistry } from './registry.ts'
 
 const ID_BYTES = 5

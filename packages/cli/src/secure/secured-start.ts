@@ -1,4 +1,5 @@
-// Adds the settings of `start --secure` to a broker's configuration.
+// Adds the settings of `start --secure` to a broker's configuration, and prints how clients connect.
+
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { RunOptions } from '@streambus/broker'
@@ -19,7 +20,6 @@ import {
 } from '@streambus/broker/secure'
 import type { Io } from '../io.ts'
 import { beforeSecure } from './before-secure.ts'
-import { clientHints } from './client-hints.ts'
 
 /**
  * The generated files are in the first log directory, so they persist with the data. Rejects with ConfigErrors and
@@ -77,4 +77,33 @@ function sayHowClientsConnect(config: Config, files: SecureFiles, io: Io): void 
   if (values['ssl.keystore.location'] !== files.broker) {
     io.stderr.line(`  clients need the CA of ssl.keystore.location: append it to ${files.authority}`)
   }
+}
+
+/** Where clients reach the broker. */
+export interface Reachable {
+  /** Null if no listener accepts passwords. */
+  readonly bootstrap: string | null
+  /** Default: SCRAM-SHA-512. */
+  readonly mechanism?: string
+  /** Null: the admin port is turned off. */
+  readonly consoleUrl: string | null
+}
+
+/** Connection examples for a secured broker. They name the secret files instead of printing secrets. */
+export function clientHints(files: SecureFiles, reachable: Reachable): readonly string[] {
+  const { bootstrap, consoleUrl, mechanism = 'SCRAM-SHA-512' } = reachable
+  const { authority, password, clientProperties, kcat } = files
+  const forBrowsers =
+    consoleUrl === null ? [] : [`browser      ${consoleUrl}, as ${ADMIN} with the password in ${password}`]
+  if (bootstrap === null) return forBrowsers
+  return [
+    `streambus    export STREAMBUS_COMMAND_CONFIG=${clientProperties}`,
+    `kcat         kcat -b ${bootstrap} -F ${kcat} -L`,
+    `Java         kafka-topics.sh --bootstrap-server ${bootstrap} --command-config ${clientProperties} --list`,
+    `KafkaJS      ssl: { ca: readFileSync('${authority}') },`,
+    `             sasl: { mechanism: '${mechanism.toLowerCase()}', username: '${ADMIN}', password: readFileSync('${password}', 'utf8') }`,
+    `confluent-kafka   'security.protocol': 'SASL_SSL', 'ssl.ca.location': '${authority}',`,
+    `             'sasl.mechanism': '${mechanism}', 'sasl.username': '${ADMIN}', 'sasl.password': open('${password}').read()`,
+    ...forBrowsers
+  ]
 }

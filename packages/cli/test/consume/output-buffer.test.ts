@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { OutputBuffer } from '../../src/consume/output-buffer.ts'
+import { OutputBuffer } from '../../src/output/records.ts'
 import { Sink } from '../../src/sink.ts'
 
 const piece = fc.oneof(

@@ -1,6 +1,6 @@
 import { startOffset } from '@streambus/client'
 import { expect, it } from 'vitest'
-import { parseStart } from '../../src/consume/parse-start.ts'
+import { parseStart } from '../../src/commands/consume.ts'
 import { UsageError } from '../../src/usage-error.ts'
 
 const LOG = { first: 10, end: 30 }

@@ -1,7 +1,7 @@
 import { readAssignment } from '@streambus/client'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { assignmentText, partitionCount } from '../../src/group/assignment.ts'
+import { assignmentText, partitionCount } from '../../src/commands/group-describe.ts'
 import { assignmentOf } from './group-rig.ts'
 
 describe('an assignment', () => {

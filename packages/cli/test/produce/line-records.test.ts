@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { parseJsonRecord } from '../../src/produce/json-record.ts'
 import { type InputFormat, lineRecords } from '../../src/produce/line-records.ts'
 import { TextLines } from '../../src/produce/text-lines.ts'
-import { unescape } from '../../src/unescape.ts'
+import { unescape } from '../../src/usage-error.ts'
 
 interface Read {
   readonly records: (string | null)[][]

@@ -1,12 +1,12 @@
 /** What `consume --json` prints, `produce --format json` makes the same records of. */
+
 import { PassThrough } from 'node:stream'
 import { BatchWriter, walkRecords } from '@streambus/client'
 import { type BatchRecord, RecordBatchBuilder, readRecords } from '@streambus/protocol/records'
 import { ManualClock } from '@streambus/testkit'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { OutputBuffer } from '../../src/consume/output-buffer.ts'
-import { jsonPrinter } from '../../src/consume/printers.ts'
+import { jsonPrinter, OutputBuffer } from '../../src/output/records.ts'
 import { lineRecords } from '../../src/produce/line-records.ts'
 import { TextLines } from '../../src/produce/text-lines.ts'
 import { Sink } from '../../src/sink.ts'

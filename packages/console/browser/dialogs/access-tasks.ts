@@ -5,8 +5,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { AccessQuota } from '../../src/access.ts'
 import { html } from '../html.ts'
-import { type Fields, FormProblem, Input, Select } from './fields.ts'
-import type { Task } from './task.ts'
+import { type Fields, FormProblem, Input, Select, type Task } from './fields.ts'
 
 export const RESOURCE_TYPES = [
   ['TOPIC', 'Topic'],

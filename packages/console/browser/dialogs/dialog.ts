@@ -4,13 +4,12 @@ import { signal } from '@preact/signals'
 import type { Applied, ApplyRequest, Preview } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { Refusal } from '../access.ts'
 import { ask, changeRefusedBy, Refused, refresh, refusedBy, token } from '../broker.ts'
+import { Refusal } from '../components.ts'
 import { html } from '../html.ts'
 import { go } from '../route.ts'
-import { Fields, FormProblem } from './fields.ts'
+import { Fields, FormProblem, type Task } from './fields.ts'
 import { EquivalentCommand, PreviewPanel } from './preview.ts'
-import type { Task } from './task.ts'
 
 type Step =
   | { readonly name: 'editing' | 'previewing' }

@@ -1,7 +1,23 @@
-// The form controls of the admin dialogs, and the parsing of their values.
+// The description of an administrative task, the form controls of its dialog, and the parsing of their values.
 
+import type { AdminChange } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { type Children, html } from '../html.ts'
+
+export interface Task {
+  readonly title: string
+  /** The label of the button that applies the change. */
+  readonly action: string
+  readonly isDestructive?: boolean
+  /** Missing: there is nothing to fill in, and the preview loads at once. */
+  readonly form?: VNode
+  /** May throw FormProblem. */
+  readonly change: (fields: Fields) => AdminChange
+  /** Sent only to apply the change. May throw FormProblem. */
+  readonly password?: (fields: Fields) => string
+  /** The address to show behind the result. */
+  readonly next?: (change: AdminChange) => string
+}
 
 /** Input that cannot be parsed. The message is shown to the user. */
 export class FormProblem extends Error {}

@@ -4,10 +4,10 @@ import type { Difference, Preview, Volume } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { changeCommand } from '../change-command.ts'
+import { Command } from '../components.ts'
 import { bytes, counted, decimalBytes, meaningOf, whole } from '../format.ts'
 import { type Children, html } from '../html.ts'
-import { Command } from '../pages/command-line.ts'
-import type { Task } from './task.ts'
+import type { Task } from './fields.ts'
 
 interface PreviewProps {
   readonly task: Task

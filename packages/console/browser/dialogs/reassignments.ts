@@ -2,15 +2,13 @@
 
 import type { Reassignment, ReassignmentList } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
-import { Refusal } from '../access.ts'
 import { usePolled } from '../broker.ts'
+import { MissingBrokers, Refusal } from '../components.ts'
 import { bytes, counted, decimalBytes, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf } from '../route.ts'
-import { MissingBrokers } from '../status.ts'
 import { TaskButton } from './dialog.ts'
-import { FormProblem, Input } from './fields.ts'
-import type { Task } from './task.ts'
+import { FormProblem, Input, type Task } from './fields.ts'
 
 const POLL_MS = 2_000
 

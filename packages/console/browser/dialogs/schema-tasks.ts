@@ -4,8 +4,7 @@ import type { ChangeOf, SchemaReference } from '@streambus/admin/changes'
 import type { SchemaVersionFacts, SubjectPage } from '../../src/schemas.ts'
 import { html } from '../html.ts'
 import { addressOf } from '../route.ts'
-import { FormProblem, Input, Select } from './fields.ts'
-import type { Task } from './task.ts'
+import { FormProblem, Input, Select, type Task } from './fields.ts'
 
 export const FORMATS = [
   ['AVRO', 'Avro'],

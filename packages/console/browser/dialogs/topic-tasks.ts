@@ -5,8 +5,7 @@ import type { TopicPage } from '../../src/topics.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf } from '../route.ts'
-import { Input } from './fields.ts'
-import type { Task } from './task.ts'
+import { Input, type Task } from './fields.ts'
 
 type Setting = TopicPage['settings'][number]
 

@@ -1,9 +1,10 @@
 // Previews and aborts a transaction.
+
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { AbortTarget, WaitingPlace } from '../../src/transactions.ts'
-import { Refusal } from '../access.ts'
 import { ask, changeRefusedBy, type Refused } from '../broker.ts'
+import { Refusal } from '../components.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
 

@@ -1,11 +1,12 @@
 // ACLs, SCRAM users and quotas, and a test of a request that names the deciding ACL.
 
+import type { Acl } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { AccessQuota, AccessRule, AccessUser, AccessPage as Page, Part, Verdict } from '../../src/access.ts'
-import { Refusal } from '../access.ts'
+import type { AccessQuota, AccessUser, AccessPage as Page, Part, Verdict } from '../../src/access.ts'
 import { usePolled } from '../broker.ts'
 import { aclTestCommand } from '../command.ts'
+import { Command, Filter, Pending, Refusal, Shown } from '../components.ts'
 import {
   createAcls,
   deleteAcl,
@@ -19,9 +20,6 @@ import { TaskButton } from '../dialogs/dialog.ts'
 import { decimalBytes, whole } from '../format.ts'
 import { type Children, html } from '../html.ts'
 import { amend, route } from '../route.ts'
-import { Pending } from '../status.ts'
-import { Command } from './command-line.ts'
-import { Filter, Shown } from './groups.ts'
 
 const LIVE_MS = 5_000
 const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
@@ -186,7 +184,7 @@ function list<Row>({ part, noun, columns, row }: ListProps<Row>): VNode {
 }
 
 function Rules({ rules }: Pick<Page, 'rules'>): VNode {
-  const row = (rule: AccessRule): VNode => {
+  const row = (rule: Acl): VNode => {
     const { resourceType, resourceName, patternType, principal, operation, host, permission } = rule
     const type = RESOURCE_TYPES.find(([name]) => name === resourceType)?.[1] ?? resourceType
     return html`<tr key=${JSON.stringify(rule)}>

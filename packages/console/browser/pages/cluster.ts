@@ -3,11 +3,10 @@
 import type { VNode } from 'preact'
 import type { ClusterPage as Page } from '../../src/cluster.ts'
 import { usePolled } from '../broker.ts'
+import { Fact, MissingBrokers, Pending } from '../components.ts'
 import { Reassignments } from '../dialogs/reassignments.ts'
 import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
-import { MissingBrokers, Pending } from '../status.ts'
-import { Fact } from './fact.ts'
 import { RemoteStorage } from './remote-storage.ts'
 
 const LIVE_MS = 3_000

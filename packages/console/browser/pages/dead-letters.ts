@@ -1,14 +1,15 @@
 // The redrive page of a dead-letter topic: previews what becomes of the selected letters, then sends their jobs back.
+
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DeadLetterLine, DeadLetterReport, LetterCount } from '../../src/dead-letters/report.ts'
-import { Refusal } from '../access.ts'
 import { Refused, refusedBy, request, token } from '../broker.ts'
+import { Refusal } from '../components.ts'
 import { counted, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { linesOf } from '../record-stream.ts'
 import { addressOf, amend, recordAddress, route } from '../route.ts'
-import { Choice, queryOf } from './choice.ts'
+import { Choice, queryOf } from './record-filter.ts'
 import { STARTS } from './redrive.ts'
 
 const FILTERS = ['group', 'source', 'until', 'unverified']

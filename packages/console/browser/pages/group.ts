@@ -2,16 +2,19 @@
 
 import type { GroupEvent } from '@streambus/admin/lag'
 import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
+import type { LagGraphs as Data } from '../../src/graphs.ts'
 import type { GroupPage as Page } from '../../src/groups.ts'
+import type { Points } from '../../src/ring.ts'
 import { usePolled } from '../broker.ts'
-import { counted, duration, moment, orUnknown, whole } from '../format.ts'
+import { MissingBrokers } from '../components.ts'
+import { counted, duration, moment, orUnknown, short, whole } from '../format.ts'
+import { Graph, NotStored, TimeRange } from '../graph.ts'
 import { html } from '../html.ts'
 import { addressOf, recordAddress } from '../route.ts'
-import { Spark, spanOf } from '../spark.ts'
-import { MissingBrokers } from '../status.ts'
-import { behindText, Why } from './group-table.ts'
-import { LagGraphs } from './lag-graphs.ts'
-import { MoveOffsets } from './move-offsets.ts'
+import { Spark, spanOf } from '../sparkline.ts'
+import { behindText, Why } from './groups.ts'
+import { MoveOffsets } from './reset-offsets.ts'
 
 const LIVE_MS = 2_000
 const EVENTS_SHOWN = 50
@@ -157,4 +160,35 @@ function textOf(event: GroupEvent): VNode {
   }
   if (event.kind === 'rebalance-ended') return html`Rebalance completed in ${duration(event.durationMs)}`
   return html`<b>${event.clientId}</b> ${MEMBER_TEXTS[event.kind]}`
+}
+
+const POLL_MS = 30_000
+
+export function LagGraphs({ id }: { readonly id: string }): VNode {
+  const [hours, setHours] = useState(1)
+  const { data, problem } = usePolled<Data>(`group-graphs?id=${encodeURIComponent(id)}&hours=${hours}`, POLL_MS)
+  return html`<section aria-label="Lag history">
+    <div class="head">
+      <h2>Lag history</h2>
+      <${TimeRange} hours=${hours} onChange=${setHours} />
+    </div>
+    ${problem === null ? null : html`<p class="note">${problem.message}</p>`}
+    <${NotStored} hours=${hours} isStored=${data?.isStored} />
+    ${data === null ? null : graphsOf(data)}
+  </section>`
+}
+
+function graphsOf({ lagSeconds, lag }: Data): VNode {
+  const graphs = [
+    tile('Lag in seconds', lagSeconds, seconds => duration(seconds * 1000)),
+    tile('Lag in records', lag, short)
+  ].filter(graph => graph !== null)
+  if (graphs.length === 0) return html`<p class="empty">Not enough samples yet. Lag is sampled once a minute.</p>`
+  return html`<div class="tiles halves">${graphs}</div>`
+}
+
+function tile(title: string, points: Points, format: (value: number) => string): VNode | null {
+  if (points.values.filter(value => value !== null).length < 2) return null
+  const lines = [{ label: title, color: '--in', points }]
+  return html`<article class="tile" key=${title}><${Graph} title=${title} lines=${lines} format=${format} /></article>`
 }

@@ -2,12 +2,13 @@
 
 import type { VNode } from 'preact'
 import type { GroupList } from '../../src/groups.ts'
+import type { GroupLine } from '../../src/home.ts'
 import { usePolled } from '../broker.ts'
-import { whole } from '../format.ts'
+import { Filter, MissingBrokers, Pending, Shown } from '../components.ts'
+import { duration, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
-import { amend, route } from '../route.ts'
-import { MissingBrokers, Pending } from '../status.ts'
-import { GroupTable } from './group-table.ts'
+import { addressOf, route } from '../route.ts'
+import { type Span, Spark, spanOf } from '../sparkline.ts'
 
 const LIVE_MS = 3_000
 
@@ -30,14 +31,62 @@ export function GroupsPage(): VNode {
   `
 }
 
-export function Filter({ label, find }: { readonly label: string; readonly find: string }): VNode {
-  const onInput = (event: Event): void => amend({ find: (event.currentTarget as HTMLInputElement).value })
-  return html`<input type="search" class="filter" aria-label=${label} placeholder=${label} value=${find} onInput=${onInput} />`
+interface GroupTableProps {
+  readonly groups: readonly GroupLine[]
+  /** With those that a search has left out. */
+  readonly total: number
+  /** Some coordinators did not respond. */
+  readonly isPartial: boolean
 }
 
-/** Reports the rows that a list omits. */
-export function Shown({ shown, found, total }: Readonly<Record<'shown' | 'found' | 'total', number>>): VNode | null {
-  if (shown === total) return null
-  const rest = shown < found ? ` Showing the first ${whole(shown)}: narrow the search to see the others.` : ''
-  return html`<p class="soft">${whole(found)} of ${whole(total)} match.${rest}</p>`
+export function GroupTable({ groups, total, isPartial }: GroupTableProps): VNode {
+  if (groups.length === 0 && isPartial) return html`<p class="empty">No groups found on the brokers that responded.</p>`
+  if (groups.length === 0 && total > 0) return html`<p class="empty">No groups match.</p>`
+  if (groups.length === 0) {
+    return html`<p class="empty">There are no consumer groups yet. A group appears when a consumer with a <code>group.id</code> joins it or commits.</p>`
+  }
+  const span = spanOf(groups.map(({ day }) => day))
+  return html`<table>
+    <thead>
+      <tr>
+        <th scope="col">Group</th>
+        <th scope="col" class="number">Time lag</th>
+        <th scope="col" class="wide">${span.text.replace('l', 'L')}</th>
+        <th scope="col" class="number wide">Offset lag</th>
+        <th scope="col" class="number wide">Members</th>
+        <th scope="col">Status</th>
+      </tr>
+    </thead>
+    <tbody>
+      ${groups.map(group => html`<${Row} key=${group.id} group=${group} span=${span} />`)}
+    </tbody>
+  </table>`
+}
+
+function Row({ group, span }: { readonly group: GroupLine; readonly span: Span }): VNode {
+  const { id, lag, members, day } = group
+  const known = day.values.filter(value => value !== null)
+  const highest = known.length === 0 ? null : Math.max(...known) * 1000
+  return html`<tr>
+    <th scope="row"><a href=${addressOf('groups', id)}>${id}</a></th>
+    <td class="number strong">${behindText(group)}</td>
+    <td class="wide"><${Spark} points=${day} span=${span} title=${`Peak lag: ${orUnknown(highest, duration)}`} /></td>
+    <td class="number wide">${orUnknown(lag)}</td>
+    <td class="number wide">${whole(members)}</td>
+    <td><${Why} ...${group} /></td>
+  </tr>`
+}
+
+/** Long lists have a reason only for their first groups. */
+export function Why({ reason, lag }: Pick<GroupLine, 'reason' | 'lag'>): VNode {
+  if (reason === null && lag === 0) return html`<span class="tag good">up to date</span>`
+  if (reason === null) return html`<span class="tag calm">${lag === null ? 'lag unknown' : 'lagging'}</span>`
+  const isCalm = ['catching-up', 'steady', 'rebalancing', 'waiting'].includes(reason.kind)
+  return html`<span class=${`tag ${isCalm ? 'calm' : 'warn'}`} title=${reason.text}>${reason.label}</span>`
+}
+
+export function behindText({ lag, lagSeconds }: Pick<GroupLine, 'lag' | 'lagSeconds'>): string {
+  if (lag === 0) return '0 s'
+  if (lagSeconds !== null && lagSeconds < 1) return '< 1 s'
+  return lagSeconds === null ? 'unknown' : duration(lagSeconds * 1000)
 }

@@ -9,13 +9,12 @@ import type { SeriesName } from '../../src/history.ts'
 import type { Home } from '../../src/home.ts'
 import type { Points } from '../../src/ring.ts'
 import { absence, usePolled } from '../broker.ts'
+import { MissingBrokers, Pending } from '../components.ts'
 import { bytes, counted, duration, short, whole } from '../format.ts'
-import { Graph } from '../graph.ts'
+import { Graph, NotStored, TimeRange } from '../graph.ts'
 import { type Children, html } from '../html.ts'
 import { addressOf, recordAddress } from '../route.ts'
-import { MissingBrokers, Pending } from '../status.ts'
-import { NotStored, TimeRange } from '../time-range.ts'
-import { behindText, GroupTable } from './group-table.ts'
+import { behindText, GroupTable } from './groups.ts'
 
 const LIVE_MS = 2_000
 const GRAPHS_MS = 10_000

@@ -3,13 +3,11 @@
 import type { VNode } from 'preact'
 import type { QueuePage as Page } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
+import { subcommand } from '../command.ts'
+import { Command, Fact, MissingBrokers } from '../components.ts'
 import { meaningOf, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, recordAddress } from '../route.ts'
-import { subcommand } from '../shell.ts'
-import { MissingBrokers } from '../status.ts'
-import { Command } from './command-line.ts'
-import { Fact } from './fact.ts'
 import { ageText, backlogText, JobCells, JobHeadings, Status } from './queues.ts'
 
 const LIVE_MS = 2_000

@@ -3,12 +3,11 @@
 import type { VNode } from 'preact'
 import type { JobFacts, QueueList, QueueStatus } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
+import { Filter, MissingBrokers, Pending, Shown } from '../components.ts'
 import { orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, route } from '../route.ts'
-import { MissingBrokers, Pending } from '../status.ts'
-import { behindText } from './group-table.ts'
-import { Filter, Shown } from './groups.ts'
+import { behindText } from './groups.ts'
 
 const LIVE_MS = 3_000
 

@@ -1,7 +1,8 @@
 // The details of one record: value, key and headers.
+
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { Field, Line, ShownRecord } from '../../src/records/shown.ts'
+import type { Field, Line, ShownRecord } from '../../src/records/record-json.ts'
 import { Refused, refusedBy, request } from '../broker.ts'
 import { bytes, counted, instant } from '../format.ts'
 import { html } from '../html.ts'

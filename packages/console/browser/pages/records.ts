@@ -1,17 +1,24 @@
 // The records page of a topic: browse, search and live tail.
+
+import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Fate, PartitionProblem, ShownRecord } from '../../src/records/shown.ts'
-import { Refusal } from '../access.ts'
+import type { Fate, PartitionProblem, ShownRecord } from '../../src/records/record-json.ts'
 import { consumeCommand } from '../command.ts'
+import { Command, Refusal } from '../components.ts'
 import { counted, moment, whole } from '../format.ts'
 import { html } from '../html.ts'
-import { isNarrow } from '../narrow.ts'
 import { type Streaming, useRecords } from '../record-stream.ts'
 import { route } from '../route.ts'
-import { Choice, queryOf } from './choice.ts'
-import { Command } from './command-line.ts'
 import { FieldText, RecordDetails } from './record.ts'
+import { Choice, queryOf } from './record-filter.ts'
+
+/** As the style sheets have it. */
+const phone = matchMedia('(max-width: 700px)')
+
+export const isNarrow = signal(phone.matches)
+
+phone.addEventListener('change', () => void (isNarrow.value = phone.matches))
 
 const STARTS = [
   ['', 'Newest first'],

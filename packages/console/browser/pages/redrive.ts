@@ -1,15 +1,16 @@
 // The redrive page: selects and counts the records of a topic, then copies them to another topic at a limited rate.
+
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { RecordPlace } from '../../src/records/shown.ts'
-import { Refusal } from '../access.ts'
+import type { RecordPlace } from '../../src/records/record-json.ts'
 import { token } from '../broker.ts'
+import { Refusal } from '../components.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
 import { countRecords, forgetRun, newRun, type Run, type RunControl, savedRun, sendRecords } from '../redrive-run.ts'
 import { recordAddress, route } from '../route.ts'
-import { homeTopicOf } from '../topic-names.ts'
-import { Choice, queryOf } from './choice.ts'
+import { homeTopicOf } from '../written-record.ts'
+import { Choice, queryOf } from './record-filter.ts'
 
 export const STARTS = [
   ['', 'All records'],

@@ -1,10 +1,10 @@
 // The Cluster page's section on the object store: the last cut, the upload lag and each broker's requests.
 
 import type { VNode } from 'preact'
-import type { RemoteBrokerFacts, RemoteFacts, UploadLagFacts } from '../../src/remote-facts.ts'
+import type { RemoteBrokerFacts, RemoteFacts, UploadLagFacts } from '../../src/broker-facts.ts'
+import { Fact } from '../components.ts'
 import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
-import { Fact } from './fact.ts'
 
 const OPERATIONS = ['put', 'get', 'list', 'delete']
 const STATE_KINDS: Readonly<Record<string, string>> = { usable: 'good', checking: 'calm', 'no response': 'warn' }

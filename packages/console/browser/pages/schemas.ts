@@ -3,13 +3,12 @@
 import type { VNode } from 'preact'
 import type { SubjectList } from '../../src/schemas.ts'
 import { usePolled } from '../broker.ts'
+import { Filter, Pending, Shown } from '../components.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
 import { FORMATS, registerSchema, setCompatibility } from '../dialogs/schema-tasks.ts'
 import { moment, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, route } from '../route.ts'
-import { Pending } from '../status.ts'
-import { Filter, Shown } from './groups.ts'
 
 const LIVE_MS = 5_000
 

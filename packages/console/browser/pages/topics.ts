@@ -3,14 +3,13 @@
 import type { VNode } from 'preact'
 import type { TopicList, TopicOrder, TopicRow } from '../../src/topics.ts'
 import { usePolled } from '../broker.ts'
+import { Filter, MissingBrokers, Pending, Shown } from '../components.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
 import { createTopic } from '../dialogs/topic-tasks.ts'
 import { bytes, partialSum, short, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, amend, route } from '../route.ts'
-import { MissingBrokers, Pending } from '../status.ts'
-import { behindText } from './group-table.ts'
-import { Filter, Shown } from './groups.ts'
+import { behindText } from './groups.ts'
 
 const LIVE_MS = 3_000
 const GROUPS_SHOWN = 3

@@ -3,10 +3,10 @@
 import type { VNode } from 'preact'
 import type { TransactionPage as Page, WaitingPlace } from '../../src/transactions.ts'
 import { usePolled } from '../broker.ts'
+import { MissingBrokers } from '../components.ts'
 import { duration, moment, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, recordAddress } from '../route.ts'
-import { MissingBrokers } from '../status.ts'
 import { Abort } from './abort.ts'
 import { State } from './transactions.ts'
 

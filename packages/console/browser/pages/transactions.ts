@@ -3,12 +3,11 @@
 import type { VNode } from 'preact'
 import type { TransactionList, TransactionRow } from '../../src/transactions.ts'
 import { usePolled } from '../broker.ts'
+import { Filter, MissingBrokers, Pending, Shown } from '../components.ts'
 import { counted, duration, moment, orUnknown, whole } from '../format.ts'
 import { html } from '../html.ts'
 import { addressOf, recordAddress, route } from '../route.ts'
-import { MissingBrokers, Pending } from '../status.ts'
 import { Abort } from './abort.ts'
-import { Filter, Shown } from './groups.ts'
 
 const LIVE_MS = 2_000
 

@@ -1,15 +1,14 @@
 // The form that produces one record: a new one, or an edited copy.
+
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { ShownRecord } from '../../src/records/shown.ts'
-import { Refusal } from '../access.ts'
+import type { ShownRecord } from '../../src/records/record-json.ts'
 import { ask, changeRefusedBy, type Refused, refusedBy, token } from '../broker.ts'
 import { produceCommand } from '../command.ts'
+import { Command, Refusal } from '../components.ts'
 import { html } from '../html.ts'
 import { recordAddress, route } from '../route.ts'
-import { homeTopicOf } from '../topic-names.ts'
-import { producedOf, textsOf } from '../written-record.ts'
-import { Command } from './command-line.ts'
+import { homeTopicOf, producedOf, textsOf } from '../written-record.ts'
 import { fetchWhole } from './record.ts'
 
 interface WriteProps {

@@ -12,8 +12,7 @@ import {
   type Preview,
   parseChange
 } from '@streambus/admin/changes'
-import { type ConsoleAnswer, type ConsoleRequest, json, refused } from '../answer.ts'
-import { forTrusted } from '../trusted.ts'
+import { type ConsoleAnswer, type ConsoleRequest, forTrusted, json, refused } from '../http.ts'
 
 const ROUTES = '/console/api/admin/'
 const DIFFERENCES_MAX = 200

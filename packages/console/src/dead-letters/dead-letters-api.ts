@@ -1,9 +1,9 @@
 // The route that previews and runs a redrive of dead letters.
-import { type ConsoleAnswer, type ConsoleRequest, refused } from '../answer.ts'
+import { type ConsoleAnswer, type ConsoleRequest, objectOf, refused } from '../http.ts'
 import { recordStoreOf } from '../records/log-source.ts'
 import { positionOf, readQuery } from '../records/query.ts'
 import type { RecordStore } from '../records/record-store.ts'
-import { objectOf, type RecordsSources, streamLines } from '../records/records-api.ts'
+import { type RecordsSources, streamLines } from '../records/records-api.ts'
 import { isTable } from '../records/redrive-cursor.ts'
 import type { DeadLetterStore } from './dead-letter-store.ts'
 import { type DeadLetterRedrive, redriveDeadLetters } from './redrive-dead-letters.ts'

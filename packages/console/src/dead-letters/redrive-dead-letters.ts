@@ -1,16 +1,15 @@
 // Sends the jobs of a dead-letter topic (KIP-1191) back to the partitions that they came from.
+
 import type { RecordView } from '@streambus/protocol/records'
 import { bytesOf } from '../records/copy-writer.ts'
-import { matcher } from '../records/match.ts'
-import { type Position, partitionsOf, type RecordQuery } from '../records/query.ts'
+import { matcher, type Position, partitionsOf, type RecordQuery } from '../records/query.ts'
+import type { RecordPlace } from '../records/record-json.ts'
 import type { Range } from '../records/redrive-cursor.ts'
 import { rangesOf, sizeOf } from '../records/redrive-ranges.ts'
-import type { RecordPlace } from '../records/shown.ts'
-import { type ScanHost, turnsOf } from '../turns.ts'
+import { type ScanHost, turnsOf } from '../time-slice.ts'
 import { type DeadLetterStore, type TopicIdentity, visitNext } from './dead-letter-store.ts'
-import { type Letter, readLetter } from './letter.ts'
 import type { DeadLetterReport, LetterCount, LetterOutcome } from './report.ts'
-import { SourcePartition } from './source-partition.ts'
+import { type Letter, readLetter, SourcePartition } from './source-partition.ts'
 
 const REPORT_MS = 250
 /** Letters in memory. Each step first reads what is new in its source partitions. */

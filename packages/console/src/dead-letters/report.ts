@@ -1,5 +1,5 @@
 // The result of a dead-letter redrive, as the console's route and the CLI report it.
-import type { RecordPlace } from '../records/shown.ts'
+import type { RecordPlace } from '../records/record-json.ts'
 
 /**
  * `sent`: in a dry run, would be sent. `redriven`: the source topic has the job again already. `unverified`: the source

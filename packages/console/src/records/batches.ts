@@ -1,4 +1,5 @@
 // Visits the records in the batches of one read, with the state of their transactions.
+
 import {
   CorruptCompressedData,
   DecompressedTooLarge,
@@ -13,10 +14,9 @@ import {
   readProducerId,
   walkBatches
 } from '@streambus/protocol/records'
-import { canMatch } from './match.ts'
-import type { Kind } from './query.ts'
+import { canMatch, type Kind } from './query.ts'
+import type { Fate } from './record-json.ts'
 import type { Batches, UncommittedTransaction } from './record-store.ts'
-import type { Fate } from './shown.ts'
 
 const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 const DECODE_ERRORS = [MalformedRecords, CorruptCompressedData, DecompressedTooLarge]

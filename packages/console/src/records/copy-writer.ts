@@ -1,7 +1,7 @@
 // Writes copies of records to a topic as one idempotent producer, in order within each partition.
+import type { RecordPlace } from './record-json.ts'
 import type { AppendRequest, AppendResult, NewRecord, RecordStore } from './record-store.ts'
 import type { Checkpoint } from './redrive-cursor.ts'
-import type { RecordPlace } from './shown.ts'
 
 /** A batch ends once it has this size. */
 const BATCH_BYTES = 128 * 1024

@@ -1,6 +1,7 @@
 // Detects the most likely encoding of a key, value or header, and renders it as text.
+
 import { isUtf8 } from 'node:buffer'
-import type { Field } from './shown.ts'
+import type { Field } from './record-json.ts'
 
 /** Decoders for binary formats. */
 export interface Readers {

@@ -1,4 +1,6 @@
-// Parses the query parameters that select records.
+// Parses the query parameters that select records, and matches records against the search text.
+import type { RecordView } from '@streambus/protocol/records'
+
 export const PLACES = ['anywhere', 'key', 'value', 'headers'] as const
 export type Place = (typeof PLACES)[number]
 
@@ -93,4 +95,25 @@ function offsetsOf(text: string): ReadonlyMap<number, number> {
 
 function wholeOf(text: string): number | undefined {
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined
+}
+
+export type Match = (record: RecordView) => boolean
+
+/** Searches the raw bytes, because a string has the same bytes in JSON, MessagePack and Avro. */
+export function matcher(find: string, place: Place): Match {
+  if (find === '') return () => true
+  const wanted = Buffer.from(find)
+  const inKey: Match = ({ key }) => key?.includes(wanted) === true
+  const inValue: Match = ({ value }) => value?.includes(wanted) === true
+  const inHeaders: Match = ({ headers }) =>
+    headers.some(({ key, value }) => key.includes(find) || value?.includes(wanted) === true)
+  if (place === 'key') return inKey
+  if (place === 'value') return inValue
+  if (place === 'headers') return inHeaders
+  return record => inValue(record) || inKey(record) || inHeaders(record)
+}
+
+/** False when no record of a batch can match. Searching its bytes is faster than decoding each record. */
+export function canMatch(batch: Buffer, isCompressed: boolean, find: string): boolean {
+  return find === '' || isCompressed || batch.includes(find)
 }

@@ -1,17 +1,26 @@
 // The record routes: browse, search and live tail as a stream, produce, and redrive.
+
 import { partitionForKey, type RecordView, readDeadLetterOrigin } from '@streambus/protocol/records'
 import { Unpackr } from 'msgpackr/unpack'
-import { type Caller, type ConsoleAnswer, type ConsoleRequest, json, refused } from '../answer.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
-import type { Journal } from '../journal.ts'
+import {
+  type Caller,
+  type ConsoleAnswer,
+  type ConsoleRequest,
+  isWhole,
+  type Journal,
+  json,
+  objectOf,
+  refused
+} from '../http.ts'
 import { decodeField, type Readers } from './decode.ts'
 import { type LogSource, recordStoreOf } from './log-source.ts'
 import { readQuery } from './query.ts'
+import type { Fate, Field, Found, Produced, RedriveBody, Redriven, ShownRecord } from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
 import { type OnFinished, type RedriveRequest, redrive } from './redrive.ts'
-import { CURSOR_PREFIX, isWhole, readCursor } from './redrive-cursor.ts'
+import { CURSOR_PREFIX, readCursor } from './redrive-cursor.ts'
 import { type ScanSources, scan } from './scan.ts'
-import type { Fate, Field, Found, Produced, RedriveBody, Redriven, ShownRecord } from './shown.ts'
 
 const ROUTE = '/console/api/records'
 const LISTED_BYTES = 4 * 1024
@@ -166,14 +175,6 @@ function withFrom(parameters: URLSearchParams, from: string): URLSearchParams {
   const copy = new URLSearchParams(parameters)
   copy.set('from', from)
   return copy
-}
-
-export function objectOf<T>(text: string): Partial<T> {
-  try {
-    return (JSON.parse(text) as Partial<T> | null) ?? {}
-  } catch {
-    return {}
-  }
 }
 
 function shown(

@@ -1,5 +1,6 @@
 // The checkpoint of a redrive, and its text form. Brokers keep no state of a redrive but their producer state.
-import type { RecordPlace } from './shown.ts'
+import { isWhole } from '../http.ts'
+import type { RecordPlace } from './record-json.ts'
 
 export const CURSOR_PREFIX = 'redrive:'
 
@@ -57,10 +58,6 @@ export function readCursor(text: string): Checkpoint | null {
 /** The order in which a redrive sends records. */
 export function isAfter(a: RecordPlace, b: RecordPlace): boolean {
   return a.partition === b.partition ? a.offset > b.offset : a.partition > b.partition
-}
-
-export function isWhole(value: unknown): value is number {
-  return Number.isSafeInteger(value) && Number(value) >= 0
 }
 
 export function isTable(value: unknown, columns: number): value is readonly (readonly number[])[] {

@@ -1,11 +1,12 @@
 // Writes the copies of a redrive exactly once. A redrive is one idempotent producer that sends in source order, and
 // each copy names its origin. So the producer's last record in a target partition shows how far it has come there.
+
 import { ORIGIN_HEADER } from '@streambus/protocol/records'
 import { visitBatches } from './batches.ts'
 import { type Copy, CopyWriter } from './copy-writer.ts'
+import type { RecordPlace } from './record-json.ts'
 import type { ProducerPosition, RecordStore } from './record-store.ts'
 import { type Checkpoint, isAfter } from './redrive-cursor.ts'
-import type { RecordPlace } from './shown.ts'
 
 export class RedriveTarget extends CopyWriter {
   readonly #store: RecordStore

@@ -1,16 +1,16 @@
 // Copies the selected records of one topic to another, unchanged, at a limited rate, and exactly once.
+
 import { ORIGIN_HEADER, partitionForKey, type RecordView } from '@streambus/protocol/records'
-import { turnsOf } from '../turns.ts'
+import { turnsOf } from '../time-slice.ts'
 import { visitBatches } from './batches.ts'
 import { bytesOf, type Copy, detached, type WriteFailure } from './copy-writer.ts'
-import { matcher } from './match.ts'
-import { partitionsOf, type RecordQuery } from './query.ts'
+import { matcher, partitionsOf, type RecordQuery } from './query.ts'
+import type { RecordPlace, Redriven } from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
 import { type Checkpoint, cursorText, type Range } from './redrive-cursor.ts'
 import { rangesOf, sizeOf } from './redrive-ranges.ts'
 import { RedriveTarget, unavailableText } from './redrive-target.ts'
 import type { ScanSources } from './scan.ts'
-import type { RecordPlace, Redriven } from './shown.ts'
 
 /** One step writes the records of this much time. */
 const STEP_MS = 100

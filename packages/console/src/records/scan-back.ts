@@ -1,6 +1,6 @@
 // Scans from the newest records backwards, merging the partitions by timestamp.
+import type { Found } from './record-json.ts'
 import { type Keep, READS_MAX, type Scanner, type Span } from './scanner.ts'
-import type { Found } from './shown.ts'
 
 /** Offsets of a partition that one round of a search covers. */
 const SEARCHED = 50_000

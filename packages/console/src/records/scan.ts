@@ -1,10 +1,10 @@
 // Streams the records that a query selects, with its progress. It reads only as fast as the client consumes.
-import type { ScanHost } from '../turns.ts'
+import type { ScanHost } from '../time-slice.ts'
 import { type Position, partitionsOf, positionText, type RecordQuery } from './query.ts'
+import type { Found } from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
 import { scanBack } from './scan-back.ts'
 import { type Keep, offsetAt, READS_MAX, Scanner, type Span, timeOf } from './scanner.ts'
-import type { Found } from './shown.ts'
 
 const LIVE_POLL_MS = 200
 /** One unresponsive leader delays the other partitions by this much at most; the next poll retries it. */

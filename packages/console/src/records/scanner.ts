@@ -1,11 +1,11 @@
 // What forward and backward scans share: concurrent reads, time slicing, and the problems of their partitions.
+
 import type { RecordView } from '@streambus/protocol/records'
-import { type ScanHost, turnsOf } from '../turns.ts'
+import { type ScanHost, turnsOf } from '../time-slice.ts'
 import { visitBatches } from './batches.ts'
-import { type Match, matcher } from './match.ts'
-import type { Position, RecordQuery } from './query.ts'
+import { type Match, matcher, type Position, type RecordQuery } from './query.ts'
+import type { Fate, Found, PartitionProblem } from './record-json.ts'
 import type { PartitionOffsets, RecordStore } from './record-store.ts'
-import type { Fate, Found, PartitionProblem } from './shown.ts'
 
 /** Copies what is needed of a record, whose bytes are valid only during the call. */
 export type Keep<T> = (record: RecordView, partition: number, fate: Fate | null) => T

@@ -6,7 +6,7 @@ import { startBroker, type TestBroker } from '@streambus/testkit'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { changeCommand } from '../../browser/change-command.ts'
-import { quoted } from '../../browser/shell.ts'
+import { quoted } from '../../browser/command.ts'
 import { AdminClient, AUTHORIZER, cli, parseInShell } from './admin-client.ts'
 
 const PASSWORD = 'correct horse battery staple'

@@ -4,7 +4,7 @@ import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import { expect, test } from 'vitest'
 import { decodeField } from '../../src/records/decode.ts'
-import type { Field } from '../../src/records/shown.ts'
+import type { Field } from '../../src/records/record-json.ts'
 
 const unpackr = new Unpackr({ useRecords: false })
 const packr = new Packr({ useRecords: false })

@@ -1,8 +1,9 @@
 // Records of transactions, as a real broker has them: marked, or left out as for readers of committed records.
+
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import type { Line, RedriveLine } from '../../src/records/shown.ts'
+import type { Line, RedriveLine } from '../../src/records/record-json.ts'
 
 let broker: TestBroker
 

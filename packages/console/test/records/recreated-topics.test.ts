@@ -2,7 +2,7 @@
 
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Redriven } from '../../src/records/shown.ts'
+import type { Redriven } from '../../src/records/record-json.ts'
 import { cli } from '../changes/admin-client.ts'
 
 let broker: TestBroker

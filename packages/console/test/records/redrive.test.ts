@@ -1,12 +1,13 @@
 // A redrive copies each record once and reports exactly that, whatever fails and from whichever cursor it resumes.
+
 import { ORIGIN_HEADER, RecordBatchBuilder } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type RecordQuery, readQuery } from '../../src/records/query.ts'
+import type { Redriven } from '../../src/records/record-json.ts'
 import type { NewRecord, RecordStore } from '../../src/records/record-store.ts'
 import { type RedriveRequest, redrive } from '../../src/records/redrive.ts'
 import { readCursor } from '../../src/records/redrive-cursor.ts'
-import type { Redriven } from '../../src/records/shown.ts'
 import { memoryLogs, type TestRecord, withOutages } from './memory-logs.ts'
 
 const DATA: readonly TestRecord[] = Array.from({ length: 30 }, (_, index) => {

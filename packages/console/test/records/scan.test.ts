@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type RecordQuery, readQuery } from '../../src/records/query.ts'
+import type { Found } from '../../src/records/record-json.ts'
 import { scan } from '../../src/records/scan.ts'
-import type { Found } from '../../src/records/shown.ts'
 import { memoryLogs, type TestRecord, withOutages } from './memory-logs.ts'
 
 const record = fc.record({

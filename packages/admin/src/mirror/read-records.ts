@@ -1,0 +1,73 @@
+// Reads a partition as a read_committed consumer, and reduces each record to what a comparison needs.
+
+import { createHash } from 'node:crypto'
+import { committedBatches, fetchPartition, walkRecords } from '@streambus/client'
+import { type RecordView, readLastOffset, walkBatches } from '@streambus/protocol/records'
+import type { ClusterClient } from '@streambus/wire-client'
+
+export interface LogRecord {
+  readonly offset: number
+  readonly timestamp: number
+  /** Equal for a record and its copy. */
+  readonly digest: string
+  /** A digest of the key. Null without a key, and in topics that are not compacted. */
+  readonly key: string | null
+  readonly isTombstone: boolean
+}
+
+export interface LogRead {
+  readonly topic: string
+  readonly partition: number
+  readonly start: number
+  /** Reading also ends at the last stable offset. */
+  readonly end: number
+  readonly isCompacted: boolean
+  /** False if the target replaces timestamps (LogAppendTime). */
+  readonly comparesTimestamps: boolean
+  readonly onFetch: (bytes: number) => void
+}
+
+/** Yields the committed records in order. Returns the offset at which reading ended. */
+export async function* readLog(cluster: ClusterClient, read: LogRead): AsyncGenerator<LogRecord, number> {
+  const { topic, partition, end } = read
+  let offset = read.start
+  while (offset < end) {
+    const from = offset
+    const fetch = { topic, partition, offset, isCommitted: true }
+    const response = await cluster.retry(() => fetchPartition(cluster, fetch))
+    const batches = response.records ?? Buffer.alloc(0)
+    read.onFetch(batches.length)
+    walkBatches(batches, at => {
+      offset = readLastOffset(batches, at) + 1
+    })
+    const records: LogRecord[] = []
+    for (const batch of committedBatches(response)) {
+      walkRecords(batch, record => {
+        if (record.offset >= from && record.offset < end) records.push(logRecord(record, read))
+        return true
+      })
+    }
+    yield* records
+    if (offset >= response.lastStableOffset) break
+    if (offset === from) throw new Error(`partition ${partition} of ${topic} returned no batch at offset ${offset}`)
+  }
+  return Math.min(offset, end)
+}
+
+function logRecord(record: RecordView, { isCompacted, comparesTimestamps }: LogRead): LogRecord {
+  const { offset, timestamp, key, value, headers } = record
+  const fields = [key, value, ...headers.flatMap(header => [Buffer.from(header.key), header.value])]
+  return {
+    offset,
+    timestamp,
+    digest: digestOf(fields, comparesTimestamps ? timestamp : 0),
+    key: isCompacted && key !== null ? digestOf([key], 0) : null,
+    isTombstone: value === null
+  }
+}
+
+function digestOf(fields: readonly (Buffer | null)[], timestamp: number): string {
+  const hash = createHash('sha256').update(`${timestamp},${fields.map(field => field?.length ?? -1).join()};`)
+  for (const field of fields) if (field !== null) hash.update(field)
+  return hash.digest().toString('latin1', 0, 12)
+}

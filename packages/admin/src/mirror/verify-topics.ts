@@ -1,0 +1,139 @@
+// Compares topics of two clusters: partition counts, retention settings and records.
+
+import { EARLIEST, LATEST, type LogOffsets, listOffsets, logOffsets, type PartitionOffset } from '@streambus/client'
+import type { ClusterClient } from '@streambus/wire-client'
+import { ConfigResourceType, describeConfigs } from '../requests/configs.ts'
+import { type Comparison, compareByKey, compareInOrder } from './compare-logs.ts'
+import { type LogRead, readLog } from './read-records.ts'
+
+export interface Mirror {
+  readonly source: ClusterClient
+  readonly target: ClusterClient
+  /** The cut-over: the source must not change any more. */
+  readonly isFinal: boolean
+  /** Null compares all records. */
+  readonly sinceMs: number | null
+  readonly onFetch: (bytes: number) => void
+  /** Collects the reasons why the verification fails. */
+  readonly problems: string[]
+}
+
+export interface PartitionResult extends Comparison {
+  readonly topic: string
+  readonly partition: number
+}
+
+/** Partitions by topic. */
+type Topics = ReadonlyMap<string, readonly number[]>
+type Settings = ReadonlyMap<string, string>
+type Log = Omit<LogRead, 'start' | 'end'>
+
+/** --since always covers the last record, which a transaction marker may follow. */
+const TAIL_OFFSETS = 2
+
+/** Throws BrokerError if a topic cannot be described. */
+export async function topicsOf(cluster: ClusterClient): Promise<Topics> {
+  const { topics } = await cluster.retry(() => cluster.metadata(null))
+  const sorted = topics.toSorted((a, b) => ((a.name ?? '') < (b.name ?? '') ? -1 : 1))
+  return new Map(sorted.map(({ name, partitions }) => [name ?? '', partitions.map((_, index) => index)]))
+}
+
+/** Compares each partition up to the end that it had when this call began, and translates `offsets`. */
+export async function verifyTopics(
+  mirror: Mirror,
+  topics: Topics,
+  offsets: readonly PartitionOffset[]
+): Promise<PartitionResult[]> {
+  const { source, target, problems } = mirror
+  const ends = await logOffsets(source, topics, LATEST)
+  const mirrored = await topicsOf(target)
+  const offsetsOf = Map.groupBy(offsets, ({ topic, partition }) => `${topic}-${partition}`)
+  const results: PartitionResult[] = []
+  for (const [topic, partitions] of topics) {
+    const count = mirrored.get(topic)?.length
+    if (count !== partitions.length) {
+      const found = count === undefined ? 'does not exist' : `has ${count} partition(s), not ${partitions.length},`
+      problems.push(`topic ${topic} ${found} on the target`)
+      continue
+    }
+    const [from, to] = await Promise.all([settingsOf(source, topic), settingsOf(target, topic)])
+    problems.push(...retentionProblems(topic, from, to))
+    const isCompacted = policyOf(from).includes('compact')
+    const comparesTimestamps = to.get('message.timestamp.type') !== 'LogAppendTime'
+    for (const partition of partitions) {
+      const log = { topic, partition, isCompacted, comparesTimestamps, onFetch: mirror.onFetch }
+      const end = ends.get(topic, partition)
+      const wanted = (offsetsOf.get(`${topic}-${partition}`) ?? []).map(({ offset }) => offset)
+      if (end === null) problems.push(`${topic}-${partition} is offline on the source`)
+      else results.push({ topic, partition, ...(await verifyPartition(mirror, log, end, wanted)) })
+    }
+  }
+  if (mirror.isFinal) problems.push(...(await lateWrites(source, topics, ends)))
+  return results
+}
+
+async function verifyPartition(mirror: Mirror, log: Log, end: number, offsets: readonly number[]): Promise<Comparison> {
+  const { source, target, sinceMs, isFinal, problems } = mirror
+  const name = `${log.topic}-${log.partition}`
+  const targetLogStart = await offsetAt(target, log, EARLIEST)
+  let [start, targetStart] = [await offsetAt(source, log, EARLIEST), targetLogStart]
+  if (sinceMs !== null) {
+    const since = await offsetAt(source, log, sinceMs)
+    const earliest = [...offsets, end - TAIL_OFFSETS].reduce((a, b) => Math.min(a, b), since)
+    start = Math.max(start, earliest)
+    const first = await readLog(source, { ...log, start, end }).next()
+    targetStart = await offsetAt(target, log, first.done ? LATEST : Math.max(first.value.timestamp, 0))
+  }
+  let readUntil = end
+  async function* sourceRecords() {
+    readUntil = yield* readLog(source, { ...log, start, end })
+  }
+  const copy = readLog(target, { ...log, start: targetStart, end: Number.POSITIVE_INFINITY })
+  const logs = { source: sourceRecords(), target: copy, isTargetPartial: targetStart > targetLogStart, offsets }
+  const comparison = await (log.isCompacted ? compareByKey(logs, isFinal) : compareInOrder(logs)).catch(error => {
+    throw error instanceof RangeError ? new Error(`${name}: ${error.message}`) : error
+  })
+  if (comparison.firstMissing !== null) {
+    const hint = targetLogStart > 0 ? `; the target has deleted its offsets below ${targetLogStart}` : ''
+    problems.push(`${name}: the target lacks the record at source offset ${comparison.firstMissing}${hint}`)
+  } else if (isFinal && readUntil < end) {
+    problems.push(`${name}: a transaction is open on the source at offset ${readUntil}`)
+  }
+  return comparison
+}
+
+/** The log end if no record is as new as `timestampMs`. */
+async function offsetAt(cluster: ClusterClient, log: Log, timestampMs: number): Promise<number> {
+  const offsets = await listOffsets(cluster, log.topic, { partitions: [log.partition], timestampMs })
+  const offset = offsets.get(log.partition) ?? -1
+  return offset < 0 && timestampMs >= 0 ? offsetAt(cluster, log, LATEST) : offset
+}
+
+async function lateWrites(source: ClusterClient, topics: Topics, before: LogOffsets): Promise<string[]> {
+  const after = await logOffsets(source, topics, LATEST)
+  return [...topics]
+    .filter(([topic, partitions]) => partitions.some(index => after.get(topic, index) !== before.get(topic, index)))
+    .map(([topic]) => `topic ${topic} is still written on the source; stop its producers`)
+}
+
+async function settingsOf(cluster: ClusterClient, name: string): Promise<Settings> {
+  const entries = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
+  return new Map(entries.map(entry => [entry.name, entry.value ?? '']))
+}
+
+function policyOf(settings: Settings): string[] {
+  return (settings.get('cleanup.policy') ?? '').split(',').map(each => each.trim())
+}
+
+/** Effective values are compared, because a topic also inherits settings from its brokers. */
+function retentionProblems(topic: string, source: Settings, target: Settings): string[] {
+  const limit = (settings: Settings, name: string): number => {
+    const value = Number(settings.get(name) ?? -1)
+    return value < 0 || !policyOf(settings).includes('delete') ? Number.POSITIVE_INFINITY : value
+  }
+  const isSamePolicy = policyOf(source).sort().join() === policyOf(target).sort().join()
+  const shorter = ['retention.ms', 'retention.bytes'].filter(name => limit(target, name) < limit(source, name))
+  return (isSamePolicy ? shorter : ['cleanup.policy']).map(
+    name => `topic ${topic}: ${name} is ${source.get(name)} on the source, but ${target.get(name)} on the target`
+  )
+}

@@ -1,0 +1,109 @@
+// The state of a job queue, in which null always means unknown, and its reader for the admin API.
+
+import { Errors } from '@streambus/protocol'
+import { BrokerError } from '@streambus/wire-client'
+import { unknownQueue } from '../groups/delete-groups.ts'
+import { type AdminRequest, getInCamelCase as get } from './admin-http.ts'
+
+type JobState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLetterPending'
+type JobEvent = 'delivered' | 'completed' | 'retried' | 'deadLettered' | 'discarded' | 'deleted'
+
+export interface Figures {
+  readonly backlog: number | null
+  readonly runnable: number | null
+  readonly jobs: Readonly<Record<JobState, number>> | null
+  readonly oldestAgeSeconds: number | null
+  /** Also null if retention deletes no unfinished job. */
+  readonly retentionHeadroomSeconds: number | null
+  readonly totals: Readonly<Record<JobEvent, number>> | null
+}
+
+export interface Queue extends Figures {
+  readonly group: string
+  readonly state: string
+  readonly topics: readonly string[]
+  readonly workers: number
+  readonly knownBacklog: number
+  readonly unknownPartitions: number
+}
+
+export interface QueuePartition extends Figures {
+  readonly topic: string
+  readonly partition: number
+  readonly startOffset: number | null
+  readonly endOffset: number | null
+}
+
+export interface QueueDetails extends Queue {
+  readonly members: readonly {
+    readonly memberId: string
+    readonly clientId: string
+    readonly clientHost: string
+    readonly topics: readonly string[]
+  }[]
+  readonly partitions: readonly QueuePartition[]
+  readonly settings: readonly { readonly name: string; readonly value: string; readonly isDefault: boolean }[] | null
+}
+
+export interface Queues<Each> {
+  readonly queues: readonly Each[]
+  readonly missingBrokers: readonly number[]
+}
+
+/** The admin API, or the Kafka protocol, which has fewer figures. */
+export interface QueueReader {
+  list(): Promise<Queues<Queue>>
+  /** Throws BrokerError if one of them does not exist. */
+  describe(groupIds: readonly string[]): Promise<Queues<QueueDetails>>
+}
+
+interface Response {
+  readonly missingBrokers: readonly number[]
+  readonly error?: string
+  readonly message?: string
+}
+
+interface Page extends Response {
+  readonly queues: readonly Queue[]
+  readonly nextAfter: string | null
+}
+
+/** Throws UnreachableError, or Error if the admin port belongs to another cluster or has no queue routes. */
+export async function adminQueues(request: AdminRequest, clusterId: string | null): Promise<QueueReader> {
+  const [root, cluster] = await Promise.all([
+    get<{ readonly endpoints?: readonly { readonly path: string }[] }>(request, '/'),
+    get<{ readonly clusterId?: string }>(request, '/api/v1/cluster')
+  ])
+  // The ACLs may hide the cluster id.
+  if ((cluster.clusterId ?? clusterId) !== clusterId) throw new Error('the admin port belongs to another cluster')
+  if (!root.endpoints?.some(({ path }) => path === '/api/v1/queues')) throw new Error('the admin port has no queue API')
+  return {
+    async list() {
+      const pages: Page[] = []
+      for (let after: string | null = ''; after !== null; after = pages.at(-1)?.nextAfter ?? null) {
+        pages.push(checked(await get<Page>(request, `/api/v1/queues?after=${encodeURIComponent(after)}`)))
+      }
+      return { queues: pages.flatMap(({ queues }) => queues), missingBrokers: missingIn(pages) }
+    },
+    async describe(groupIds) {
+      const responses = await Promise.all(groupIds.map(id => describe(request, id)))
+      return { queues: responses, missingBrokers: missingIn(responses) }
+    }
+  }
+}
+
+async function describe(request: AdminRequest, groupId: string): Promise<QueueDetails & Response> {
+  const response = await get<QueueDetails & Response>(request, `/api/v1/queues/${encodeURIComponent(groupId)}`)
+  if (response.error === 'unknown_queue') throw unknownQueue(groupId)
+  if (response.error !== 'coordinator_unavailable') return checked(response)
+  throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, `share group ${groupId}`, response.message ?? null)
+}
+
+function checked<Body extends Response>(response: Body): Body {
+  if (response.error === undefined) return response
+  throw new Error(`the admin port responded: ${response.message ?? response.error}`)
+}
+
+function missingIn(responses: readonly Response[]): number[] {
+  return [...new Set(responses.flatMap(({ missingBrokers }) => missingBrokers))].sort((a, b) => a - b)
+}

@@ -1,0 +1,86 @@
+// Resolves the paths given to `dump-log` and `verify-log` to log files, partitions and log directories.
+
+import { readdirSync, statSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import { parsePartitionDirectoryName } from '@streambus/storage-log'
+import { classifyFileName, type StoredFileKind, type StoredFileName } from '@streambus/storage-log/verify'
+import { UsageError } from '../usage-error.ts'
+
+export interface DumpFile {
+  readonly path: string
+  readonly kind: StoredFileKind
+  /** From the name: the offset that entries of indexes are relative to. */
+  readonly baseOffset: number
+  /** For a tail that recovery truncated: its position in the segment. Null for any other file. */
+  readonly tornPosition: number | null
+}
+
+/** Files as they are, directories as the log files in them (and in partition directories below). Throws UsageError. */
+export function findFiles(paths: readonly string[]): DumpFile[] {
+  return paths.flatMap(path => {
+    const files = statOrRefuse(path).isDirectory() ? inDirectory(path, true) : [describe(path)]
+    if (files.length === 0) throw new UsageError(`${path} contains no log files`)
+    return files
+  })
+}
+
+function statOrRefuse(path: string): ReturnType<typeof statSync> & object {
+  try {
+    return statSync(path)
+  } catch (error) {
+    throw new UsageError(`${path} cannot be read: ${(error as NodeJS.ErrnoException).code}`)
+  }
+}
+
+function inDirectory(directory: string, descends: boolean): DumpFile[] {
+  const entries = readdirSync(directory, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))
+  return entries.flatMap(entry => {
+    const path = join(directory, entry.name)
+    if (entry.isDirectory()) return descends ? inDirectory(path, false) : []
+    const name = classifyFileName(entry.name)
+    return name === null || name.kind === 'other' ? [] : [dumpFile(path, name)]
+  })
+}
+
+function describe(path: string): DumpFile {
+  const name = classifyFileName(basename(path))
+  if (name === null || name.kind === 'other') {
+    throw new UsageError(
+      `${path} is not a .log, .index, .timeindex, .txnindex or .snapshot file, a checkpoint or a clean-shutdown marker`
+    )
+  }
+  return dumpFile(path, name)
+}
+
+function dumpFile(path: string, { kind, baseOffset, suffixes, tornPosition }: StoredFileName): DumpFile {
+  return { path, kind, baseOffset, tornPosition: suffixes.includes('torn') ? tornPosition : null }
+}
+
+export interface VerifyTarget {
+  /** A partition, or a log directory with many. */
+  readonly kind: 'partition' | 'log-directory'
+  readonly directory: string
+  /** Not null: only this file of it was asked for. */
+  readonly onlyPath: string | null
+}
+
+/** What a path on the command line stands for. Throws UsageError when it cannot be read or holds nothing of a log. */
+export function findTarget(path: string): VerifyTarget {
+  const trimmed = path.length > 1 ? path.replace(/\/+$/, '') : path
+  // The name of a partition is in the name of its directory.
+  const whole = /^\.{1,2}$/.test(basename(trimmed)) || basename(trimmed) === trimmed ? resolve(trimmed) : trimmed
+  if (statOrRefuse(whole).isDirectory()) return { ...kindOf(whole), directory: whole, onlyPath: null }
+  if (classifyFileName(basename(whole)) === null) throw new UsageError(`${path} is not a log file or checkpoint`)
+  const directory = dirname(whole)
+  return { ...kindOf(directory), directory, onlyPath: whole }
+}
+
+function kindOf(directory: string): { readonly kind: VerifyTarget['kind'] } {
+  const entries = readdirSync(directory, { withFileTypes: true })
+  const kinds = entries.filter(entry => !entry.isDirectory()).map(entry => classifyFileName(entry.name)?.kind)
+  if (kinds.includes('log')) return { kind: 'partition' }
+  const hasPartitions = entries.some(entry => entry.isDirectory() && parsePartitionDirectoryName(entry.name) !== null)
+  if (hasPartitions || kinds.includes('offset-checkpoint')) return { kind: 'log-directory' }
+  if (parsePartitionDirectoryName(basename(directory)) !== null) return { kind: 'partition' }
+  throw new UsageError(`${directory} contains no log files, so it is neither a partition directory nor a log directory`)
+}

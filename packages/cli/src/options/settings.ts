@@ -1,0 +1,44 @@
+// Parses the resource and the NAME=VALUE settings of a command line, with units such as 3d or 5GB.
+
+import { type ConfigResource, ConfigResourceType } from '@streambus/admin'
+import { isSecret } from '@streambus/broker/config'
+import { settingInBaseUnit } from '@streambus/client'
+import { parsePairs, parseWhole, UsageError } from '../usage-error.ts'
+
+export interface SettingPair {
+  readonly name: string
+  readonly value: string
+}
+
+/** Reads NAME=VALUE pairs; 3d, 12h, 5GB, 512MiB are taken where a setting is a time or a size. Throws UsageError. */
+export function parseSettings(pairs: readonly string[], option: string): SettingPair[] {
+  return parsePairs(pairs, option).map(({ name, value }) => ({ name, value: settingValue(name.trim(), value) }))
+}
+
+/** Like `settingInBaseUnit`. Throws UsageError. */
+export function settingValue(name: string, text: string): string {
+  try {
+    return settingInBaseUnit(name, text)
+  } catch (error) {
+    throw new UsageError((error as Error).message)
+  }
+}
+
+/** `retention.ms=259200000`, as it is sent, except for secrets. */
+export function settingText({ name, value }: SettingPair): string {
+  return `${name}=${isSecret(name) ? '(hidden)' : value}`
+}
+
+const BROKER_ID_MAX = 2 ** 31 - 1
+
+/** Reads `topic NAME`, `group NAME` or `broker ID|default`. Throws UsageError. */
+export function parseResource(kind: string, name: string): ConfigResource {
+  if (kind === 'topic') return { type: ConfigResourceType.topic, name }
+  if (kind === 'group') return { type: ConfigResourceType.group, name }
+  if (kind !== 'broker') throw new UsageError(`kind is '${kind}'; expected 'topic', 'group' or 'broker'`)
+  if (name === 'default') return { type: ConfigResourceType.broker, name: '' }
+  return {
+    type: ConfigResourceType.broker,
+    name: String(parseWhole(name, 'broker id', { min: 0, max: BROKER_ID_MAX }))
+  }
+}

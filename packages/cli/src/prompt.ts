@@ -1,0 +1,44 @@
+// Prompts on the terminal for a confirmation or a password.
+
+import { createInterface } from 'node:readline/promises'
+import { Writable } from 'node:stream'
+import type { Io } from './io.ts'
+import { UsageError } from './usage-error.ts'
+
+/**
+ * Prompts on a terminal. Any input other than y or yes, including EOF, means no. Throws UsageError if stdin is not a
+ * terminal.
+ */
+export async function confirm({ stdin, stderr }: Io, question: string): Promise<boolean> {
+  if (stdin.isTTY !== true) {
+    throw new UsageError(
+      'this command requires confirmation, but standard input is not a terminal; add --yes to confirm'
+    )
+  }
+  stderr.write(`${question} [y/N] `)
+  const lines = createInterface({ input: stdin })
+  try {
+    for await (const line of lines) return /^y(es)?$/i.test(line.trim())
+    return false
+  } finally {
+    lines.close()
+  }
+}
+
+/** Reads the first line of stdin; on a terminal, prompts without echo. Throws UsageError. */
+export async function readPassword({ stdin, stderr }: Io, question: string): Promise<string> {
+  const isTerminal = stdin.isTTY === true
+  if (isTerminal) stderr.write(`${question}: `)
+  const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
+  const lines = createInterface({ input: stdin, output: silent, terminal: isTerminal })
+  try {
+    for await (const line of lines) {
+      if (isTerminal) stderr.write('\n')
+      if (line !== '') return line
+      break
+    }
+  } finally {
+    lines.close()
+  }
+  throw new UsageError('the password is empty: pass it as the first line of standard input, or add --generate')
+}

@@ -1,0 +1,95 @@
+// The components that all pages use: loading and error notices, labeled values, copyable commands and list filters.
+
+import type { VNode } from 'preact'
+import { useRef, useState } from 'preact/hooks'
+import { type Refused, token, useToken } from './broker.ts'
+import { whole } from './format.ts'
+import { html } from './html.ts'
+import { amend } from './route.ts'
+
+/** What a page shows until it has data. */
+export function Pending({ problem }: { readonly problem: Refused | null }): VNode {
+  return problem === null ? html`<p class="soft">Loading…</p>` : html`<${Refusal} problem=${problem} />`
+}
+
+/** 'broker 2', 'brokers 2, 4'. */
+function brokerList(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
+}
+
+export function MissingBrokers({ ids }: { readonly ids: readonly number[] }): VNode | null {
+  if (ids.length === 0) return null
+  return html`<p class="notice partial" role="status">
+    <b>Partial result:</b> ${brokerList(ids)} did not respond. Lists and totals may be incomplete.
+  </p>`
+}
+
+export function Refusal({ problem }: { readonly problem: Refused | null }): VNode | null {
+  if (problem === null) return null
+  if (problem.status !== 401) return html`<p class="panel refusal" role="alert">${problem.message}</p>`
+  return html`<${TokenForm} />`
+}
+
+function TokenForm(): VNode {
+  const [text, setText] = useState('')
+  const onSubmit = (event: Event): void => {
+    event.preventDefault()
+    useToken(text.trim())
+  }
+  const onInput = (event: Event): void => setText((event.currentTarget as HTMLInputElement).value)
+  return html`<form class="panel refusal" onSubmit=${onSubmit}>
+    <p>
+      ${token.value === '' ? 'Authorization is required.' : 'The broker rejected this token.'} Enter a token from${' '}
+      <code>admin.tokens.file</code>, or log in as a user with the role <code>operate</code> or <code>admin</code>. The
+      token is kept until you close this tab.
+    </p>
+    <input type="password" aria-label="Token" autocomplete="off" value=${text} onInput=${onInput} />
+    <button type="submit">Use token</button>
+  </form>`
+}
+
+interface FactProps {
+  readonly name: string
+  readonly value: string
+  readonly isBad?: boolean
+}
+
+export function Fact({ name, value, isBad = false }: FactProps): VNode {
+  return html`<div><dt class="soft">${name}</dt><dd class=${isBad ? 'bad' : ''}>${value}</dd></div>`
+}
+
+interface CommandProps {
+  readonly text: string
+  readonly label?: string
+}
+
+export function Command({ text, label = 'Equivalent command:' }: CommandProps): VNode {
+  const code = useRef<HTMLElement>(null)
+  const [last, setLast] = useState({ text: '', outcome: '' })
+  const copy = async (): Promise<void> => {
+    try {
+      await navigator.clipboard.writeText(text)
+      setLast({ text, outcome: 'Copied' })
+    } catch {
+      // Browsers offer the clipboard only over HTTPS and on localhost.
+      if (code.current !== null) getSelection()?.selectAllChildren(code.current)
+      setLast({ text, outcome: 'Selected: press Ctrl-C' })
+    }
+  }
+  return html`<div class="command">
+    <span class="soft">${label}</span> <code ref=${code}>${text}</code>
+    <button type="button" onClick=${copy}>${last.text === text ? last.outcome : 'Copy'}</button>
+  </div>`
+}
+
+export function Filter({ label, find }: { readonly label: string; readonly find: string }): VNode {
+  const onInput = (event: Event): void => amend({ find: (event.currentTarget as HTMLInputElement).value })
+  return html`<input type="search" class="filter" aria-label=${label} placeholder=${label} value=${find} onInput=${onInput} />`
+}
+
+/** Reports the rows that a list omits. */
+export function Shown({ shown, found, total }: Readonly<Record<'shown' | 'found' | 'total', number>>): VNode | null {
+  if (shown === total) return null
+  const rest = shown < found ? ` Showing the first ${whole(shown)}: narrow the search to see the others.` : ''
+  return html`<p class="soft">${whole(found)} of ${whole(total)} match.${rest}</p>`
+}

@@ -1,0 +1,88 @@
+// The form that selects records by start position, partition and text.
+
+import type { VNode } from 'preact'
+import { html } from '../html.ts'
+import { amend, route } from '../route.ts'
+
+const PLACES = ['anywhere', 'key', 'value', 'headers']
+const NAMES = ['partition', 'from', 'find', 'in', 'show']
+
+const KINDS = [
+  ['', 'All records'],
+  ['committed', 'Committed only'],
+  ['markers', 'With markers']
+] as const
+
+export interface ChoiceProps {
+  /** Whether the form offers the isolation level. */
+  readonly hasKinds?: boolean
+  readonly partitions: number
+  /** The start positions: their value in the URL, and their label. */
+  readonly starts: readonly (readonly [string, string])[]
+}
+
+/** The request parameters for a page with this URL query. */
+export function queryOf(topic: string, address: URLSearchParams): URLSearchParams {
+  const query = new URLSearchParams({ topic })
+  for (const name of NAMES) if (address.has(name)) query.set(name, address.get(name) ?? '')
+  return query
+}
+
+/** Keeps the selection in the URL. */
+export function Choice({ partitions, starts, hasKinds = false }: ChoiceProps): VNode {
+  const { query } = route.value
+  const [kind = '', value = ''] = (query.get('from') ?? '').split(':')
+  const set = (name: string) => (event: Event) => amend({ [name]: (event.currentTarget as HTMLInputElement).value })
+  const onStart = (event: Event): void => {
+    const its = (event.currentTarget as HTMLSelectElement).value
+    const values: Record<string, string> = { time: `time:${Date.now() - 3_600_000}`, offset: 'offset:0' }
+    amend({ from: values[its] ?? its })
+  }
+  const onTime = (event: Event): void => {
+    const ms = new Date((event.currentTarget as HTMLInputElement).value).getTime()
+    if (!Number.isNaN(ms)) amend({ from: `time:${ms}` })
+  }
+  const onOffset = (event: Event): void =>
+    amend({ from: `offset:${(event.currentTarget as HTMLInputElement).value || '0'}` })
+  return html`<form class="tools" onSubmit=${(event: Event) => event.preventDefault()}>
+    <select aria-label="Where to begin" value=${kind === 'newest' ? '' : kind} onChange=${onStart}>
+      ${starts.map(([name, label]) => html`<option value=${name}>${label}</option>`)}
+    </select>
+    ${
+      kind === 'time'
+        ? html`<input type="datetime-local" step="1" aria-label="Time" value=${localTime(Number(value))} onChange=${onTime} />`
+        : null
+    }
+    ${
+      kind === 'offset'
+        ? html`<input type="number" min="0" aria-label="Offset" value=${value} onChange=${onOffset} />`
+        : null
+    }
+    <select aria-label="Partition" value=${query.get('partition') ?? ''} onChange=${set('partition')}>
+      <option value="">All partitions</option>
+      ${Array.from({ length: partitions }, (_, index) => html`<option value=${index}>Partition ${index}</option>`)}
+    </select>
+    <input
+      type="search" class="find" aria-label="Find a text" placeholder="Find a text, then Enter"
+      value=${query.get('find') ?? ''} onChange=${set('find')}
+    />
+    <select aria-label="Where to look" value=${query.get('in') ?? 'anywhere'} onChange=${set('in')}>
+      ${PLACES.map(place => html`<option value=${place}>${place === 'anywhere' ? place : `in the ${place}`}</option>`)}
+    </select>
+    ${
+      hasKinds
+        ? html`<select aria-label="Records of transactions" value=${query.get('show') ?? ''} onChange=${set('show')}>
+            ${KINDS.map(([each, label]) => html`<option value=${each}>${label}</option>`)}
+          </select>`
+        : null
+    }
+  </form>`
+}
+
+/** The value of a datetime-local input, in the user's time zone. */
+function localTime(ms: number): string {
+  const date = new Date(ms)
+  // The URL may contain any number.
+  if (Number.isNaN(date.getTime())) return ''
+  return new Date(ms - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19)
+}

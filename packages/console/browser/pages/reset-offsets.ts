@@ -1,0 +1,124 @@
+// Resets the offsets of a group after a preview.
+
+import type { VNode } from 'preact'
+import { useRef, useState } from 'preact/hooks'
+import type { Move, MoveRequest, PlanRequest, Target } from '../../src/changes/reset-types.ts'
+import type { GroupPage } from '../../src/groups.ts'
+import { ask, changeRefusedBy, Refused, refusedBy } from '../broker.ts'
+import { Refusal } from '../components.ts'
+import { counted, whole } from '../format.ts'
+import { html } from '../html.ts'
+
+const TARGETS: readonly (readonly [Target['kind'], string])[] = [
+  ['skip', 'past the next record'],
+  ['oldest', 'to the oldest record'],
+  ['newest', 'to the end'],
+  ['time', 'to a time'],
+  ['offset', 'to an offset']
+]
+
+interface Shown {
+  readonly moves: readonly Move[]
+  /** The reset has been applied. */
+  readonly isDone: boolean
+}
+
+const ALL = ''
+const idOf = ({ topic, partition }: Pick<Move, 'topic' | 'partition'>): string => `${topic} ${partition}`
+
+export function MoveOffsets({ group }: { readonly group: GroupPage }): VNode | null {
+  // By name: the order of the partitions changes with their lag.
+  const [chosen, setChosen] = useState(() => group.offsets.map(idOf)[0] ?? ALL)
+  const [kind, setKind] = useState<Target['kind']>('skip')
+  const [shown, setShown] = useState<Shown | null>(null)
+  const [problem, setProblem] = useState<Refused | null>(null)
+  const latest = useRef(0)
+  if (group.offsets.length === 0) return null
+  /** Discards the responses to earlier requests. */
+  const begin = (): number => {
+    setShown(null)
+    setProblem(null)
+    return ++latest.current
+  }
+  const send = (path: string, body: PlanRequest | MoveRequest, isDone: boolean): void => {
+    const own = begin()
+    const isWanted = (): boolean => own === latest.current
+    void ask<Move[]>(path, { body }).then(
+      moves => isWanted() && setShown({ moves, isDone }),
+      (error: unknown) => isWanted() && setProblem(isDone ? changeRefusedBy(error) : refusedBy(error))
+    )
+  }
+  const onSubmit = (event: Event): void => {
+    event.preventDefault()
+    const target = targetOf(kind, new FormData(event.currentTarget as HTMLFormElement))
+    const partition = group.offsets.find(each => idOf(each) === chosen)
+    if (partition === undefined && chosen !== ALL)
+      return setProblem(new Refused(404, `The group has no offset for ${chosen}.`))
+    const only = partition === undefined ? null : { topic: partition.topic, partition: partition.partition }
+    send('plan-moves', { id: group.id, partition: only, target }, false)
+  }
+  const set = (change: (value: string) => void) => (event: Event) =>
+    change((event.currentTarget as HTMLSelectElement).value)
+  return html`
+    <h2>Reset offsets</h2>
+    <form class="tools" onSubmit=${onSubmit} onInput=${begin}>
+      <select aria-label="Partition" value=${chosen} onChange=${set(setChosen)}>
+        ${group.offsets.map(of => html`<option key=${idOf(of)} value=${idOf(of)}>${of.topic} ${of.partition}</option>`)}
+        <option key=${ALL} value=${ALL}>All partitions</option>
+      </select>
+      <select aria-label="Where to" value=${kind} onChange=${set(value => setKind(value as Target['kind']))}>
+        ${TARGETS.map(([value, label]) => html`<option value=${value}>${label}</option>`)}
+      </select>
+      ${kind === 'time' ? html`<input name="time" type="datetime-local" step="1" aria-label="Time" required />` : null}
+      ${kind === 'offset' ? html`<input name="offset" type="number" min="0" aria-label="Offset" required />` : null}
+      <button type="submit" class="quiet">Show what would change</button>
+    </form>
+    <${Refusal} problem=${problem} />
+    ${
+      shown === null
+        ? null
+        : html`<${Moves}
+            shown=${shown} members=${group.members}
+            move=${(moves: readonly Move[]) => send('move-offsets', { id: group.id, moves }, true)}
+          />`
+    }
+  `
+}
+
+function targetOf(kind: Target['kind'], form: FormData): Target {
+  const text = (name: string): string => {
+    const value = form.get(name)
+    return typeof value === 'string' ? value : ''
+  }
+  if (kind === 'time') return { kind, value: new Date(text('time')).getTime() }
+  return kind === 'offset' ? { kind, value: Number(text('offset')) } : { kind }
+}
+
+interface MovesProps {
+  readonly shown: Shown
+  readonly members: number
+  readonly move: (moves: readonly Move[]) => void
+}
+
+function Moves({ shown: { moves, isDone }, members, move }: MovesProps): VNode {
+  const changed = moves.filter(({ from, to, problem }) => from !== to || problem !== null)
+  const possible = changed.filter(({ problem }) => problem === null)
+  const end =
+    members > 0
+      ? html`<p>Stop the group's ${counted(members, 'consumer')} first.</p>`
+      : html`<button type="button" class="main" onClick=${() => move(possible)}>Reset ${counted(possible.length, 'offset')}</button>`
+  return html`<div class="panel plan" role="status">
+    ${changed.length === 0 ? html`<p>Nothing would change.</p>` : null}
+    <ul>
+      ${changed.map(({ topic, partition, from, to, problem }) => {
+        const what = to > from ? `skips ${counted(to - from, 'record')}` : `reads ${counted(from - to, 'record')} again`
+        return html`<li>
+          <b>${topic} ${partition}</b>: ${whole(from)}${from === to ? '' : ` → ${whole(to)}, ${what}`}
+          ${problem === null ? null : html` <span class="tag bad">${problem}</span>`}
+          ${isDone && problem === null ? html` <span class="tag good">reset</span>` : null}
+        </li>`
+      })}
+    </ul>
+    ${possible.length === 0 || isDone ? null : end}
+  </div>`
+}
