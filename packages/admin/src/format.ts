@@ -42,23 +42,23 @@ export function formatDuration(milliseconds: number): string {
   return `${Math.floor(seconds / size)}${name}${next === undefined || rest === 0 ? '' : ` ${rest}${next[0]}`}`
 }
 
-/** Milliseconds since the epoch as RFC 3339; '-' for none (negative) and for what no calendar holds. */
+/** Formats epoch milliseconds as RFC 3339. Returns '-' for a negative value or one beyond the range of Date. */
 export function formatTimestamp(timestampMs: number): string {
   return timestampMs < 0 || timestampMs > 8.64e15 ? '-' : new Date(timestampMs).toISOString()
 }
 
 // Control characters of a topic name or config value must not reach a terminal as commands.
-// oxlint-disable-next-line no-control-regex -- they are what is looked for
+// oxlint-disable-next-line no-control-regex -- the pattern detects control characters
 const CONTROL = /[\u0000-\u001f\u007f-\u009f]/g
 
-/** Makes text that came from elsewhere safe to print. */
+/** Escapes control characters, so that untrusted text is safe to print. */
 export function printable(text: string): string {
   return text.replace(CONTROL, character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }
 
 const PLAIN = /^[\w@%+=:,./][\w@%+=:,./-]*$/
 
-/** Text as one word of a command line, to be copied into a POSIX shell; into bash where it has control characters. */
+/** Quotes text as one POSIX shell word. Text with control characters uses bash's `$'…'` syntax. */
 export function shellWord(text: string): string {
   if (PLAIN.test(text)) return text
   const quoted = printable(text)
@@ -66,7 +66,7 @@ export function shellWord(text: string): string {
   return `$'${printable(text.replace(/[\\']/g, '\\$&'))}'`
 }
 
-/** Words that are data, so that none of them is taken for an option. */
+/** Quotes positional arguments, and prepends `--` if one of them could be read as an option. */
 export function shellArguments(words: readonly string[]): string {
   const text = words.map(shellWord).join(' ')
   return words.some(word => word.startsWith('-')) ? `-- ${text}` : text
@@ -80,7 +80,7 @@ export function partialNotice(missingBrokers: readonly number[]): string[] {
   return [`partial result: no response from broker ${missingBrokers.join(', ')}`]
 }
 
-/** '1 partition', '3 partitions'. */
+/** A count with its noun in singular or plural: '1 partition', '3 partitions'. */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

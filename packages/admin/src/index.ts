@@ -2,18 +2,18 @@ export {
   type BrokerState,
   type ClusterState,
   describeCluster,
-  type MoveState,
-  nameOf,
+  type OngoingReassignment,
   type PartitionState,
+  partitionName,
   type ReplicaSizes,
-  readAway,
   readClusterState,
-  readLedCluster,
-  readSizes
+  readFencedBrokers,
+  readReplicaSizes,
+  readStateForChange
 } from './cluster/cluster-state.ts'
 export { decommissionBroker } from './cluster/decommission.ts'
-export { judgeCluster, listed, topicsOnOneBroker, wayOutOf } from './cluster/diagnose-cluster.ts'
-export { type Elected, elect, planElection } from './cluster/elections.ts'
+export { abbreviatedList, diagnoseCluster, diskRecoveryRemedy, topicsOnOneBroker } from './cluster/diagnose-cluster.ts'
+export { type ElectionResult, electLeaders, planElection } from './cluster/elections.ts'
 export {
   describeFeatures,
   describePendingUpgrade,
@@ -23,20 +23,21 @@ export {
 } from './cluster/features.ts'
 export { type ClusterFinding, quorumError, readQuorum } from './cluster/quorum.ts'
 export {
-  beginMoves,
+  awaitReassignments,
+  fractionCopied,
   planAssignment,
   type ReassignmentPlan,
-  shareCopied,
+  submitReassignments,
   throttleUpdate,
-  untilMoved,
   withBytesToCopy
 } from './cluster/reassignments.ts'
-export { deleteGroups, deleteShareGroups, type Refusal } from './groups/delete-groups.ts'
+export { deleteGroups, deleteShareGroups, type FailedDeletion } from './groups/delete-groups.ts'
 export {
   CONSUMER_OFFSETS,
   type OffsetStore,
   rejectShareGroup,
   requireNoMembers,
+  SHARE_GROUPS_HINT,
   SHARE_OFFSETS,
   type TopicPartition
 } from './groups/offset-stores.ts'
@@ -120,17 +121,17 @@ export {
   abortHanging,
   everyPartition,
   findHanging,
-  type Hanging,
+  type HangingSearchResult,
   type OpenTransaction
 } from './transactions/hanging.ts'
 export {
   describeTransactions,
-  fence,
+  fenceProducer,
   isOpen,
   type ListedTransaction,
   listTransactions,
   offlineNotice,
-  openOf,
+  requireOngoing,
   TRANSACTION_STATES,
   type TransactionDescription,
   unknownTransaction

@@ -23,6 +23,6 @@ it('groups digits, and keeps times short', () => {
   expect([formatTimestamp(-1), formatTimestamp(9e15)]).toEqual(['-', '-'])
 })
 
-it('lets nothing through that a terminal would obey', () => {
+it('escapes terminal control characters', () => {
   expect(printable('a\u001b[31m\nb\u009b')).toBe('a\\x1b[31m\\x0ab\\x9b')
 })

@@ -15,15 +15,15 @@ it.each([
   expect(shellWord(text)).toBe(word)
 })
 
-it('words that look like options are none', () => {
+it('arguments that look like options are preceded by --', () => {
   expect(shellArguments(['-x', 'y'])).toBe("-- '-x' y")
   expect(shellArguments(['x-', 'y'])).toBe('x- y')
 })
 
 it.for(['sh', 'bash'])('%s reads back what was written', (shell, { skip }) => {
   skip(spawnSync(shell, ['-c', ':']).status !== 0, `${shell} is not installed`)
-  // C1 controls are two bytes in UTF-8, and NUL is in no argument.
-  // oxlint-disable-next-line no-control-regex -- they are what is left out
+  // C1 controls are two bytes in UTF-8, and an argument cannot contain NUL.
+  // oxlint-disable-next-line no-control-regex -- the pattern excludes control characters
   const text = fc.string({ unit: 'grapheme', maxLength: 20 }).filter(each => !/[\u0000\u0080-\u009f]/.test(each))
   const texts = fc.sample(fc.oneof(text, fc.string({ maxLength: 20 })), 200)
   const words = texts

@@ -1,5 +1,4 @@
 // Compares a file with a cluster, validates every change, and then makes the changes.
-
 import { readTopics } from '@streambus/admin'
 import { isAuthorized } from '@streambus/admin/acl'
 import { describeClusterApi } from '@streambus/protocol'
@@ -13,7 +12,7 @@ import { planUsers } from './plan/users.ts'
 import { type Spec, SpecError } from './spec.ts'
 import type { Target } from './target.ts'
 
-/** Changes nothing. */
+/** Computes and validates the changes without applying them. */
 export async function planChanges(spec: Spec, target: Target, options: PlanOptions = {}): Promise<Plan> {
   const { file, topics, groups, brokerConfig, schemas, quotas, users, acls } = spec
   const plan = new Plan(target, options)
@@ -34,12 +33,12 @@ export async function planChanges(spec: Spec, target: Target, options: PlanOptio
       file
     )
   }
-  // After the topics, so that a lower default retention never applies to a topic that overrides it.
+  // Broker configs follow the topics, so that a lower default retention never applies to a topic that overrides it.
   plan.steps.push(...brokerSteps)
-  // After both, which set the bounds of group settings and enable dead-letter topics.
+  // Groups follow the broker and topic configs, which bound group settings and enable dead-letter topics.
   if (groups !== undefined) await planGroups(plan, groups, file)
   if (schemas !== undefined) await planSchemas(plan, schemas, target.registry)
-  // Last, because these can throttle the caller or revoke its access.
+  // Quotas, users and ACLs come last, because they can throttle the caller or revoke its access.
   if (quotas !== undefined) await planQuotas(plan, quotas, file)
   const validatedCount = plan.steps.length
   if (users !== undefined) await planUsers(plan, users, file)

@@ -1,5 +1,4 @@
 // Reads a cluster's resources and writes them as a file that `apply` accepts.
-
 import { randomUUID } from 'node:crypto'
 import {
   type Configs,
@@ -25,7 +24,7 @@ export interface Export {
   readonly yaml: string
   /** What the caller could not read. The export is complete only if this is empty. */
   readonly gaps: readonly string[]
-  /** What no export can contain. */
+  /** Notes on data that cannot be exported, such as passwords. */
   readonly notes: readonly string[]
 }
 

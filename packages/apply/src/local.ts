@@ -1,5 +1,4 @@
 // Applies a file from inside a broker's process, for `streambus start --apply` and the testkit.
-
 import { inProcessRegistry, inProcessSender, liveBrokerCount, readTopics, referencedSubject } from '@streambus/admin'
 import type { Config, LocalAdmin, RunOptions } from '@streambus/broker'
 import { TOPIC_SETTINGS, validateTopicConfigs } from '@streambus/broker/config'

@@ -1,5 +1,4 @@
 // Finds a broker's admin port from --admin, STREAMBUS_ADMIN or the broker's settings.
-
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import { ConfigResourceType } from '@streambus/admin'
@@ -16,7 +15,7 @@ export interface AdminOption {
   readonly admin?: string
 }
 
-export interface AdminQuestion {
+export interface AdminPortLookup {
   readonly options: AdminOption & Pick<GlobalOptions, 'bootstrap' | 'timeout' | 'security'>
   readonly io: { readonly clock: Clock }
 }
@@ -33,13 +32,13 @@ const SETTING = 'admin.listener'
 const DENIED = Symbol('denied')
 
 /** Throws UsageError for an address that cannot be read. */
-export async function findAdminPort(question: AdminQuestion): Promise<AdminPort> {
-  const port = await locate(question)
-  const { security = null } = question.options
+export async function findAdminPort(call: AdminPortLookup): Promise<AdminPort> {
+  const port = await locate(call)
+  const { security = null } = call.options
   return port.address === null ? port : { ...port, address: { ...port.address, security } }
 }
 
-async function locate({ options, io }: AdminQuestion): Promise<AdminPort> {
+async function locate({ options, io }: AdminPortLookup): Promise<AdminPort> {
   const { admin, bootstrap, timeout } = options
   if (admin !== undefined && /^\s*none\s*$/i.test(admin)) {
     return { address: null, missing: 'is skipped (--admin none)', isOnPurpose: true }
@@ -55,7 +54,7 @@ async function locate({ options, io }: AdminQuestion): Promise<AdminPort> {
     // A command that needs the Kafka port reports this failure itself.
     if (connection === null) continue
     try {
-      return await reachedBy(address, await listenerOf(connection).catch(() => null))
+      return await reachableAdminPort(address, await listenerOf(connection).catch(() => null))
     } finally {
       connection.destroy()
     }
@@ -64,8 +63,8 @@ async function locate({ options, io }: AdminQuestion): Promise<AdminPort> {
 }
 
 /** Like `findAdminPort`, for commands that require the port. Throws UnreachableError. */
-export async function requireAdminPort(question: AdminQuestion): Promise<AdminAddress> {
-  const port = await findAdminPort(question)
+export async function requireAdminPort(call: AdminPortLookup): Promise<AdminAddress> {
+  const port = await findAdminPort(call)
   if (port.address !== null) return port.address
   if (port.isOnPurpose) throw new UsageError('--admin none: this command requires the admin port; omit the option')
   throw new UnreachableError(`the admin port ${port.missing}; this command requires one: set it with --admin HOST:PORT`)
@@ -92,7 +91,7 @@ async function listenerOf(connection: Connection): Promise<string | typeof DENIE
 }
 
 /** Combines the configured port with the host that reached the broker, because its bind address may not be routable. */
-async function reachedBy(reached: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
+async function reachableAdminPort(reached: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
   if (listener === DENIED) {
     return missing(`is unknown without --admin: reading ${SETTING} requires the DescribeConfigs ACL on the cluster`)
   }
@@ -113,7 +112,7 @@ async function isThisMachine(host: string): Promise<boolean> {
   return addresses.some(({ address }) => own.has(address))
 }
 
-export const ADMIN_PORT = 8080
+const ADMIN_PORT = 8080
 
 /** The path of a URL copied from a browser, such as http://127.0.0.1:8080/metrics. */
 const PAGE = /(?<=^https?:\/\/[^/?#]+)\/.*$/i

@@ -1,5 +1,4 @@
 // Connects a command to the cluster named by --bootstrap, reports retries, and detects a lost metadata quorum.
-
 import { quorumError } from '@streambus/admin'
 import type { Timer } from '@streambus/base'
 import { type ClientOptions, withClient } from '@streambus/client'
@@ -41,7 +40,7 @@ export async function explainQuorumLoss(call: Call<unknown>, error: Error): Prom
 }
 
 /** Null if the cluster has a quorum; 'unknown' if it cannot be checked, for example without permission. */
-export function findQuorumError(call: Call<unknown>): Promise<BrokerError | null | 'unknown'> {
+function findQuorumError(call: Call<unknown>): Promise<BrokerError | null | 'unknown'> {
   const options = { ...clientOptions(call), ...PROBE }
   return withClient(options, quorumError).catch(() => 'unknown' as const)
 }
@@ -114,16 +113,16 @@ export async function withController<T>(call: Call, run: (cluster: ClusterClient
 }
 
 /**
- * Stays silent on the first failure, which is usually just a leader change. `refusal` is the text for an error
- * response.
+ * Returns a retry callback that prints one notice. It ignores the first failure, which is usually a leader change.
+ * `rejectionText` describes an error response.
  */
-export function troubleTeller(call: Call, refusal: string): (error: unknown, failures: number) => void {
-  let isTold = false
+export function retryReporter(call: Call, rejectionText: string): (error: unknown, failures: number) => void {
+  let isReported = false
   return (error, failures) => {
     sayTryingAgain(call, error)
-    if (isTold || failures === 0) return
-    isTold = true
-    const what = error instanceof BrokerError ? refusal : 'the broker is unreachable'
+    if (isReported || failures === 0) return
+    isReported = true
+    const what = error instanceof BrokerError ? rejectionText : 'the broker is unreachable'
     call.io.stderr.line(`streambus: ${what}: ${(error as Error).message}; retrying`)
   }
 }

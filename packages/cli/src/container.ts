@@ -1,7 +1,7 @@
-// Helper for the Docker image: lists the broker's log directories and answers the container's health checks.
+// Helper for the Docker image: lists the broker's log directories and runs the container's health checks.
 //   container.ts script NAME ARGS…     stands in for a program of the Kafka images
-//   container.ts directories COMMAND…  the log directories of the broker that COMMAND starts, one a line
-//   container.ts live | ready | synced  asks the broker that is process 1; exit code 0: yes
+// container.ts directories COMMAND…  prints the log directories of the broker that COMMAND starts, one per line
+// container.ts live | ready | synced  probes the broker that is process 1; exit code 0 means success
 import fs from 'node:fs'
 import http from 'node:http'
 import module from 'node:module'
@@ -20,7 +20,7 @@ type Probe = keyof typeof PROBES
 
 /** The settings of the broker that this command line starts. Unknown arguments are ignored. */
 export async function configOf(command: readonly string[], environment: NodeJS.ProcessEnv): Promise<Config> {
-  // Imported after `keepCompiled`, because these are 150 files.
+  // Imported after `enableCompileCache`, because these are 150 files.
   const { startConfig } = await import('@streambus/broker/config')
   const { givenSettings } = await import('./commands/start.ts')
   const { beforeSecure } = await import('./secure/before-secure.ts')
@@ -45,7 +45,7 @@ export async function configOf(command: readonly string[], environment: NodeJS.P
 }
 
 /** Without an admin port, a broker counts as healthy while it accepts connections. */
-export function isWell({ adminListener, listeners }: Config, probe: Probe): Promise<boolean> {
+export function isHealthy({ adminListener, listeners }: Config, probe: Probe): Promise<boolean> {
   if (adminListener === null) return isOpen(listeners[0])
   const { promise, resolve } = Promise.withResolvers<boolean>()
   // Not `fetch`, whose own code takes 0.1 s to load.
@@ -79,7 +79,7 @@ function reachable({ host, port }: Address): Address {
  * healthy broker would fail it. Root has a separate cache, because it must not run code that the broker's user can
  * write.
  */
-function keepCompiled(): void {
+function enableCompileCache(): void {
   const isRoot = process.getuid?.() === 0
   module.enableCompileCache(isRoot ? path.join(os.userInfo().homedir, '.cache/node-compile-cache') : undefined)
 }
@@ -106,11 +106,11 @@ async function main([task = '', ...command]: readonly string[]): Promise<number>
   const config = await configOf(process1, process.env)
   // Flush now: a probe that times out is killed, and the next one would compile everything again.
   module.flushCompileCache()
-  return (await isWell(config, task as Probe)) ? 0 : 1
+  return (await isHealthy(config, task as Probe)) ? 0 : 1
 }
 
 if (import.meta.main) {
-  keepCompiled()
+  enableCompileCache()
   // The broker itself reports invalid settings.
   process.exitCode = await main(process.argv.slice(2)).catch(() => 1)
 }

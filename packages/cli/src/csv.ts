@@ -1,4 +1,5 @@
 // Parses rows of CSV files as spreadsheets save them (RFC 4180), with any separator.
+
 /**
  * The unquoted columns of one row; null while a quoted column continues on the next line. Spaces before a quote are
  * ignored.
@@ -34,7 +35,7 @@ export function dropEmptyEnd(columns: readonly string[], countMin: number): read
 }
 
 /** The separator declared by Excel's first line, such as `sep=;`. */
-export function saidSeparator(line: string): string | null {
+export function declaredSeparator(line: string): string | null {
   return /^sep=(.)$/i.exec(line.trim())?.[1] ?? null
 }
 

@@ -1,5 +1,4 @@
 // The errors of commands, their exit codes, and their output as one paragraph or a JSON object.
-
 import { printable } from '@streambus/admin/format'
 import { UnreachableError } from '@streambus/admin/monitoring'
 import { BrokerError, WireError } from '@streambus/wire-client'

@@ -1,5 +1,4 @@
 // Types of a command and of what it may use: streams, environment, clock, interrupts and options.
-
 import type { Socket } from 'node:net'
 import type { Readable } from 'node:stream'
 import type { Clock } from '@streambus/base'
@@ -27,7 +26,7 @@ export interface GlobalOptions {
   readonly X?: readonly string[]
   readonly json?: boolean
   readonly verbose?: boolean
-  /** Milliseconds. */
+  /** In milliseconds. */
   readonly timeout: number
   /** TLS and SASL settings for broker connections; undefined for plaintext. */
   readonly security?: ClientSecurity
@@ -35,10 +34,10 @@ export interface GlobalOptions {
   readonly isTimeoutGiven?: boolean
 }
 
-/** One call of one command. */
+/** One invocation of a command. */
 export interface Call<Options = object> {
   readonly io: Io
-  /** Positional arguments, flat. */
+  /** The positional arguments, with variadic ones flattened. */
   readonly args: readonly string[]
   readonly options: GlobalOptions & Options
 }

@@ -1,16 +1,16 @@
 #!/usr/bin/env node
-import { nodeClock } from '@streambus/base/node'
 // Runs the command line with the streams and signals of this process, and exits with its code.
+import { nodeClock } from '@streambus/base/node'
 import { onInterrupt } from './interrupts.ts'
 import type { Io } from './io.ts'
 import { runCli } from './program.ts'
-import { Sink, wholeWrites } from './sink.ts'
+import { Sink, withCompleteWrites } from './sink.ts'
 
 export function processIo(): Io {
   return {
     stdin: process.stdin,
-    stdout: new Sink(wholeWrites(process.stdout), process.env['TERM']),
-    stderr: new Sink(wholeWrites(process.stderr), process.env['TERM']),
+    stdout: new Sink(withCompleteWrites(process.stdout), process.env['TERM']),
+    stderr: new Sink(withCompleteWrites(process.stderr), process.env['TERM']),
     env: process.env,
     clock: nodeClock,
     onInterrupt: run => onInterrupt(run, { source: process, clock: nodeClock })
@@ -22,7 +22,7 @@ export async function main(): Promise<void> {
   const io = processIo()
   const exitCode = await runCli(process.argv.slice(2), io)
   await Promise.all([io.stdout.flushed(), io.stderr.flushed()])
-  // Not left to the event loop: an open stdin would keep an interrupted `produce` alive.
+  // Exit explicitly, because an open stdin would keep an interrupted `produce` alive.
   process.exit(exitCode)
 }
 

@@ -1,5 +1,4 @@
 // Defines the global options, and runs one command line from its arguments to the exit code.
-
 import { Command, CommanderError } from 'commander'
 import { collect, type Definition, examples, milliseconds } from './definitions/define.ts'
 import { defineStart } from './definitions/start.ts'

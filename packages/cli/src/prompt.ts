@@ -1,5 +1,4 @@
 // Prompts on the terminal for a confirmation or a password.
-
 import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
 import type { Io } from './io.ts'

@@ -1,5 +1,4 @@
 // Reads and formats the state of tiered storage and the continuous backup, which only the admin API reports.
-
 import { type ClusterFinding, type ClusterState, ConfigResourceType } from '@streambus/admin'
 import { counted, formatBytes, formatCount, formatDuration, printable } from '@streambus/admin/format'
 import { getInCamelCase } from '@streambus/admin/monitoring'
@@ -8,10 +7,10 @@ import type { ClusterClient } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from './admin-port.ts'
 import type { Call } from './io.ts'
 
-/** Above the time for which a broker waits for the others. */
+/** The admin API timeout, which exceeds the time that a broker waits for the other brokers. */
 const ADMIN_MS = 10_000
 
-/** Null: unknown. */
+/** A null value means unknown. */
 export interface UploadLag {
   readonly uploadLagBytes: number | null
   readonly uploadLagMs: number | null
@@ -33,11 +32,7 @@ interface Failure {
 }
 
 /** Rejects with the reason if the admin port is unavailable, denies the request or belongs to another cluster. */
-export async function readFromAdmin<Body>(
-  call: Call<AdminOption>,
-  cluster: ClusterClient,
-  path: string
-): Promise<Body> {
+async function readFromAdmin<Body>(call: Call<AdminOption>, cluster: ClusterClient, path: string): Promise<Body> {
   const { address, missing } = await findAdminPort(call)
   if (address === null) throw new Error(`the admin port ${missing}`)
   const request = { address, timeoutMs: Math.min(call.options.timeout, ADMIN_MS) }

@@ -1,5 +1,4 @@
-// Sets the password of a user, new or not: what `streambus user add` and `user set-password` have in common.
-
+// Sets the password of a new or existing user, for `streambus user add` and `user set-password`.
 import { ALL_MECHANISMS, alterUser, describeUsers, viaAnyBroker, viaController } from '@streambus/admin'
 import { newPassword } from '@streambus/broker/secure'
 import { withController } from './cluster.ts'
@@ -21,8 +20,8 @@ export async function setUserPassword(
   const [name = ''] = args
   if (name === '') throw new UsageError('the username is empty')
   return withController(call, async cluster => {
-    const isThere = (await describeUsers(viaAnyBroker(cluster), [name])).length > 0
-    if (isThere === isNew) {
+    const exists = (await describeUsers(viaAnyBroker(cluster), [name])).length > 0
+    if (exists === isNew) {
       io.stderr.line(
         isNew
           ? `user ${name} already exists; change the password with \`streambus user set-password\``

@@ -11,7 +11,7 @@ const COLUMNS = 80
  */
 export class Sink {
   readonly isTty: boolean
-  /** A terminal on which text can be replaced. */
+  /** Whether the stream is a terminal that supports cursor movement. */
   readonly canRedraw: boolean
   readonly stream: Writable
   #failure: NodeJS.ErrnoException | null = null
@@ -103,6 +103,6 @@ class FileOutput extends Writable {
 }
 
 /** A stream for the descriptor of `stream` if that is a file, else `stream` itself. */
-export function wholeWrites(stream: Writable & { readonly fd: number }): Writable {
+export function withCompleteWrites(stream: Writable & { readonly fd: number }): Writable {
   return fstatSync(stream.fd).isFile() ? new FileOutput(stream.fd) : stream
 }

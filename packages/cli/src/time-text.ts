@@ -13,18 +13,18 @@ const TIME_EXPECTED =
  */
 export function parseTime(text: string, option: string, nowMs: number): number {
   const plain = text.trim()
-  const timestampMs = wordMs(plain, nowMs) ?? epochMs(plain) ?? agoMs(plain, nowMs) ?? dateTimeMs(plain)
+  const timestampMs = keywordTimeMs(plain, nowMs) ?? epochMs(plain) ?? agoMs(plain, nowMs) ?? dateTimeMs(plain)
   if (timestampMs !== null && timestampMs >= 0) return timestampMs
-  throw new UsageError(`${option} is '${text}'; ${twoDaysText(plain) ?? TIME_EXPECTED}`)
+  throw new UsageError(`${option} is '${text}'; ${dateFormatHint(plain) ?? TIME_EXPECTED}`)
 }
 
 /** Parses an absolute timestamp into epoch milliseconds; null for words, durations and invalid text. */
-export function parseMoment(text: string): number | null {
+export function parseTimestamp(text: string): number | null {
   const timestampMs = epochMs(text.trim()) ?? dateTimeMs(text.trim())
   return timestampMs !== null && timestampMs >= 0 ? timestampMs : null
 }
 
-function wordMs(text: string, nowMs: number): number | null {
+function keywordTimeMs(text: string, nowMs: number): number | null {
   const todayMs = nowMs - (nowMs % DAY_MS)
   const words: Readonly<Record<string, number>> = { now: nowMs, today: todayMs, yesterday: todayMs - DAY_MS }
   return Object.hasOwn(words, text.toLowerCase()) ? (words[text.toLowerCase()] as number) : null
@@ -68,7 +68,7 @@ function dateTimeMs(text: string): number | null {
 }
 
 /** Suggests ISO forms for a date that is compact or does not start with the year. */
-function twoDaysText(text: string): string | null {
+function dateFormatHint(text: string): string | null {
   const compact = /^(\d{4})(\d\d)(\d\d)$/.exec(text)
   if (compact !== null) return `write a date with dashes: ${compact.slice(1).join('-')}`
   const [found, first = '', second = '', year = ''] = /^(\d{1,2})[-/.](\d{1,2})[-/.](\d{4})(?!\d)/.exec(text) ?? []

@@ -6,7 +6,7 @@ export class UsageError extends Error {
 }
 
 /** Parses an integer within a range. Throws UsageError. */
-export function parseWhole(text: string, option: string, range: { min: number; max: number }): number {
+export function parseInteger(text: string, option: string, range: { min: number; max: number }): number {
   const value = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(value) && value >= range.min && value <= range.max) return value
   throw new UsageError(`${option} is '${text}'; expected an integer in the range ${range.min} … ${range.max}`)
@@ -27,7 +27,7 @@ function shownPair(pair: string, index: number): string {
   return isName ? `'${pair}'` : `number ${index + 1}`
 }
 
-/** Resolves \t, \n, \0, \\ and \xNN, which is a byte, of an option's text. */
+/** Converts an option's text to bytes, resolving the escapes \t, \n, \0, \\ and \xNN. */
 export function unescape(text: string): Buffer {
   const bytes = Buffer.from(text).toString('latin1')
   const resolved = bytes.replace(/\\(?:([tn0\\])|x([0-9a-fA-F]{2}))/g, (_, letter?: string, hex?: string) => {

@@ -1,4 +1,4 @@
-// Reads the version of StreamBus, which stands three folders up: in a clone, in an image and in the installed package.
+// Reads the StreamBus version from the package.json three folders up, in a clone, an image or the installed package.
 import { readFileSync } from 'node:fs'
 
 export function packageVersion(): string {

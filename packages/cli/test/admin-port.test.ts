@@ -19,12 +19,12 @@ async function brokerWith(adminListener: string): Promise<TestBroker> {
   return broker
 }
 
-/** With nobody to name the admin port. */
-function ask(bootstrap: string, ...args: string[]): Promise<Outcome> {
+/** Runs a command without a configured admin port. */
+function send(bootstrap: string, ...args: string[]): Promise<Outcome> {
   return run([...args, '-b', bootstrap], { env: { STREAMBUS_ADMIN: '' } })
 }
 
-/** On a port that can be known before. Between the two steps somebody else may take it: then on another one. */
+/** Starts a broker on a preselected admin port. Retries with another port if it was taken in the meantime. */
 async function brokerOnKnownAdminPort(): Promise<{ readonly broker: TestBroker; readonly port: number }> {
   for (;;) {
     const server = net.createServer()
@@ -53,41 +53,41 @@ describe('--admin', () => {
   })
 })
 
-describe('the admin port that nobody names', () => {
-  it('is where the broker says', async () => {
+describe('without --admin, the admin port', () => {
+  it("is read from the broker's settings", async () => {
     const { broker, port } = await brokerOnKnownAdminPort()
-    const top = await ask(broker.bootstrap, 'top', '--once')
+    const top = await send(broker.bootstrap, 'top', '--once')
     expect([top.exitCode, top.stdout.toString().split('\n')[0]]).toEqual([
       0,
       expect.stringContaining(`http://127.0.0.1:${port}`)
     ])
-    const doctor = await ask(broker.bootstrap, 'doctor', '--interval', '20')
+    const doctor = await send(broker.bootstrap, 'doctor', '--interval', '20')
     expect(doctor.stdout.toString()).toMatch(new RegExp(`ok +admin port +127\\.0\\.0\\.1:${port} responds`))
-    const health = await ask(broker.bootstrap, 'cluster', 'health')
+    const health = await send(broker.bootstrap, 'cluster', 'health')
     expect(health.stdout.toString()).toMatch(/^storage +ok/m)
   })
 
   it.each([
     ['none', 'is disabled (admin.listener=none)'],
     ['127.0.0.1:0', "is an ephemeral port; see the broker's startup log"]
-  ])('is not there with admin.listener=%s, and every command says so', async (listener, why) => {
+  ])('is unavailable with admin.listener=%s, and every command reports that', async (listener, why) => {
     const { bootstrap } = await brokerWith(listener)
-    const top = await ask(bootstrap, 'top', '--once')
+    const top = await send(bootstrap, 'top', '--once')
     expect([top.exitCode, top.stderr]).toEqual([3, expect.stringContaining(`the admin port ${why}`)])
-    const doctor = await ask(bootstrap, 'doctor', '--interval', '20')
+    const doctor = await send(bootstrap, 'doctor', '--interval', '20')
     expect([doctor.exitCode, doctor.stdout.toString()]).toEqual([0, expect.stringContaining(`it ${why}`)])
-    const health = await ask(bootstrap, 'cluster', 'health')
+    const health = await send(bootstrap, 'cluster', 'health')
     expect([health.exitCode, health.stdout.toString()]).toEqual([0, expect.stringContaining(`not checked: it ${why}`)])
   })
 
-  it('is not known of a broker that has no such setting', async () => {
+  it('is unknown for a broker without that setting', async () => {
     const kafka = await FakeKafka.start()
     stops.push(() => kafka.stop())
-    const { exitCode, stderr } = await ask(kafka.bootstrap, 'top', '--once')
+    const { exitCode, stderr } = await send(kafka.bootstrap, 'top', '--once')
     expect([exitCode, stderr]).toEqual([3, expect.stringContaining('Apache Kafka has no admin port')])
   })
 
-  it('is the usual one of the same host while nobody answers', async () => {
+  it('defaults to port 8080 of the bootstrap host if no broker responds', async () => {
     const bootstrap = formatAddress(await refusingPort())
     const question = { options: { bootstrap, timeout: 1_000 }, io: { clock: nodeClock } }
     expect(await findAdminPort(question)).toMatchObject({ address: { host: '127.0.0.1', port: 8080 } })

@@ -4,14 +4,14 @@ import net from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { configOf, isWell } from '../src/container.ts'
+import { configOf, isHealthy } from '../src/container.ts'
 
 const cleanups: (() => unknown)[] = []
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0)) await cleanup()
 })
 
-test('the settings of a broker are found in its command line, with whatever starts it', async () => {
+test("reads a broker's settings from its command line, with any launcher", async () => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'streambus-container-'))
   cleanups.push(() => fs.rmSync(folder, { recursive: true }))
   const file = path.join(folder, 'broker.yaml')
@@ -27,7 +27,7 @@ test('the settings of a broker are found in its command line, with whatever star
   expect((await configOf(['sh'], { STREAMBUS_LOG_DIRS: '"/quoted"' })).values['log.dirs']).toEqual(['/quoted'])
 })
 
-test('a broker that joins others, also with --secure, is found as it starts', async () => {
+test('reads the settings of a broker that joins a cluster, also with --secure', async () => {
   const flags = ['--join', 'broker-1', '--listeners', 'SASL_SSL://:9092', '--log-dirs', '/a']
   expect((await configOf(['start', '--secure', ...flags], {})).values['log.dirs']).toEqual(['/a'])
   const joins = { STREAMBUS_CLUSTER_JOIN: 'broker-1', STREAMBUS_LISTENERS: 'SASL_SSL://:9092' }
@@ -35,17 +35,17 @@ test('a broker that joins others, also with --secure, is found as it starts', as
   await expect(configOf(['start'], joins)).rejects.toThrow('client listeners require authentication')
 })
 
-test('without an admin port a broker is well while it takes connections', async () => {
+test('without an admin port, a broker is healthy while it accepts connections', async () => {
   const server = net.createServer(socket => socket.destroy())
   await new Promise<void>(resolve => server.listen({ host: '127.0.0.1', port: 0 }, resolve))
   const { port } = server.address() as net.AddressInfo
   const config = await configOf(['start', '--listeners', `:${port}`, '--admin-listener', 'none'], {})
-  expect(await isWell(config, 'live')).toBe(true)
+  expect(await isHealthy(config, 'live')).toBe(true)
   await new Promise(resolve => server.close(resolve))
-  expect(await isWell(config, 'live')).toBe(false)
+  expect(await isHealthy(config, 'live')).toBe(false)
 })
 
-test('a broker is well when its admin port says so, and synced only when it has caught up', async () => {
+test('the admin port decides whether a broker is healthy, and whether it has caught up', async () => {
   const answers = new Map([
     ['/health/live', 200],
     ['/health/ready', 200],
@@ -58,11 +58,11 @@ test('a broker is well when its admin port says so, and synced only when it has 
   await new Promise<void>(resolve => server.listen({ host: '127.0.0.1', port: 0 }, resolve))
   const { port } = server.address() as net.AddressInfo
   const config = await configOf(['start', '--admin-listener', `:${port}`], {})
-  expect(await Promise.all((['live', 'ready', 'synced'] as const).map(probe => isWell(config, probe)))).toEqual([
+  expect(await Promise.all((['live', 'ready', 'synced'] as const).map(probe => isHealthy(config, probe)))).toEqual([
     true,
     true,
     false
   ])
   await new Promise(resolve => server.close(resolve))
-  expect(await isWell(config, 'live')).toBe(false)
+  expect(await isHealthy(config, 'live')).toBe(false)
 })

@@ -22,13 +22,13 @@ export interface RunOptions {
   /** Standard output and input are a terminal of this size. */
   readonly terminal?: { readonly rows: number; readonly columns: number }
   readonly clock?: Clock
-  /** Called when the command waits for a Ctrl-C, with what that runs and with how many bytes were printed so far. */
+  /** Called when the command registers a Ctrl-C handler, with that handler and the number of bytes printed so far. */
   readonly onInterrupt?: (interrupt: () => void, printedBytes: () => number, hasWarned: () => boolean) => void
 }
 
 /**
- * Runs one command line in this process, with streams of its own. Where neither it nor `env` names a broker, it is a
- * port that refuses: no test meets a broker that it did not start.
+ * Runs one command line in this process. The default broker address is a port that refuses connections, so that no test
+ * reaches a broker that it did not start.
  */
 export async function run(args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
   const stdout = new PassThrough({ highWaterMark: 1 << 30 })

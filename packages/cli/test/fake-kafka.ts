@@ -26,15 +26,22 @@ import {
 } from '@streambus/protocol/records'
 
 /**
- * What happens to one produce request. `lose` appends and then drops the connection before the answer, `full` is the
- * answer of a full disk, `silence` none.
+ * The outcome of one Produce request. `lose` appends and closes the connection before the response, `full` responds
+ * with a disk-full error, and `silence` never responds.
  */
-export type Fate = 'take' | 'drop' | 'lose' | 'refuse' | 'full' | 'silence'
+export type ProduceOutcome = 'take' | 'drop' | 'lose' | 'refuse' | 'full' | 'silence'
 
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
-const SPOKEN = [apis.produce, apis.fetch, apis.metadata, apis.listOffsets, apis.initProducerId, apis.apiVersions]
+const SUPPORTED_APIS = [
+  apis.produce,
+  apis.fetch,
+  apis.metadata,
+  apis.listOffsets,
+  apis.initProducerId,
+  apis.apiVersions
+]
 
-const REFUSALS: Partial<Record<Fate, number>> = {
+const ERROR_CODES: Partial<Record<ProduceOutcome, number>> = {
   refuse: Errors.NOT_LEADER_OR_FOLLOWER.code,
   full: Errors.KAFKA_STORAGE_ERROR.code
 }
@@ -45,7 +52,7 @@ class FakePartition {
   nextOffset = 0
   #nextSequence = 0
 
-  /** The error code. */
+  /** Returns the Kafka error code. */
   append(batch: Buffer): number {
     if (readProducerId(batch, 0) >= 0) {
       const sequence = readBaseSequence(batch, 0)
@@ -66,24 +73,21 @@ class FakePartition {
   }
 }
 
-/**
- * One topic ('t') with one partition behind a real socket: enough of a broker for produce and consume, and a script of
- * what goes wrong.
- */
+/** A minimal broker with one topic ('t') and one partition on a real socket, with scripted failures. */
 export class FakeKafka {
-  readonly #fates: readonly Fate[]
+  readonly #fates: readonly ProduceOutcome[]
   readonly #partition = new FakePartition()
   readonly #sockets = new Set<net.Socket>()
   readonly #server: net.Server
   #produced = 0
   #port = 0
 
-  private constructor(fates: readonly Fate[]) {
+  private constructor(fates: readonly ProduceOutcome[]) {
     this.#fates = fates
     this.#server = net.createServer(socket => this.#serve(socket))
   }
 
-  static async start(fates: readonly Fate[] = []): Promise<FakeKafka> {
+  static async start(fates: readonly ProduceOutcome[] = []): Promise<FakeKafka> {
     const fake = new FakeKafka(fates)
     await new Promise<void>(resolve => {
       fake.#server.listen(0, '127.0.0.1', resolve)
@@ -121,7 +125,7 @@ export class FakeKafka {
       try {
         for (const frame of framer.push(chunk)) if (!socket.destroyed) this.#answer(socket, frame)
       } catch {
-        // Not a frame: like Kafka, hang up.
+        // Close the connection on an invalid frame, as Kafka does.
         socket.destroy()
       }
     })
@@ -130,13 +134,13 @@ export class FakeKafka {
   #answer(socket: net.Socket, frame: Buffer): void {
     const reader = new WireReader(frame)
     const { apiKey, apiVersion: version, correlationId } = decodeRequestHeader(reader)
-    const api = SPOKEN.find(({ key }) => key === apiKey) as AnyApi
+    const api = SUPPORTED_APIS.find(({ key }) => key === apiKey) as AnyApi
     const body = this.#bodyFor(api, api.request.decode(reader, version), socket)
     if (body === null) return
     socket.write(Buffer.concat(encodeResponseFrame({ api, version, correlationId, body })))
   }
 
-  /** Null: no answer. */
+  /** Returns null to send no response. */
   #bodyFor(api: AnyApi, request: unknown, socket: net.Socket): object | null {
     switch (api.key) {
       case apis.produce.key:
@@ -152,7 +156,11 @@ export class FakeKafka {
       default:
         return {
           errorCode: 0,
-          apiKeys: SPOKEN.map(({ key, accepted: { min, max } }) => ({ apiKey: key, minVersion: min, maxVersion: max }))
+          apiKeys: SUPPORTED_APIS.map(({ key, accepted: { min, max } }) => ({
+            apiKey: key,
+            minVersion: min,
+            maxVersion: max
+          }))
         }
     }
   }
@@ -166,7 +174,7 @@ export class FakeKafka {
     if (fate === 'silence') return null
     const baseOffset = this.#partition.nextOffset
     const records = topicData[0]?.partitionData[0]?.records as Buffer
-    const errorCode = REFUSALS[fate] ?? this.#partition.append(records)
+    const errorCode = ERROR_CODES[fate] ?? this.#partition.append(records)
     if (fate === 'lose') socket.destroy()
     if (fate === 'lose' || acks === 0) return null
     const answer = { index: 0, errorCode, baseOffset: errorCode === 0 ? baseOffset : -1, recordErrors: [] }

@@ -12,7 +12,7 @@ function listening() {
   return { clock, source, codes, undo, runs: () => runs }
 }
 
-it('runs at the first signal, whichever, and takes what npm sends after it for the same', () => {
+it('runs at the first signal, and ignores the duplicate that npm forwards', () => {
   const { source, clock, codes, runs } = listening()
   source.emit('SIGINT')
   clock.advance(20)
@@ -23,7 +23,7 @@ it('runs at the first signal, whichever, and takes what npm sends after it for t
   expect([runs(), codes]).toEqual([1, [130]])
 })
 
-it('leaves nothing behind', () => {
+it('removes its signal handlers', () => {
   const { source, undo, runs } = listening()
   undo()
   expect([source.listenerCount('SIGINT'), source.listenerCount('SIGTERM')]).toEqual([0, 0])

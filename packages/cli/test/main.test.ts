@@ -23,10 +23,10 @@ describe.skipIf(process.platform !== 'linux')('output that cannot be written', (
     expect(stderr).toContain('cannot write to standard output: ENOSPC')
   })
 
-  it('ends with exit code 5, too, when a part of it still fits', () => {
+  it('also ends with exit code 5 after a partial write', () => {
     const directory = tempDir('output')
     try {
-      // A file of at most 1 KiB takes what a disk takes that has so much left.
+      // A file size limit of 1 KiB simulates a nearly full disk.
       expect(shell('ulimit -f 2; streambus --help > out', directory.path)).toEqual({
         status: 5,
         stderr: expect.stringContaining('EFBIG')
@@ -37,7 +37,7 @@ describe.skipIf(process.platform !== 'linux')('output that cannot be written', (
     }
   })
 
-  it('because its reader has seen enough is no failure', () => {
+  it('because the reader closed the pipe is not a failure', () => {
     expect(shell('{ streambus --help; echo "exit code $?" >&2; } | true').stderr).toBe('exit code 0\n')
   })
 })

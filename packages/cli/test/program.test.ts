@@ -39,7 +39,7 @@ describe('help', () => {
     expect(stdout.toString()).toContain('--json')
   })
 
-  it('of the program says what exit codes mean', async () => {
+  it('of the program explains the exit codes', async () => {
     const { exitCode, stdout } = await run(['--help'])
     expect(exitCode).toBe(0)
     expect(stdout.toString()).toContain('Exit codes:')
@@ -89,13 +89,13 @@ describe('the exit code', () => {
     return `127.0.0.1:${(server.address() as net.AddressInfo).port}`
   }
 
-  it('is 3 when nobody listens, in JSON with --json', async () => {
+  it('is 3 when the connection is refused, in JSON with --json', async () => {
     const { exitCode, stderr } = await run(['topic', 'list', '--json'])
     expect(exitCode).toBe(3)
     expect(JSON.parse(stderr)).toMatchObject({ error: { code: 'refused', exitCode: 3 } })
   })
 
-  it('is 3 when an HTTP server answers', async () => {
+  it('is 3 when an HTTP server responds', async () => {
     const address = await listen(http.createServer())
     const { exitCode, stderr } = await run(['topic', 'list', '-b', address])
     expect([exitCode, stderr]).toEqual([3, expect.stringContaining('use the Kafka port')])
@@ -133,7 +133,7 @@ describe('completion', () => {
       .map(line => line.split('\t')[0] as string)
   }
 
-  it('knows commands, options, their values and kinds', async () => {
+  it('completes commands, options, option values and resource kinds', async () => {
     expect(await complete('to')).toEqual(['topic', 'top'])
     expect(await complete('topic', 'de')).toEqual(['describe', 'delete'])
     expect(await complete('consume', 't', '--fo')).toEqual(['--follow', '--format'])
@@ -142,7 +142,7 @@ describe('completion', () => {
     expect(await complete('topic', 'list', '--boot')).toEqual(['--bootstrap'])
   })
 
-  it('asks the broker for topics, and is silent without one', async () => {
+  it('fetches topics from the broker, and prints nothing without one', async () => {
     const kafka = await FakeKafka.start()
     const { stdout } = await run(['complete', '-b', kafka.bootstrap, '--', 'consume', ''])
     expect(stdout.toString()).toBe('t\ttopic\n')

@@ -4,7 +4,7 @@ import type { Address } from '@streambus/wire-client'
 
 let held: Promise<Address> | null = null
 
-/** The near end of a connection to ourselves: the port is taken, so that nobody else gets it, and nobody listens. */
+/** The local port of a loopback connection: no other process can bind it, and nothing listens on it. */
 export function refusingPort(): Promise<Address> {
   held ??= hold()
   return held

@@ -31,6 +31,6 @@ it.each([
   ['retention.bytes', '3d', 'a size such as'],
   ['log.retention.hours', '90m', 'a number of hours'],
   ['flush.ms', 'forever', 'a number of milliseconds']
-])('%s=%s is refused with what would do', (name, text, expected) => {
+])('%s=%s is rejected with the expected format', (name, text, expected) => {
   expect(() => settingValue(name, text)).toThrow(expected)
 })

@@ -13,7 +13,7 @@ function failing(code: string): Writable {
 it.each([
   ['EPIPE', false],
   ['ENOSPC', true]
-])('after %s it drops writes and waits for nobody', async (code, isFailure) => {
+])('after %s it drops writes and never blocks', async (code, isFailure) => {
   const sink = new Sink(failing(code))
   sink.write('x')
   await sink.drained()

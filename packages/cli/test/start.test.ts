@@ -8,7 +8,7 @@ const ONE_CORE = `
   os.availableParallelism = () => 1
   syncBuiltinESMExports()`
 
-it('collects young garbage in one thread where it has few cores', async () => {
+it('runs minor GC in one thread if there are few cores', async () => {
   const broker = await SpawnedBroker.start({
     nodeArguments: [
       `--import=data:text/javascript,${encodeURIComponent(ONE_CORE)}`,
@@ -21,7 +21,7 @@ it('collects young garbage in one thread where it has few cores', async () => {
   const before = collections()
   for (let i = 0; i < 500 && collections() < before + 2; i++) await (await fetch(`${broker.adminUrl}/metrics`)).text()
   await broker.stop()
-  // Each thread prints a line, and then comes that of the collection.
+  // Each GC thread prints a line, followed by the summary line of the collection.
   const lines = broker.output.match(/scavenge\[|ms: Scavenge/g)
   expect(lines?.slice(-3)).toEqual(['ms: Scavenge', 'scavenge[', 'ms: Scavenge'])
 })

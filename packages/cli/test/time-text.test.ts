@@ -24,7 +24,7 @@ describe('a time', () => {
     ['2026-11-01', NOON - 12 * 3_600_000],
     [' 2026-11-01T12:00Z\r\n', NOON],
     ['1970-01-01T00:00Z', 0]
-  ])('%j is UTC unless it says otherwise', (text, expected) => {
+  ])('%j is UTC unless it has a zone', (text, expected) => {
     expect(parse(text)).toBe(expected)
   })
 
@@ -36,7 +36,7 @@ describe('a time', () => {
     [`${NOON}999999`, NOON],
     ['0', 0],
     ['1500', 1500]
-  ])('%s counts from 1970 in the unit that its length shows', (text, expected) => {
+  ])('%s is Unix time, in the unit that its length implies', (text, expected) => {
     expect(parse(text)).toBe(expected)
   })
 
@@ -66,7 +66,7 @@ describe('a time', () => {
     '+2h',
     '9999w',
     '123456789012345678901'
-  ])('%j is refused', text => {
+  ])('%j is rejected', text => {
     expect(() => parse(text)).toThrow(UsageError)
   })
 
@@ -75,7 +75,7 @@ describe('a time', () => {
     ['1.2.2026 12:00', '2026-02-01 or 2026-01-02'],
     ['31-12-2026', 'write the year first: 2026-12-31'],
     ['20261101', 'write a date with dashes: 2026-11-01']
-  ])('%s is refused with what may be meant', (text, hint) => {
+  ])('%s is rejected with a suggestion', (text, hint) => {
     expect(() => parse(text)).toThrow(hint)
   })
 
@@ -108,7 +108,7 @@ describe('a duration', () => {
   })
 
   it.each(['', '90', '-5m', '0s', 'P', 'PT', 'P1DT', 'P1Y', 'P1M', '1h 30m', 'm', '9999999999999w'])(
-    '%j is refused',
+    '%j is rejected',
     text => {
       expect(() => parseDuration(text, '--by-duration')).toThrow(`--by-duration is '${text}'; expected a duration`)
     }

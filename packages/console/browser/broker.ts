@@ -3,10 +3,10 @@ import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 
 /** Why the broker is unavailable; null while it responds. Pages keep their last data meanwhile. */
-export const absence = signal<string | null>(null)
+export const unavailableReason = signal<string | null>(null)
 
 const TOKEN = 'streambus-token'
-/** Of this tab only; gone when it is closed. */
+/** The admin token, which is kept only until this browser tab is closed. */
 export const token = signal(sessionStorage.getItem(TOKEN) ?? '')
 
 export function useToken(value: string): void {
@@ -16,7 +16,7 @@ export function useToken(value: string): void {
 }
 
 /** An error response. */
-export class Refused extends Error {
+export class ResponseError extends Error {
   readonly status: number
 
   constructor(status: number, message: string) {
@@ -26,66 +26,66 @@ export class Refused extends Error {
 }
 
 /** Status 503: the broker is starting, shutting down or overloaded. */
-class NotNow extends Error {}
+class UnavailableError extends Error {}
 
 /** Status 502 or 504 from a reverse proxy, which may have forwarded the request. */
 class GatewayError extends Error {}
 
-const NO_ANSWER = 'The broker is unreachable.'
+const UNREACHABLE = 'The broker is unreachable.'
 
 /** The error to show for a failed request. */
-export function refusedBy(error: unknown): Refused {
-  if (error instanceof Refused) return error
-  return new Refused(503, error instanceof NotNow ? error.message : NO_ANSWER)
+export function requestErrorOf(error: unknown): ResponseError {
+  if (error instanceof ResponseError) return error
+  return new ResponseError(503, error instanceof UnavailableError ? error.message : UNREACHABLE)
 }
 
 /** The error to show for a failed change. Without a response from the broker, its outcome is unknown. */
-export function changeRefusedBy(error: unknown): Refused {
-  if (error instanceof Refused || error instanceof NotNow) return refusedBy(error)
-  return new Refused(503, `${NO_ANSWER} The change may have been applied: check before you retry.`)
+export function changeErrorOf(error: unknown): ResponseError {
+  if (error instanceof ResponseError || error instanceof UnavailableError) return requestErrorOf(error)
+  return new ResponseError(503, `${UNREACHABLE} The change may have been applied: check before you retry.`)
 }
 
 /** Reports the failure of a request that will be retried. */
-export function noteAbsence(error: unknown): void {
-  absence.value = error instanceof NotNow ? error.message : NO_ANSWER
+export function reportUnavailable(error: unknown): void {
+  unavailableReason.value = error instanceof UnavailableError ? error.message : UNREACHABLE
 }
 
-export interface Question {
+export interface RequestOptions {
   readonly signal?: AbortSignal
   /** Sent as JSON, with POST. */
   readonly body?: unknown
 }
 
-/** Rejects with Refused, or with something else when the broker is not there, or not now. */
-export async function request(path: string, { signal: aborted, body }: Question = {}): Promise<Response> {
+/** Rejects with `ResponseError` for an error response, and with another error if the broker is unavailable. */
+export async function request(path: string, { signal: aborted, body }: RequestOptions = {}): Promise<Response> {
   const headers = new Headers()
   if (token.value !== '') headers.set('Authorization', `Bearer ${token.value}`)
   if (body !== undefined) headers.set('Content-Type', 'application/json')
-  const answer = await fetch(`console/api/${path}`, {
+  const response = await fetch(`console/api/${path}`, {
     headers,
     ...(aborted === undefined ? {} : { signal: aborted }),
     ...(body === undefined ? {} : { method: 'POST', body: JSON.stringify(body) })
   })
-  if (answer.ok) {
-    absence.value = null
-    return answer
+  if (response.ok) {
+    unavailableReason.value = null
+    return response
   }
-  const said = (await answer.json().catch(() => ({}))) as { message?: string }
-  const message = said.message ?? `The broker responded with status ${answer.status}.`
-  if (answer.status === 503) throw new NotNow(message)
-  if (answer.status === 502 || answer.status === 504) throw new GatewayError(message)
-  absence.value = null
-  throw new Refused(answer.status, message)
+  const errorBody = (await response.json().catch(() => ({}))) as { message?: string }
+  const message = errorBody.message ?? `The broker responded with status ${response.status}.`
+  if (response.status === 503) throw new UnavailableError(message)
+  if (response.status === 502 || response.status === 504) throw new GatewayError(message)
+  unavailableReason.value = null
+  throw new ResponseError(response.status, message)
 }
 
-export async function ask<T>(path: string, question?: Question): Promise<T> {
-  return (await (await request(path, question)).json()) as T
+export async function requestJson<T>(path: string, options?: RequestOptions): Promise<T> {
+  return (await (await request(path, options)).json()) as T
 }
 
 export interface Polled<T> {
   /** The last response; null before the first. */
   readonly data: T | null
-  readonly problem: Refused | null
+  readonly problem: ResponseError | null
 }
 
 const revision = signal(0)
@@ -101,29 +101,29 @@ export function usePolled<T>(path: string, everyMs: number): Polled<T> {
   useEffect(() => {
     const stop = new AbortController()
     let timer = 0
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       clearTimeout(timer)
-      if (!document.hidden) await lookOnce<T>(path, stop.signal, setState)
-      if (!stop.signal.aborted) timer = setTimeout(() => void look(), everyMs)
+      if (!document.hidden) await pollOnce<T>(path, stop.signal, setState)
+      if (!stop.signal.aborted) timer = setTimeout(() => void poll(), everyMs)
     }
-    const lookAgain = (): void => void (document.hidden || look())
-    document.addEventListener('visibilitychange', lookAgain)
-    void look()
+    const pollIfVisible = (): void => void (document.hidden || poll())
+    document.addEventListener('visibilitychange', pollIfVisible)
+    void poll()
     return () => {
       stop.abort()
       clearTimeout(timer)
-      document.removeEventListener('visibilitychange', lookAgain)
+      document.removeEventListener('visibilitychange', pollIfVisible)
     }
   }, [path, everyMs, token.value, revision.value])
   return state
 }
 
-async function lookOnce<T>(path: string, stopped: AbortSignal, found: (state: Polled<T>) => void): Promise<void> {
+async function pollOnce<T>(path: string, stopped: AbortSignal, found: (state: Polled<T>) => void): Promise<void> {
   try {
-    found({ data: await ask<T>(path, { signal: stopped }), problem: null })
+    found({ data: await requestJson<T>(path, { signal: stopped }), problem: null })
   } catch (error) {
     if (stopped.aborted) return
-    if (error instanceof Refused) found({ data: null, problem: error })
-    else noteAbsence(error)
+    if (error instanceof ResponseError) found({ data: null, problem: error })
+    else reportUnavailable(error)
   }
 }

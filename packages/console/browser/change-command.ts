@@ -1,5 +1,4 @@
-// The `streambus` command that has the same effect as a previewed change. Pure.
-
+// The `streambus` command that has the same effect as a previewed change.
 import type { Acl, AdminChange, ChangeOf } from '@streambus/admin/changes'
 import { option, program, quoted, subcommand } from './command.ts'
 

@@ -1,10 +1,10 @@
 // Builds the `streambus` commands that are equivalent to a page, quoted for a POSIX shell.
-import type { Produced } from '../src/records/record-json.ts'
-import { instant } from './format.ts'
+import type { ProduceBody } from '../src/records/record-json.ts'
+import { formatIsoTime } from './format.ts'
 
 const RESOURCE_TYPES = ['topic', 'group', 'transactional-id', 'subject', 'cluster']
 
-/** Prints the records of a page. `query`: of its address; `bootstrap`: of the broker. */
+/** The command that prints the records of a page. `query` is the query of the page's URL. */
 export function consumeCommand(topic: string, query: URLSearchParams, bootstrap: string): string {
   const words: string[] = []
   const partition = query.get('partition') ?? ''
@@ -13,16 +13,16 @@ export function consumeCommand(topic: string, query: URLSearchParams, bootstrap:
   const find = query.get('find') ?? ''
   if (kind === 'live') words.push('-o end --follow')
   else if (kind === 'offset') words.push('-o', quoted(value))
-  else if (kind === 'time') words.push('-t', quoted(instant(Number(value) || 0)))
-  // A search looks at everything.
+  else if (kind === 'time') words.push('-t', quoted(formatIsoTime(Number(value) || 0)))
+  // A search reads the whole topic.
   else if (kind !== 'oldest' && find === '') words.push('-o -100')
   words.push('--keys --headers --print-offsets')
   const command = commandLine(subcommand('consume', [topic], words), bootstrap)
   return find === '' ? command : `${command} | grep -F -- ${quoted(find)}`
 }
 
-/** Writes the same record; null: no command can. */
-export function produceCommand({ topic, key, value, headers }: Produced, bootstrap: string): string | null {
+/** The command that produces the same record; null if the CLI cannot express its headers. */
+export function produceCommand({ topic, key, value, headers }: ProduceBody, bootstrap: string): string | null {
   if (headers.some(header => header.value === null || header.name.includes('='))) return null
   const input = value === null ? 'echo' : `printf %s ${quoted(value)}`
   const words = [value === null ? "--null ''" : '--raw']
@@ -32,22 +32,22 @@ export function produceCommand({ topic, key, value, headers }: Produced, bootstr
 }
 
 /** `words`: the command without the program's name. */
-export function commandLine(words: string, bootstrap: string): string {
+function commandLine(words: string, bootstrap: string): string {
   return `${program(bootstrap)} ${words}`
 }
 
-/** Tests whether the ACLs allow an operation. `asked`: the query of the page's address. Null: no such resource type. */
-export function aclTestCommand(asked: URLSearchParams, bootstrap: string): string | null {
-  const [who = '', operation = '', type = '', name = '', host = ''] = ['who', 'do', 'on', 'name', 'from'].map(
-    each => asked.get(each) ?? ''
+/** The `acl test` command for the query of the page's URL; null if the resource type is unknown. */
+export function aclTestCommand(parameters: URLSearchParams, bootstrap: string): string | null {
+  const [principal = '', operation = '', type = '', name = '', host = ''] = ['who', 'do', 'on', 'name', 'from'].map(
+    each => parameters.get(each) ?? ''
   )
-  // The address may come from a link, which must not choose an option such as --bootstrap.
+  // The URL may come from an untrusted link, which must not inject an option such as --bootstrap.
   if (!RESOURCE_TYPES.includes(type)) return null
   const options = [
     ...(type === 'cluster' ? ['--cluster'] : option(`--${type}`, name)),
     ...option('--host', host || null)
   ]
-  return commandLine(subcommand('acl test', [who, operation], options), bootstrap)
+  return commandLine(subcommand('acl test', [principal, operation], options), bootstrap)
 }
 
 /** The CLI's default bootstrap addresses. */

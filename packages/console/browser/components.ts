@@ -1,18 +1,16 @@
 // The components that all pages use: loading and error notices, labeled values, copyable commands and list filters.
-
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import { type Refused, token, useToken } from './broker.ts'
-import { whole } from './format.ts'
+import { type ResponseError, token, useToken } from './broker.ts'
+import { formatInteger } from './format.ts'
 import { html } from './html.ts'
-import { amend } from './route.ts'
+import { updateQuery } from './route.ts'
 
 /** What a page shows until it has data. */
-export function Pending({ problem }: { readonly problem: Refused | null }): VNode {
-  return problem === null ? html`<p class="soft">Loading…</p>` : html`<${Refusal} problem=${problem} />`
+export function Pending({ problem }: { readonly problem: ResponseError | null }): VNode {
+  return problem === null ? html`<p class="soft">Loading…</p>` : html`<${ErrorNotice} problem=${problem} />`
 }
 
-/** 'broker 2', 'brokers 2, 4'. */
 function brokerList(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
 }
@@ -24,7 +22,7 @@ export function MissingBrokers({ ids }: { readonly ids: readonly number[] }): VN
   </p>`
 }
 
-export function Refusal({ problem }: { readonly problem: Refused | null }): VNode | null {
+export function ErrorNotice({ problem }: { readonly problem: ResponseError | null }): VNode | null {
   if (problem === null) return null
   if (problem.status !== 401) return html`<p class="panel refusal" role="alert">${problem.message}</p>`
   return html`<${TokenForm} />`
@@ -83,13 +81,17 @@ export function Command({ text, label = 'Equivalent command:' }: CommandProps): 
 }
 
 export function Filter({ label, find }: { readonly label: string; readonly find: string }): VNode {
-  const onInput = (event: Event): void => amend({ find: (event.currentTarget as HTMLInputElement).value })
+  const onInput = (event: Event): void => updateQuery({ find: (event.currentTarget as HTMLInputElement).value })
   return html`<input type="search" class="filter" aria-label=${label} placeholder=${label} value=${find} onInput=${onInput} />`
 }
 
 /** Reports the rows that a list omits. */
-export function Shown({ shown, found, total }: Readonly<Record<'shown' | 'found' | 'total', number>>): VNode | null {
+export function MatchCount({
+  shown,
+  found,
+  total
+}: Readonly<Record<'shown' | 'found' | 'total', number>>): VNode | null {
   if (shown === total) return null
-  const rest = shown < found ? ` Showing the first ${whole(shown)}: narrow the search to see the others.` : ''
-  return html`<p class="soft">${whole(found)} of ${whole(total)} match.${rest}</p>`
+  const rest = shown < found ? ` Showing the first ${formatInteger(shown)}: narrow the search to see the others.` : ''
+  return html`<p class="soft">${formatInteger(found)} of ${formatInteger(total)} match.${rest}</p>`
 }

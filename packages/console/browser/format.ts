@@ -1,21 +1,21 @@
-// Formats numbers, sizes and times. Pure.
-const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
+// Formats numbers, sizes and times.
+const INTEGER_FORMAT = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
 const TIME = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' })
 const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' })
 
-/** Beyond it there are no dates. Producers date their records, and some mean nanoseconds. */
+/** The largest value of a Date. Producers set record timestamps, and some send nanoseconds. */
 const DATE_MS_MAX = 8.64e15
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
 
-/** '1,234,567'. */
-export function whole(value: number): string {
-  return WHOLE.format(value)
+/** Formats an integer, such as '1,234,567'. */
+export function formatInteger(value: number): string {
+  return INTEGER_FORMAT.format(value)
 }
 
 /** Null is never shown as a number. */
-export function orUnknown(value: number | null, format: (value: number) => string = whole): string {
+export function orUnknown(value: number | null, format: (value: number) => string = formatInteger): string {
   return value === null ? 'unknown' : format(value)
 }
 
@@ -27,8 +27,8 @@ export function partialSum(
   return offline === 0 ? text : offline === partitions ? 'unknown' : `≥ ${text}`
 }
 
-/** '987', '1.23M'. */
-export function short(value: number): string {
+/** Formats a number compactly, such as '987' or '1.23M'. */
+export function formatCompact(value: number): string {
   return value < 10 && value % 1 !== 0 ? value.toFixed(1).replace('.0', '') : SHORT.format(value)
 }
 
@@ -37,7 +37,7 @@ export function bytes(value: number): string {
   return sized(value, 1024)
 }
 
-/** The same with a KB of 1000 bytes, as quotas are set. */
+/** Like `bytes`, with a KB of 1000 bytes, which is the unit of quotas. */
 export function decimalBytes(value: number): string {
   return sized(value, 1000)
 }
@@ -64,14 +64,14 @@ export function duration(ms: number): string {
 }
 
 /** Time of day, with the date unless it is today's. */
-export function moment(ms: number, nowMs: number): string {
-  if (!isDate(ms)) return instant(ms)
+export function formatTime(ms: number, nowMs: number): string {
+  if (!isDate(ms)) return formatIsoTime(ms)
   const time = TIME.format(ms)
   return DAY.format(ms) === DAY.format(nowMs) ? time : `${DAY.format(ms)}, ${time}`
 }
 
-/** '2026-12-24T08:15:00.000Z', or the number if it is no date. */
-export function instant(ms: number): string {
+/** Formats a timestamp as ISO 8601, or as a number if it is out of range. */
+export function formatIsoTime(ms: number): string {
   return isDate(ms) ? new Date(ms).toISOString() : `${ms} ms`
 }
 
@@ -79,15 +79,15 @@ function isDate(ms: number): boolean {
   return Math.abs(ms) <= DATE_MS_MAX
 }
 
-/** '1 topic', '3 topics'. */
+/** A count with its noun in singular or plural: '1 topic', '3 topics'. */
 export function counted(count: number, noun: string): string {
-  return `${whole(count)} ${noun}${count === 1 ? '' : 's'}`
+  return `${formatInteger(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
 const NO_LIMIT = '9223372036854775807'
 
-/** What the value of a setting means, by the unit that its name ends with; null where it says so itself. */
-export function meaningOf(name: string, value: string | null): string | null {
+/** A readable form of a config value, in the unit that ends its name; null if the raw value is readable. */
+export function readableConfigValue(name: string, value: string | null): string | null {
   if (value === NO_LIMIT) return 'no limit'
   const number = Number(value)
   if (value === null || !(number > 0)) return null

@@ -1,5 +1,4 @@
 // A time-series graph whose legend follows the pointer, and the buttons that select its time range.
-
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type uPlot from 'uplot'
@@ -9,7 +8,7 @@ import { theme } from './theme.ts'
 
 const HEIGHT = 150
 const DAY = 24 * 3600
-/** Seconds between two times on the axis. */
+/** The allowed intervals between ticks of the time axis, in seconds. */
 const TIME_STEPS = [10, 30, 60, 120, 300, 600, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600, DAY, 2 * DAY]
 const AXIS_FONT = '11px system-ui, sans-serif'
 
@@ -24,42 +23,42 @@ export interface GraphProps {
   readonly title: string
   readonly lines: readonly Line[]
   readonly format: (value: number) => string
-  /** Values that may lie between two lines of the grid. Default: round ones. */
+  /** The allowed intervals between grid lines. Default: round decimal numbers. */
   readonly steps?: readonly number[]
 }
 
 export function Graph({ title, lines, format, steps }: GraphProps): VNode {
-  const place = useRef<HTMLDivElement>(null)
+  const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
   const [at, setAt] = useState<number | null>(null)
   const data = dataOf(lines)
   const latest = useRef(data)
   latest.current = data
   useEffect(() => {
-    let isGone = false
+    let isUnmounted = false
     let remove = (): void => {}
     const draw = (Plot: typeof uPlot): void => {
-      const home = place.current
-      if (isGone || home === null) return
-      const options = optionsOf(lines, { format, steps, width: home.clientWidth, onPoint: setAt })
-      const created = new Plot(options, latest.current, home)
+      const element = container.current
+      if (isUnmounted || element === null) return
+      const options = optionsOf(lines, { format, steps, width: element.clientWidth, onPoint: setAt })
+      const created = new Plot(options, latest.current, element)
       plot.current = created
-      const resized = new ResizeObserver(() => created.setSize({ width: home.clientWidth, height: HEIGHT }))
-      resized.observe(home)
+      const resized = new ResizeObserver(() => created.setSize({ width: element.clientWidth, height: HEIGHT }))
+      resized.observe(element)
       remove = () => {
         resized.disconnect()
         created.destroy()
         plot.current = null
       }
     }
-    // It is larger than all pages together, and most pages have no graph.
+    // uPlot is loaded on demand: it is larger than all pages together, and most pages have no graph.
     void import('uplot').then(({ default: Plot }) => draw(Plot))
     return () => {
-      isGone = true
+      isUnmounted = true
       remove()
     }
   }, [theme.value, lines.length])
-  // Not with each move of the pointer.
+  // Update the plot only when the points change, not at every pointer movement.
   useEffect(
     () => plot.current?.setData(data),
     lines.map(({ points }) => points)
@@ -73,7 +72,7 @@ export function Graph({ title, lines, format, steps }: GraphProps): VNode {
   })
   return html`<figure class="graph">
     <figcaption>${legend}</figcaption>
-    <div ref=${place} role="img" aria-label=${title}></div>
+    <div ref=${container} role="img" aria-label=${title}></div>
   </figure>`
 }
 
@@ -83,14 +82,14 @@ function dataOf(lines: readonly Line[]): uPlot.AlignedData {
   return [times, ...lines.map(({ points }) => [...points.values])]
 }
 
-interface OptionsNeeded {
+interface PlotInputs {
   readonly format: GraphProps['format']
   readonly steps: readonly number[] | undefined
   readonly width: number
   readonly onPoint: (index: number | null) => void
 }
 
-function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: OptionsNeeded): uPlot.Options {
+function optionsOf(lines: readonly Line[], { format, steps, width, onPoint }: PlotInputs): uPlot.Options {
   const style = getComputedStyle(document.documentElement)
   const color = (name: string): string => style.getPropertyValue(name)
   const axis = { stroke: color('--soft'), font: AXIS_FONT, ticks: { show: false } }

@@ -1,4 +1,4 @@
-// Elements from templates. What is put into a template is text or an attribute, never markup.
+// The HTML template tag. An interpolated string becomes text or an attribute value, never markup.
 import htm from 'htm'
 import { type ComponentChildren, h, type VNode } from 'preact'
 

@@ -1,8 +1,7 @@
 // The console's entry point: the navigation bar and the router.
-
 import { render, type VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { absence } from './broker.ts'
+import { unavailableReason } from './broker.ts'
 import { TaskDialog } from './dialogs/dialog.ts'
 import { html } from './html.ts'
 import { AccessPage } from './pages/access.ts'
@@ -19,7 +18,7 @@ import { TopicsPage } from './pages/topics.ts'
 import { TransactionPage } from './pages/transaction.ts'
 import { TransactionsPage } from './pages/transactions.ts'
 import { openPalette, Palette } from './palette.ts'
-import { addressOf, type Route, route } from './route.ts'
+import { pageUrl, type Route, route } from './route.ts'
 import { switchTheme, theme } from './theme.ts'
 
 const AREAS = [
@@ -36,25 +35,25 @@ const AREAS = [
 function App(): VNode {
   const { parts } = route.value
   const area = parts[0] ?? ''
-  useArrival(parts[1] ?? AREAS.find(({ parts: its }) => its[0] === parts[0])?.name ?? '')
+  useNavigationFocus(parts[1] ?? AREAS.find(({ parts: segments }) => segments[0] === parts[0])?.name ?? '')
   return html`
     <a class="skip" href="#main" onClick=${skip}>Skip to content</a>
     <header class="bar">
       <a class="brand" href="#/"><img src="console/icon.svg" alt="" width="26" height="26" />StreamBus</a>
       <nav aria-label="Pages">
-        ${AREAS.map(({ name, parts: its }) => {
-          const isHere = (its[0] ?? '') === area
-          return html`<a href=${addressOf(...its)} aria-current=${isHere ? 'page' : undefined}>${name}</a>`
+        ${AREAS.map(({ name, parts: segments }) => {
+          const isHere = (segments[0] ?? '') === area
+          return html`<a href=${pageUrl(...segments)} aria-current=${isHere ? 'page' : undefined}>${name}</a>`
         })}
       </nav>
       <button class="search" type="button" onClick=${openPalette}>
         <span>Go to…</span><kbd>Ctrl K</kbd>
       </button>
-      <button class="icon" type="button" onClick=${switchTheme} aria-label=${`Switch to the ${other()} theme`}>
+      <button class="icon" type="button" onClick=${switchTheme} aria-label=${`Switch to the ${otherTheme()} theme`}>
         ${theme.value === 'dark' ? '☀' : '☾'}
       </button>
     </header>
-    ${absence.value === null ? null : html`<p class="offline" role="alert">${absence.value} Retrying…</p>`}
+    ${unavailableReason.value === null ? null : html`<p class="offline" role="alert">${unavailableReason.value} Retrying…</p>`}
     <main id="main" tabindex="-1">${pageOf(route.value)}</main>
     <${Palette} />
     <${TaskDialog} />
@@ -80,13 +79,13 @@ function pageOf({ parts: [area, name, tab = ''] }: Route): VNode {
 }
 
 /** Announces a navigation to screen readers. */
-function useArrival(name: string): void {
+function useNavigationFocus(name: string): void {
   const isFirst = useRef(true)
   useEffect(() => {
     document.title = name === '' || name === 'Home' ? 'StreamBus' : `${name} · StreamBus`
-    // On a phone some pages are beyond the edge.
+    // On a phone, the current navigation link may be scrolled out of view.
     document.querySelector('.bar [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' })
-    // What had the focus has gone with the last page.
+    // The focused element was removed with the previous page.
     if (!isFirst.current && document.activeElement === document.body) focusContent()
     isFirst.current = false
   }, [name])
@@ -96,15 +95,15 @@ function focusContent(): void {
   document.querySelector<HTMLElement>('#main')?.focus()
 }
 
-function other(): string {
+function otherTheme(): string {
   return theme.value === 'dark' ? 'light' : 'dark'
 }
 
-/** The address behind # is that of the page, so a plain link into the page would leave it. */
+/** The URL fragment selects the page, so a plain anchor link would navigate away. */
 function skip(event: Event): void {
   event.preventDefault()
   focusContent()
 }
 
-const place = document.querySelector('#app')
-if (place !== null) render(html`<${App} />`, place)
+const root = document.querySelector('#app')
+if (root !== null) render(html`<${App} />`, root)

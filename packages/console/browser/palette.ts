@@ -1,13 +1,12 @@
 // Ctrl-K: goes to any page, topic, group, transaction or schema by a part of its name.
-
 import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Names } from '../src/names.ts'
-import { ask } from './broker.ts'
+import { requestJson } from './broker.ts'
 import { MissingBrokers } from './components.ts'
 import { html } from './html.ts'
-import { addressOf, go } from './route.ts'
+import { navigate, pageUrl } from './route.ts'
 import { switchTheme } from './theme.ts'
 
 interface Entry {
@@ -23,15 +22,15 @@ export function openPalette(): void {
 }
 
 const PAGES: readonly Entry[] = [
-  { kind: 'page', name: 'Home', run: () => go('#/') },
-  { kind: 'page', name: 'Topics', run: () => go('#/topics') },
-  { kind: 'page', name: 'Topics by size', run: () => go('#/topics?sort=size') },
-  { kind: 'page', name: 'Groups', run: () => go('#/groups') },
-  { kind: 'page', name: 'Queues', run: () => go('#/queues') },
-  { kind: 'page', name: 'Transactions', run: () => go('#/transactions') },
-  { kind: 'page', name: 'Schemas', run: () => go('#/schemas') },
-  { kind: 'page', name: 'Cluster', run: () => go('#/cluster') },
-  { kind: 'page', name: 'Access: ACLs, users, quotas', run: () => go('#/access') },
+  { kind: 'page', name: 'Home', run: () => navigate('#/') },
+  { kind: 'page', name: 'Topics', run: () => navigate('#/topics') },
+  { kind: 'page', name: 'Topics by size', run: () => navigate('#/topics?sort=size') },
+  { kind: 'page', name: 'Groups', run: () => navigate('#/groups') },
+  { kind: 'page', name: 'Queues', run: () => navigate('#/queues') },
+  { kind: 'page', name: 'Transactions', run: () => navigate('#/transactions') },
+  { kind: 'page', name: 'Schemas', run: () => navigate('#/schemas') },
+  { kind: 'page', name: 'Cluster', run: () => navigate('#/cluster') },
+  { kind: 'page', name: 'Access: ACLs, users, quotas', run: () => navigate('#/access') },
   { kind: 'action', name: 'Switch between light and dark', run: switchTheme }
 ]
 
@@ -48,8 +47,8 @@ export function Palette(): VNode | null {
 function Dialog(): VNode {
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
-  const { entries, isSure, missingBrokers } = useEntries(text)
-  // The entry, not its place: what is found later may come before it. Null: the first, whichever that will be.
+  const { entries, isFinal, missingBrokers } = useEntries(text)
+  // The selected entry's id, because later results can shift its index. Null selects the first entry.
   const [chosen, setChosen] = useState<string | null>(null)
   const [isEntered, setEntered] = useState(false)
   const index = Math.max(
@@ -77,10 +76,10 @@ function Dialog(): VNode {
     setChosen(null)
     setEntered(false)
   }
-  // Before the next key: what is typed at once belongs into the dialog.
+  // A layout effect opens the dialog before the next keystroke, so that no typed text is lost.
   useLayoutEffect(() => dialog.current?.showModal(), [])
-  // Who types fast has pressed Enter before the broker has answered, and means what it will answer.
-  const isSettled = isEntered && (isSure || chosen !== null)
+  // If Enter is pressed before the search response arrives, wait for the response and open its first result.
+  const isSettled = isEntered && (isFinal || chosen !== null)
   useLayoutEffect(() => {
     if (!isSettled) return
     setEntered(false)
@@ -107,7 +106,7 @@ function Dialog(): VNode {
       })}
     </ul>
     <${MissingBrokers} ids=${missingBrokers} />
-    ${entries.length === 0 && isSure ? html`<p class="soft">No matches.</p>` : null}
+    ${entries.length === 0 && isFinal ? html`<p class="soft">No matches.</p>` : null}
   </dialog>`
 }
 
@@ -117,8 +116,8 @@ function idOf({ kind, name }: Entry): string {
 
 interface Entries {
   readonly entries: readonly Entry[]
-  /** False while the broker may still name something that comes first. */
-  readonly isSure: boolean
+  /** False while a pending search response may still change the first entry. */
+  readonly isFinal: boolean
   readonly missingBrokers: readonly number[]
 }
 
@@ -132,14 +131,16 @@ function useEntries(text: string): Entries {
     const settle = (names?: Names): void => {
       if (!stop.signal.aborted) setFound(before => ({ of: text, names: names ?? before.names }))
     }
-    // What is typed after it replaces this question; a broker that is away leaves the pages, and what it has named.
-    void ask<Names>(`names?find=${encodeURIComponent(text)}`, { signal: stop.signal }).then(settle, () => settle())
+    // Further typing aborts this request. If the request fails, the previous results are kept.
+    void requestJson<Names>(`names?find=${encodeURIComponent(text)}`, { signal: stop.signal }).then(settle, () =>
+      settle()
+    )
     return () => stop.abort()
   }, [text])
   const isMatch = (name: string): boolean => name.toLowerCase().includes(text.toLowerCase())
-  // The answer may still be that to fewer letters.
+  // Filter again, because the response may belong to an earlier, shorter search text.
   const to = (kind: string, area: string, all: readonly string[]): Entry[] =>
-    all.filter(isMatch).map(name => ({ kind, name, run: () => go(addressOf(area, name)) }))
+    all.filter(isMatch).map(name => ({ kind, name, run: () => navigate(pageUrl(area, name)) }))
   const pages = PAGES.filter(({ name }) => isMatch(name))
   const { topics, groups, queues, transactions, subjects, missingBrokers } = found.names
   const entries = [
@@ -150,5 +151,5 @@ function useEntries(text: string): Entries {
     ...to('transaction', 'transactions', transactions),
     ...to('schema', 'schemas', subjects)
   ]
-  return { entries, missingBrokers, isSure: found.of === text || pages.length > 0 }
+  return { entries, missingBrokers, isFinal: found.of === text || pages.length > 0 }
 }

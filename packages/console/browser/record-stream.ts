@@ -1,12 +1,11 @@
 // Follows the streamed response of a browse, search or live tail.
-
 import { useEffect, useState } from 'preact/hooks'
-import type { Line, PartitionProblem, ShownRecord } from '../src/records/record-json.ts'
-import { noteAbsence, Refused, refusedBy, request, token } from './broker.ts'
+import type { Line, PartitionProblem, RecordJson } from '../src/records/record-json.ts'
+import { ResponseError, reportUnavailable, request, requestErrorOf, token } from './broker.ts'
 
 export interface Stream {
   /** In display order. */
-  readonly records: readonly ShownRecord[]
+  readonly records: readonly RecordJson[]
   readonly done: number
   readonly total: number
   /** Records that a live tail has skipped. */
@@ -16,7 +15,7 @@ export interface Stream {
   readonly rest: string | null
   readonly unavailable: readonly PartitionProblem[]
   readonly undecodable: readonly PartitionProblem[]
-  readonly problem: Refused | null
+  readonly problem: ResponseError | null
 }
 
 /** A live tail drops its oldest records beyond this. */
@@ -87,7 +86,7 @@ async function follow(
     try {
       let hasLine = false
       for await (const line of linesOf<Line>(await requestRecords({ ...scan, from }, stopped))) {
-        if ('problem' in line) throw new Refused(409, line.problem)
+        if ('problem' in line) throw new ResponseError(409, line.problem)
         hasLine = true
         from = line.cursor
         update(before => withLine(before, line, scan.isLive))
@@ -95,9 +94,9 @@ async function follow(
       if (!hasLine) throw new Error('the response is empty')
     } catch (error) {
       if (stopped.aborted) return
-      if (error instanceof Refused || !scan.isLive)
-        return update(before => ({ ...before, isRunning: false, problem: refusedBy(error) }))
-      noteAbsence(error)
+      if (error instanceof ResponseError || !scan.isLive)
+        return update(before => ({ ...before, isRunning: false, problem: requestErrorOf(error) }))
+      reportUnavailable(error)
       await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
   } while (scan.isLive && !stopped.aborted)

@@ -1,6 +1,6 @@
 // Runs a redrive as a series of short requests, and keeps its cursor in the browser so that it survives a reload.
-import type { RecordPlace, RedriveBody, RedriveLine, Redriven } from '../src/records/record-json.ts'
-import { Refused, refusedBy, request } from './broker.ts'
+import type { RecordPosition, RedriveBody, RedriveLine, RedriveProgress } from '../src/records/record-json.ts'
+import { ResponseError, request, requestErrorOf } from './broker.ts'
 import { linesOf } from './record-stream.ts'
 
 /** Stop takes effect between two requests, so that the count is exact. */
@@ -17,10 +17,10 @@ export interface Run {
   readonly isStarted: boolean
   /** Records that the last dry run found still to be sent. */
   readonly remaining: number
-  readonly progress: Redriven | null
+  readonly progress: RedriveProgress | null
   /** The connection ended during a write request, so more records may have been written than `progress` has. */
   readonly isInterrupted: boolean
-  readonly problem: Refused | null
+  readonly problem: ResponseError | null
 }
 
 export interface RunControl {
@@ -74,13 +74,13 @@ export async function countRecords(begun: Run, { signal, isStopping, show }: Run
     }
     show({ ...run, phase: 'counted' })
   } catch (error) {
-    show({ ...run, phase: 'stopped', problem: refusedBy(error) })
+    show({ ...run, phase: 'stopped', problem: requestErrorOf(error) })
   }
 }
 
 export async function sendRecords(
   begun: Run,
-  { rate, skip }: { readonly rate: string; readonly skip: RecordPlace | null },
+  { rate, skip }: { readonly rate: string; readonly skip: RecordPosition | null },
   { signal, isStopping, show }: RunControl
 ): Promise<void> {
   const { parameters } = begun
@@ -103,14 +103,18 @@ export async function sendRecords(
     forgetRun(topic)
     show({ ...run, phase: 'done' })
   } catch (error) {
-    show({ ...run, phase: 'stopped', isInterrupted: !(error instanceof Refused), problem: refusedBy(error) })
+    show({ ...run, phase: 'stopped', isInterrupted: !(error instanceof ResponseError), problem: requestErrorOf(error) })
   }
 }
 
-async function* progressOf(parameters: string, body: RedriveBody, signal: AbortSignal): AsyncGenerator<Redriven, void> {
+async function* progressOf(
+  parameters: string,
+  body: RedriveBody,
+  signal: AbortSignal
+): AsyncGenerator<RedriveProgress, void> {
   let hasLine = false
   for await (const line of linesOf<RedriveLine>(await request(`redrive?${parameters}`, { signal, body }))) {
-    if ('problem' in line) throw new Refused(409, line.problem)
+    if ('problem' in line) throw new ResponseError(409, line.problem)
     hasLine = true
     yield line
   }

@@ -1,40 +1,40 @@
-// The address of a page: what stands behind the # in the browser's line, so that every page has a link.
+// Routes by URL fragment, so that every page has a link.
 import { signal } from '@preact/signals'
 
 export interface Route {
-  /** 'topics', 'orders' of `#/topics/orders?partition=1`. */
+  /** The path segments: ['topics', 'orders'] for `#/topics/orders?partition=1`. */
   readonly parts: readonly string[]
   readonly query: URLSearchParams
 }
 
 export const route = signal(parse(location.hash))
 
-/** The page that is left stays in the browser's history. */
-export function go(address: string): void {
+/** Navigates to a page and adds an entry to the browser's history. */
+export function navigate(address: string): void {
   location.hash = address
 }
 
-/** The same page with other parameters; those that are empty are left out. */
-export function amend(changes: Readonly<Record<string, string>>): void {
+/** Updates the query of the current URL without a history entry. An empty value removes a parameter. */
+export function updateQuery(changes: Readonly<Record<string, string>>): void {
   const query = new URLSearchParams(route.value.query)
   for (const [name, value] of Object.entries(changes)) {
     if (value === '') query.delete(name)
     else query.set(name, value)
   }
   const text = query.toString()
-  const address = `${addressOf(...route.value.parts)}${text === '' ? '' : `?${text}`}`
+  const address = `${pageUrl(...route.value.parts)}${text === '' ? '' : `?${text}`}`
   history.replaceState(null, '', address)
   route.value = parse(address)
 }
 
-export function addressOf(...parts: readonly string[]): string {
+export function pageUrl(...parts: readonly string[]): string {
   return `#/${parts.map(encodeURIComponent).join('/')}`
 }
 
-/** The page that shows one record, and what came after it. */
-export function recordAddress(topic: string, partition: number, offset: number): string {
+/** The URL of the records page that starts at this record, with its details open. */
+export function recordUrl(topic: string, partition: number, offset: number): string {
   const open = `${partition}@${offset}`
-  return `${addressOf('topics', topic)}?${new URLSearchParams({ partition: `${partition}`, from: `offset:${offset}`, open })}`
+  return `${pageUrl('topics', topic)}?${new URLSearchParams({ partition: `${partition}`, from: `offset:${offset}`, open })}`
 }
 
 function parse(hash: string): Route {

@@ -1,18 +1,18 @@
-// Two texts side by side: lines that both have stand next to each other.
+// Computes a side-by-side diff of two texts.
 export interface Row {
   /** Null: the other text has a line here that this one lacks. */
   readonly old: string | null
   readonly fresh: string | null
 }
 
-/** Of pairs of lines that are compared; longer texts stand side by side as they are. */
+/** The maximum number of line pairs to compare. Longer texts are shown without alignment. */
 const PAIRS_MAX = 4_000_000
 
 export function sideBySide(old: readonly string[], fresh: readonly string[]): Row[] {
   const rows: Row[] = []
   let [left, right] = [0, 0]
   for (const [inOld, inFresh] of [...sharedLines(old, fresh), [old.length, fresh.length] as const]) {
-    // What lies between two shared lines was changed, has gone or is new.
+    // The lines between two common lines were changed, deleted or added.
     while (left < inOld || right < inFresh) {
       rows.push({
         old: left < inOld ? (old[left++] ?? '') : null,
@@ -24,7 +24,7 @@ export function sideBySide(old: readonly string[], fresh: readonly string[]): Ro
   return rows
 }
 
-/** The longest common subsequence, as places in both. */
+/** The longest common subsequence, as pairs of line indexes. */
 function sharedLines(old: readonly string[], fresh: readonly string[]): (readonly [inOld: number, inFresh: number])[] {
   if (old.length * fresh.length > PAIRS_MAX) return []
   const width = fresh.length + 1

@@ -1,5 +1,4 @@
-// A small line without axes, for a row of a table.
-
+// A sparkline: a small graph without axes, for a table row.
 import type { VNode } from 'preact'
 import type { Points } from '../src/ring.ts'
 import { duration } from './format.ts'
@@ -9,32 +8,32 @@ const WIDTH = 160
 const HEIGHT = 32
 const ALMOST_A_DAY_MS = 23.5 * 3_600_000
 
-/** The time that the lines beside each other show. */
+/** The time range that the sparklines of a table share. */
 export interface Span {
   readonly fromMs: number
   readonly toMs: number
-  /** 'last 3 min'. */
+  /** The label of the range, such as 'last 3 min'. */
   readonly text: string
 }
 
-/** From the first value of all: a broker that has just started knows nothing of the day before. */
+/** The range starts at the earliest sample, because a recently started broker has less than a day of history. */
 export function spanOf(lines: readonly Points[]): Span {
-  const times = lines.flatMap(({ times: its }) => [its[0] ?? [], its.at(-1) ?? []].flat())
+  const times = lines.flatMap(({ times: lineTimes }) => [lineTimes[0] ?? [], lineTimes.at(-1) ?? []].flat())
   const [fromMs, toMs] = [Math.min(...times), Math.max(...times)]
   const spanMs = toMs - fromMs
-  // Not a number while there are no lines.
+  // `spanMs` is not finite if there are no samples.
   const isDay = !(spanMs < ALMOST_A_DAY_MS)
   return { fromMs, toMs, text: `last ${isDay ? '24 hours' : spanMs < 90_000 ? 'minute' : duration(spanMs)}` }
 }
 
-export interface SparkProps {
+export interface SparklineProps {
   readonly points: Points
   readonly span: Span
-  /** Says in words what the line shows. */
+  /** A text alternative for the graph. */
   readonly title: string
 }
 
-export function Spark({ points, span, title }: SparkProps): VNode {
+export function Sparkline({ points, span, title }: SparklineProps): VNode {
   const { line, area } = pathsOf(points, span)
   return html`<svg class="spark" viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" role="img">
     <title>${title}</title>

@@ -1,25 +1,25 @@
-// Light or dark: as the system has it, until somebody chooses.
+// Selects the light or dark theme. It follows the system until the user chooses one.
 import { signal } from '@preact/signals'
 
-const CHOICE = 'streambus-theme'
+const STORAGE_KEY = 'streambus-theme'
 const system = matchMedia('(prefers-color-scheme: dark)')
 
 export const theme = signal<'light' | 'dark'>(chosen())
 
 export function switchTheme(): void {
-  localStorage.setItem(CHOICE, theme.value === 'dark' ? 'light' : 'dark')
-  adopt()
+  localStorage.setItem(STORAGE_KEY, theme.value === 'dark' ? 'light' : 'dark')
+  applyTheme()
 }
 
 function chosen(): 'light' | 'dark' {
-  const choice = localStorage.getItem(CHOICE)
+  const choice = localStorage.getItem(STORAGE_KEY)
   return choice === 'light' || choice === 'dark' ? choice : system.matches ? 'dark' : 'light'
 }
 
-function adopt(): void {
+function applyTheme(): void {
   theme.value = chosen()
   document.documentElement.dataset['theme'] = theme.value
 }
 
-system.addEventListener('change', adopt)
-adopt()
+system.addEventListener('change', applyTheme)
+applyTheme()

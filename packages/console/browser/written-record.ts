@@ -1,5 +1,5 @@
-// Converts between a record and the texts of the produce form. Pure.
-import type { Produced, ShownRecord } from '../src/records/record-json.ts'
+// Converts between a record and the texts of the produce form.
+import type { ProduceBody, RecordJson } from '../src/records/record-json.ts'
 
 export interface RecordTexts {
   readonly key: string
@@ -8,20 +8,22 @@ export interface RecordTexts {
   readonly headers: string
 }
 
-type Parts = Pick<ShownRecord, 'key' | 'value' | 'headers'>
+type Parts = Pick<RecordJson, 'key' | 'value' | 'headers'>
 
-/** As a browser's form fields hold them: without \r, and the key on one line. */
+/** The record's fields as a browser form stores them: without \r, and with the key on one line. */
 export function textsOf({ key, value, headers }: Parts): RecordTexts {
-  const lines = headers.map(({ name, value: its }) => `${name}: ${unix(its?.text ?? '').replaceAll('\n', '\n ')}`)
+  const lines = headers.map(
+    ({ name, value: field }) => `${name}: ${withLfEndings(field?.text ?? '').replaceAll('\n', '\n ')}`
+  )
   return {
     key: (key?.text ?? '').replaceAll(/[\r\n]/g, ''),
-    value: unix(value?.text ?? ''),
-    headers: unix(lines.join('\n'))
+    value: withLfEndings(value?.text ?? ''),
+    headers: withLfEndings(lines.join('\n'))
   }
 }
 
 /** `edited`: null for a new record. Unchanged fields keep their bytes, even those that a form cannot show. */
-export function producedOf(typed: RecordTexts, edited: Parts | null): Pick<Produced, 'key' | 'value' | 'headers'> {
+export function producedOf(typed: RecordTexts, edited: Parts | null): Pick<ProduceBody, 'key' | 'value' | 'headers'> {
   // An empty key field means a null key.
   const fresh = { key: typed.key || null, value: typed.value, headers: headersOf(typed.headers) }
   if (edited === null) return fresh
@@ -32,12 +34,12 @@ export function producedOf(typed: RecordTexts, edited: Parts | null): Pick<Produ
     value: typed.value === shown.value ? (value?.text ?? null) : fresh.value,
     headers:
       typed.headers === shown.headers
-        ? headers.map(({ name, value: its }) => ({ name, value: its?.text ?? null }))
+        ? headers.map(({ name, value: field }) => ({ name, value: field?.text ?? null }))
         : fresh.headers
   }
 }
 
-function headersOf(text: string): Produced['headers'] {
+function headersOf(text: string): ProduceBody['headers'] {
   return text
     .split(/\n(?! )/)
     .filter(each => each.trim() !== '')
@@ -47,13 +49,13 @@ function headersOf(text: string): Produced['headers'] {
     })
 }
 
-function unix(text: string): string {
+function withLfEndings(text: string): string {
   return text.replaceAll(/\r\n?/g, '\n')
 }
 
-const FAILED = /[._-](dlq|dlt|dead[._-]?letters?|retry|errors?|failed)$/i
+const DEAD_LETTER_SUFFIX = /[._-](dlq|dlt|dead[._-]?letters?|retry|errors?|failed)$/i
 
 /** The source topic of a dead letter topic, by its suffix; any other topic maps to itself. */
-export function homeTopicOf(topic: string): string {
-  return topic.replace(FAILED, '')
+export function sourceTopicOf(topic: string): string {
+  return topic.replace(DEAD_LETTER_SUFFIX, '')
 }

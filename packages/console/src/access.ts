@@ -1,11 +1,10 @@
 // The ACLs, SCRAM users and quotas for the Access page, and the authorizer's decision on a request. No secrets.
-
 import type { Acl, QuotaEntity } from '@streambus/admin/changes'
 import type { BrokerFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
 import { ROWS_MAX } from './groups.ts'
-import { type ConsoleAnswer, json, refused } from './http.ts'
-import { type ScanHost, turnsOf } from './time-slice.ts'
+import { type ConsoleAnswer, errorResponse, json } from './http.ts'
+import { type TimeSliceHost, timeSlicer } from './time-slice.ts'
 
 export interface AccessUser {
   readonly name: string
@@ -13,20 +12,20 @@ export interface AccessUser {
 }
 
 export interface AccessQuota {
-  /** `user alice, each client id`. */
+  /** A description of the quota entity, such as `user alice, default client id`. */
   readonly holder: string
   readonly entity: QuotaEntity
-  /** By Kafka's quota keys. */
+  /** The limits by quota key, such as `producer_byte_rate`. */
   readonly limits: Readonly<Record<string, number>>
 }
 
-/** In the words of `streambus acl test`. */
-export interface AccessQuestion {
+/** A request to authorize, with operation and resource type spelled as in `streambus acl test`. */
+export interface AccessTestRequest {
   readonly principal: string
   readonly operation: string
   readonly type: string
   readonly name: string
-  /** Empty: from an address that no ACL names. */
+  /** The client's IP address. Empty stands for an address that no ACL names. */
   readonly host: string
 }
 
@@ -48,11 +47,11 @@ export interface AccessFacts {
   users(): Iterable<AccessUser>
   quotas(): Iterable<AccessQuota>
   /** Null: there is no authorizer, or no such operation or type. */
-  decide(question: AccessQuestion): Verdict | null
+  decide(request: AccessTestRequest): Verdict | null
 }
 
-/** The first rows of those that match. */
-export interface Part<Row> {
+/** The first rows that match a search, with the counts of matching and of all rows. */
+export interface SearchResult<Row> {
   readonly rows: readonly Row[]
   readonly found: number
   readonly total: number
@@ -61,14 +60,14 @@ export interface Part<Row> {
 }
 
 export interface AccessPage extends Pick<AccessFacts, 'isOn' | 'superUsers' | 'allowsUnruled' | 'operations'> {
-  /** For commands. */
+  /** The broker's address, for the equivalent CLI commands. */
   readonly bootstrap: string
-  readonly rules: Part<Acl>
-  readonly users: Part<AccessUser>
-  readonly quotas: Part<AccessQuota>
+  readonly rules: SearchResult<Acl>
+  readonly users: SearchResult<AccessUser>
+  readonly quotas: SearchResult<AccessQuota>
 }
 
-export interface AccessSources extends ScanHost {
+export interface AccessSources extends TimeSliceHost {
   readonly facts: BrokerFacts
   /** Null while the broker starts or stops. */
   readonly access: () => AccessFacts | null
@@ -77,11 +76,11 @@ export interface AccessSources extends ScanHost {
 }
 
 const ROUTE = '/console/api/access'
-const NOT_NOW = 'The broker is starting or shutting down.'
+const NOT_RUNNING = 'The broker is starting or shutting down.'
 
 export async function accessPage(sources: AccessSources, find: string): Promise<ConsoleAnswer> {
   const access = sources.access()
-  if (access === null) return refused(ROUTE, 503, NOT_NOW)
+  if (access === null) return errorResponse(ROUTE, 503, NOT_RUNNING)
   const { isOn, superUsers, allowsUnruled, operations } = access
   const problem = sources.quotasRefusal?.() ?? null
   const page: AccessPage = {
@@ -90,50 +89,52 @@ export async function accessPage(sources: AccessSources, find: string): Promise<
     allowsUnruled,
     operations,
     bootstrap: bootstrapOf(sources.facts),
-    rules: await partOf(sources, access.rules(), find, rule => [
+    rules: await searchRows(sources, access.rules(), find, rule => [
       rule.resourceType,
       rule.resourceName,
       rule.patternType,
       rule.principal,
       rule.operation
     ]),
-    users: await partOf(sources, access.users(), find, ({ name }) => [name]),
+    users: await searchRows(sources, access.users(), find, ({ name }) => [name]),
     quotas:
       problem !== null
         ? { rows: [], found: 0, total: 0, problem }
-        : await partOf(sources, access.quotas(), find, ({ holder }) => [holder])
+        : await searchRows(sources, access.quotas(), find, ({ holder }) => [holder])
   }
   return json(ROUTE, page)
 }
 
 export function accessVerdict({ access }: AccessSources, query: URLSearchParams): ConsoleAnswer {
   const facts = access()
-  if (facts === null) return refused(ROUTE, 503, NOT_NOW)
+  if (facts === null) return errorResponse(ROUTE, 503, NOT_RUNNING)
   const [principal = '', operation = '', type = '', name = '', host = ''] = ['who', 'do', 'on', 'name', 'from'].map(
     each => query.get(each)?.trim()
   )
   if (principal === '' || (name === '' && type !== 'cluster'))
-    return refused(ROUTE, 400, 'Enter a principal and a resource name.')
+    return errorResponse(ROUTE, 400, 'Enter a principal and a resource name.')
   const verdict = facts.decide({ principal, operation, type, name, host })
   return verdict === null
-    ? refused(ROUTE, 400, 'The operation or resource type is unknown, or there is no authorizer.')
+    ? errorResponse(ROUTE, 400, 'The operation or resource type is unknown, or there is no authorizer.')
     : json(ROUTE, verdict)
 }
 
-/** `textsOf`: what is searched, and the order. There may be very many, so only the first are kept while it looks. */
-async function partOf<Row>(
-  host: ScanHost,
+/**
+ * `textsOf` returns the fields to search and sort by. Only the first rows are kept during the scan, to bound memory.
+ */
+async function searchRows<Row>(
+  host: TimeSliceHost,
   all: Iterable<Row>,
   find: string,
   textsOf: (row: Row) => readonly string[]
-): Promise<Part<Row>> {
-  const rest = turnsOf(host)
+): Promise<SearchResult<Row>> {
+  const yieldIfDue = timeSlicer(host)
   const wanted = find.toLowerCase()
   let kept: { readonly row: Row; readonly order: string }[] = []
   const first = (): typeof kept => kept.sort((a, b) => (a.order < b.order ? -1 : 1)).slice(0, ROWS_MAX)
   let [found, total] = [0, 0]
   for (const row of all) {
-    await rest()
+    await yieldIfDue()
     total++
     const texts = textsOf(row)
     if (!texts.some(text => text.toLowerCase().includes(wanted))) continue

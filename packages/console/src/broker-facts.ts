@@ -11,7 +11,7 @@ export interface DirectoryFacts {
   readonly path: string
   readonly usedBytes: number
   readonly space: { readonly availableBytes: number; readonly totalBytes: number } | null
-  /** Why it cannot be used, why producers are refused there, and what else the operator should look at. */
+  /** `error`: why the directory is offline. `refusal`: why it rejects writes. `warning`: any other problem. */
   readonly error: string | null
   readonly refusal: string | null
   readonly warning: string | null
@@ -29,7 +29,7 @@ export interface ListenerFacts {
 
 export interface ClusterFacts {
   readonly clusterId: string
-  /** −1: none is known. */
+  /** The active controller's id; −1 if unknown. */
   readonly controllerId: number
   readonly brokers: readonly {
     readonly id: number
@@ -49,7 +49,7 @@ export interface QuorumFacts {
   readonly voters: number
   /** Voters with recent contact, this broker included. */
   readonly votersReachable: number
-  /** −1: there is none. */
+  /** The index of the last metadata log entry; −1 if the log is empty. */
   readonly lastIndex: number
   readonly appliedIndex: number
   readonly entries: number
@@ -66,14 +66,14 @@ export interface ReplicaFacts {
 
 export interface TransactionFacts {
   readonly transactionalId: string
-  /** Kafka's name. */
+  /** Kafka's transaction state, such as Ongoing. */
   readonly state: string
   readonly producerId: number
   readonly producerEpoch: number
   readonly timeoutMs: number
   /** Partition indexes by topic. */
   readonly partitions: ReadonlyMap<string, ReadonlySet<number>>
-  /** Wall time. */
+  /** The transaction's start, in epoch milliseconds. */
   readonly startedMs: number
   readonly updatedMs: number
 }
@@ -91,20 +91,19 @@ export interface HangingFacts {
 
 export interface PartitionFacts {
   readonly index: number
-  /** −1: none. */
+  /** The leader's broker id; −1 if there is no leader. */
   readonly leader: number
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
-  /** Null when this broker has no log of it that can be used. */
+  /** This broker's replica; null if it has no usable log of the partition. */
   readonly local: {
     readonly logStartOffset: number
     readonly highWatermark: number
-    /** Readers of committed records stop here. */
     readonly lastStableOffset: number
     readonly sizeBytes: number
-    /** Wall time; 0: nothing was appended since the start. */
+    /** The last append in epoch milliseconds; 0 if there was none since the broker started. */
     readonly lastAppendMs: number
-    /** Only if the partition is tiered. */
+    /** Present only if the partition uses tiered storage. */
     readonly remote?: RemoteLogFacts
   } | null
 }
@@ -117,13 +116,13 @@ export interface TopicFacts {
   readonly partitions: readonly PartitionFacts[]
 }
 
-/** One setting of a topic, as it is in force. */
+/** The effective value of one topic config. */
 export interface SettingFacts {
   readonly name: string
-  /** Null: there is none. */
+  /** Null if the config has no value. */
   readonly value: string | null
   readonly documentation: string | null
-  /** Every place that gives it a value, the one in force first. */
+  /** The config's synonyms as in DescribeConfigs, in order of precedence. */
   readonly synonyms: readonly { readonly name: string; readonly value: string | null }[]
 }
 
@@ -131,7 +130,7 @@ export interface SettingFacts {
 export interface BrokerFacts {
   readonly brokerId: number
   readonly version: string
-  /** The commit of Git that runs; '' where it is not known. */
+  /** The Git commit of this build; '' if unknown. */
   readonly revision: string
   readonly environment: string
   readonly startedWallMs: number
@@ -146,15 +145,15 @@ export interface BrokerFacts {
   logDirectories(): readonly DirectoryFacts[]
   groups(): Promise<readonly GroupFacts[]>
   group(groupId: string): Promise<GroupDetails | null>
-  /** Sorted. */
+  /** The names of all topics, sorted. */
   topicNames(): readonly string[]
   topic(name: string): TopicFacts | null
-  /** The ids that are coordinated here. */
+  /** The transactional ids that this broker coordinates. */
   transactions(): Iterable<TransactionFacts>
   hangingTransactions(): readonly HangingFacts[]
 }
 
-/** What has been counted since the start. */
+/** The traffic counters since the broker started, and its current connection count. */
 export interface Totals {
   readonly recordsIn: number
   readonly recordsOut: number
@@ -171,7 +170,7 @@ export interface UploadLagFacts {
 export interface RemoteLogFacts {
   readonly sizeBytes: number
   readonly localStartOffset: number
-  /** Null: unknown. */
+  /** A null value means unknown. */
   readonly uploadLag: UploadLagFacts | null
 }
 
@@ -182,12 +181,12 @@ export interface RemoteBrokerFacts {
   readonly problem: string | null
   readonly uploadLag: UploadLagFacts | null
   readonly cacheBytes: number
-  /** Since the broker started. */
+  /** The object store requests since the broker started. */
   readonly requests: readonly { readonly operation: string; readonly count: number; readonly failed: number }[]
 }
 
 export interface RemoteFacts {
-  /** Null: unknown, or hidden by the ACLs. */
+  /** The object store's URL; null if it is unknown or the ACLs hide it. */
   readonly url: string | null
   readonly sizeBytes: number
   readonly segments: number
@@ -197,7 +196,7 @@ export interface RemoteFacts {
   readonly backup: {
     /** 0: the continuous backup is off. Null: unknown. */
     readonly intervalMs: number | null
-    /** Null: there is no cut. */
+    /** The age of the continuous backup's latest restore point; null if there is none. */
     readonly ageMs: number | null
     readonly isOverdue: boolean
   }

@@ -1,5 +1,4 @@
-// What the console reads of the whole cluster, and the same for a host that only describes one broker.
-
+// The console's interface to cluster-wide data, and its default implementation for a single broker.
 import type { GroupDetails, GroupFacts } from '@streambus/admin/lag'
 import type {
   BrokerFacts,
@@ -18,7 +17,7 @@ export interface Completeness {
   readonly missingBrokers: readonly number[]
 }
 
-export interface Gathered<T> extends Completeness {
+export interface ClusterResult<T> extends Completeness {
   readonly value: T
 }
 
@@ -53,17 +52,17 @@ export interface BrokerReportFacts {
 }
 
 export interface ClusterSource {
-  groups(): Promise<Gathered<readonly GroupFacts[]>>
-  /** Null with missing brokers: the coordinator is unavailable. */
-  group(groupId: string): Promise<Gathered<GroupDetails | null>>
-  groupDetails(groupId: string): Promise<Gathered<Omit<GroupDetails, 'lag'> | null>>
-  topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopicFacts[]>>
+  groups(): Promise<ClusterResult<readonly GroupFacts[]>>
+  /** A null value together with missing brokers means that the coordinator is unavailable. */
+  group(groupId: string): Promise<ClusterResult<GroupDetails | null>>
+  groupDetails(groupId: string): Promise<ClusterResult<Omit<GroupDetails, 'lag'> | null>>
+  topics(names: readonly string[]): Promise<ClusterResult<readonly ClusterTopicFacts[]>>
   transactions(): Promise<
-    Gathered<{ readonly all: readonly TransactionFacts[]; readonly hanging: readonly HangingFacts[] }>
+    ClusterResult<{ readonly all: readonly TransactionFacts[]; readonly hanging: readonly HangingFacts[] }>
   >
-  brokers(options: { readonly withChecks: boolean }): Promise<Gathered<readonly BrokerReportFacts[]>>
-  /** Null, and the default: there is no object store. */
-  remoteStorage?(): Promise<Gathered<RemoteFacts | null>>
+  brokers(options: { readonly withChecks: boolean }): Promise<ClusterResult<readonly BrokerReportFacts[]>>
+  /** A null value, or a missing method, means that there is no object store. */
+  remoteStorage?(): Promise<ClusterResult<RemoteFacts | null>>
 }
 
 /** The broker that has the requested item did not respond, so it is unknown whether the item exists. */
@@ -77,8 +76,8 @@ export class BrokersMissing extends Error {
   }
 }
 
-/** Null: it does not exist. Throws BrokersMissing. */
-export function existing<T>({ value, missingBrokers }: Gathered<T | null>): T | null {
+/** Returns the value, or null if the item does not exist. Throws BrokersMissing if that is unknown. */
+export function existing<T>({ value, missingBrokers }: ClusterResult<T | null>): T | null {
   if (value === null && missingBrokers.length > 0) throw new BrokersMissing(missingBrokers)
   return value
 }
@@ -97,8 +96,8 @@ export interface BrokerSources {
   readonly checks: () => Promise<readonly CheckFacts[]>
 }
 
-export function clusterOfOne({ facts, totals, checks }: BrokerSources): ClusterSource {
-  const complete = <T>(value: T): Gathered<T> => ({ value, missingBrokers: [] })
+export function singleBrokerSource({ facts, totals, checks }: BrokerSources): ClusterSource {
+  const complete = <T>(value: T): ClusterResult<T> => ({ value, missingBrokers: [] })
   const withLogs = (topic: TopicFacts): ClusterTopicFacts => ({
     ...topic,
     partitions: topic.partitions.map(partition => ({ ...partition, log: partition.local }))

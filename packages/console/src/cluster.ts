@@ -82,14 +82,14 @@ export function replicasOf(reports: readonly ReplicaFacts[]): ReplicaFacts {
   return { led: sum('led'), underReplicated: sum('underReplicated'), underMinIsr: sum('underMinIsr') }
 }
 
-/** Where clients find this broker. */
+/** This broker's advertised `host:port`. */
 export function bootstrapOf(facts: BrokerFacts): string {
   const broker = brokersOf(facts).find(({ id }) => id === facts.brokerId)
   if (broker === undefined) return ''
   return `${broker.host.includes(':') ? `[${broker.host}]` : broker.host}:${broker.port}`
 }
 
-/** A broker that takes any free port has none in the metadata. */
+/** A broker on an ephemeral port has port 0 in the metadata, so the bound port is used instead. */
 function brokersOf(facts: BrokerFacts): ClusterFacts['brokers'] {
   const port = facts.listeners()[0]?.port ?? 0
   return facts.cluster().brokers.map(each => ({ ...each, port: each.port || port }))

@@ -1,14 +1,20 @@
-// Everything below /console/ on the admin port: the files of the pages, and the data that the pages ask for.
+// Serves /console/ on the admin port: the static files and the JSON routes of the pages.
 import { type AccessSources, accessPage, accessVerdict } from './access.ts'
 import { Assets } from './assets.ts'
 import { type ChangeSources, changeHandlers } from './changes/routes.ts'
 import { clusterOf } from './cluster.ts'
-import { type BrokerSources, BrokersMissing, type ClusterSource, clusterOfOne, existing } from './cluster-source.ts'
+import {
+  type BrokerSources,
+  BrokersMissing,
+  type ClusterSource,
+  existing,
+  singleBrokerSource
+} from './cluster-source.ts'
 import { DeadLettersApi } from './dead-letters/dead-letters-api.ts'
 import { clusterGraphs, lagGraphs, rangeOf } from './graphs.ts'
 import { groupList, groupPage, ROWS_MAX } from './groups.ts'
 import { type HomeSources, homeOf } from './home.ts'
-import { type ConsoleAnswer, type ConsoleRequest, forTrusted, type Handler, json, refused } from './http.ts'
+import { type ConsoleAnswer, type ConsoleRequest, errorResponse, forTrusted, type Handler, json } from './http.ts'
 import { namesOf } from './names.ts'
 import { NO_QUEUES, queueList, queuePage } from './queues.ts'
 import { RecordsApi, type RecordsSources } from './records/records-api.ts'
@@ -17,8 +23,8 @@ import { TOPIC_ORDERS, type TopicSources, Topics } from './topics.ts'
 import { transactionList, transactionPage } from './transactions.ts'
 
 /**
- * Nothing but our own files runs, and nothing is loaded from elsewhere: markup that somebody wrote into a record stays
- * without effect, even if a page should ever insert it.
+ * The Content-Security-Policy allows only the console's own files, so markup in a record has no effect even if a page
+ * inserts it by mistake.
  */
 const POLICY = [
   "default-src 'none'",
@@ -57,7 +63,7 @@ export class ConsoleApi {
   readonly #clusterRefusal: () => string | null
 
   constructor(given: ConsoleSources) {
-    const sources = { ...given, cluster: given.cluster ?? clusterOfOne(given), queues: given.queues ?? NO_QUEUES }
+    const sources = { ...given, cluster: given.cluster ?? singleBrokerSource(given), queues: given.queues ?? NO_QUEUES }
     const { facts, cluster, history, wallMs } = sources
     this.#status = () => facts.status()
     this.#clusterRefusal = sources.clusterRefusal ?? (() => null)
@@ -65,36 +71,36 @@ export class ConsoleApi {
     const records = new RecordsApi(sources)
     const deadLetters = new DeadLettersApi(sources)
     this.#handlers = new Map([
-      shows('home', () => homeOf(sources)),
-      shows('graphs', query => clusterGraphs(history, rangeOf(query, wallMs()))),
-      shows('group-graphs', async query => {
+      getRoute('home', () => homeOf(sources)),
+      getRoute('graphs', query => clusterGraphs(history, rangeOf(query, wallMs()))),
+      getRoute('group-graphs', async query => {
         const id = query.get('id') ?? ''
         // Also null if the ACLs hide the group.
         return existing(await cluster.groupDetails(id)) && lagGraphs(history, id, rangeOf(query, wallMs()))
       }),
-      shows('groups', query => groupList(sources, query.get('find') ?? '')),
-      shows('group', query => groupPage(sources, query.get('id') ?? '')),
-      shows('queues', query => queueList(sources.queues, query.get('find') ?? '', ROWS_MAX)),
-      shows('queue', query => queuePage(sources.queues, query.get('id') ?? '')),
-      shows('topics', query => {
+      getRoute('groups', query => groupList(sources, query.get('find') ?? '')),
+      getRoute('group', query => groupPage(sources, query.get('id') ?? '')),
+      getRoute('queues', query => queueList(sources.queues, query.get('find') ?? '', ROWS_MAX)),
+      getRoute('queue', query => queuePage(sources.queues, query.get('id') ?? '')),
+      getRoute('topics', query => {
         const order = TOPIC_ORDERS.find(each => each === query.get('sort')) ?? 'name'
         return topics.list({ find: query.get('find') ?? '', order })
       }),
-      shows('topic', query => topics.page(query.get('name') ?? '')),
-      shows('names', async query => namesOf(sources, await sources.catalogue(), query.get('find') ?? '')),
-      shows('transactions', query => transactionList(cluster, query.get('find') ?? '', wallMs())),
-      shows('transaction', query => transactionPage(cluster, query.get('id') ?? '', wallMs())),
-      shows('subjects', async query =>
+      getRoute('topic', query => topics.page(query.get('name') ?? '')),
+      getRoute('names', async query => namesOf(sources, await sources.catalogue(), query.get('find') ?? '')),
+      getRoute('transactions', query => transactionList(cluster, query.get('find') ?? '', wallMs())),
+      getRoute('transaction', query => transactionPage(cluster, query.get('id') ?? '', wallMs())),
+      getRoute('subjects', async query =>
         subjectList(await sources.catalogue(), { find: query.get('find') ?? '', topic: query.get('topic') })
       ),
-      shows('subject', async query =>
+      getRoute('subject', async query =>
         subjectPage(await sources.catalogue(), query.get('name') ?? '', {
           old: Number(query.get('old') ?? Number.NaN),
           fresh: Number(query.get('fresh') ?? Number.NaN),
           hasTopic: name => facts.topic(name) !== null
         })
       ),
-      shows('cluster', () => clusterOf(facts, cluster, wallMs())),
+      getRoute('cluster', () => clusterOf(facts, cluster, wallMs())),
       ['GET access', forTrusted(({ query }) => accessPage(sources, query.get('find') ?? ''))],
       ['GET verdict', forTrusted(({ query }) => accessVerdict(sources, query))],
       ['GET records', forTrusted(request => records.search(request))],
@@ -115,27 +121,27 @@ export class ConsoleApi {
     const { path, acceptEncoding } = request
     // The page's URLs are relative to the root.
     if (path === `${FILES}index.html`)
-      return { ...refused(FILES, 302, 'The console is at /.'), headers: { Location: '../' } }
+      return { ...errorResponse(FILES, 302, 'The console is at /.'), headers: { Location: '../' } }
     if (!path.startsWith(DATA)) return this.#file(path.slice(FILES.length), acceptEncoding)
-    // Half of a broker would look like one that has lost its topics.
+    // A broker that is starting or stopping would appear to have lost its topics.
     const status = this.#status()
-    if (status !== 'running') return refused(DATA, 503, `The broker is ${status}.`)
+    if (status !== 'running') return errorResponse(DATA, 503, `The broker is ${status}.`)
     const forbidden = CLUSTER_DATA.has(path.slice(DATA.length)) ? this.#clusterRefusal() : null
-    if (forbidden !== null) return refused(DATA, 403, forbidden)
+    if (forbidden !== null) return errorResponse(DATA, 403, forbidden)
     const handler = this.#handlers.get(`${request.method} ${path.slice(DATA.length)}`)
-    if (handler === undefined) return refused(DATA, 404, 'The console has no such route.')
+    if (handler === undefined) return errorResponse(DATA, 404, 'The console has no such route.')
     try {
       return await handler(request)
     } catch (error) {
       if (error instanceof BrokersMissing || error instanceof RegistryUnreadable)
-        return refused(path, 503, error.message)
+        return errorResponse(path, 503, error.message)
       throw error
     }
   }
 
   async #file(name: string, acceptEncoding = ''): Promise<ConsoleAnswer> {
     const asset = await this.#assets.find(name)
-    if (asset === null) return refused(FILES, 404, 'The console has no such file.')
+    if (asset === null) return errorResponse(FILES, 404, 'The console has no such file.')
     const { contentType, plain, gzipped } = asset
     const isGzipped = /\bgzip\b/.test(acceptEncoding)
     const headers = { ...PAGE_HEADERS, Vary: 'Accept, Accept-Encoding' }
@@ -150,14 +156,14 @@ export class ConsoleApi {
   }
 }
 
-/** Names and numbers, which the admin port shows to everybody. */
-function shows(name: string, look: (query: URLSearchParams) => Promise<unknown>): [string, Handler] {
+/** Defines a GET route that needs no trust check, because it returns only names and statistics. */
+function getRoute(name: string, read: (query: URLSearchParams) => Promise<unknown>): [string, Handler] {
   const route = `${DATA}${name}`
   return [
     `GET ${name}`,
     async ({ query }) => {
-      const found = await look(query)
-      return found === null ? refused(route, 404, 'Not found. It may have been deleted.') : json(route, found)
+      const found = await read(query)
+      return found === null ? errorResponse(route, 404, 'Not found. It may have been deleted.') : json(route, found)
     }
   ]
 }

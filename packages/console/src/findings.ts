@@ -1,6 +1,5 @@
-// Derives the cluster's current problems, each with a next step. Pure.
-
-import { agoText, type GroupFacts, type LagReason } from '@streambus/admin/lag'
+// Derives the cluster's current problems, each with a next step.
+import { durationText, type GroupFacts, type LagReason } from '@streambus/admin/lag'
 import type { ClusterFacts, HangingFacts } from './broker-facts.ts'
 import { replicasOf } from './cluster.ts'
 import { type BrokerReportFacts, brokersText, type Completeness } from './cluster-source.ts'
@@ -12,9 +11,9 @@ export interface Finding {
   readonly title: string
   readonly text: string
   readonly next: string
-  /** A page of the console, such as '#/groups/billing'; null: none helps. */
+  /** The console page with details, such as '#/groups/billing'; null if there is none. */
   readonly page: string | null
-  /** The record that a group does not get past; null: it is not about one. */
+  /** The record at which a group is stuck; null if the finding concerns no record. */
   readonly record: LagReason['record']
 }
 
@@ -23,7 +22,7 @@ export interface ExplainedGroup {
   readonly reason: LagReason | null
 }
 
-export interface Situation extends Completeness {
+export interface ClusterSnapshot extends Completeness {
   readonly reports: readonly Pick<BrokerReportFacts, 'id' | 'checks' | 'led' | 'underReplicated' | 'underMinIsr'>[]
   readonly brokers: ClusterFacts['brokers']
   /** Partitions without a leader. */
@@ -39,7 +38,7 @@ export interface Situation extends Completeness {
 }
 
 /** A group that is merely slow becomes a finding at this lag. */
-const FAR_SECONDS = 60
+const HIGH_LAG_SECONDS = 60
 /** Below this headroom, retention is about to delete unread records. */
 export const HEADROOM_SECONDS = 3600
 const FULL_WARNING_MS = 24 * 3_600_000
@@ -66,25 +65,25 @@ const CHECKS: Readonly<Record<string, { readonly title: string; readonly next: s
   memory: { title: 'Memory is low', next: 'Give the process more memory, or spread the load.' }
 }
 
-/** Errors first. */
-export function findingsOf(situation: Situation): readonly Finding[] {
-  const { free, groups, hanging, offline, unknownGroups } = situation
-  const byNeed = groups.toSorted((a, b) => Number(standsStill(b)) - Number(standsStill(a)))
+/** All findings, with errors before warnings. */
+export function findingsOf(snapshot: ClusterSnapshot): readonly Finding[] {
+  const { free, groups, hanging, offline, unknownGroups } = snapshot
+  const stalledFirst = groups.toSorted((a, b) => Number(isStalled(b)) - Number(isStalled(a)))
   const found = [
-    ...ofOffline(offline),
-    ...ofChecks(situation),
-    ...ofBrokers(situation),
-    ...ofDisk(free),
-    ...ofHanging(hanging),
-    ...ofUnknownLag(unknownGroups),
-    ...byNeed.flatMap(ofGroup),
-    ...(situation.ofQueues ?? [])
+    ...offlineFindings(offline),
+    ...healthFindings(snapshot),
+    ...brokerFindings(snapshot),
+    ...diskFindings(free),
+    ...hangingFindings(hanging),
+    ...unknownLagFindings(unknownGroups),
+    ...stalledFirst.flatMap(groupFindings),
+    ...(snapshot.ofQueues ?? [])
   ]
   return found.toSorted((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'))
 }
 
 /** One finding for each failing check, however many brokers report it. */
-function ofChecks({ reports, brokers }: Situation): Finding[] {
+function healthFindings({ reports, brokers }: ClusterSnapshot): Finding[] {
   const failing = reports.flatMap(({ id, checks }) =>
     checks.flatMap(check => (check.state === 'ok' ? [] : { ...check, id }))
   )
@@ -107,7 +106,7 @@ function ofChecks({ reports, brokers }: Situation): Finding[] {
   )
 }
 
-function ofOffline(count: number): Finding[] {
+function offlineFindings(count: number): Finding[] {
   if (count === 0) return []
   return [
     {
@@ -121,9 +120,9 @@ function ofOffline(count: number): Finding[] {
   ]
 }
 
-function ofBrokers({ brokers, reports, missingBrokers }: Situation): Finding[] {
+function brokerFindings({ brokers, reports, missingBrokers }: ClusterSnapshot): Finding[] {
   const down = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id)
-  const silent = missingBrokers.filter(id => !down.includes(id))
+  const unresponsive = missingBrokers.filter(id => !down.includes(id))
   const { underReplicated, underMinIsr } = replicasOf(reports)
   const common = { page: '#/cluster', record: null }
   const findings: Finding[] = []
@@ -142,11 +141,11 @@ function ofBrokers({ brokers, reports, missingBrokers }: Situation): Finding[] {
           : 'Followers catch up unless a disk or the network is too slow.'
     })
   }
-  if (silent.length > 0) {
+  if (unresponsive.length > 0) {
     findings.push({
       ...common,
       severity: 'warning',
-      title: `${brokersText(silent)} did not respond`,
+      title: `${brokersText(unresponsive)} did not respond`,
       text: 'Groups, transactions, traffic and problems may be missing from this page.',
       next: 'This is normal during a restart or an upgrade. Otherwise check the broker’s log and the network.'
     })
@@ -154,7 +153,7 @@ function ofBrokers({ brokers, reports, missingBrokers }: Situation): Finding[] {
   return findings
 }
 
-function ofUnknownLag(groupIds: readonly string[]): Finding[] {
+function unknownLagFindings(groupIds: readonly string[]): Finding[] {
   const [first] = groupIds
   if (first === undefined) return []
   return [
@@ -173,7 +172,9 @@ function partitionsAre(count: number): string {
   return count === 1 ? '1 partition is' : `${count.toLocaleString('en')} partitions are`
 }
 
-/** How long until the fullest disk is full, as the last hour went; null: it does not fill up, or that is not known. */
+/**
+ * Extrapolates the time until the fullest disk is full. Null if free space is not shrinking, or samples are too few.
+ */
 export function fullInMs({ times, values }: Points): number | null {
   const known = times.flatMap((timeMs, index) => {
     const free = values[index]
@@ -186,13 +187,13 @@ export function fullInMs({ times, values }: Points): number | null {
   return perMs <= 0 ? null : last.free / perMs
 }
 
-function ofDisk(free: Points): Finding[] {
+function diskFindings(free: Points): Finding[] {
   const leftMs = fullInMs(free)
   if (leftMs === null || leftMs > FULL_WARNING_MS) return []
   return [
     {
       severity: leftMs < FULL_ERROR_MS ? 'error' : 'warning',
-      title: `A disk will be full in about ${agoText(leftMs)}`,
+      title: `A disk will be full in about ${durationText(leftMs)}`,
       text: 'The forecast uses the last hour. A broker with a full disk rejects producers.',
       next: 'Find the largest topic and shorten its retention, or add space.',
       page: '#/topics?sort=size',
@@ -201,7 +202,7 @@ function ofDisk(free: Points): Finding[] {
   ]
 }
 
-function ofHanging(hanging: readonly HangingFacts[]): Finding[] {
+function hangingFindings(hanging: readonly HangingFacts[]): Finding[] {
   const first = hanging[0]
   if (first === undefined) return []
   const count = hanging.length === 1 ? 'A transaction is hanging' : `${hanging.length} transactions are hanging`
@@ -218,11 +219,11 @@ function ofHanging(hanging: readonly HangingFacts[]): Finding[] {
 }
 
 /** The group will not recover by itself. A group without consumers is left out: it may be restarting. */
-function standsStill({ reason }: ExplainedGroup): boolean {
+function isStalled({ reason }: ExplainedGroup): boolean {
   return reason !== null && ['restarting', 'stuck', 'silent', 'neglected'].includes(reason.kind)
 }
 
-function ofGroup({ facts, reason }: ExplainedGroup): Finding[] {
+function groupFindings({ facts, reason }: ExplainedGroup): Finding[] {
   const { groupId } = facts.group
   const page = `#/groups/${encodeURIComponent(groupId)}`
   const lost = facts.partitions.reduce((sum, each) => sum + (each.lostRecords ?? 0), 0)
@@ -247,7 +248,7 @@ function ofGroup({ facts, reason }: ExplainedGroup): Finding[] {
     return [
       {
         severity: 'error',
-        title: `${groupId} loses records in about ${agoText(headroom * 1000)}`,
+        title: `${groupId} loses records in about ${durationText(headroom * 1000)}`,
         text: `${reason.text} Retention will then delete unread records.`,
         next: `${reason.next} Raise retention.ms of the topic to gain time.`.trim(),
         page,
@@ -255,10 +256,10 @@ function ofGroup({ facts, reason }: ExplainedGroup): Finding[] {
       }
     ]
   }
-  const stands = standsStill({ facts, reason })
-  const isFar = (facts.lagSeconds ?? 0) >= FAR_SECONDS && !['catching-up', 'rewound'].includes(reason.kind)
-  if (!stands && !isFar) return []
-  const behind = facts.lagSeconds === null ? '' : `, ${agoText(facts.lagSeconds * 1000)} behind`
+  const stalled = isStalled({ facts, reason })
+  const hasHighLag = (facts.lagSeconds ?? 0) >= HIGH_LAG_SECONDS && !['catching-up', 'rewound'].includes(reason.kind)
+  if (!stalled && !hasHighLag) return []
+  const behind = facts.lagSeconds === null ? '' : `, ${durationText(facts.lagSeconds * 1000)} behind`
   return [
     {
       severity: 'warning',
@@ -266,7 +267,7 @@ function ofGroup({ facts, reason }: ExplainedGroup): Finding[] {
       text: reason.text,
       next: reason.next,
       page: reason.kind === 'waiting' ? '#/transactions' : page,
-      record: stands || reason.kind === 'stopped' ? reason.record : null
+      record: stalled || reason.kind === 'stopped' ? reason.record : null
     }
   ]
 }

@@ -1,11 +1,10 @@
 // The list of consumer groups, and one of them with its members, partitions and timeline.
-
 import type { GroupDetails, GroupEvent, GroupFacts } from '@streambus/admin/lag'
 import { type ClusterSource, type Completeness, existing } from './cluster-source.ts'
 import type { History } from './history.ts'
-import { explain, furthest, type GroupLine, lineOf } from './home.ts'
+import { explain, type GroupRow, groupRowOf, mostLagging } from './home.ts'
 
-/** Rows of a list; a search finds the others. */
+/** The maximum number of rows in a list. A search finds the others. */
 export const ROWS_MAX = 200
 /** Explaining a group's lag costs an RPC to its coordinator. */
 const EXPLAINED_MAX = 50
@@ -17,13 +16,13 @@ export interface GroupSources {
 }
 
 export interface GroupList extends Completeness {
-  readonly groups: readonly GroupLine[]
-  /** With and without the search. */
+  readonly groups: readonly GroupRow[]
+  /** `found` counts the rows that match the search, and `total` counts all rows. */
   readonly found: number
   readonly total: number
 }
 
-export interface GroupPage extends GroupLine, Completeness {
+export interface GroupPage extends GroupRow, Completeness {
   readonly type: string
   readonly protocol: string
   readonly trend: GroupFacts['trend']
@@ -42,11 +41,11 @@ export interface GroupPage extends GroupLine, Completeness {
     /** Null: unknown, because the partition's leader did not respond. */
     readonly lag: number | null
     readonly lagSeconds: number | null
-    /** Null: retention takes nothing before it is read, as things are. */
+    /** Seconds until retention may delete an unread record; null if unknown, or if it currently never will. */
     readonly headroomSeconds: number | null
     readonly lost: number | null
     readonly status: string | null
-    /** The client that reads it; null: none. */
+    /** The client id of the assigned consumer; null if the partition is unassigned. */
     readonly consumer: string | null
   }[]
   /** Assigned partitions without a commit, whose lag is therefore unknown. */
@@ -55,15 +54,15 @@ export interface GroupPage extends GroupLine, Completeness {
   readonly events: readonly GroupEvent[]
 }
 
-/** Those whose id contains `find`, the furthest behind first. */
+/** The groups whose id contains `find`, by descending lag. */
 export async function groupList({ cluster, history, wallMs }: GroupSources, find: string): Promise<GroupList> {
   const nowMs = wallMs()
   const { value: all, missingBrokers } = await cluster.groups()
   const wanted = find.toLowerCase()
   const found = all.filter(({ group }) => group.groupId.toLowerCase().includes(wanted))
-  const shown = furthest(found, ROWS_MAX)
+  const shown = mostLagging(found, ROWS_MAX)
   const explained = await Promise.all(shown.slice(0, EXPLAINED_MAX).map(group => explain(cluster, group, nowMs)))
-  const groups = shown.map((group, index) => lineOf(group, explained[index]?.reason ?? null, history, nowMs))
+  const groups = shown.map((group, index) => groupRowOf(group, explained[index]?.reason ?? null, history, nowMs))
   return { groups, found: found.length, total: all.length, missingBrokers }
 }
 
@@ -75,7 +74,7 @@ export async function groupPage({ cluster, history, wallMs }: GroupSources, id: 
   const { lag, description, events } = found
   const { reason } = await explain(cluster, lag, nowMs)
   return {
-    ...lineOf(lag, reason, history, nowMs),
+    ...groupRowOf(lag, reason, history, nowMs),
     missingBrokers: result.missingBrokers,
     type: description.type,
     protocol: description.protocol,
@@ -116,8 +115,10 @@ function offsetsOf({ lag, description: { members } }: GroupDetails): GroupPage['
 function uncommittedOf({ lag, description: { members } }: GroupDetails): GroupPage['uncommitted'] {
   const committed = new Set(lag.partitions.map(({ topic, partition }) => `${topic} ${partition}`))
   const owned = members.flatMap(member => [...(member.owned ?? [])])
-  return [...Map.groupBy(owned, ([topic]) => topic)].flatMap(([topic, its]) => {
-    const partitions = its.flatMap(([, indexes]) => indexes).filter(index => !committed.has(`${topic} ${index}`))
+  return [...Map.groupBy(owned, ([topic]) => topic)].flatMap(([topic, assignments]) => {
+    const partitions = assignments
+      .flatMap(([, indexes]) => indexes)
+      .filter(index => !committed.has(`${topic} ${index}`))
     return partitions.length === 0 ? [] : [{ topic, partitions: partitions.toSorted((a, b) => a - b) }]
   })
 }

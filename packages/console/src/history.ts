@@ -20,9 +20,9 @@ export type Sample = Readonly<Record<SeriesName, number>>
 
 export interface GroupSample {
   readonly groupId: string
-  /** Null: unknown. */
+  /** A null value means unknown. */
   readonly lagSeconds: number | null
-  /** In records. Null or missing: unknown. */
+  /** The lag in records; null or missing if unknown. */
   readonly lag?: number | null
 }
 
@@ -53,7 +53,7 @@ export const MEMORY_GROUPS_MAX = 100
 const GROUP_POINTS = DAY_MS / GROUPS_SAMPLE_MS
 
 export class History {
-  /** Null: nothing is stored. */
+  /** Null if no history is stored on disk. */
   archive: Archive | null = null
   readonly #series = new Map<SeriesName, Ring>()
   /** `rankedMs`: when the group was last among those with the most lag. */
@@ -79,12 +79,12 @@ export class History {
     for (const [groupId, { ring }] of this.#groups) ring.add(timeMs, lags.get(groupId) ?? Number.NaN)
   }
 
-  /** Before the first `add`. */
+  /** Loads stored samples. Must be called before the first `add`. */
   restore(stored: Readonly<Record<SeriesName, Points>>): void {
     for (const [name, ring] of this.#series) ring.addAll(stored[name])
   }
 
-  /** Before the first `addGroups`. */
+  /** Loads a group's stored samples. Must be called before the first `addGroups`. */
   restoreGroup(groupId: string, lagSeconds: Points): void {
     const ring = new Ring(GROUP_POINTS)
     ring.addAll(lagSeconds)

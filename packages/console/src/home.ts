@@ -1,15 +1,20 @@
 // The home page's data: the cluster's problems, its traffic, and the groups with the most lag.
-
-import { AT_REST, BEHIND_SECONDS, type GroupFacts, type LagReason, reasonOf } from '@streambus/admin/lag'
+import {
+  BEHIND_SECONDS,
+  explainLag,
+  type GroupFacts,
+  type LagReason,
+  NON_REBALANCING_STATES
+} from '@streambus/admin/lag'
 import type { BrokerFacts, Totals } from './broker-facts.ts'
 import { type BrokerReportFacts, type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
 import { type ExplainedGroup, type Finding, findingsOf, fullInMs } from './findings.ts'
 import { DAY_MS, type History } from './history.ts'
 import { NO_QUEUES, type QueueSource, queueFindings } from './queues.ts'
-import { ofRestarts } from './restarts.ts'
+import { crashLoopReason } from './restarts.ts'
 import type { Points } from './ring.ts'
 
-/** Groups on the page; the list of groups has all. */
+/** The number of groups on the home page. */
 const GROUPS_SHOWN = 20
 const GROUP_LINE_POINTS = 96
 const HOUR_MS = 3_600_000
@@ -20,20 +25,20 @@ export interface HomeSources {
   /** Default: there are no job queues. */
   readonly queues?: QueueSource
   readonly history: History
-  /** False: there are no numbers, by `metrics.enabled`. */
+  /** False if `metrics.enabled` is false. */
   readonly hasMetrics: () => boolean
   readonly wallMs: () => number
 }
 
-export interface GroupLine {
+export interface GroupRow {
   readonly id: string
   readonly state: string
   readonly members: number
-  /** Null: unknown. */
+  /** A null value means unknown. */
   readonly lag: number | null
   readonly lagSeconds: number | null
   readonly reason: LagReason | null
-  /** Seconds behind during the last day. */
+  /** The time lag in seconds over the last 24 hours. */
   readonly day: Points
 }
 
@@ -66,7 +71,7 @@ export interface Home extends Completeness {
   }[]
   readonly fullInMs: number | null
   readonly findings: readonly Finding[]
-  readonly groups: readonly GroupLine[]
+  readonly groups: readonly GroupRow[]
 }
 
 export async function homeOf(sources: HomeSources): Promise<Home> {
@@ -79,7 +84,7 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
     (sources.queues ?? NO_QUEUES).all()
   ])
   const [all, reports] = [groups.value, brokers.value]
-  const explained = await Promise.all(furthest(all).map(group => explain(cluster, group, nowMs)))
+  const explained = await Promise.all(mostLagging(all).map(group => explain(cluster, group, nowMs)))
   const free = history.points('diskFree', nowMs - HOUR_MS, nowMs, 60)
   const { topics, partitions } = facts.counts()
   const missingBrokers = missingIn(groups, brokers, transactions, queues)
@@ -114,7 +119,7 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
       hanging: transactions.value.hanging,
       ofQueues: queueFindings(queues.value)
     }),
-    groups: explained.map(({ facts: group, reason }) => lineOf(group, reason, history, nowMs))
+    groups: explained.map(({ facts: group, reason }) => groupRowOf(group, reason, history, nowMs))
   }
 }
 
@@ -131,13 +136,13 @@ function totalsOf(reports: readonly BrokerReportFacts[]): Totals {
 }
 
 export async function explain(cluster: ClusterSource, group: GroupFacts, nowMs: number): Promise<ExplainedGroup> {
-  const isCalm = group.lag === 0 && AT_REST.has(group.group.stateName)
-  const details = isCalm ? null : (await cluster.groupDetails(group.group.groupId)).value
-  const restarts = details && (await ofRestarts({ ...details, lag: group }, cluster, nowMs))
-  return { facts: group, reason: restarts ?? reasonOf(group, details?.description.members ?? [], nowMs) }
+  const isCaughtUp = group.lag === 0 && NON_REBALANCING_STATES.has(group.group.stateName)
+  const details = isCaughtUp ? null : (await cluster.groupDetails(group.group.groupId)).value
+  const restarts = details && (await crashLoopReason({ ...details, lag: group }, cluster, nowMs))
+  return { facts: group, reason: restarts ?? explainLag(group, details?.description.members ?? [], nowMs) }
 }
 
-export function lineOf(group: GroupFacts, reason: LagReason | null, history: History, nowMs: number): GroupLine {
+export function groupRowOf(group: GroupFacts, reason: LagReason | null, history: History, nowMs: number): GroupRow {
   const day = history.groupPoints(group.group.groupId, nowMs - DAY_MS, nowMs, GROUP_LINE_POINTS)
   return {
     id: group.group.groupId,
@@ -154,7 +159,7 @@ export function lineOf(group: GroupFacts, reason: LagReason | null, history: His
 }
 
 /** The groups with the most lag in seconds first, then in records. */
-export function furthest(groups: readonly GroupFacts[], count = GROUPS_SHOWN): readonly GroupFacts[] {
+export function mostLagging(groups: readonly GroupFacts[], count = GROUPS_SHOWN): readonly GroupFacts[] {
   const byName = (a: GroupFacts, b: GroupFacts): number => (a.group.groupId < b.group.groupId ? -1 : 1)
   return groups
     .map(group => ({ group, seconds: rankingSeconds(group), lag: group.lag ?? 0 }))

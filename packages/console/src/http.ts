@@ -1,24 +1,24 @@
 // The console's HTTP requests and responses, and what all routes share: body parsing, the trust check and auditing.
 
-/** Whether the caller may read records and change things; else why not. */
+/** `trusted` callers may read records and make changes. The other values give the reason why a caller may not. */
 export type Trust = 'trusted' | 'token-needed' | 'only-local'
 
 export type Caller = Readonly<Record<string, string>>
 
 export interface ConsoleRequest {
   readonly method: string
-  /** With its escapes, without the query. */
+  /** The percent-encoded path, without the query. */
   readonly path: string
   readonly query: URLSearchParams
   readonly acceptEncoding: string | undefined
-  /** Empty when there is none. */
+  /** Empty if the request has no body. */
   readonly body: string
   readonly trust: Trust
-  /** The address that it comes from. */
+  /** The client's IP address. */
   readonly client: string
-  /** Who has sent it, in the fields that logs have for that. */
+  /** The log fields that identify the caller. */
   readonly caller: Caller
-  /** Aborted when nobody waits for the answer any more. */
+  /** Aborted when the client no longer waits for the response. */
   readonly signal: AbortSignal
 }
 
@@ -28,10 +28,10 @@ export interface ConsoleAnswer {
   readonly text: string
   /** Sent instead of `text`. */
   readonly pieces?: readonly (string | Uint8Array)[]
-  /** Sent instead of `text`, as fast as the client takes it. */
+  /** A body that is streamed with backpressure, instead of `text`. */
   readonly stream?: AsyncIterable<Uint8Array | string>
   readonly headers?: Readonly<Record<string, string>>
-  /** Its pattern, for metrics. */
+  /** The route pattern, used as a metric label. */
   readonly route: string
 }
 
@@ -39,8 +39,8 @@ export function json(route: string, body: unknown, status = 200): ConsoleAnswer 
   return { status, contentType: 'application/json; charset=utf-8', text: JSON.stringify(body), route }
 }
 
-/** `message` is for the person at the browser. */
-export function refused(route: string, status: number, message: string): ConsoleAnswer {
+/** An error response whose `message` is shown to the user. */
+export function errorResponse(route: string, status: number, message: string): ConsoleAnswer {
   return json(route, { message }, status)
 }
 
@@ -52,20 +52,20 @@ export function forTrusted(handler: Handler): Handler {
   return request => {
     if (request.trust === 'trusted') return handler(request)
     if (request.trust === 'token-needed')
-      return refused(ROUTE, 401, 'This request requires an admin token, or the role operate or admin.')
-    const way = 'Set admin.tokens.file and restart the broker, or open the console on the broker’s host.'
-    return refused(ROUTE, 403, `Remote requests require an admin token, and none is configured. ${way}`)
+      return errorResponse(ROUTE, 401, 'This request requires an admin token, or the role operate or admin.')
+    const remedy = 'Set admin.tokens.file and restart the broker, or open the console on the broker’s host.'
+    return errorResponse(ROUTE, 403, `Remote requests require an admin token, and none is configured. ${remedy}`)
   }
 }
 
 export type ChangeDetails = Readonly<Record<string, string | number>>
 
-export interface Journal {
-  /** `what`: in a few words, such as 'record written'. */
+export interface ChangeAudit {
+  /** Audits a change. `what` is a short description, such as 'record written'. */
   readonly changed: (what: string, caller: Caller, details: ChangeDetails) => void
 }
 
-export function objectOf<T>(text: string): Partial<T> {
+export function parseJsonObject<T>(text: string): Partial<T> {
   try {
     return (JSON.parse(text) as Partial<T> | null) ?? {}
   } catch {
@@ -73,6 +73,6 @@ export function objectOf<T>(text: string): Partial<T> {
   }
 }
 
-export function isWhole(value: unknown): value is number {
+export function isNonNegativeInteger(value: unknown): value is number {
   return Number.isSafeInteger(value) && Number(value) >= 0
 }

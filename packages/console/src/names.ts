@@ -1,4 +1,4 @@
-// Finds whatever has a page by a part of its name, for the palette.
+// Searches the names of topics, groups, queues, transactions and subjects, for the command palette.
 import type { BrokerFacts } from './broker-facts.ts'
 import { type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
 import type { QueueSource } from './queues.ts'
@@ -11,11 +11,11 @@ export interface Names extends Completeness {
   readonly groups: readonly string[]
   readonly queues: readonly string[]
   readonly transactions: readonly string[]
-  /** Of the schema registry. */
+  /** Schema registry subjects. */
   readonly subjects: readonly string[]
 }
 
-/** Of each kind the best few: those that begin with `find`, then those that contain it. */
+/** The best matches of each resource type: names that begin with `find`, then names that contain it. */
 export async function namesOf(
   {
     facts,

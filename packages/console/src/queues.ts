@@ -1,7 +1,6 @@
 // The list of job queues (share groups), one queue's page, and the queues' problems for the home page.
-
-import { agoText } from '@streambus/admin/lag'
-import { type Completeness, existing, type Gathered } from './cluster-source.ts'
+import { durationText } from '@streambus/admin/lag'
+import { type ClusterResult, type Completeness, existing } from './cluster-source.ts'
 import { type Finding, HEADROOM_SECONDS } from './findings.ts'
 
 /** The threshold of the alert QueueJobsOld. */
@@ -16,7 +15,7 @@ export interface JobFacts {
   readonly jobs: Readonly<Record<JobState, number>> | null
   readonly backlog: number | null
   readonly knownBacklog: number
-  /** Since the partitions' leaders loaded the queue. */
+  /** Event counts since the partition leaders loaded the queue. */
   readonly totals: Readonly<Record<JobEvent, number>> | null
   readonly oldestAgeSeconds: number | null
   /** Infinity, which JSON turns into null: retention deletes no unfinished job. */
@@ -44,14 +43,14 @@ export interface QueueDetailFacts extends QueueFacts {
     /** The offset of the first unfinished job. */
     readonly startOffset: number | null
   })[]
-  /** Null: the ACLs hide them. */
+  /** The group's configs; null if the ACLs hide them. */
   readonly settings: readonly { readonly name: string; readonly value: string; readonly isOwn: boolean }[] | null
 }
 
 export interface QueueSource {
-  all(): Promise<Gathered<readonly QueueFacts[]>>
-  /** Null with missing brokers: the coordinator is unavailable. */
-  one(id: string): Promise<Gathered<QueueDetailFacts | null>>
+  all(): Promise<ClusterResult<readonly QueueFacts[]>>
+  /** A null value together with missing brokers means that the coordinator is unavailable. */
+  one(id: string): Promise<ClusterResult<QueueDetailFacts | null>>
 }
 
 export const NO_QUEUES: QueueSource = {
@@ -62,7 +61,7 @@ export const NO_QUEUES: QueueSource = {
 export interface QueueStatus {
   readonly tone: 'good' | 'calm' | 'warn' | 'bad'
   readonly label: string
-  /** What is wrong and what to do about it; null: nothing is. */
+  /** The problem and the recommended action; null if the queue is healthy. */
   readonly problem: { readonly text: string; readonly next: string } | null
 }
 
@@ -72,7 +71,7 @@ export interface QueueLine extends QueueFacts {
 
 export interface QueueList extends Completeness {
   readonly queues: readonly QueueLine[]
-  /** With and without the search. */
+  /** `found` counts the rows that match the search, and `total` counts all rows. */
   readonly found: number
   readonly total: number
 }
@@ -82,7 +81,7 @@ export interface QueuePage extends QueueDetailFacts, QueueLine, Completeness {
   readonly deadLetterTopic: string | null
 }
 
-/** Those whose id contains `find`, the largest backlog first. */
+/** The queues whose id contains `find`, by descending backlog. */
 export async function queueList(source: QueueSource, find: string, rowsMax: number): Promise<QueueList> {
   const { value: all, missingBrokers } = await source.all()
   const found = all.filter(({ id }) => id.toLowerCase().includes(find.toLowerCase()))
@@ -123,7 +122,7 @@ function rank({ backlog }: JobFacts): number {
 function statusOf(queue: QueueFacts): QueueStatus {
   const { jobs, backlog, workerCount, oldestAgeSeconds, headroomSeconds, hiddenPartitions = 0 } = queue
   if (headroomSeconds !== null && headroomSeconds < HEADROOM_SECONDS) {
-    const when = headroomSeconds < 1 ? 'at any moment' : `in ${agoText(headroomSeconds * 1000)}`
+    const when = headroomSeconds < 1 ? 'at any moment' : `in ${durationText(headroomSeconds * 1000)}`
     const text = `Retention may delete unfinished jobs ${when}.`
     return { tone: 'bad', label: 'retention at risk', problem: { text, next: 'Raise the retention of the topic.' } }
   }
@@ -141,7 +140,7 @@ function statusOf(queue: QueueFacts): QueueStatus {
     return { tone: isOld ? 'warn' : 'calm', label: 'no workers', problem }
   }
   if (isOld) {
-    const text = `The oldest job has been due for ${agoText((oldestAgeSeconds ?? 0) * 1000)}.`
+    const text = `The oldest job has been due for ${durationText((oldestAgeSeconds ?? 0) * 1000)}.`
     const next =
       jobs.deadLettersPending > 0
         ? 'Check that the dead-letter topic exists and is writable.'

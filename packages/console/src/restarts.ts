@@ -1,37 +1,36 @@
 // Detects a consumer in a crash loop, and the record that probably causes it.
-
-import { agoText, type GroupDetails, type LagReason } from '@streambus/admin/lag'
+import { durationText, type GroupDetails, type LagReason } from '@streambus/admin/lag'
 import type { ClusterSource } from './cluster-source.ts'
 
-const WATCHED_MS = 30 * 60_000
+const WINDOW_MS = 30 * 60_000
 /** Deployments do not replace every consumer this often. */
-const TIMES_MIN = 3
+const RESTARTS_MIN = 3
 /** The loop is over after this many times the usual interval between two failures. */
-const PATIENCE = 2
-const PATIENCE_MS_MIN = 60_000
+const QUIET_INTERVALS = 2
+const QUIET_MS_MIN = 60_000
 
 /** Null: the group's consumers are stable. */
-export async function ofRestarts(
+export async function crashLoopReason(
   details: GroupDetails,
   cluster: Pick<ClusterSource, 'topics'>,
   nowMs: number
 ): Promise<LagReason | null> {
-  const gone = details.events.filter(({ kind, timeMs }) => isGone(kind) && timeMs > nowMs - WATCHED_MS)
-  const [first, last] = [gone[0], gone.at(-1)]
-  const times = Math.floor(gone.length / Math.max(1, details.lag.memberCount))
-  if (first === undefined || last === undefined || times < TIMES_MIN) return null
-  const usualMs = (last.timeMs - first.timeMs) / (gone.length - 1)
-  if (nowMs - last.timeMs > Math.max(PATIENCE_MS_MIN, PATIENCE * usualMs)) return null
+  const departures = details.events.filter(({ kind, timeMs }) => isDeparture(kind) && timeMs > nowMs - WINDOW_MS)
+  const [first, last] = [departures[0], departures.at(-1)]
+  const times = Math.floor(departures.length / Math.max(1, details.lag.memberCount))
+  if (first === undefined || last === undefined || times < RESTARTS_MIN) return null
+  const usualMs = (last.timeMs - first.timeMs) / (departures.length - 1)
+  if (nowMs - last.timeMs > Math.max(QUIET_MS_MIN, QUIET_INTERVALS * usualMs)) return null
   return {
     kind: 'restarting',
     label: 'keeps failing',
-    text: `Its consumers left or timed out ${gone.length} times in the last ${agoText(nowMs - first.timeMs)}, and rejoined each time.`,
+    text: `Its consumers left or timed out ${departures.length} times in the last ${durationText(nowMs - first.timeMs)}, and rejoined each time.`,
     next: 'They probably fail on a record. Check the next unread record and their log.',
     record: await suspectOf(details, cluster)
   }
 }
 
-function isGone(kind: GroupDetails['events'][number]['kind']): boolean {
+function isDeparture(kind: GroupDetails['events'][number]['kind']): boolean {
   return kind === 'left' || kind === 'expired'
 }
 

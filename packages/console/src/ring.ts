@@ -1,14 +1,15 @@
-// Numbers at regular times, the newest of them in a memory that never grows.
-/** How several values become one point of a graph. */
+// A fixed-size ring buffer for a time series.
+
+/** The aggregation that downsamples several values to one point. */
 export type Combine = 'mean' | 'max'
 
-/** The times of a graph's points, in milliseconds since 1970, and the values at them; null: there was none. */
+/** A time series: times in epoch milliseconds, and their values. A null value is a gap. */
 export interface Points {
   readonly times: readonly number[]
   readonly values: readonly (number | null)[]
 }
 
-/** Takes one value at a time and keeps the last `capacity`. NaN stands for "not known then". */
+/** Keeps the last `capacity` samples. NaN marks an unknown value. */
 export class Ring {
   readonly #times: Float64Array
   readonly #values: Float32Array
@@ -45,9 +46,9 @@ export class Ring {
       const timeMs = this.#times[at] as number
       const value = this.#values[at] as number
       if (timeMs < fromMs || timeMs > toMs) continue
-      const its = Math.min(pointsMax - 1, Math.floor((timeMs - fromMs) / stepMs))
-      if (its !== slot) {
-        slot = its
+      const sampleSlot = Math.min(pointsMax - 1, Math.floor((timeMs - fromMs) / stepMs))
+      if (sampleSlot !== slot) {
+        slot = sampleSlot
         known = 0
         times.push(timeMs)
         values.push(null)

@@ -19,7 +19,7 @@ export interface SchemaFacts {
   readonly subjects: Iterable<string>
   /** Oldest first. */
   versions(subject: string): readonly SchemaVersionFacts[]
-  /** Which changes a new version may bring: Kafka people know the names. */
+  /** The subject's effective compatibility level, such as BACKWARD. */
   levelOf(subject: string): string
   referrers(version: SchemaVersionFacts): readonly SchemaVersionFacts[]
   compare(subject: string, versions: { readonly reader: number; readonly writer: number }): Promise<readonly string[]>
@@ -42,9 +42,9 @@ export interface SubjectList {
   readonly problem?: string | undefined
 }
 
-/** Of one subject; `old` is null when there is one version only. */
+/** The data of a subject's page. `old` is null if there is no earlier version to compare with. */
 export interface SubjectPage extends SubjectRow {
-  /** That is named so, if it is there. */
+  /** The topic that the subject is named after; null if there is no such topic. */
   readonly topic: string | null
   /** Newest first. */
   readonly numbers: readonly number[]
@@ -56,7 +56,7 @@ export interface SubjectPage extends SubjectRow {
   readonly usedBy: readonly Pick<SchemaVersionFacts, 'subject' | 'version'>[]
 }
 
-/** Those whose name contains `find`, by name; of a topic, if one is given. */
+/** The subjects of `topic`, or else those whose name contains `find`, sorted by name. */
 export function subjectList(
   facts: SchemaFacts | null,
   { find, topic }: { readonly find: string; readonly topic: string | null }
@@ -70,7 +70,7 @@ export function subjectList(
   return { subjects, found: found.length, total: all.length, problem: facts?.problem }
 }
 
-/** It is unknown whether a subject exists. */
+/** The schema registry cannot be read, so it is unknown whether a subject exists. */
 export class RegistryUnreadable extends Error {
   override readonly name = 'RegistryUnreadable'
 }
@@ -79,7 +79,7 @@ export class RegistryUnreadable extends Error {
 export async function subjectPage(
   facts: SchemaFacts | null,
   name: string,
-  { old: oldWanted, fresh: freshWanted, hasTopic }: Chosen
+  { old: oldWanted, fresh: freshWanted, hasTopic }: VersionSelection
 ): Promise<SubjectPage | null> {
   if (facts?.problem !== undefined)
     throw new RegistryUnreadable(`The schema registry cannot be read: ${facts.problem.replace(/\.$/, '')}.`)
@@ -109,14 +109,14 @@ export async function subjectPage(
   }
 }
 
-interface Chosen {
-  /** NaN: none is asked for. */
+interface VersionSelection {
+  /** The requested version numbers; NaN selects the default. */
   readonly old: number
   readonly fresh: number
   readonly hasTopic: (name: string) => boolean
 }
 
-/** As serializers name subjects. */
+/** The topic of a subject under the serializers' TopicNameStrategy. */
 function topicOf(subject: string): string | null {
   return /^(.+)-(?:key|value)$/.exec(subject)?.[1] ?? null
 }

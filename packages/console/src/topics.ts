@@ -1,5 +1,4 @@
-// The list of topics with what they hold, what arrives, and who reads them.
-
+// The data of the topic pages: size, produce rate, partitions, configs and consumer groups.
 import type { GroupFacts } from '@streambus/admin/lag'
 import type { BrokerFacts, RemoteLogFacts, SettingFacts } from './broker-facts.ts'
 import { bootstrapOf } from './cluster.ts'
@@ -11,11 +10,11 @@ import {
   missingIn
 } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
-import { type ScanHost, turnsOf } from './time-slice.ts'
+import { type TimeSliceHost, timeSlicer } from './time-slice.ts'
 
 export interface TopicReader {
   readonly id: string
-  /** Null: unknown. */
+  /** A null value means unknown. */
   readonly lag: number | null
   readonly lagSeconds: number | null
 }
@@ -26,9 +25,9 @@ export interface TopicRow {
   readonly partitions: number
   /** Partitions without a leader that responds. `size` and `records` leave them out. */
   readonly offline: number
-  /** The sum of the leaders' logs. */
+  /** The total size of the leaders' logs in bytes. */
   readonly size: number
-  /** Between the first and the last offset: compaction may have removed some. */
+  /** The number of offsets in the logs, which exceeds the record count after compaction. */
   readonly records: number
   /** Records and bytes per second since the last request; null at the first, and while a partition is offline. */
   readonly rate: number | null
@@ -38,7 +37,7 @@ export interface TopicRow {
 }
 
 export interface TopicPage extends TopicRow, Completeness {
-  /** Where clients find the broker: host:port. */
+  /** The broker's advertised `host:port`. */
   readonly bootstrap: string
   readonly logs: readonly {
     readonly partition: number
@@ -53,16 +52,16 @@ export interface TopicPage extends TopicRow, Completeness {
       readonly end: number
       readonly size: number
       readonly lastAppendMs: number
-      /** Only if the partition is tiered. */
+      /** Present only if the partition uses tiered storage. */
       readonly remote?: RemoteLogFacts
     } | null
   }[]
   readonly settings: readonly {
     readonly name: string
     readonly value: string | null
-    /** The topic has a value of its own. */
+    /** Whether the topic overrides the config. */
     readonly isOwn: boolean
-    /** What it would be, or is, without; under the name that gives it, which may count in another unit. */
+    /** The value without a topic override, and the broker config that supplies it, which may use another unit. */
     readonly inherited: { readonly name: string; readonly value: string | null } | null
     readonly text: string
   }[]
@@ -79,11 +78,11 @@ export interface TopicList extends Completeness {
 export const TOPIC_ORDERS = ['name', 'size', 'rate', 'records'] as const
 export type TopicOrder = (typeof TOPIC_ORDERS)[number]
 
-/** A rate over less time jumps. */
+/** The minimum interval for computing a rate. Shorter intervals are too noisy. */
 const RATE_SPAN_MS_MIN = 2_000
 
 /** The sums over a topic's partitions. */
-interface Extent {
+interface TopicTotals {
   readonly end: number
   readonly size: number
 }
@@ -93,11 +92,11 @@ const NO_RATES: Rates = { rate: null, growth: null }
 
 /** Each topic's growth between two requests. Costs nothing while no browser is open. */
 class TopicRates {
-  #extents: ReadonlyMap<string, Extent> = new Map()
+  #extents: ReadonlyMap<string, TopicTotals> = new Map()
   #atMs = Number.NEGATIVE_INFINITY
   #rates: ReadonlyMap<string, Rates> = new Map()
 
-  look(nowMs: number, extents: ReadonlyMap<string, Extent>): ReadonlyMap<string, Rates> {
+  update(nowMs: number, extents: ReadonlyMap<string, TopicTotals>): ReadonlyMap<string, Rates> {
     const spanMs = nowMs - this.#atMs
     if (spanMs < RATE_SPAN_MS_MIN) return this.#rates
     const before = this.#extents
@@ -116,17 +115,17 @@ class TopicRates {
   }
 }
 
-export interface TopicSources extends ScanHost {
+export interface TopicSources extends TimeSliceHost {
   readonly facts: BrokerFacts
   readonly cluster: ClusterSource
-  /** All settings of a topic with these of its own. */
+  /** The effective configs of a topic with the given overrides. */
   readonly topicSettings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
 }
 
 export class Topics {
   readonly #facts: BrokerFacts
   readonly #cluster: ClusterSource
-  readonly #host: ScanHost
+  readonly #host: TimeSliceHost
   readonly #settings: (own: ReadonlyMap<string, string>, topic: string) => readonly SettingFacts[]
   readonly #rates = new TopicRates()
 
@@ -140,21 +139,21 @@ export class Topics {
   async list({ find, order }: { readonly find: string; readonly order: TopicOrder }): Promise<TopicList> {
     const [groups, topics] = await Promise.all([this.#cluster.groups(), this.#cluster.topics(this.#facts.topicNames())])
     const [readers, all] = [readersOf(groups.value), topics.value]
-    const rest = turnsOf(this.#host)
+    const yieldIfDue = timeSlicer(this.#host)
     const online = all.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
-    const rates = this.#rates.look(
+    const rates = this.#rates.update(
       this.#host.monotonicMs(),
-      new Map(online.map(topic => [topic.name, extentOf(topic)]))
+      new Map(online.map(topic => [topic.name, totalsOf(topic)]))
     )
     const wanted = find.toLowerCase()
     const rows: TopicRow[] = []
     let size = 0
     for (const topic of all) {
       const { name } = topic
-      size += extentOf(topic).size
+      size += totalsOf(topic).size
       if (name.toLowerCase().includes(wanted))
         rows.push(rowOf(topic, rates.get(name) ?? NO_RATES, readers.get(name) ?? []))
-      await rest()
+      await yieldIfDue()
     }
     return {
       topics: rows.toSorted(by(order)).slice(0, ROWS_MAX),
@@ -218,7 +217,7 @@ function logOf(
   return { partition: index, leader, replicas, isr, isElsewhere: !replicas.includes(brokerId), log: shown }
 }
 
-function extentOf({ partitions }: ClusterTopicFacts): Extent {
+function totalsOf({ partitions }: ClusterTopicFacts): TopicTotals {
   const extent = { end: 0, size: 0 }
   for (const { log } of partitions) {
     extent.end += log?.highWatermark ?? 0
@@ -227,15 +226,15 @@ function extentOf({ partitions }: ClusterTopicFacts): Extent {
   return extent
 }
 
-/** By topic, the groups that have committed offsets of it, the furthest behind first. */
+/** The groups with committed offsets in each topic, by descending lag. */
 function readersOf(groups: readonly GroupFacts[]): Map<string, TopicReader[]> {
   const readers = new Map<string, TopicReader[]>()
   for (const { group, partitions } of groups) {
-    for (const [topic, its] of Map.groupBy(partitions, partition => partition.topic)) {
-      const seconds = its.map(({ lagSeconds }) => lagSeconds)
+    for (const [topic, lags] of Map.groupBy(partitions, partition => partition.topic)) {
+      const seconds = lags.map(({ lagSeconds }) => lagSeconds)
       const reader = {
         id: group.groupId,
-        lag: its.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0),
+        lag: lags.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0),
         lagSeconds: seconds.includes(null) ? null : Math.max(...seconds.map(Number))
       }
       const others = readers.get(topic)

@@ -1,10 +1,10 @@
 // The list of transactional ids and hanging transactions, and one transaction with its partitions.
 import type { HangingFacts, TransactionFacts } from './broker-facts.ts'
-import { type ClusterSource, type Completeness, existing, type Gathered, missingIn } from './cluster-source.ts'
+import { type ClusterResult, type ClusterSource, type Completeness, existing, missingIn } from './cluster-source.ts'
 import { ROWS_MAX } from './groups.ts'
-import { isWhole, objectOf } from './http.ts'
+import { isNonNegativeInteger, parseJsonObject } from './http.ts'
 
-/** What a person has seen of a transaction, so that no later one is aborted in its place. */
+/** Identifies the transaction that the user has seen, so that a later one is not aborted by mistake. */
 export type AbortTarget =
   | { readonly kind: 'known'; readonly id: string; readonly producerId: number; readonly producerEpoch: number }
   | ({ readonly kind: 'hanging' } & Omit<HangingFacts, 'lastTimestampMs'>)
@@ -12,17 +12,17 @@ export type AbortTarget =
 export interface TransactionRow {
   readonly id: string
   readonly state: string
-  /** How long it has been open; null: nothing is. */
+  /** The age of the open transaction; null if none is open. */
   readonly openMs: number | null
   readonly timeoutMs: number
-  /** Of its present transaction. */
+  /** The number of partitions in the current transaction. */
   readonly partitions: number
   /** Wall time of its last change. */
   readonly updatedMs: number
 }
 
 /** A partition, and how many of its records `read_committed` consumers wait for. */
-export interface WaitingPlace {
+export interface BlockedPartition {
   readonly topic: string
   readonly partition: number
   /** The last stable offset. Both are null while the partition's leader is missing. */
@@ -35,13 +35,13 @@ export interface TransactionList extends Completeness {
   readonly found: number
   readonly total: number
   readonly open: number
-  readonly hanging: readonly (HangingFacts & Pick<WaitingPlace, 'waiting'>)[]
+  readonly hanging: readonly (HangingFacts & Pick<BlockedPartition, 'waiting'>)[]
 }
 
 export interface TransactionPage extends TransactionRow, Completeness {
   readonly producerId: number
   readonly producerEpoch: number
-  readonly places: readonly WaitingPlace[]
+  readonly places: readonly BlockedPartition[]
 }
 
 const OPEN_STATES = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort'])
@@ -55,7 +55,7 @@ export async function transactionList(cluster: ClusterSource, find: string, nowM
   const found = all.filter(({ id }) => id.toLowerCase().includes(wanted))
   found.sort((a, b) => (b.openMs ?? -1) - (a.openMs ?? -1) || b.updatedMs - a.updatedMs || (a.id < b.id ? -1 : 1))
   const hanging = transactions.value.hanging.slice(0, HANGING_MAX)
-  const places = await placesOf(cluster, hanging)
+  const places = await blockedPartitionsOf(cluster, hanging)
   return {
     missingBrokers: missingIn(transactions, places),
     transactions: found.slice(0, ROWS_MAX),
@@ -79,7 +79,7 @@ export async function transactionPage(
   const row = rowOf(transaction, nowMs)
   const written = [...partitions].flatMap(([topic, indexes]) => [...indexes].map(partition => ({ topic, partition })))
   // A completed transaction blocks no consumer.
-  const places = await placesOf(cluster, row.openMs === null ? [] : written)
+  const places = await blockedPartitionsOf(cluster, row.openMs === null ? [] : written)
   return { ...row, producerId, producerEpoch, places: places.value, missingBrokers: places.missingBrokers }
 }
 
@@ -94,10 +94,10 @@ function rowOf({ transactionalId, state, partitions, ...of }: TransactionFacts, 
   }
 }
 
-async function placesOf(
+async function blockedPartitionsOf(
   cluster: ClusterSource,
-  places: readonly Pick<WaitingPlace, 'topic' | 'partition'>[]
-): Promise<Gathered<WaitingPlace[]>> {
+  places: readonly Pick<BlockedPartition, 'topic' | 'partition'>[]
+): Promise<ClusterResult<BlockedPartition[]>> {
   const { value: topics, missingBrokers } = await cluster.topics([...new Set(places.map(({ topic }) => topic))])
   const byName = new Map(topics.map(({ name, partitions }) => [name, partitions]))
   const value = places.map(({ topic, partition }) => {
@@ -108,11 +108,18 @@ async function placesOf(
   return { value, missingBrokers }
 }
 
-/** What a page has sent; null when it is nothing of that kind. */
+/** Parses the body of an abort request; null if it is invalid. */
 export function readAbortTarget(text: string): AbortTarget | null {
-  const { kind, id, topic, partition, producerId, producerEpoch, firstOffset } = objectOf<Record<string, unknown>>(text)
-  if (!isWhole(producerId) || !isWhole(producerEpoch)) return null
+  const { kind, id, topic, partition, producerId, producerEpoch, firstOffset } =
+    parseJsonObject<Record<string, unknown>>(text)
+  if (!isNonNegativeInteger(producerId) || !isNonNegativeInteger(producerEpoch)) return null
   if (kind === 'known') return typeof id === 'string' ? { kind, id, producerId, producerEpoch } : null
-  if (kind !== 'hanging' || typeof topic !== 'string' || !isWhole(partition) || !isWhole(firstOffset)) return null
+  if (
+    kind !== 'hanging' ||
+    typeof topic !== 'string' ||
+    !isNonNegativeInteger(partition) ||
+    !isNonNegativeInteger(firstOffset)
+  )
+    return null
   return { kind, topic, partition, producerId, producerEpoch, firstOffset }
 }

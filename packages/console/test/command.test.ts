@@ -1,4 +1,4 @@
-// The command line that does what a page does, safe to paste whatever somebody searches for.
+// Tests that the equivalent CLI commands of pages are safe to paste, for any search text.
 import { expect, test } from 'vitest'
 import { aclTestCommand, consumeCommand, produceCommand } from '../browser/command.ts'
 
@@ -38,7 +38,7 @@ test.each([
   ['who=alice&do=alter&on=cluster&name=&from=10.0.0.7', 'alice alter --cluster --host 10.0.0.7'],
   ['who=$(rm)&do=;&on=group&name=', `'$(rm)' ';' --group ''`],
   ['who=--admin=other&do=read&on=topic&name=orders', '--topic orders -- --admin=other read']
-])('asks %s', (asked, words) => {
+])('builds the ACL test command for %s', (asked, words) => {
   expect(aclTestCommand(new URLSearchParams(asked), '127.0.0.1:9092')).toBe(`streambus acl test ${words}`)
 })
 

@@ -1,5 +1,4 @@
 // The status of a subject's page.
-
 import { expect, test } from 'vitest'
 import { ConsoleApi, type ConsoleSources } from '../src/console-api.ts'
 import type { ConsoleRequest } from '../src/http.ts'

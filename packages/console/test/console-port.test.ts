@@ -1,12 +1,11 @@
-// The console on the admin port of a real broker: what browsers and programs get, without a browser.
-
+// Tests the console's HTTP routes on a real broker, without a browser.
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Move } from '../src/changes/reset-types.ts'
+import type { OffsetReset } from '../src/changes/reset-types.ts'
 import type { GroupPage } from '../src/groups.ts'
 import type { Home } from '../src/home.ts'
-import type { Found, ShownRecord } from '../src/records/record-json.ts'
+import type { RecordJson, ScanResult } from '../src/records/record-json.ts'
 import type { TopicList } from '../src/topics.ts'
 
 const HTML = { Accept: 'text/html,application/xhtml+xml;q=0.9,*/*;q=0.8' }
@@ -25,7 +24,7 @@ afterAll(() => broker.stop())
 const get = (path: string, headers: Record<string, string> = {}): Promise<Response> =>
   fetch(`${broker.adminUrl}${path}`, { headers })
 
-test('a browser gets the page at /, a program what it always got', async () => {
+test('the route / serves the page to browsers and JSON to other clients', async () => {
   const page = await get('/', HTML)
   expect(page.headers.get('content-type')).toBe('text/html; charset=utf-8')
   expect(await page.text()).toContain('<title>StreamBus</title>')
@@ -34,13 +33,13 @@ test('a browser gets the page at /, a program what it always got', async () => {
   }
 })
 
-test('nothing but our own files may run in the page', async () => {
+test('the Content-Security-Policy allows only the console files', async () => {
   const policy = (await get('/', HTML)).headers.get('content-security-policy') ?? ''
   expect(policy).toContain("default-src 'none'; script-src 'self'; style-src 'self'")
   expect(policy).not.toMatch(/unsafe|\*|https?:/)
 })
 
-test('the first view is small, and every import of every file leads somewhere', async () => {
+test('the initial download is small, and every import resolves', async () => {
   const found = new Set(['/console/main.js', '/console/style.css', '/console/pages.css', '/console/icon.svg'])
   let bytes = 0
   for (const path of found) {
@@ -84,14 +83,14 @@ describe('records and changes', () => {
       body: JSON.stringify(body)
     })
 
-  test('are for this machine while there is no token', async () => {
+  test('are allowed from localhost if no token is configured', async () => {
     expect((await get(records)).status).toBe(200)
     const foreign = [{ 'X-Forwarded-For': '10.0.0.7' }, { Via: '1.1 proxy' }, { 'Sec-Fetch-Site': 'cross-site' }]
     for (const headers of foreign) expect((await get(records, headers as Record<string, string>)).status).toBe(403)
     expect((await write({ topic: 'orders', value: 'x' }, { 'X-Forwarded-For': '10.0.0.7' })).status).toBe(403)
   })
 
-  test('a name of somebody else that leads here is not this machine', async () => {
+  test('a foreign host name that resolves to localhost is not trusted', async () => {
     const { port } = new URL(broker.adminUrl)
     const { request } = await import('node:http')
     const status = await new Promise(resolve => {
@@ -115,7 +114,7 @@ describe('records and changes', () => {
     await closed.stop()
   })
 
-  test('what is written is read', async () => {
+  test('a produced record can be read', async () => {
     const headers = [{ name: 'source', value: 'test' }]
     const written = await write({ topic: 'orders', partition: 1, key: 'k', value: 'grüße', headers })
     expect(await written.json()).toEqual({ partition: 1, offset: 0 })
@@ -127,7 +126,7 @@ describe('records and changes', () => {
 
   test.each([
     ['AVRO', '{"type":"record","name":"Order","fields":[{"name":"id","type":"long"}]}', [84]],
-    // First which message of the file it is, then the field 1.
+    // The Protobuf message index, followed by field 1.
     ['PROTOBUF', 'syntax = "proto3"; message Order { int64 id = 1; }', [0, 8, 42]]
   ])('data that was written with a schema is shown as JSON: %s', async (schemaType, schema, payload) => {
     const registered = await fetch(`${broker.adminUrl}/subjects/${schemaType}-value/versions`, {
@@ -141,7 +140,7 @@ describe('records and changes', () => {
     await producer.send({ topic: 'schemas', messages: [{ value: Buffer.from([0, 0, 0, 0, id, ...payload]) }] })
     await producer.disconnect()
     const text = await (await get('/console/api/records?topic=schemas&limit=1')).text()
-    const { value } = (JSON.parse(text) as Found<ShownRecord>).records[0] ?? {}
+    const { value } = (JSON.parse(text) as ScanResult<RecordJson>).records[0] ?? {}
     expect(value).toMatchObject({ kind: 'json', schema: id })
     expect(JSON.parse(value?.text ?? '')).toEqual({ id: schemaType === 'AVRO' ? 42 : '42' })
   })
@@ -152,14 +151,14 @@ describe('records and changes', () => {
     [{ topic: '__consumer_offsets', value: 'x' }, 404],
     [{ topic: 'orders', value: 7 }, 400],
     [null, 400]
-  ])('%j is refused with a sentence', async (body, status) => {
+  ])('%j is rejected with a message', async (body, status) => {
     const answer = await write(body)
     expect(answer.status).toBe(status)
     expect(((await answer.json()) as { message: string }).message).toMatch(/^[A-Z].*\.$/)
   })
 })
 
-describe('moving the offsets of a group', () => {
+describe('an offset reset', () => {
   const post = async (path: string, body: object): Promise<unknown> => {
     const answer = await fetch(`${broker.adminUrl}/console/api/${path}`, {
       method: 'POST',
@@ -189,8 +188,8 @@ describe('moving the offsets of a group', () => {
     await admin.disconnect()
   })
 
-  test('says first what would change, and changes nothing', async () => {
-    const to = async (target: object): Promise<unknown> => ((await plan(target)) as Move[]).map(each => each.to)
+  test('is previewed without any change', async () => {
+    const to = async (target: object): Promise<unknown> => ((await plan(target)) as OffsetReset[]).map(each => each.to)
     expect(await to({ kind: 'oldest' })).toEqual([0])
     expect(await to({ kind: 'newest' })).toEqual([4])
     expect(await to({ kind: 'skip' })).toEqual([2])
@@ -199,7 +198,7 @@ describe('moving the offsets of a group', () => {
     expect(await committed()).toEqual([1])
   })
 
-  test('changes when it is told to, but not under a consumer', async () => {
+  test('is applied on request, unless the group has members', async () => {
     expect(await move(1, 2)).toMatchObject([{ from: 1, to: 2, problem: null }])
     expect(await committed()).toEqual([2])
     const consumer = kafka().consumer({ groupId: 'billing' })
@@ -213,12 +212,12 @@ describe('moving the offsets of a group', () => {
     expect(await committed()).toEqual([2])
   })
 
-  test('changes only what was shown: a second click does not pass over a second record', async () => {
+  test('applies only the preview, so a second click does not skip a second record', async () => {
     expect(await move(1, 2)).toMatchObject([{ problem: 'The committed offset is now 2: preview the reset again.' }])
     expect(await committed()).toEqual([2])
   })
 
-  test('refuses what is no such thing', async () => {
+  test('rejects an invalid request', async () => {
     expect(await post('plan-moves', { id: 'nobody', target: { kind: 'skip' } })).toEqual({
       message: 'There is no such group.'
     })
@@ -233,7 +232,7 @@ describe('moving the offsets of a group', () => {
 })
 
 describe('the data', () => {
-  test('home says who the broker is', async () => {
+  test('home identifies the broker', async () => {
     const home = (await (await get('/console/api/home')).json()) as Home
     expect(home).toMatchObject({ broker: { status: 'running' }, hasMetrics: true })
   })

@@ -1,12 +1,11 @@
-// Groups with values of a test's choice.
-
+// Builders for the group and cluster facts that tests use.
 import type { GroupFacts, MemberFacts, PartitionLagFacts } from '@streambus/admin/lag'
 import type { BrokerFacts } from '../src/broker-facts.ts'
-import { type BrokerSources, type ClusterSource, clusterOfOne } from '../src/cluster-source.ts'
+import { type BrokerSources, type ClusterSource, singleBrokerSource } from '../src/cluster-source.ts'
 
 /** A cluster of one broker that has only these facts. */
 export function clusterWith(facts: Partial<BrokerFacts>): ClusterSource {
-  return clusterOfOne({ facts } as BrokerSources)
+  return singleBrokerSource({ facts } as BrokerSources)
 }
 
 export const NOW_MS = 1_000_000_000

@@ -1,8 +1,7 @@
-// What the first page calls wrong, and what it leaves alone.
-
-import { type GroupFacts, reasonOf } from '@streambus/admin/lag'
+// Tests which conditions the home page reports as findings.
+import { explainLag, type GroupFacts } from '@streambus/admin/lag'
 import { describe, expect, test } from 'vitest'
-import { findingsOf, fullInMs, type Situation } from '../src/findings.ts'
+import { type ClusterSnapshot, findingsOf, fullInMs } from '../src/findings.ts'
 import { group, NOW_MS, partition } from './facts.ts'
 
 const REPORT = {
@@ -13,7 +12,7 @@ const REPORT = {
   underMinIsr: 0
 } as const
 const BROKERS = [1, 2, 3].map(id => ({ id, host: 'h', port: 1, rack: null, isFenced: false }))
-const WELL: Situation = {
+const HEALTHY: ClusterSnapshot = {
   reports: [REPORT],
   missingBrokers: [],
   brokers: BROKERS,
@@ -24,15 +23,15 @@ const WELL: Situation = {
   hanging: []
 }
 
-function titles(changes: Partial<Situation>): string[] {
-  return findingsOf({ ...WELL, ...changes }).map(({ severity, title }) => `${severity}: ${title}`)
+function titles(changes: Partial<ClusterSnapshot>): string[] {
+  return findingsOf({ ...HEALTHY, ...changes }).map(({ severity, title }) => `${severity}: ${title}`)
 }
 
-function explained(facts: GroupFacts): Partial<Situation> {
-  return { groups: [{ facts, reason: reasonOf(facts, [], NOW_MS) }] }
+function explained(facts: GroupFacts): Partial<ClusterSnapshot> {
+  return { groups: [{ facts, reason: explainLag(facts, [], NOW_MS) }] }
 }
 
-test('nothing, when all is well', () => {
+test('a healthy cluster has no findings', () => {
   expect(titles({})).toEqual([])
   expect(titles(explained(group([partition(0, { lag: 3, lagSeconds: 0.5 })])))).toEqual([])
 })
@@ -54,7 +53,7 @@ test('a check that fails on several brokers is one finding that names them', () 
     id: at + 1,
     checks: [{ name: 'storage', state: 'warning', message } as const]
   }))
-  expect(findingsOf({ ...WELL, reports }).map(({ text }) => text)).toEqual(['Brokers 1, 3: full. Broker 2: slow.'])
+  expect(findingsOf({ ...HEALTHY, reports }).map(({ text }) => text)).toEqual(['Brokers 1, 3: full. Broker 2: slow.'])
 })
 
 test('brokers that are down, and under-replicated partitions on any broker', () => {
@@ -72,29 +71,29 @@ test('offline partitions, a broker that does not respond and unknown lag are nev
 })
 
 describe('groups', () => {
-  test('one that is a minute behind', () => {
+  test('a group that lags by a minute is reported', () => {
     const facts = group([partition(0, { lag: 10, lagSeconds: 75 })], { memberCount: 0 })
     expect(titles(explained(facts))).toEqual(['warning: billing: no consumer, 75 s behind'])
   })
 
-  test('one that stands at a record, however short its lag', () => {
+  test('a stuck group is reported, however small its lag', () => {
     const facts = group([partition(0, { lag: 1, lagSeconds: 2, status: 'STALL' })])
     expect(titles(explained(facts))).toEqual(['warning: billing: stuck at a record, 2 s behind'])
   })
 
-  test('one that gets no further comes before one that is slow', () => {
+  test('a stalled group is listed before a slow one', () => {
     const facts = [
       group([partition(0, { lag: 9, lagSeconds: 900 })], { trend: { direction: 'growing', recordsPerSecond: 2 } }),
       group([partition(0, { lag: 1, lagSeconds: 2, status: 'STALL' })])
     ]
-    const groups = facts.map(each => ({ facts: each, reason: reasonOf(each, [], NOW_MS) }))
+    const groups = facts.map(each => ({ facts: each, reason: explainLag(each, [], NOW_MS) }))
     expect(titles({ groups })).toEqual([
       'warning: billing: stuck at a record, 2 s behind',
       'warning: billing: too slow, 15 min behind'
     ])
   })
 
-  test('one that retention is about to overtake, or has overtaken', () => {
+  test('a group that loses, or is about to lose, records to retention is reported', () => {
     const soon = group([partition(0, { lag: 10, lagSeconds: 75, headroomSeconds: 600 })])
     expect(titles(explained(soon))).toEqual(['error: billing loses records in about 10 min'])
     const lost = group([partition(0, { lag: 10, lostRecords: 1500 })])
@@ -104,25 +103,25 @@ describe('groups', () => {
 
 describe('the disk', () => {
   const HOUR_MS = 3_600_000
-  const falling = (perHour: number): Situation['free'] => {
+  const falling = (perHour: number): ClusterSnapshot['free'] => {
     const steps = Array.from({ length: 7 }, (_, index) => index / 6)
     return { times: steps.map(step => step * HOUR_MS), values: steps.map(step => 1000 - step * perHour) }
   }
 
-  test('is full when the last hour goes on', () => {
+  test('is forecast to fill up at the rate of the last hour', () => {
     expect(fullInMs(falling(100))).toBeCloseTo(9 * HOUR_MS)
     expect(titles({ free: falling(100) })).toEqual(['warning: A disk will be full in about 9 h'])
     expect(titles({ free: falling(500) })).toEqual(['error: A disk will be full in about 60 min'])
   })
 
-  test('is not, when space comes back or too little is known', () => {
+  test('has no forecast if free space grows or samples are too few', () => {
     expect(fullInMs(falling(-5))).toBeNull()
     expect(fullInMs({ times: [0, 1000], values: [100, 50] })).toBeNull()
     expect(fullInMs({ times: [0, HOUR_MS], values: [100, null] })).toBeNull()
   })
 })
 
-test('a transaction that nobody will end', () => {
+test('a hanging transaction is reported', () => {
   const place = { topic: 'orders', partition: 1, firstOffset: 7 }
   const hanging = [{ ...place, producerId: 4, producerEpoch: 0, lastTimestampMs: NOW_MS }]
   expect(titles({ hanging })).toEqual(['warning: A transaction is hanging in orders'])

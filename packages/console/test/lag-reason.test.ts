@@ -1,6 +1,5 @@
 // Why a group is behind: one prepared group for each reason.
-
-import { reasonOf } from '@streambus/admin/lag'
+import { explainLag } from '@streambus/admin/lag'
 import { expect, test } from 'vitest'
 import { group, member, NOW_MS, partition } from './facts.ts'
 
@@ -39,26 +38,26 @@ test.each([
   ['neither', group(TWO), [], 'lasting'],
   ['what has just arrived', group([partition(0, { lag: 50, lagSeconds: 2 })]), [], 'steady']
 ] as const)('%s', (_, facts, members, kind) => {
-  expect(reasonOf(facts, members, NOW_MS)?.kind).toBe(kind)
+  expect(explainLag(facts, members, NOW_MS)?.kind).toBe(kind)
 })
 
-test('names the record that the consumer does not get past, and who is slow', () => {
-  const stuck = reasonOf(group([partition(3, { lag: 5, status: 'STALL', committedOffset: 1234 })]), [], NOW_MS)
+test('names the record at which a consumer is stuck, and the slow member', () => {
+  const stuck = explainLag(group([partition(3, { lag: 5, status: 'STALL', committedOffset: 1234 })]), [], NOW_MS)
   expect(stuck?.record).toEqual({ topic: 'orders', partition: 3, offset: 1234 })
   const facts = group([...TWO, partition(2)], { memberCount: 2 })
-  const unbalanced = reasonOf(facts, [member('fast', [2]), member('slow', [0, 1])], NOW_MS)
+  const unbalanced = explainLag(facts, [member('fast', [2]), member('slow', [0, 1])], NOW_MS)
   expect(unbalanced?.text).toBe('The partitions of one member, slow at 10.0.0.7, have 100 % of the lag.')
 })
 
-test('names the record at which consumers that went away were last', () => {
+test('names the next record of a group without members', () => {
   const old = partition(0, { lag: 90, commitMs: NOW_MS - 90_000 })
   const last = partition(1, { lag: 5, committedOffset: 120 })
   const read = partition(2, { commitMs: NOW_MS })
-  const stopped = reasonOf(group([old, last, read], { memberCount: 0 }), [], NOW_MS)
+  const stopped = explainLag(group([old, last, read], { memberCount: 0 }), [], NOW_MS)
   expect(stopped?.record).toEqual({ topic: 'orders', partition: 1, offset: 120 })
 })
 
-test('says how long it takes to catch up', () => {
+test('estimates the time to catch up', () => {
   const facts = group([partition(0, { lag: 6000 })], { trend: { direction: 'shrinking', recordsPerSecond: -10 } })
-  expect(reasonOf(facts, [], NOW_MS)?.text).toContain('about 10 min')
+  expect(explainLag(facts, [], NOW_MS)?.text).toContain('about 10 min')
 })

@@ -11,7 +11,7 @@ const chromium = findChromium()
 const MARKUP = '<img src=x onerror="document.title=1">'
 const TOPICS = { orders: { partitions: 2 }, payments: {}, refunds: {}, 'refunds.dlq': {} }
 /** Busy machines are slow, and nothing here is about speed. */
-const PATIENCE_MS = 60_000
+const WAIT_MS = 60_000
 
 describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set STREAMBUS_CHROMIUM)', () => {
   let broker: TestBroker
@@ -32,7 +32,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
 
   beforeEach(async () => {
     page = await browser.newPage({ viewport: { width: 1280, height: 800 } })
-    page.setDefaultTimeout(PATIENCE_MS)
+    page.setDefaultTimeout(WAIT_MS)
     complaints = complaintsOf(page)
   })
 
@@ -41,7 +41,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
   const open = (address = ''): Promise<unknown> => page.goto(`${broker.adminUrl}/${address}`)
   const sees = (text: string): Promise<void> => page.getByText(text).filter({ visible: true }).first().waitFor()
 
-  test('home says that all is well, and the policy blocks nothing of ours', async () => {
+  test('home reports a healthy cluster, without Content-Security-Policy violations', async () => {
     await open()
     await page.getByRole('heading', { name: 'All is well' }).waitFor()
     expect(complaints).toEqual([])
@@ -70,7 +70,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     expect(complaints).toEqual([])
   })
 
-  test('what users call their groups stays text', async () => {
+  test('markup in group ids is shown as text', async () => {
     for (const address of ['', '#/groups', `#/groups/${encodeURIComponent(MARKUP)}`]) {
       await open(address)
       await sees(MARKUP)
@@ -103,18 +103,18 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
 
   test('a record that is written here arrives in the live view', async () => {
     const live = await browser.newPage()
-    live.setDefaultTimeout(PATIENCE_MS)
+    live.setDefaultTimeout(WAIT_MS)
     await live.goto(`${broker.adminUrl}/#/topics/payments?from=live`)
-    await live.getByText('Live: 0 records').waitFor({ timeout: PATIENCE_MS })
+    await live.getByText('Live: 0 records').waitFor({ timeout: WAIT_MS })
     await open('#/topics/payments/write')
     await page.getByLabel('Value').fill('{"paid":true}')
     await page.getByRole('button', { name: 'Write the record' }).click()
     await sees('partition 0, offset 0')
-    await live.getByText('{"paid":true}').waitFor({ timeout: PATIENCE_MS })
+    await live.getByText('{"paid":true}').waitFor({ timeout: WAIT_MS })
     await live.close()
   })
 
-  test('a group is moved past a record, once it was shown what that does', async () => {
+  test('an offset reset skips a record after a preview', async () => {
     await open(`#/groups/${encodeURIComponent(MARKUP)}`)
     await page.getByRole('button', { name: 'Show what would change' }).click()
     await sees('0 → 1, skips 1 record')
@@ -122,7 +122,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     await page.getByText('reset', { exact: true }).waitFor()
   })
 
-  test('an open transaction is found, and aborted once it was shown what that does', async () => {
+  test('an open transaction is found, and aborted after a preview', async () => {
     await beginTransaction(broker.bootstrap, { transactionalId: MARKUP, topic: 'payments', partitions: [0] })
     await open('#/transactions')
     await page.getByRole('link', { name: MARKUP }).click()
@@ -133,7 +133,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     expect(await page.locator('main img').count()).toBe(0)
   })
 
-  test('failed records are sent again, all that match or one that was mended', async () => {
+  test('failed records are redriven by filter, or edited and sent individually', async () => {
     const producer = new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING }).producer()
     await producer.connect()
     const messages = ['timeout 1', 'broken', 'timeout 2'].map(value => ({ value }))
@@ -165,7 +165,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     await closed.stop()
   })
 
-  test('who may do what, and the rule that decides, for those with a token', async () => {
+  test('with a token, the Access page lists ACLs and names the deciding one', async () => {
     const token = 'a-token-of-sixteen-letters'
     const guarded = await startBroker({
       memory: true,
@@ -219,13 +219,13 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     await page.keyboard.press('Enter')
     await page.getByRole('heading', { name: 'payments' }).waitFor()
     expect(page.url()).toContain('#/topics/payments')
-    // Where the palette was, nothing is left that could have the focus.
+    // Closing the palette removes the focused element.
     await page.locator('#main:focus').waitFor()
     await page.getByRole('link', { name: 'Configuration' }).click()
     await sees('retention.ms')
   })
 
-  test('Enter goes to what was typed, also before the broker has answered', async () => {
+  test('Enter opens the typed name even before the search response arrives', async () => {
     const { promise: mayAnswer, resolve: answer } = Promise.withResolvers<void>()
     await page.route('**/names?find=p*', route => mayAnswer.then(() => route.continue()))
     await open()
@@ -250,8 +250,8 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     expect(focused).toBe('combobox')
   })
 
-  test('who asks for other records is not offered to send those counted before', async () => {
-    // Never answered.
+  test('changing the selection discards the count of a redrive', async () => {
+    // This request never gets a response.
     await page.route('**/redrive?*find=timeout*', () => {})
     await open('#/topics/refunds.dlq/redrive?find=timeout')
     await page.getByRole('button', { name: 'Count records' }).click()
@@ -284,7 +284,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     }
   })
 
-  test('an open record leaves the values beside it their room on a phone', async () => {
+  test('an expanded record does not shrink the value column on a phone', async () => {
     await page.setViewportSize({ width: 360, height: 740 })
     await open('#/topics/payments/write')
     await page.getByLabel('Value').fill('{"paid":true}')
@@ -295,7 +295,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     expect(box?.width).toBeGreaterThan(100)
   })
 
-  test('one click leads from the disk to what takes most of it', async () => {
+  test('the disk tile links to the largest topics', async () => {
     await open()
     await page.getByRole('link', { name: 'by topic' }).click()
     await page.getByRole('columnheader', { name: /^Size/ }).waitFor()
@@ -303,7 +303,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     expect(Number.parseInt(share ?? '', 10)).toBeGreaterThan(0)
   })
 
-  test('a broker that goes away and comes back, on each page', async () => {
+  test('each page survives a broker restart', async () => {
     const dir = tempDir('console')
     const first = await startBroker({ dataDir: dir.path, topics: ['orders'] })
     await setOffset(first, 'billing')
@@ -311,7 +311,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     const group = '#/groups/billing'
     const addresses = ['', '#/topics', '#/topics/orders?from=live', '#/groups', group, '#/transactions', '#/cluster']
     const context = await browser.newContext()
-    context.setDefaultTimeout(PATIENCE_MS)
+    context.setDefaultTimeout(WAIT_MS)
     const pages = await Promise.all(addresses.map(() => context.newPage()))
     const each = async (look: (of: Page, address: string) => Promise<unknown>): Promise<void> => {
       for (const [index, of] of pages.entries()) await look(of, addresses[index] ?? '')
@@ -341,7 +341,7 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
   })
 })
 
-/** Of a group that reads nothing. */
+/** Commits an offset for a group without consumers. */
 async function setOffset(broker: TestBroker, groupId: string): Promise<void> {
   const admin = new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING }).admin()
   await admin.connect()
@@ -349,7 +349,7 @@ async function setOffset(broker: TestBroker, groupId: string): Promise<void> {
   await admin.disconnect()
 }
 
-/** Rules, a password and a quota for a user of this name. */
+/** Adds ACLs, a password and a quota for the user. */
 async function addAccess({ bootstrap }: TestBroker, name: string): Promise<void> {
   const [address] = parseBootstrap(bootstrap)
   if (address === undefined) throw new Error('there is no broker')

@@ -1,5 +1,4 @@
 // The pages while one of five brokers is down: they name it, and never show an unknown value as 0.
-
 import { beginTransaction } from '@streambus/testkit'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { AdminClient, cli } from './changes/admin-client.ts'

@@ -1,5 +1,4 @@
 // The pages of job queues, on a broker that has none of their data.
-
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { cli } from './changes/admin-client.ts'
 import { type ConsoleCluster, type ConsoleTab, HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'

@@ -1,5 +1,4 @@
 // The admin API, the CLI and the console report tiered storage through a broker that has none of the data.
-
 import { pathToFileURL } from 'node:url'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'

@@ -1,4 +1,4 @@
-// The history's memory against a plain list, and percentiles between two looks.
+// Compares the history's ring buffer with a plain list, and tests quantiles between two samples.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { GROUPS_SAMPLE_MS, History, quantileBetween } from '../src/history.ts'
@@ -39,7 +39,7 @@ function round(value: number | null): number | null {
 }
 
 describe('History', () => {
-  test('keeps the lines of a hundred groups, and lets go of those that are heard of no more', () => {
+  test('keeps the series of 100 groups, and evicts groups that are no longer sampled', () => {
     const history = new History()
     const groups = (from: number): { groupId: string; lagSeconds: number }[] =>
       Array.from({ length: 80 }, (_, index) => ({ groupId: `group-${from + index}`, lagSeconds: index }))
@@ -59,7 +59,7 @@ test('a group that is missing from a sample, or whose lag is unknown, has a gap'
 })
 
 describe('quantileBetween', () => {
-  test('looks only at what was counted since', () => {
+  test('uses only the increase between the samples', () => {
     expect(quantileBetween(0.99, [1, 2, 4], [1000, 0, 0, 0], [1000, 0, 100, 0])).toBeCloseTo(3.98)
     expect(quantileBetween(0.5, [1, 2, 4], [], [0, 0, 0, 5])).toBe(4)
     expect(quantileBetween(0.99, [1, 2, 4], [3, 3, 3, 3], [3, 3, 3, 3])).toBeNaN()

@@ -6,7 +6,7 @@ import { complaintsOf, findChromium, openBrowser } from '../../../tools/chromium
 
 const chromium = findChromium()
 /** Busy machines are slow, and nothing here is about speed. */
-const PATIENCE_MS = 60_000
+const WAIT_MS = 60_000
 const MARKUP = '<img src=x onerror="document.title=1">'
 
 describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set STREAMBUS_CHROMIUM)', () => {
@@ -18,7 +18,7 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
     broker = await startBroker({ memory: true, topics: { orders: {} } })
     browser = await openBrowser(chromium ?? '')
     page = await browser.newPage({ viewport: { width: 1280, height: 900 } })
-    page.setDefaultTimeout(PATIENCE_MS)
+    page.setDefaultTimeout(WAIT_MS)
   })
 
   afterAll(async () => {
@@ -39,12 +39,12 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
     schema: JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'long' }, ...fields] })
   })
 
-  test('a subject without versions is told from none, and nothing is loaded for it', async () => {
+  test('a subject without versions is reported as missing, and loads nothing', async () => {
     await open('#/schemas')
     await sees('No schemas are registered')
   })
 
-  test('from a topic to its schema, two versions side by side with who reads whose records', async () => {
+  test('a topic links to its schema, which shows a diff and the compatibility of two versions', async () => {
     const complaints = complaintsOf(page)
     await register('orders-value', order())
     await register(
@@ -61,7 +61,7 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
     expect(complaints).toEqual([])
   })
 
-  test('what breaks readers is named, and so is what refers to a schema', async () => {
+  test('incompatibilities and referencing schemas are listed', async () => {
     await send('PUT', '/config/money', { compatibility: 'NONE' })
     const money = (type: string): object => ({
       schemaType: 'PROTOBUF',
@@ -83,7 +83,7 @@ describe.skipIf(chromium === null)('schemas (needs Chromium: install it, or set 
     await sees('as money.proto')
     expect(await page.locator('main img').count()).toBe(0)
     await page.getByRole('link', { name: 'money' }).click()
-    // The page before has such a choice, too.
+    // The previous page has a select with the same label.
     await sees('Consumers with version 2 may fail to read records of version 1')
     await page.getByLabel('Version on the right').selectOption('1')
     await page.waitForURL(url => url.hash.includes('fresh=1'))

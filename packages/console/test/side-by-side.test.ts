@@ -4,7 +4,7 @@ import { sideBySide } from '../browser/side-by-side.ts'
 
 const text = fc.array(fc.constantFrom('{', '}', 'a', 'b'), { maxLength: 12 })
 
-test('each side is its text, and nothing that both have in order is left apart', () => {
+test('each side reproduces its text, and all common lines are aligned', () => {
   fc.assert(
     fc.property(text, text, (old, fresh) => {
       const rows = sideBySide(old, fresh)
@@ -22,7 +22,7 @@ function longest([first, ...old]: readonly string[], fresh: readonly string[]): 
   return Math.max(longest(old, fresh), at === -1 ? 0 : 1 + longest(old, fresh.slice(at + 1)))
 }
 
-test('a line that is new stands alone', () => {
+test('an added line has no counterpart', () => {
   expect(sideBySide(['{', '}'], ['{', 'a', '}'])).toEqual([
     { old: '{', fresh: '{' },
     { old: null, fresh: 'a' },

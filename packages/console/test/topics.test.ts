@@ -1,4 +1,4 @@
-// What the list of topics says of each, from one look to the next.
+// Tests the topic list's values across successive requests.
 import { expect, test } from 'vitest'
 import type { BrokerFacts, TopicFacts } from '../src/broker-facts.ts'
 import { Topics } from '../src/topics.ts'
@@ -36,7 +36,7 @@ test('how fast each topic grows, in records and bytes, and the size of all', asy
   expect(size).toBe(25_100)
 })
 
-test('topics of programs come after those of people', async () => {
+test('internal and tool topics are listed after application topics', async () => {
   const names = ['_schemas', '__consumer_offsets', 'orders', 'Clicks']
   const { topics } = listOf(new Map(names.map(name => [name, topicOf(name, { end: 0, size: 0 })])))
   const { topics: rows } = await topics.list({ find: '', order: 'name' })

@@ -1,4 +1,4 @@
-// Transactions on the admin port of a real broker: shown, and aborted only as somebody has seen them.
+// Tests listing and aborting transactions through the admin port of a real broker.
 import { SILENT_LOG } from '@streambus/broker'
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
@@ -39,7 +39,7 @@ function seen({ id, producerId, producerEpoch }: TransactionPage): AbortTarget {
   return { kind: 'known', id, producerId, producerEpoch }
 }
 
-test('an open transaction says who waits for it, and ends when somebody aborts it', async () => {
+test('an open transaction shows its blocked records, and can be aborted', async () => {
   await begin('billing', [0, 1])
   const list = await get<TransactionList>('transactions')
   expect(list).toMatchObject({ total: 1, open: 1, transactions: [{ id: 'billing', state: 'Ongoing', partitions: 2 }] })
@@ -49,7 +49,7 @@ test('an open transaction says who waits for it, and ends when somebody aborts i
   await expect.poll(() => get('transaction?id=billing')).toMatchObject({ state: 'Empty', openMs: null, places: [] })
 })
 
-test('the log has who has aborted what', () => {
+test('an abort is logged with its caller', () => {
   const change = { event: 'console_change', client_host: '127.0.0.1', transactional_id: 'billing' }
   expect(changes).toContainEqual(expect.objectContaining({ message: 'transaction aborted in the console', ...change }))
 })
@@ -63,11 +63,11 @@ test('a later transaction of the same id is not aborted in place of the one that
   expect(await get('transaction?id=again')).toMatchObject({ state: 'Ongoing' })
 })
 
-test('one that its coordinator does not know hangs, until somebody aborts it', async () => {
+test('a transaction that its coordinator does not know hangs until it is aborted', async () => {
   await begin('lost', [1])
   const admin = new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING }).admin()
   await admin.connect()
-  // The coordinator loses its memory, and gets a new one with the next transaction.
+  // Discard the coordinator's state. The next transaction recreates it.
   await admin.deleteTopics({ topics: ['__transaction_state'] })
   await admin.disconnect()
   await begin('kept', [0])
@@ -82,7 +82,7 @@ test('one that its coordinator does not know hangs, until somebody aborts it', a
 })
 
 test.each([null, {}, { kind: 'known', id: 'billing' }, { kind: 'hanging', producerId: 1, producerEpoch: 0 }])(
-  '%j is no transaction',
+  '%j is not a valid abort target',
   async target => {
     expect(await abort(target)).toEqual({
       status: 400,

@@ -1,5 +1,4 @@
-// A record that is edited and sent keeps everything that nobody has changed.
-
+// Tests that an edited record keeps the fields that the user has not changed.
 import { expect, test } from 'vitest'
 import { producedOf, textsOf } from '../browser/written-record.ts'
 import type { Field } from '../src/records/record-json.ts'
@@ -17,7 +16,7 @@ const FAILED = {
   ]
 }
 
-test('what was not touched is sent as it was', () => {
+test('unchanged fields are sent unchanged', () => {
   expect(producedOf(textsOf(FAILED), FAILED)).toEqual({
     key: 'a\nb',
     value: 'one\r\ntwo',

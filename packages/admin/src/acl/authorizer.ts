@@ -1,42 +1,43 @@
 // Evaluates ACLs with the semantics of Kafka's StandardAuthorizer.
-
 import { type AclRule, canonicalHost, type Operation, type ResourceType, WILDCARD } from './rule.ts'
 import type { IndexedRule, RuleSet } from './rule-set.ts'
 
-const EVERYBODY = 'User:*'
+const ALL_USERS = 'User:*'
 
-/** What a right to do something else includes. Only rights are so generous: who may not read may still describe. */
-const INCLUDED_IN: { readonly [Asked in Operation]?: ReadonlySet<string> } = {
+/**
+ * The operations whose ALLOW implies another operation. A DENY implies nothing: denying READ does not deny DESCRIBE.
+ */
+const IMPLIED_BY: { readonly [Requested in Operation]?: ReadonlySet<string> } = {
   DESCRIBE: new Set(['READ', 'WRITE', 'DELETE', 'ALTER']),
   DESCRIBE_CONFIGS: new Set(['ALTER_CONFIGS'])
 }
 
-/** Who asks. */
+/** The client that sends a request. */
 export interface Subject {
   readonly principal: string
-  /** The address that the request comes from. */
+  /** The client's IP address. */
   readonly host: string
 }
 
-/** What decided: a super user, a rule, that no rule is about the resource, or that none of those is for the subject. */
+/** The basis of a decision. `no-rules`: the resource has no ACL. `no-match`: none of its ACLs matches the request. */
 export type Reason = 'super-user' | 'rule' | 'no-rules' | 'no-match'
 
 export interface Decision {
   readonly isAllowed: boolean
   readonly reason: Reason
-  /** With the reason 'rule'. */
+  /** The deciding ACL; null unless `reason` is 'rule'. */
   readonly rule: AclRule | null
 }
 
 export interface AuthorizerOptions {
   readonly rules: RuleSet
-  /** `super.users`: they may do everything, whatever rules say. */
+  /** The principals of `super.users`, which bypass all ACLs. */
   readonly superUsers: ReadonlySet<string>
-  /** `allow.everyone.if.no.acl.found`: what no rule is about is free to all. */
+  /** `allow.everyone.if.no.acl.found`: a resource without ACLs is open to every principal. */
   readonly allowsUnruled: boolean
 }
 
-/** A rule that denies wins; else one that allows is needed. */
+/** A matching DENY takes precedence. Otherwise a request needs a matching ALLOW. */
 export class Authorizer {
   readonly #options: AuthorizerOptions
   readonly #superUser: Decision = { isAllowed: true, reason: 'super-user', rule: null }
@@ -48,7 +49,7 @@ export class Authorizer {
     this.#noRules = { isAllowed: options.allowsUnruled, reason: 'no-rules', rule: null }
   }
 
-  /** Decisions hold until this changes. */
+  /** Changes whenever an ACL changes, which invalidates cached decisions. */
   get version(): number {
     return this.#options.rules.version
   }
@@ -57,19 +58,19 @@ export class Authorizer {
     const { rules, superUsers } = this.#options
     if (superUsers.has(subject.principal)) return this.#superUser
     const host = canonicalHost(subject.host) ?? subject.host
-    let isRuled = false
+    let hasAcls = false
     let allowing: AclRule | null = null
     for (const indexed of rules.about(resource.type, resource.name)) {
-      isRuled = true
-      if (!isFor(indexed, subject.principal, host) || !speaksOf(indexed.rule, operation)) continue
+      hasAcls = true
+      if (!matchesClient(indexed, subject.principal, host) || !matchesOperation(indexed.rule, operation)) continue
       if (indexed.rule.permission === 'DENY') return { isAllowed: false, reason: 'rule', rule: indexed.rule }
       allowing ??= indexed.rule
     }
     if (allowing !== null) return { isAllowed: true, reason: 'rule', rule: allowing }
-    return isRuled ? this.#noMatch : this.#noRules
+    return hasAcls ? this.#noMatch : this.#noRules
   }
 
-  /** Whether there can be a resource of this type to which the subject may do it. */
+  /** Whether the operation is allowed on at least one resource of this type, like Kafka's authorizeByResourceType. */
   allowsSomewhere(subject: Subject, operation: Operation, type: ResourceType): boolean {
     const { rules, superUsers, allowsUnruled } = this.#options
     if (superUsers.has(subject.principal)) return true
@@ -78,7 +79,10 @@ export class Authorizer {
     const denied: AclRule[] = []
     for (const indexed of rules.ofType(type)) {
       const { rule } = indexed
-      if (!isFor(indexed, subject.principal, host) || (rule.operation !== operation && rule.operation !== 'ALL'))
+      if (
+        !matchesClient(indexed, subject.principal, host) ||
+        (rule.operation !== operation && rule.operation !== 'ALL')
+      )
         continue
       const isAboutAll = rule.patternType === 'LITERAL' && rule.resourceName === WILDCARD
       if (rule.permission === 'ALLOW') allowed.push(rule)
@@ -90,18 +94,18 @@ export class Authorizer {
   }
 }
 
-function isFor({ rule, host }: IndexedRule, principal: string, from: string): boolean {
-  return (rule.principal === principal || rule.principal === EVERYBODY) && (host === WILDCARD || host === from)
+function matchesClient({ rule, host }: IndexedRule, principal: string, from: string): boolean {
+  return (rule.principal === principal || rule.principal === ALL_USERS) && (host === WILDCARD || host === from)
 }
 
-function speaksOf({ operation, permission }: AclRule, asked: Operation): boolean {
-  if (operation === asked || operation === 'ALL') return true
-  return permission === 'ALLOW' && INCLUDED_IN[asked]?.has(operation) === true
+function matchesOperation({ operation, permission }: AclRule, requested: Operation): boolean {
+  if (operation === requested || operation === 'ALL') return true
+  return permission === 'ALLOW' && IMPLIED_BY[requested]?.has(operation) === true
 }
 
-/** Nothing that the right is about is left. */
-function covers(denial: AclRule, right: AclRule): boolean {
-  if (right.patternType === 'LITERAL' && right.resourceName === WILDCARD) return false
-  if (denial.patternType === 'PREFIXED') return right.resourceName.startsWith(denial.resourceName)
-  return right.patternType === 'LITERAL' && right.resourceName === denial.resourceName
+/** Whether the DENY matches every resource that the ALLOW matches. */
+function covers(denial: AclRule, grant: AclRule): boolean {
+  if (grant.patternType === 'LITERAL' && grant.resourceName === WILDCARD) return false
+  if (denial.patternType === 'PREFIXED') return grant.resourceName.startsWith(denial.resourceName)
+  return grant.patternType === 'LITERAL' && grant.resourceName === denial.resourceName
 }

@@ -1,5 +1,4 @@
 // Converts ACLs, ACL filters and authorized operations to and from their form in the Kafka protocol.
-
 import type { CreateAclsRequest, DeleteAclsRequest, DescribeAclsResponse } from '@streambus/protocol'
 import {
   type AclRule,
@@ -52,24 +51,24 @@ export function exactFilterOf(rule: AclRule): DeleteAclsRequest['filters'][numbe
 export function aclsOf({ resources }: DescribeAclsResponse): AclRule[] {
   return resources.flatMap(resource =>
     resource.acls.flatMap(({ principal, host, operation, permissionType }): AclRule[] => {
-      const words = {
+      const enums = {
         resourceType: wordOf(RESOURCE_CODES, resource.resourceType),
         patternType: wordOf(PATTERN_CODES, resource.patternType),
         operation: wordOf(OPERATION_CODES, operation),
         permission: wordOf(PERMISSION_CODES, permissionType)
       }
-      if (Object.values(words).includes(undefined)) return []
-      return [{ ...(words as AclRule), resourceName: resource.resourceName, principal, host }]
+      if (Object.values(enums).includes(undefined)) return []
+      return [{ ...(enums as AclRule), resourceName: resource.resourceName, principal, host }]
     })
   )
 }
 
-/** A negative bit field means that the broker did not report the operations. */
+/** Tests Kafka's bit field of authorized operations. A negative value means that the broker did not report them. */
 export function isAuthorized(operations: number, operation: keyof typeof OPERATION_CODES): boolean {
   return operations < 0 || (operations & (1 << OPERATION_CODES[operation])) !== 0
 }
 
-/** Numbers as requests have them; null names match any. */
+/** An ACL filter with the protocol's numeric codes. A null name matches any name. */
 export interface FilterCodes {
   readonly resourceType: number
   readonly resourceName: string | null
@@ -80,18 +79,18 @@ export interface FilterCodes {
   readonly permission: number
 }
 
-/** What the filter lets through; a sentence when it says something that does not exist. */
+/** Returns a predicate for the filter, or an error message if it has an unknown code. */
 export function ruleFilter(filter: FilterCodes): ((rule: AclRule) => boolean) | string {
-  const type = wordIn(RESOURCE_CODES, filter.resourceType)
-  const operation = wordIn(OPERATION_CODES, filter.operation)
-  const permission = wordIn(PERMISSION_CODES, filter.permission)
-  const pattern = filter.patternType === MATCH_CODE ? null : wordIn(PATTERN_CODES, filter.patternType)
+  const type = filterEnumOf(RESOURCE_CODES, filter.resourceType)
+  const operation = filterEnumOf(OPERATION_CODES, filter.operation)
+  const permission = filterEnumOf(PERMISSION_CODES, filter.permission)
+  const pattern = filter.patternType === MATCH_CODE ? null : filterEnumOf(PATTERN_CODES, filter.patternType)
   if (type === undefined) return `resource type ${filter.resourceType} does not exist`
   if (operation === undefined) return `operation ${filter.operation} does not exist`
   if (permission === undefined) return `permission ${filter.permission} does not exist`
   if (pattern === undefined) return `pattern type ${filter.patternType} does not exist`
   const { resourceName: name, principal, host } = filter
-  const isNamed = (rule: AclRule): boolean =>
+  const matchesName = (rule: AclRule): boolean =>
     name === null || (filter.patternType === MATCH_CODE ? matchesResourceName(rule, name) : rule.resourceName === name)
   return rule =>
     // Kafka's clients cannot represent a subject, so only a filter for that type matches one.
@@ -101,7 +100,7 @@ export function ruleFilter(filter: FilterCodes): ((rule: AclRule) => boolean) | 
     (permission === null || rule.permission === permission) &&
     (principal === null || rule.principal === principal) &&
     (host === null || rule.host === host) &&
-    isNamed(rule)
+    matchesName(rule)
 }
 
 /** Whether the ACL's pattern matches the name: literally, by prefix or by wildcard. */
@@ -110,7 +109,10 @@ export function matchesResourceName({ patternType, resourceName }: AclRule, name
   return resourceName === WILDCARD || resourceName === name
 }
 
-/** Null: any. Undefined: there is no such thing. */
-function wordIn<Word extends string>(codes: Readonly<Record<Word, number>>, code: number): Word | null | undefined {
+/** The enum name of a filter code: null for ANY, undefined for an unknown code. */
+function filterEnumOf<Word extends string>(
+  codes: Readonly<Record<Word, number>>,
+  code: number
+): Word | null | undefined {
   return code === ANY_CODE ? null : wordOf(codes, code)
 }

@@ -2,17 +2,17 @@
 import type { Decision } from './authorizer.ts'
 import { type AclRule, type Operation, type ResourceType, WILDCARD } from './rule.ts'
 
-/** `alice` is `User:alice`. */
+/** Adds the default principal type: `alice` becomes `User:alice`. */
 export function principalOf(text: string): string {
   return text.includes(':') ? text : `User:${text}`
 }
 
-/** `describe-configs` for DESCRIBE_CONFIGS. */
+/** Converts an enum name to its command-line form: DESCRIBE_CONFIGS becomes `describe-configs`. */
 export function lower(word: string): string {
   return word.toLowerCase().replaceAll('_', '-')
 }
 
-/** `topics that begin with team-`, `topic orders`, `every topic`. */
+/** Describes a resource pattern, such as `topics that begin with team-`, `topic orders` or `every topic`. */
 export function resourceText({ resourceType, resourceName, patternType }: AclRule): string {
   const type = lower(resourceType).replace('-', ' ')
   if (resourceType === 'CLUSTER') return 'the cluster'
@@ -20,7 +20,7 @@ export function resourceText({ resourceType, resourceName, patternType }: AclRul
   return resourceName === WILDCARD ? `every ${type}` : `${type} ${resourceName}`
 }
 
-/** `User:alice may write topic orders`. */
+/** Describes an ACL, such as `User:alice may write topic orders`. */
 export function ruleText(rule: AclRule): string {
   const verb = rule.permission === 'ALLOW' ? 'may' : 'must not'
   const from = rule.host === WILDCARD ? '' : ` from ${rule.host}`
@@ -35,7 +35,7 @@ export interface Verdict {
   readonly decision: Decision
 }
 
-/** `User:alice may write topic orders: "User:alice may write every topic"`. */
+/** Explains a decision, such as `User:alice may write topic orders: "User:alice may write every topic"`. */
 export function verdictText({ principal, operation, resource, decision }: Verdict): string {
   const verb = decision.isAllowed ? 'may' : 'may not'
   const object = resource.type === 'CLUSTER' ? 'the cluster' : `${lower(resource.type)} ${resource.name}`

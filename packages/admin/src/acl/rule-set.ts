@@ -1,17 +1,17 @@
 // All ACLs, indexed by resource.
 import { type AclRule, canonicalHost, type ResourceType, ruleKey, WILDCARD } from './rule.ts'
 
-/** A rule, with its host as addresses are compared. */
+/** An ACL with its host in canonical form. */
 export interface IndexedRule {
   readonly rule: AclRule
   readonly host: string
 }
 
-/** Rules for one type of resource. */
-interface Shelf {
-  /** By the whole name; `*` is among them. */
+/** The ACLs of one resource type. */
+interface ResourceIndex {
+  /** LITERAL ACLs by resource name, including the wildcard `*`. */
   readonly literal: Map<string, IndexedRule[]>
-  /** By the beginning of names. */
+  /** PREFIXED ACLs by prefix. */
   readonly prefixed: Map<string, IndexedRule[]>
   /** How many different prefixes have each length. */
   readonly lengths: Map<number, number>
@@ -19,19 +19,17 @@ interface Shelf {
 
 const NONE: readonly IndexedRule[] = []
 
-/**
- * Holds each rule once. A look-up costs one access for each length that prefixes have, however many rules there are.
- */
+/** A set of ACLs. A lookup costs one map access per distinct prefix length, regardless of the number of ACLs. */
 export class RuleSet {
   readonly #rules = new Map<string, IndexedRule>()
-  readonly #shelves = new Map<ResourceType, Shelf>()
+  readonly #indexes = new Map<ResourceType, ResourceIndex>()
   #version = 0
 
   get size(): number {
     return this.#rules.size
   }
 
-  /** Another one after every change. */
+  /** A counter that increases with every change. */
   get version(): number {
     return this.#version
   }
@@ -50,12 +48,12 @@ export class RuleSet {
     const indexed = { rule, host: canonicalHost(rule.host) ?? rule.host }
     this.#rules.set(key, indexed)
     this.#version++
-    const { literal, prefixed, lengths } = this.#shelfOf(rule.resourceType)
-    const places = rule.patternType === 'LITERAL' ? literal : prefixed
-    const neighbours = places.get(rule.resourceName)
-    if (neighbours !== undefined) return void neighbours.push(indexed)
-    places.set(rule.resourceName, [indexed])
-    if (places === prefixed) lengths.set(rule.resourceName.length, (lengths.get(rule.resourceName.length) ?? 0) + 1)
+    const { literal, prefixed, lengths } = this.#indexOf(rule.resourceType)
+    const byName = rule.patternType === 'LITERAL' ? literal : prefixed
+    const existing = byName.get(rule.resourceName)
+    if (existing !== undefined) return void existing.push(indexed)
+    byName.set(rule.resourceName, [indexed])
+    if (byName === prefixed) lengths.set(rule.resourceName.length, (lengths.get(rule.resourceName.length) ?? 0) + 1)
   }
 
   delete(rule: AclRule): void {
@@ -65,12 +63,12 @@ export class RuleSet {
     this.#rules.delete(key)
     this.#version++
     const { resourceName: name, patternType } = rule
-    const { literal, prefixed, lengths } = this.#shelfOf(rule.resourceType)
-    const places = patternType === 'LITERAL' ? literal : prefixed
-    const left = (places.get(name) ?? []).filter(each => each !== indexed)
-    if (left.length > 0) return void places.set(name, left)
-    places.delete(name)
-    if (places === literal) return
+    const { literal, prefixed, lengths } = this.#indexOf(rule.resourceType)
+    const byName = patternType === 'LITERAL' ? literal : prefixed
+    const left = (byName.get(name) ?? []).filter(each => each !== indexed)
+    if (left.length > 0) return void byName.set(name, left)
+    byName.delete(name)
+    if (byName === literal) return
     const count = (lengths.get(name.length) ?? 1) - 1
     if (count === 0) lengths.delete(name.length)
     else lengths.set(name.length, count)
@@ -78,39 +76,39 @@ export class RuleSet {
 
   clear(): void {
     this.#rules.clear()
-    this.#shelves.clear()
+    this.#indexes.clear()
     this.#version++
   }
 
-  /** Every rule that is about this resource, whoever it is for. */
+  /** The ACLs of all principals whose pattern matches the resource. */
   *about(type: ResourceType, name: string): Generator<IndexedRule, void> {
-    const shelf = this.#shelves.get(type)
-    if (shelf === undefined) return
-    yield* shelf.literal.get(name) ?? NONE
-    if (name !== WILDCARD) yield* shelf.literal.get(WILDCARD) ?? NONE
-    for (const length of shelf.lengths.keys()) {
-      if (length <= name.length) yield* shelf.prefixed.get(name.slice(0, length)) ?? NONE
+    const index = this.#indexes.get(type)
+    if (index === undefined) return
+    yield* index.literal.get(name) ?? NONE
+    if (name !== WILDCARD) yield* index.literal.get(WILDCARD) ?? NONE
+    for (const length of index.lengths.keys()) {
+      if (length <= name.length) yield* index.prefixed.get(name.slice(0, length)) ?? NONE
     }
   }
 
-  /** Every rule for resources of this type. */
+  /** All ACLs of a resource type. */
   *ofType(type: ResourceType): Generator<IndexedRule, void> {
-    const shelf = this.#shelves.get(type)
-    if (shelf === undefined) return
-    for (const rules of shelf.literal.values()) yield* rules
-    for (const rules of shelf.prefixed.values()) yield* rules
+    const index = this.#indexes.get(type)
+    if (index === undefined) return
+    for (const rules of index.literal.values()) yield* rules
+    for (const rules of index.prefixed.values()) yield* rules
   }
 
-  /** Some rule is about every resource of this type. */
+  /** Whether the resource type has a wildcard ACL. */
   isAboutAll(type: ResourceType): boolean {
-    return this.#shelves.get(type)?.literal.has(WILDCARD) === true
+    return this.#indexes.get(type)?.literal.has(WILDCARD) === true
   }
 
-  #shelfOf(type: ResourceType): Shelf {
-    const known = this.#shelves.get(type)
+  #indexOf(type: ResourceType): ResourceIndex {
+    const known = this.#indexes.get(type)
     if (known !== undefined) return known
-    const shelf = { literal: new Map(), prefixed: new Map(), lengths: new Map() }
-    this.#shelves.set(type, shelf)
-    return shelf
+    const index = { literal: new Map(), prefixed: new Map(), lengths: new Map() }
+    this.#indexes.set(type, index)
+    return index
   }
 }

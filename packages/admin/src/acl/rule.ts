@@ -1,6 +1,4 @@
 // An ACL allows or denies a principal an operation on a resource pattern. Defines its fields and their protocol codes.
-
-/** What can be done to a resource. */
 export type Operation = Exclude<keyof typeof OPERATION_CODES, 'ALL'>
 export type ResourceType = keyof typeof RESOURCE_CODES
 export type PatternType = keyof typeof PATTERN_CODES
@@ -34,23 +32,23 @@ export const RESOURCE_CODES = {
   SUBJECT: 100
 } as const
 
-/** LITERAL: one resource, or with the name `*` all. PREFIXED: all whose names begin so. */
+/** LITERAL matches one resource name, or all names with `*`. PREFIXED matches the names with a prefix. */
 export const PATTERN_CODES = { LITERAL: 3, PREFIXED: 4 } as const
 
 export const PERMISSION_CODES = { DENY: 2, ALLOW: 3 } as const
 
-/** In filters: any of them. */
+/** The filter code that matches any value. */
 export const ANY_CODE = 1
-/** In filters: every rule that applies to the resource of this name, whatever its pattern is. */
+/** The filter pattern type that selects every ACL that applies to a resource name: literal, prefixed or wildcard. */
 export const MATCH_CODE = 2
 
 /** The one resource of the type CLUSTER. */
 export const CLUSTER_NAME = 'kafka-cluster'
 
-/** For names of resources, and hosts. */
+/** Matches every resource name or every host. */
 export const WILDCARD = '*'
 
-/** The word for a number of `codes`; undefined when there is none. */
+/** The enum name of a protocol code; undefined if the code is unknown. */
 export function wordOf<Word extends string>(codes: Readonly<Record<Word, number>>, code: number): Word | undefined {
   return (Object.keys(codes) as Word[]).find(word => codes[word] === code)
 }
@@ -62,21 +60,23 @@ export interface AclRule {
   readonly resourceType: ResourceType
   readonly resourceName: string
   readonly patternType: PatternType
-  /** `User:alice`; `User:*` is everybody. */
+  /** For example `User:alice`. `User:*` matches all users. */
   readonly principal: string
-  /** An address, or `*`. */
+  /** An IP address, or `*` for all hosts. */
   readonly host: string
   readonly operation: Operation | 'ALL'
   readonly permission: Permission
 }
 
-/** Equal for rules that say the same. */
+/** A map key that is equal for equal ACLs. */
 export function ruleKey(rule: AclRule): string {
   const { resourceType, resourceName, patternType, principal, host, operation, permission } = rule
   return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission])
 }
 
-/** Why a rule cannot be; null: it can. A rule that would never apply is a mistake, and a gap if it was to deny. */
+/**
+ * Returns a validation error, or null. An ACL that can never match is invalid: as a DENY it would be a security gap.
+ */
 export function ruleProblem({ resourceType, resourceName, patternType, principal, host }: AclRule): string | null {
   if (resourceName === '') return 'the resource name is empty'
   if (resourceType === 'CLUSTER' && !(patternType === 'LITERAL' && isClusterName(resourceName))) {
@@ -97,7 +97,7 @@ function isClusterName(name: string): boolean {
 
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/
 
-/** One spelling for each address, because Java and Node have different ones for IPv6; null: it is none. */
+/** Normalizes an IP address, because Java and Node format IPv6 differently. Null if `host` is not an IP address. */
 export function canonicalHost(host: string): string | null {
   const plain = host.replace(/^::ffff:(?=\d+\.)/i, '')
   if (IPV4.test(plain)) return plain

@@ -1,6 +1,6 @@
 // The administrative changes that the console can request, their previews, and the progress of reassignments.
 
-/** The words are those of Kafka's enums: `TOPIC`, `PREFIXED`, `DESCRIBE_CONFIGS`, `DENY`. */
+/** An ACL before validation. The values are Kafka's enum names, such as `TOPIC`, `PREFIXED` or `DENY`. */
 export interface Acl {
   readonly resourceType: string
   readonly resourceName: string
@@ -27,7 +27,7 @@ type Pairs<Value> = readonly (readonly [name: string, value: Value])[]
 
 /** The arguments of each kind of change. No change contains a password. */
 export interface ChangeArguments {
-  /** Null: the broker's default. */
+  /** A null partition count or replication factor selects the broker's default. */
   readonly 'create-topic': {
     readonly topic: string
     readonly partitions: number | null
@@ -57,15 +57,15 @@ export interface ChangeArguments {
   }
   /** A null subject is the registry's default. A null level removes the override. */
   readonly 'set-compatibility': { readonly subject: string | null; readonly level: string | null }
-  /** A soft delete. Null: all versions. */
+  /** A soft delete. A null version deletes all versions. */
   readonly 'delete-schema': { readonly subject: string; readonly version: number | null }
-  /** No topics: all. Without a replication factor and brokers, replicas are spread evenly over the live brokers. */
+  /** Empty `topics` selects all topics. Without a replication factor and brokers, replicas are spread evenly. */
   readonly reassign: {
     readonly topics: readonly string[]
     readonly replicationFactor: number | null
     readonly brokers: readonly number[] | null
   }
-  /** No topics: all. */
+  /** Empty `topics` selects all topics. */
   readonly 'cancel-reassignment': { readonly topics: readonly string[] }
   /** Null removes the throttle. */
   readonly 'set-throttle': { readonly bytesPerSecond: number | null }
@@ -75,7 +75,7 @@ export type ChangeKind = keyof ChangeArguments
 export type ChangeOf<Kind extends ChangeKind> = { readonly kind: Kind } & ChangeArguments[Kind]
 export type AdminChange = { readonly [Kind in ChangeKind]: ChangeOf<Kind> }[ChangeKind]
 
-/** Null: there is no value before, or none after. */
+/** One row of a preview. `before` is null for a new value, and `after` is null for a deleted one. */
 export interface Difference {
   readonly name: string
   readonly before: string | null
@@ -102,18 +102,18 @@ export interface Volume {
 }
 
 export interface Preview extends ChangeDescription {
-  /** With those that `differences` leaves out. */
+  /** The number of differences before `differences` was truncated. */
   readonly differenceCount: number
   /** Identifies the change together with the state that it was planned on. */
   readonly fingerprint: string
-  /** This broker's address, for the command. */
+  /** This broker's address, for the equivalent CLI command. */
   readonly bootstrap: string
 }
 
 export interface ApplyRequest {
   readonly change: AdminChange
   readonly fingerprint: string
-  /** For `set-password`. */
+  /** The new password of a `set-password` change. */
   readonly password?: string
 }
 
@@ -132,7 +132,7 @@ export interface Reassignment {
 
 export interface ReassignmentList {
   readonly reassignments: readonly Reassignment[]
-  /** With those that `reassignments` leaves out. */
+  /** The number of reassignments before the list was truncated. */
   readonly total: number
   /** Bytes per second and broker. Null: unthrottled. */
   readonly throttle: number | null
@@ -146,12 +146,12 @@ export interface Plan extends ChangeDescription {
   apply(password: string): Promise<string>
 }
 
-/** The broker's side, on behalf of one caller. The methods reject with ChangeRejected. */
+/** Plans changes on behalf of one caller. The methods reject with ChangeRejected. */
 export interface AdminTasks {
   readonly bootstrap: string
   /** `isPreview`: also send a validate-only request, where the Kafka API has one. */
   plan(change: AdminChange, isPreview: boolean): Promise<Plan>
-  /** Null: of all topics. */
+  /** Lists the reassignments in progress of one topic, or of all topics for null. */
   reassignments(topic: string | null): Promise<ReassignmentList>
 }
 

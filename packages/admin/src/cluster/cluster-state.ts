@@ -1,5 +1,4 @@
 // Reads a cluster's brokers, partitions, reassignments and metadata quorum.
-
 import { check } from '@streambus/client'
 import { describeClusterApi, describeLogDirsApi, listPartitionReassignmentsApi, metadataApi } from '@streambus/protocol'
 import { type ClusterClient, WireError } from '@streambus/wire-client'
@@ -19,13 +18,13 @@ export interface PartitionState {
   readonly topic: string
   readonly index: number
   readonly isInternal: boolean
-  /** −1: none. */
+  /** The leader's broker id; −1 if there is no leader. */
   readonly leader: number
   readonly replicas: readonly number[]
   readonly inSync: readonly number[]
 }
 
-export interface MoveState {
+export interface OngoingReassignment {
   readonly topic: string
   readonly index: number
   readonly adding: readonly number[]
@@ -33,7 +32,7 @@ export interface MoveState {
 }
 
 /** A replica that its broker reports as offline. */
-export interface DamagedReplica {
+export interface OfflineReplica {
   readonly topic: string
   readonly index: number
   readonly broker: number
@@ -44,9 +43,9 @@ export interface ClusterState {
   readonly brokers: readonly BrokerState[]
   /** Sorted by topic and partition. */
   readonly partitions: readonly PartitionState[]
-  readonly moves: readonly MoveState[]
-  /** Undefined if there are none. */
-  readonly damaged?: readonly DamagedReplica[]
+  readonly moves: readonly OngoingReassignment[]
+  /** Replicas that are offline on a live broker, because their log is corrupt or missing. */
+  readonly damaged?: readonly OfflineReplica[]
   /** Null if the cluster does not support DescribeQuorum. */
   readonly quorum: QuorumState | null
   /** Voters that cannot be reached; probed only while the quorum has no leader. */
@@ -55,7 +54,7 @@ export interface ClusterState {
 
 const DESCRIBE_ALL_BROKERS = { includeClusterAuthorizedOperations: false, includeFencedBrokers: true }
 
-export function nameOf({ topic, index }: { readonly topic: string; readonly index: number }): string {
+export function partitionName({ topic, index }: { readonly topic: string; readonly index: number }): string {
   return `${topic}-${index}`
 }
 
@@ -83,15 +82,15 @@ export async function readClusterState(cluster: ClusterClient): Promise<ClusterS
     clusterId,
     brokers: brokers.toSorted((a, b) => a.id - b.id),
     partitions: partitions.toSorted((a, b) => compare(a.topic, b.topic) || a.index - b.index),
-    moves: await readMoves(cluster),
-    damaged: await readDamaged(cluster, brokers),
+    moves: await readReassignments(cluster),
+    damaged: await readOfflineReplicas(cluster, brokers),
     quorum,
     unreachable: quorum !== null && quorum.leaderId < 0 ? await unreachableVoters(cluster, quorum) : []
   }
 }
 
 /** Ids of fenced brokers; empty for older Apache Kafka versions, which do not report them. */
-export async function readAway(sender: Pick<Sender, 'send'>): Promise<readonly number[]> {
+export async function readFencedBrokers(sender: Pick<Sender, 'send'>): Promise<readonly number[]> {
   try {
     const { brokers } = await sender.send(describeClusterApi, DESCRIBE_ALL_BROKERS)
     return brokers.filter(({ isFenced }) => isFenced).map(({ brokerId }) => brokerId)
@@ -101,10 +100,10 @@ export async function readAway(sender: Pick<Sender, 'send'>): Promise<readonly n
   }
 }
 
-export async function readMoves(cluster: ClusterClient): Promise<readonly MoveState[]> {
-  const answer = await cluster.sendToAny(listPartitionReassignmentsApi, { topics: null })
-  check('reassignments', answer)
-  return answer.topics.flatMap(({ name: topic, partitions }) =>
+export async function readReassignments(cluster: ClusterClient): Promise<readonly OngoingReassignment[]> {
+  const response = await cluster.sendToAny(listPartitionReassignmentsApi, { topics: null })
+  check('reassignments', response)
+  return response.topics.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ partitionIndex: index, addingReplicas: adding, removingReplicas: removing }) => {
       return { topic, index, adding, removing }
     })
@@ -112,13 +111,13 @@ export async function readMoves(cluster: ClusterClient): Promise<readonly MoveSt
 }
 
 /** Each broker reports only its own offline replicas. Unresponsive brokers are skipped. */
-async function readDamaged(
+async function readOfflineReplicas(
   cluster: ClusterClient,
   brokers: readonly BrokerState[]
-): Promise<readonly DamagedReplica[]> {
-  const there = brokers.filter(({ isThere }) => isThere)
-  if (there.length < 2) return []
-  const read = async ({ id: broker }: BrokerState): Promise<DamagedReplica[]> => {
+): Promise<readonly OfflineReplica[]> {
+  const live = brokers.filter(({ isThere }) => isThere)
+  if (live.length < 2) return []
+  const read = async ({ id: broker }: BrokerState): Promise<OfflineReplica[]> => {
     const { topics } = await (await cluster.node(broker)).send(metadataApi, { topics: null })
     return topics.flatMap(({ name, partitions }) =>
       partitions
@@ -126,7 +125,7 @@ async function readDamaged(
         .map(({ partitionIndex: index }) => ({ topic: name ?? '', index, broker }))
     )
   }
-  return (await Promise.all(there.map(broker => read(broker).catch(() => [])))).flat()
+  return (await Promise.all(live.map(broker => read(broker).catch(() => [])))).flat()
 }
 
 /** A replica's size on disk in bytes; `ifUnknown`, by default 0, if its broker has not reported it. */
@@ -137,21 +136,21 @@ export type ReplicaSizes = (
 ) => number
 
 /** Unresponsive brokers are skipped. */
-export async function readSizes(cluster: ClusterClient, brokers: readonly BrokerState[]): Promise<ReplicaSizes> {
+export async function readReplicaSizes(cluster: ClusterClient, brokers: readonly BrokerState[]): Promise<ReplicaSizes> {
   const sizes = new Map<string, number>()
-  const there = brokers.filter(({ isThere }) => isThere)
+  const live = brokers.filter(({ isThere }) => isThere)
   const read = async ({ id }: BrokerState): Promise<void> => {
     const { results } = await (await cluster.node(id)).send(describeLogDirsApi, { topics: null })
     for (const { topics } of results) {
       for (const { name: topic, partitions } of topics) {
         for (const { partitionIndex: index, partitionSize, isFutureKey } of partitions) {
-          if (!isFutureKey) sizes.set(`${nameOf({ topic, index })} ${id}`, partitionSize)
+          if (!isFutureKey) sizes.set(`${partitionName({ topic, index })} ${id}`, partitionSize)
         }
       }
     }
   }
-  await Promise.all(there.map(broker => read(broker).catch(() => {})))
-  return (partition, broker, ifUnknown = 0) => sizes.get(`${nameOf(partition)} ${broker}`) ?? ifUnknown
+  await Promise.all(live.map(broker => read(broker).catch(() => {})))
+  return (partition, broker, ifUnknown = 0) => sizes.get(`${partitionName(partition)} ${broker}`) ?? ifUnknown
 }
 
 function compare(a: string, b: string): number {
@@ -159,7 +158,7 @@ function compare(a: string, b: string): number {
 }
 
 /** Throws BrokerError without a metadata quorum, because the state is then stale. A dry run needs no quorum. */
-export async function readLedCluster(cluster: ClusterClient, isDryRun = false): Promise<ClusterState> {
+export async function readStateForChange(cluster: ClusterClient, isDryRun = false): Promise<ClusterState> {
   const error = isDryRun ? null : await quorumError(cluster)
   if (error !== null) throw error
   return readClusterState(cluster)

@@ -1,26 +1,25 @@
 // Decommissions a broker: reassigns its partitions, unregisters it, and waits until it has left the metadata quorum.
-
 import { check } from '@streambus/client'
 import { Errors, unregisterBrokerApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
 import { counted } from '../format.ts'
 import {
   type ClusterState,
-  nameOf,
   type PartitionState,
+  partitionName,
   readClusterState,
-  readLedCluster,
-  readMoves
+  readReassignments,
+  readStateForChange
 } from './cluster-state.ts'
-import { listed } from './diagnose-cluster.ts'
-import { elect } from './elections.ts'
+import { abbreviatedList } from './diagnose-cluster.ts'
+import { electLeaders } from './elections.ts'
 import { readQuorum } from './quorum.ts'
 import {
-  beginMoves,
+  awaitReassignments,
   candidatesOf,
+  finalAssignment,
   type ReassignmentPlan,
-  settled,
-  untilMoved,
+  submitReassignments,
   withBytesToCopy
 } from './reassignments.ts'
 import { planReplicas } from './replica-plan.ts'
@@ -38,23 +37,23 @@ export interface DecommissionOptions {
 
 /** New topics may be placed on the broker while its partitions are reassigned. */
 const ROUNDS_MAX = 5
-const VOTE_MS_MAX = 15_000
-const LOOK_MS = 100
+const VOTER_REMOVAL_TIMEOUT_MS = 15_000
+const POLL_MS = 100
 
 /** Resolves with null if the plan is not confirmed. Running it again resumes an interrupted decommission. */
 export async function decommissionBroker(cluster: ClusterClient, id: number, options: DecommissionOptions) {
   let moved = 0
   for (let round = 0; ; round++) {
-    const state = await readLedCluster(cluster, options.isDryRun)
-    const plan = await planFor(options, cluster, state, id)
+    const state = await readStateForChange(cluster, options.isDryRun)
+    const plan = await planDecommission(options, cluster, state, id)
     const isKnown = state.brokers.some(broker => broker.id === id)
-    const isDone = !isKnown && plan.moves.length === 0 && (round > 0 || lostWith(state, id).length === 0)
+    const isDone = !isKnown && plan.moves.length === 0 && (round > 0 || offlinePartitionsOn(state, id).length === 0)
     if (isDone) return { moved, wasMember: round > 0 || moved > 0 }
     if (round === 0 && !(await options.confirm(plan))) return null
-    await move(options, cluster, state, { id, plan })
+    await reassignReplicas(options, cluster, state, { id, plan })
     moved += plan.moves.length
     if (!isKnown || (await unregister(cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
-      await untilOthersVote(options, cluster, id)
+      await awaitVoterRemoval(options, cluster, id)
       if (round < ROUNDS_MAX && isStillInUse(await readClusterState(cluster), id)) continue
       return { moved, wasMember: true }
     }
@@ -62,27 +61,27 @@ export async function decommissionBroker(cluster: ClusterClient, id: number, opt
 }
 
 /** Throws BrokerError if the broker holds the only replica of a partition. */
-async function planFor(
+async function planDecommission(
   options: DecommissionOptions,
   cluster: ClusterClient,
   state: ClusterState,
   id: number
 ): Promise<ReassignmentPlan> {
-  const onto = state.brokers.filter(broker => broker.isThere && broker.id !== id)
-  if (onto.length === 0) {
-    const wayOut = 'add another broker first, or stop this one and delete its data'
-    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `it is the only live broker: ${wayOut}`)
+  const targets = state.brokers.filter(broker => broker.isThere && broker.id !== id)
+  if (targets.length === 0) {
+    const remedy = 'add another broker first, or stop this one and delete its data'
+    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `it is the only live broker: ${remedy}`)
   }
-  const lost = lostWith(state, id)
+  const lost = offlinePartitionsOn(state, id)
   if (lost.length > 0 && !options.isUnclean) {
     requireNoOtherHolder(state, lost, id)
-    const what = `it is down, and no other broker has the records of ${listed(lost.map(nameOf))}`
-    const wayOut = 'restart it, or discard these records with --unclean'
-    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${what}; ${wayOut}`)
+    const what = `it is down, and no other broker has the records of ${abbreviatedList(lost.map(partitionName))}`
+    const remedy = 'restart it, or discard these records with --unclean'
+    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${what}; ${remedy}`)
   }
   const isChosen = ({ replicas }: { readonly replicas: readonly number[] }): boolean => replicas.includes(id)
-  const candidates = { brokers: candidatesOf(onto), down: candidatesOf(othersDown(state, id)) }
-  const partitions = settled(state)
+  const candidates = { brokers: candidatesOf(targets), down: candidatesOf(othersDown(state, id)) }
+  const partitions = finalAssignment(state)
   const moves = planReplicas({ ...candidates, partitions, isChosen, replicationFactor: null, isSpread: false })
   const plan = await withBytesToCopy(cluster, state, moves)
   if (state.brokers.some(broker => broker.id === id && broker.isThere)) requireOthersLive(state, plan, id)
@@ -95,8 +94,8 @@ async function planFor(
  */
 function isStillInUse({ brokers, partitions, moves }: ClusterState, id: number): boolean {
   if (brokers.some(broker => broker.id === id)) return true
-  const leaving = new Set(moves.filter(({ removing }) => removing.includes(id)).map(nameOf))
-  return partitions.some(partition => partition.replicas.includes(id) && !leaving.has(nameOf(partition)))
+  const leaving = new Set(moves.filter(({ removing }) => removing.includes(id)).map(partitionName))
+  return partitions.some(partition => partition.replicas.includes(id) && !leaving.has(partitionName(partition)))
 }
 
 function othersDown({ brokers }: ClusterState, id: number): ClusterState['brokers'] {
@@ -119,18 +118,18 @@ function requireNoOtherHolder(state: ClusterState, offline: readonly PartitionSt
   for (const { id: other } of othersDown(state, id)) {
     const held = offline.filter(({ replicas }) => replicas.includes(other))
     if (held.length === 0) continue
-    const reason = `it is down, and may have the records of ${listed(held.map(nameOf))}`
+    const reason = `it is down, and may have the records of ${abbreviatedList(held.map(partitionName))}`
     const remedy = 'start it first; if it will not return, --unclean discards the records of all offline partitions'
     throw new BrokerError(Errors.REPLICA_NOT_AVAILABLE, `broker ${other}`, `${reason}: ${remedy} of broker ${id}`)
   }
 }
 
 /** Offline partitions with a replica on the broker. */
-function lostWith({ partitions }: ClusterState, id: number): readonly PartitionState[] {
+function offlinePartitionsOn({ partitions }: ClusterState, id: number): readonly PartitionState[] {
   return partitions.filter(({ leader, replicas }) => leader < 0 && replicas.includes(id))
 }
 
-async function move(
+async function reassignReplicas(
   options: DecommissionOptions,
   cluster: ClusterClient,
   state: ClusterState,
@@ -139,17 +138,17 @@ async function move(
   // An earlier run may have started some of the reassignments.
   const leaving = state.moves.filter(({ removing }) => removing.includes(id))
   if (plan.moves.length + leaving.length === 0) return
-  await beginMoves(cluster, plan.moves)
-  const lost = lostWith(state, id)
+  await submitReassignments(cluster, plan.moves)
+  const lost = offlinePartitionsOn(state, id)
   const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
   // The controller elects no empty replica while a registered broker may return with the records.
   if (lost.length > 0 && !isLive) await unregister(cluster, state, { id, isLast: true })
-  if (lost.length > 0) await elect(cluster, lost, { isUnclean: true })
-  const ours = [...plan.moves, ...leaving]
-  const pending = isLive || othersDown(state, id).length === 0 ? new Set() : await dependOnDown(cluster, id)
-  const awaited = ours.filter(each => !pending.has(nameOf(each)))
-  await untilMoved(cluster, awaited, options.notify)
-  const count = (await readMoves(cluster)).filter(each => pending.has(nameOf(each))).length
+  if (lost.length > 0) await electLeaders(cluster, lost, { isUnclean: true })
+  const started = [...plan.moves, ...leaving]
+  const pending = isLive || othersDown(state, id).length === 0 ? new Set() : await blockedByDownBrokers(cluster, id)
+  const awaited = started.filter(each => !pending.has(partitionName(each)))
+  await awaitReassignments(cluster, awaited, options.notify)
+  const count = (await readReassignments(cluster)).filter(each => pending.has(partitionName(each))).length
   if (count === 0) return
   const what = `${counted(count, 'reassignment')} may not complete until the other brokers that are down return or leave`
   options.notify(`${what}; see \`streambus cluster status\``)
@@ -159,11 +158,11 @@ async function move(
  * Partitions whose target includes another broker that is down. They may stay below the minimum ISR until that broker
  * leaves too, so waiting for them would make it impossible to remove two dead brokers.
  */
-async function dependOnDown(cluster: ClusterClient, id: number): Promise<ReadonlySet<string>> {
+async function blockedByDownBrokers(cluster: ClusterClient, id: number): Promise<ReadonlySet<string>> {
   const state = await readClusterState(cluster)
   const down = othersDown(state, id).map(broker => broker.id)
-  const pending = settled(state).filter(({ replicas }) => replicas.some(replica => down.includes(replica)))
-  return new Set(pending.map(nameOf))
+  const pending = finalAssignment(state).filter(({ replicas }) => replicas.some(replica => down.includes(replica)))
+  return new Set(pending.map(partitionName))
 }
 
 /** False if the broker received new partitions in the meantime. */
@@ -174,23 +173,23 @@ async function unregister(
 ): Promise<boolean> {
   const { id: other } = brokers.find(broker => broker.isThere && broker.id !== id) as { id: number }
   // Use another broker: this one shuts down when it is unregistered.
-  const answer = await cluster.retry(async () =>
+  const response = await cluster.retry(async () =>
     (await cluster.node(other)).send(unregisterBrokerApi, { brokerId: id })
   )
-  if (answer.errorCode === Errors.BROKER_ID_NOT_REGISTERED.code) return true
-  if (answer.errorCode === Errors.INVALID_REQUEST.code && !isLast) return false
-  check(`broker ${id}`, answer)
+  if (response.errorCode === Errors.BROKER_ID_NOT_REGISTERED.code) return true
+  if (response.errorCode === Errors.INVALID_REQUEST.code && !isLast) return false
+  check(`broker ${id}`, response)
   return true
 }
 
 /** Stopping the broker while it is still a voter could cost the quorum its majority. */
-async function untilOthersVote(options: DecommissionOptions, cluster: ClusterClient, id: number): Promise<void> {
-  const untilMs = cluster.clock.monotonicMs() + VOTE_MS_MAX
+async function awaitVoterRemoval(options: DecommissionOptions, cluster: ClusterClient, id: number): Promise<void> {
+  const untilMs = cluster.clock.monotonicMs() + VOTER_REMOVAL_TIMEOUT_MS
   while ((await readQuorum(cluster))?.voters.some(voter => voter.id === id) === true) {
     if (cluster.clock.monotonicMs() > untilMs) {
-      const wayOut = 'do not stop it until `streambus quorum describe` no longer lists it as a voter'
-      return options.notify(`broker ${id} is still a voter in the metadata quorum: ${wayOut}`)
+      const remedy = 'do not stop it until `streambus quorum describe` no longer lists it as a voter'
+      return options.notify(`broker ${id} is still a voter in the metadata quorum: ${remedy}`)
     }
-    await sleep(cluster.clock, LOOK_MS)
+    await sleep(cluster.clock, POLL_MS)
   }
 }

@@ -1,22 +1,22 @@
 // Diagnoses a cluster's problems and suggests remedies.
 import { counted } from '../format.ts'
-import { type ClusterState, type DamagedReplica, nameOf, type PartitionState } from './cluster-state.ts'
-import { type ClusterFinding, missingQuorum } from './quorum.ts'
+import { type ClusterState, type OfflineReplica, type PartitionState, partitionName } from './cluster-state.ts'
+import { type ClusterFinding, lostQuorumFinding } from './quorum.ts'
 
 const NAMES_MAX = 5
 /** Tolerates one broker failure while another is down for an upgrade. */
-const REPLICAS_ENOUGH = 3
+const RECOMMENDED_REPLICAS = 3
 
 /** The most severe finding first; empty if the cluster is healthy. */
-export function judgeCluster(state: ClusterState): readonly ClusterFinding[] {
+export function diagnoseCluster(state: ClusterState): readonly ClusterFinding[] {
   return [
-    ...withoutLeader(state),
-    ...unreadable(state),
-    ...damaged(state),
-    ...away(state),
-    ...votes(state),
-    ...behind(state),
-    ...lostWithOneDisk(state)
+    ...offlinePartitionFindings(state),
+    ...unreadableFindings(state),
+    ...corruptionFindings(state),
+    ...downBrokerFindings(state),
+    ...quorumFindings(state),
+    ...outOfSyncFindings(state),
+    ...unreplicatedFindings(state)
   ]
 }
 
@@ -25,14 +25,14 @@ export function topicsOnOneBroker({ partitions }: Pick<ClusterState, 'partitions
   return [...new Set(partitions.filter(({ replicas }) => replicas.length < 2).map(({ topic }) => topic))]
 }
 
-function withoutLeader(state: ClusterState): ClusterFinding[] {
+function offlinePartitionFindings(state: ClusterState): ClusterFinding[] {
   const { partitions, brokers } = state
-  const last = new Set(lastOnes(state).map(nameOf))
-  const dead = partitions.filter(partition => partition.leader < 0 && !last.has(nameOf(partition)))
+  const last = new Set(offlineSoleIsrReplicas(state).map(partitionName))
+  const dead = partitions.filter(partition => partition.leader < 0 && !last.has(partitionName(partition)))
   if (dead.length === 0) return []
   const up = new Set(brokers.filter(({ isThere }) => isThere).map(({ id }) => id))
   const missing = [...new Set(dead.flatMap(({ replicas }) => replicas))].filter(id => !up.has(id)).map(id => ({ id }))
-  const problem = `${counted(dead.length, 'partition')} offline: ${listed(dead.map(nameOf))}`
+  const problem = `${counted(dead.length, 'partition')} offline: ${abbreviatedList(dead.map(partitionName))}`
   const start = missing.length === 0 ? 'wait for their brokers to catch up' : `start broker ${ids(missing)}`
   const otherwise =
     'if their data is permanently lost, `streambus cluster elect --unclean` elects an out-of-sync replica'
@@ -40,31 +40,34 @@ function withoutLeader(state: ClusterState): ClusterFinding[] {
 }
 
 /** Corrupt or missing replicas that are the only ISR member, so that no other replica can take over. */
-export function lastOnes({ damaged: replicas = [], partitions }: ClusterState): readonly DamagedReplica[] {
+export function offlineSoleIsrReplicas({
+  damaged: replicas = [],
+  partitions
+}: ClusterState): readonly OfflineReplica[] {
   const alone = partitions.filter(({ inSync, replicas: all }) => inSync.length === 1 && all.length > 1)
-  const brokers = new Map(alone.map(partition => [nameOf(partition), partition.inSync[0]]))
-  return replicas.filter(replica => brokers.get(nameOf(replica)) === replica.broker)
+  const brokers = new Map(alone.map(partition => [partitionName(partition), partition.inSync[0]]))
+  return replicas.filter(replica => brokers.get(partitionName(replica)) === replica.broker)
 }
 
-function unreadable(state: ClusterState): ClusterFinding[] {
-  return [...Map.groupBy(lastOnes(state), ({ broker }) => broker)].map(([id, own]) => {
-    const problem = `${counted(own.length, 'partition')} cannot be read: ${listed(own.map(nameOf))}; broker ${id} is the only in-sync replica, and its log is corrupt or missing`
-    return { problem, wayOut: wayOutOf(id) }
+function unreadableFindings(state: ClusterState): ClusterFinding[] {
+  return [...Map.groupBy(offlineSoleIsrReplicas(state), ({ broker }) => broker)].map(([id, own]) => {
+    const problem = `${counted(own.length, 'partition')} cannot be read: ${abbreviatedList(own.map(partitionName))}; broker ${id} is the only in-sync replica, and its log is corrupt or missing`
+    return { problem, wayOut: diskRecoveryRemedy(id) }
   })
 }
 
 /** A broker of an earlier release stays the leader while it is live, so it must stop before an unclean election. */
-export function wayOutOf(id: number): string {
+export function diskRecoveryRemedy(id: number): string {
   const otherwise = `if the disk is permanently lost, stop broker ${id}, run \`streambus cluster elect --unclean\`, and restart the broker`
   return `restore the disk of broker ${id} and restart it; ${otherwise}`
 }
 
-function damaged(state: ClusterState): ClusterFinding[] {
-  const last = lastOnes(state)
+function corruptionFindings(state: ClusterState): ClusterFinding[] {
+  const last = offlineSoleIsrReplicas(state)
   const replicas = (state.damaged ?? []).filter(replica => !last.includes(replica))
   return [...new Set(replicas.map(({ broker }) => broker))].map(id => {
-    const own = replicas.filter(({ broker }) => broker === id).map(nameOf)
-    const problem = `broker ${id} has corrupt records in ${counted(own.length, 'partition')}: ${listed(own)}`
+    const own = replicas.filter(({ broker }) => broker === id).map(partitionName)
+    const problem = `broker ${id} has corrupt records in ${counted(own.length, 'partition')}: ${abbreviatedList(own)}`
     const otherwise = 'if that does not finish, no other replica is in sync: start those brokers'
     return {
       problem,
@@ -73,11 +76,11 @@ function damaged(state: ClusterState): ClusterFinding[] {
   })
 }
 
-function away({ brokers, partitions, quorum }: ClusterState): ClusterFinding[] {
+function downBrokerFindings({ brokers, partitions, quorum }: ClusterState): ClusterFinding[] {
   const known = new Set(brokers.map(({ id }) => id))
-  const strangers = new Set(partitions.flatMap(({ replicas }) => replicas).filter(id => !known.has(id)))
-  const gone = brokers.filter(({ isThere }) => !isThere).map(({ id }) => id)
-  const copies = (id: number): string =>
+  const unregistered = new Set(partitions.flatMap(({ replicas }) => replicas).filter(id => !known.has(id)))
+  const down = brokers.filter(({ isThere }) => !isThere).map(({ id }) => id)
+  const partitionsOn = (id: number): string =>
     counted(partitions.filter(({ replicas }) => replicas.includes(id)).length, 'partition')
   const members = [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map(({ id }) => id)
   // With its old data, a broker removed by cluster.voters.lost could form a second cluster with the other removed
@@ -87,20 +90,20 @@ function away({ brokers, partitions, quorum }: ClusterState): ClusterFinding[] {
       ? 'restart it'
       : 'restart it, with empty log.dirs if it was removed with cluster.voters.lost'
   return [
-    ...gone.map(id => ({
-      problem: `broker ${id} is down, with replicas of ${copies(id)}`,
+    ...down.map(id => ({
+      problem: `broker ${id} is down, with replicas of ${partitionsOn(id)}`,
       wayOut: `${start(id)}; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
     })),
-    ...[...strangers].map(id => ({
-      problem: `broker ${id} is no longer registered, but is still assigned replicas of ${copies(id)}`,
+    ...[...unregistered].map(id => ({
+      problem: `broker ${id} is no longer registered, but is still assigned replicas of ${partitionsOn(id)}`,
       wayOut: `\`streambus cluster leave ${id}\` reassigns them`
     }))
   ]
 }
 
-function votes({ quorum, brokers, unreachable = [] }: ClusterState): readonly ClusterFinding[] {
+function quorumFindings({ quorum, brokers, unreachable = [] }: ClusterState): readonly ClusterFinding[] {
   if (quorum === null) return []
-  if (quorum.leaderId < 0) return [missingQuorum(quorum, unreachable)]
+  if (quorum.leaderId < 0) return [lostQuorumFinding(quorum, unreachable)]
   // A voter that has left the cluster is removed from the quorum automatically.
   const absentIds = new Set(brokers.filter(({ isThere }) => !isThere).map(({ id }) => id))
   const missing = quorum.voters.filter(({ id }) => absentIds.has(id))
@@ -122,29 +125,29 @@ function votes({ quorum, brokers, unreachable = [] }: ClusterState): readonly Cl
 }
 
 /** Out-of-sync replicas on live brokers. Brokers that are down have their own finding. */
-function behind({ brokers, partitions, moves }: ClusterState): ClusterFinding[] {
-  const moving = new Set(moves.map(nameOf))
+function outOfSyncFindings({ brokers, partitions, moves }: ClusterState): ClusterFinding[] {
+  const moving = new Set(moves.map(partitionName))
   return brokers
     .filter(({ isThere }) => isThere)
     .flatMap(({ id }) => {
       const isBehind = (each: PartitionState): boolean =>
-        each.leader >= 0 && each.replicas.includes(id) && !each.inSync.includes(id) && !moving.has(nameOf(each))
+        each.leader >= 0 && each.replicas.includes(id) && !each.inSync.includes(id) && !moving.has(partitionName(each))
       const late = partitions.filter(isBehind)
       if (late.length === 0) return []
-      const problem = `broker ${id} is out of sync in ${counted(late.length, 'partition')}: ${listed(late.map(nameOf))}`
+      const problem = `broker ${id} is out of sync in ${counted(late.length, 'partition')}: ${abbreviatedList(late.map(partitionName))}`
       return [
         { problem, wayOut: 'it catches up automatically; if this number does not decrease, check its log and disk' }
       ]
     })
 }
 
-function lostWithOneDisk(state: ClusterState): ClusterFinding[] {
-  const there = state.brokers.filter(({ isThere }) => isThere).length
+function unreplicatedFindings(state: ClusterState): ClusterFinding[] {
+  const liveCount = state.brokers.filter(({ isThere }) => isThere).length
   const single = topicsOnOneBroker(state)
-  if (single.length === 0 || there < 2) return []
-  const problem = `${counted(single.length, 'topic')} with replication factor 1 would be lost with one disk: ${listed(single)}`
+  if (single.length === 0 || liveCount < 2) return []
+  const problem = `${counted(single.length, 'topic')} with replication factor 1 would be lost with one disk: ${abbreviatedList(single)}`
   const names = single.length > NAMES_MAX ? '--all' : single.join(' ')
-  const count = Math.min(there, REPLICAS_ENOUGH)
+  const count = Math.min(liveCount, RECOMMENDED_REPLICAS)
   return [{ problem, wayOut: `\`streambus cluster reassign ${names} --replicas ${count}\` adds replicas` }]
 }
 
@@ -152,7 +155,7 @@ function ids(members: readonly { readonly id: number }[]): string {
   return members.map(({ id }) => id).join(', ')
 }
 
-export function listed(names: readonly string[]): string {
+export function abbreviatedList(names: readonly string[]): string {
   const more = names.length - NAMES_MAX
   return `${names.slice(0, NAMES_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

@@ -1,23 +1,22 @@
 // Plans and runs preferred and unclean leader elections.
-
 import { check } from '@streambus/client'
 import { type ElectLeadersResponse, Errors, electLeadersApi, errorByCode } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import {
   type BrokerState,
-  nameOf,
   type PartitionState,
+  partitionName,
   type ReplicaSizes,
   readClusterState,
-  readLedCluster,
-  readSizes
+  readReplicaSizes,
+  readStateForChange
 } from './cluster-state.ts'
-import { lastOnes } from './diagnose-cluster.ts'
+import { offlineSoleIsrReplicas } from './diagnose-cluster.ts'
 import { describeFeatures, LOG_COMPARISON_LEVEL, type SoftwareIdentity } from './features.ts'
 
-export interface Elected {
+export interface ElectionResult {
   readonly partition: string
-  /** −1: none. */
+  /** The leader's broker id; −1 if there is no leader. */
   readonly leader: number
   /** Null if the election succeeded. */
   readonly problem: string | null
@@ -34,39 +33,39 @@ export async function planElection(
   isUnclean: boolean
 ) {
   for (const topic of topics) await cluster.topic(topic)
-  const state = await readLedCluster(cluster)
+  const state = await readStateForChange(cluster)
   const isChosen = ({ topic }: { readonly topic: string }): boolean => topics.length === 0 || topics.includes(topic)
   // These partitions have a live leader, so an election does not apply to them.
-  const unreadable = isUnclean ? lastOnes(state).filter(isChosen) : []
-  const names = new Set(unreadable.map(nameOf))
+  const unreadable = isUnclean ? offlineSoleIsrReplicas(state).filter(isChosen) : []
+  const names = new Set(unreadable.map(partitionName))
   const selected = state.partitions
-    .filter(partition => isChosen(partition) && !names.has(nameOf(partition)))
+    .filter(partition => isChosen(partition) && !names.has(partitionName(partition)))
     .filter(({ leader, replicas }) => (isUnclean ? leader < 0 : leader !== replicas[0]))
   const isChecked = isUnclean && selected.length > 0
   const problems = isChecked
     ? await findEmptyCandidates(cluster, software, state.brokers, selected)
     : new Map<string, string>()
-  const refused = [...problems].map(([partition, problem]): Elected => ({ partition, leader: -1, problem }))
-  const due = selected.filter(partition => !problems.has(nameOf(partition)))
-  return { due, refused, unreadable }
+  const blocked = [...problems].map(([partition, problem]): ElectionResult => ({ partition, leader: -1, problem }))
+  const electable = selected.filter(partition => !problems.has(partitionName(partition)))
+  return { electable, blocked, unreadable }
 }
 
-export async function elect(
+export async function electLeaders(
   cluster: ClusterClient,
-  due: readonly { readonly topic: string; readonly index: number }[],
+  electable: readonly { readonly topic: string; readonly index: number }[],
   { isUnclean }: { readonly isUnclean: boolean }
-): Promise<readonly Elected[]> {
-  const topics = Map.groupBy(due, ({ topic }) => topic)
+): Promise<readonly ElectionResult[]> {
+  const topics = Map.groupBy(electable, ({ topic }) => topic)
   const topicPartitions = [...topics].map(([topic, own]) => ({ topic, partitions: own.map(({ index }) => index) }))
   const electionType = isUnclean ? UNCLEAN : PREFERRED
-  const answer = await cluster.sendToAny(electLeadersApi, { electionType, topicPartitions })
-  check('election', answer)
+  const response = await cluster.sendToAny(electLeadersApi, { electionType, topicPartitions })
+  check('election', response)
   cluster.forget()
   const { partitions } = await readClusterState(cluster)
-  const leaders = new Map(partitions.map(partition => [nameOf(partition), partition.leader]))
-  return answer.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
+  const leaders = new Map(partitions.map(partition => [partitionName(partition), partition.leader]))
+  return response.replicaElectionResults.flatMap(({ topic, partitionResult }) =>
     partitionResult.map(result => {
-      const partition = nameOf({ topic, index: result.partitionId })
+      const partition = partitionName({ topic, index: result.partitionId })
       return { partition, leader: leaders.get(partition) ?? -1, problem: problemOf(result) }
     })
   )
@@ -95,10 +94,10 @@ async function findEmptyCandidates(
   const problems = new Map<string, string>()
   const version = (await describeFeatures(cluster, software)).find(({ name }) => name === 'metadata.version')
   if (version?.minLevel !== FIRST_LEVEL || version.level >= LOG_COMPARISON_LEVEL) return problems
-  const sizeOf = await readSizes(cluster, brokers)
+  const sizeOf = await readReplicaSizes(cluster, brokers)
   for (const partition of offline) {
     const problem = emptyCandidateProblem(partition, brokers, sizeOf)
-    if (problem !== null) problems.set(nameOf(partition), problem)
+    if (problem !== null) problems.set(partitionName(partition), problem)
   }
   return problems
 }
@@ -118,7 +117,9 @@ function emptyCandidateProblem(
     const raise = `run \`streambus feature set metadata.version=${LOG_COMPARISON_LEVEL}\`, which rules out a rollback`
     return `${risk}, and broker ${holder.id} has some: ${raise}, or stop broker ${candidate.id} if the metadata quorum keeps its majority; then retry`
   }
-  const silent = registered.filter(({ id }) => id !== candidate.id && sizeOf(partition, id, -1) < 0).map(({ id }) => id)
-  if (silent.length === 0) return null
-  return `${risk}, and broker ${silent.join(', ')} has not reported its replica: start or repair it, check your DESCRIBE permission on the cluster, or remove each permanently lost broker with \`streambus cluster leave ID --unclean\``
+  const unreported = registered
+    .filter(({ id }) => id !== candidate.id && sizeOf(partition, id, -1) < 0)
+    .map(({ id }) => id)
+  if (unreported.length === 0) return null
+  return `${risk}, and broker ${unreported.join(', ')} has not reported its replica: start or repair it, check your DESCRIBE permission on the cluster, or remove each permanently lost broker with \`streambus cluster leave ID --unclean\``
 }

@@ -1,5 +1,4 @@
 // Reads and updates feature levels, and detects an upgrade whose metadata.version has not been finalized.
-
 import { check } from '@streambus/client'
 import { apiVersionsApi, updateFeaturesApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
@@ -17,18 +16,18 @@ export interface Feature {
   readonly maxLevel: number
 }
 
-/** By name, from the broker `nodeId` or from any. Throws BrokerError. */
+/** The features, sorted by name, as broker `nodeId` or any broker reports them. Throws BrokerError. */
 export async function describeFeatures(
   cluster: ClusterClient,
   software: SoftwareIdentity,
   nodeId?: number
 ): Promise<Feature[]> {
-  const answer = await (nodeId === undefined
+  const response = await (nodeId === undefined
     ? cluster.sendToAny(apiVersionsApi, software)
     : (await cluster.node(nodeId)).send(apiVersionsApi, software))
-  check('features', answer)
-  const levels = new Map(answer.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]))
-  return answer.supportedFeatures
+  check('features', response)
+  const levels = new Map(response.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]))
+  return response.supportedFeatures
     .map(({ name, minVersion: minLevel, maxVersion: maxLevel }) => {
       return { name, level: levels.get(name) ?? 0, minLevel, maxLevel }
     })
@@ -58,7 +57,6 @@ export async function readPendingUpgrade(
   return level > 0 && level < supportedLevel ? { level, supportedLevel } : null
 }
 
-/** What is pending, and what to do about it. */
 export function describePendingUpgrade(
   { level, supportedLevel }: PendingUpgrade,
   brokerCount: number

@@ -14,7 +14,7 @@ export interface QuorumMemberState {
 }
 
 export interface QuorumState {
-  /** −1: none. */
+  /** The leader's broker id; −1 if there is no leader. */
   readonly leaderId: number
   readonly epoch: number
   readonly highWatermark: number
@@ -31,9 +31,9 @@ const METADATA = { topicName: '__cluster_metadata', partitions: [{ partitionInde
 /** Null if DescribeQuorum is unsupported, as in Kafka before 3.0. Throws BrokerError. */
 export async function readQuorum(cluster: ClusterClient): Promise<QuorumState | null> {
   try {
-    const answer = await cluster.sendToAny(describeQuorumApi, { topics: [METADATA] })
-    check('quorum', answer)
-    const partition = answer.topics[0]?.partitions[0]
+    const response = await cluster.sendToAny(describeQuorumApi, { topics: [METADATA] })
+    check('quorum', response)
+    const partition = response.topics[0]?.partitions[0]
     if (partition === undefined) return null
     check('quorum', partition)
     return stateOf(partition)
@@ -70,8 +70,8 @@ export interface ClusterFinding {
   readonly wayOut: string
 }
 
-/** For a quorum without a leader. `unreachable` lists the brokers that this command could not connect to. */
-export function missingQuorum({ voters }: QuorumState, unreachable: readonly number[]): ClusterFinding {
+/** Explains a quorum without a leader. `unreachable` lists the brokers that this client could not connect to. */
+export function lostQuorumFinding({ voters }: QuorumState, unreachable: readonly number[]): ClusterFinding {
   const ids = voters.map(({ id }) => id)
   const down = ids.filter(id => unreachable.includes(id))
   const majority = Math.floor(ids.length / 2) + 1
@@ -102,7 +102,7 @@ export async function quorumError(cluster: ClusterClient): Promise<BrokerError |
     if (quorum === null || quorum.leaderId >= 0) return null
     const unreachable = await unreachableVoters(cluster, quorum)
     if (unreachable.length * 2 >= quorum.voters.length || clock.monotonicMs() > deadlineMs) {
-      const { problem, wayOut } = missingQuorum(quorum, unreachable)
+      const { problem, wayOut } = lostQuorumFinding(quorum, unreachable)
       return new BrokerError(Errors.NOT_CONTROLLER, 'the cluster', `the cluster has ${problem}; ${wayOut}`)
     }
     await sleep(clock, POLL_MS)

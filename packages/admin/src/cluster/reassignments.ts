@@ -1,5 +1,4 @@
 // Plans, starts and monitors partition reassignments.
-
 import { check } from '@streambus/client'
 import { alterPartitionReassignmentsApi } from '@streambus/protocol'
 import { type ClusterClient, sleep } from '@streambus/wire-client'
@@ -10,18 +9,18 @@ import { type Sender, viaAnyBroker } from '../requests/sender.ts'
 import {
   type BrokerState,
   type ClusterState,
-  type MoveState,
-  nameOf,
+  type OngoingReassignment,
+  partitionName,
   type ReplicaSizes,
-  readMoves,
-  readSizes
+  readReassignments,
+  readReplicaSizes
 } from './cluster-state.ts'
 import { type Candidate, type HeldPartition, type PlannedMove, planReplicas } from './replica-plan.ts'
 
-const MOVES_PER_REQUEST = 1_000
-const LOOK_MS = 500
+const PARTITIONS_PER_REQUEST = 1_000
+const POLL_MS = 500
 /** Interval between progress lines. */
-const SAY_MS = 5_000
+const PROGRESS_INTERVAL_MS = 5_000
 
 export interface ReassignmentPlan {
   readonly moves: readonly PlannedMove[]
@@ -35,7 +34,7 @@ export const REPLICATION_THROTTLE = 'follower.replication.throttled.rate'
 export interface Assignment {
   readonly brokers: readonly Pick<BrokerState, 'id' | 'rack' | 'isThere'>[]
   readonly partitions: readonly HeldPartition[]
-  readonly moves: readonly MoveState[]
+  readonly moves: readonly OngoingReassignment[]
 }
 
 export type ReassignmentOutcome =
@@ -61,7 +60,7 @@ export function planAssignment(state: Assignment, request: ChangeArguments['reas
   const brokers = candidatesOf(live.filter(({ id }) => targetIds?.includes(id) ?? true))
   if ((replicationFactor ?? 1) > brokers.length) return { kind: 'too-few-brokers', brokerCount: brokers.length }
   const isSpread = replicationFactor === null && targetIds === null
-  const moves = planReplicas({ partitions: settled(state), isChosen, brokers, replicationFactor, isSpread })
+  const moves = planReplicas({ partitions: finalAssignment(state), isChosen, brokers, replicationFactor, isSpread })
   return { kind: 'planned', moves }
 }
 
@@ -75,20 +74,20 @@ export async function withBytesToCopy(
   state: ClusterState,
   moves: readonly PlannedMove[]
 ): Promise<ReassignmentPlan> {
-  const sizes = await readSizes(cluster, state.brokers)
+  const sizes = await readReplicaSizes(cluster, state.brokers)
   let bytes = 0
   for (const move of moves) {
     const added = move.target.filter(id => !move.replicas.includes(id)).length
-    bytes += added * largest(sizes, move, move.replicas)
+    bytes += added * largestReplicaSize(sizes, move, move.replicas)
   }
   return { moves, bytes }
 }
 
 /** The assignment after all current reassignments complete. */
-export function settled({ partitions, moves }: Omit<Assignment, 'brokers'>): readonly HeldPartition[] {
-  const leaving = new Map(moves.map(move => [nameOf(move), move.removing]))
+export function finalAssignment({ partitions, moves }: Omit<Assignment, 'brokers'>): readonly HeldPartition[] {
+  const leaving = new Map(moves.map(move => [partitionName(move), move.removing]))
   return partitions.map(partition => {
-    const removing = leaving.get(nameOf(partition)) ?? []
+    const removing = leaving.get(partitionName(partition)) ?? []
     return { ...partition, replicas: partition.replicas.filter(id => !removing.includes(id)) }
   })
 }
@@ -118,9 +117,12 @@ export async function alterReassignments(
 }
 
 /** Throws BrokerError for the first rejected partition; the other partitions of its request have started. */
-export async function beginMoves(cluster: ClusterClient, targets: readonly ReassignmentTarget[]): Promise<void> {
-  for (let at = 0; at < targets.length; at += MOVES_PER_REQUEST) {
-    const batch = targets.slice(at, at + MOVES_PER_REQUEST)
+export async function submitReassignments(
+  cluster: ClusterClient,
+  targets: readonly ReassignmentTarget[]
+): Promise<void> {
+  for (let at = 0; at < targets.length; at += PARTITIONS_PER_REQUEST) {
+    const batch = targets.slice(at, at + PARTITIONS_PER_REQUEST)
     const { response, failures } = await alterReassignments(viaAnyBroker(cluster), batch)
     check('reassignments', response)
     for (const failure of failures) check(`partition ${failure.name}`, failure)
@@ -134,34 +136,38 @@ export function throttleUpdate(bytesPerSecond: number | null): ConfigUpdate {
 }
 
 /** Resolves when the given reassignments are complete. */
-export async function untilMoved(
+export async function awaitReassignments(
   cluster: ClusterClient,
-  ours: readonly { readonly topic: string; readonly index: number }[],
+  partitions: readonly { readonly topic: string; readonly index: number }[],
   onProgress: (message: string) => void
 ): Promise<void> {
-  const names = new Set(ours.map(nameOf))
-  let saidMs = cluster.clock.monotonicMs()
+  const names = new Set(partitions.map(partitionName))
+  let reportedMs = cluster.clock.monotonicMs()
   for (;;) {
-    const left = (await readMoves(cluster)).filter(move => names.has(nameOf(move)))
+    const left = (await readReassignments(cluster)).filter(move => names.has(partitionName(move)))
     if (left.length === 0) return
-    if (cluster.clock.monotonicMs() - saidMs >= SAY_MS) {
-      saidMs = cluster.clock.monotonicMs()
+    if (cluster.clock.monotonicMs() - reportedMs >= PROGRESS_INTERVAL_MS) {
+      reportedMs = cluster.clock.monotonicMs()
       onProgress(`reassigned so far: ${names.size - left.length} of ${counted(names.size, 'partition')}`)
     }
-    await sleep(cluster.clock, LOOK_MS)
+    await sleep(cluster.clock, POLL_MS)
   }
 }
 
 /** The share (0 … 1) of the partition that its new replicas have copied. */
-export function shareCopied({ partitions }: ClusterState, sizes: ReplicaSizes, move: MoveState): number {
+export function fractionCopied({ partitions }: ClusterState, sizes: ReplicaSizes, move: OngoingReassignment): number {
   if (move.adding.length === 0) return 1
   const { replicas = [] } = partitions.find(each => each.topic === move.topic && each.index === move.index) ?? {}
-  const whole = largest(sizes, move, replicas)
-  if (whole === 0) return 1
-  const copied = move.adding.reduce((sum, id) => sum + Math.min(whole, sizes(move, id)), 0)
-  return copied / (whole * move.adding.length)
+  const fullSize = largestReplicaSize(sizes, move, replicas)
+  if (fullSize === 0) return 1
+  const copied = move.adding.reduce((sum, id) => sum + Math.min(fullSize, sizes(move, id)), 0)
+  return copied / (fullSize * move.adding.length)
 }
 
-function largest(sizes: ReplicaSizes, partition: { topic: string; index: number }, brokers: readonly number[]): number {
+function largestReplicaSize(
+  sizes: ReplicaSizes,
+  partition: { topic: string; index: number },
+  brokers: readonly number[]
+): number {
   return brokers.reduce((most, id) => Math.max(most, sizes(partition, id)), 0)
 }

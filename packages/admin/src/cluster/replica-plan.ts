@@ -8,7 +8,7 @@ export interface Candidate {
 export interface HeldPartition {
   readonly topic: string
   readonly index: number
-  /** The first one is the preferred leader. */
+  /** The first replica is the preferred leader. */
   readonly replicas: readonly number[]
 }
 
@@ -40,10 +40,10 @@ export function planReplicas(options: ReplicaPlanOptions): PlannedMove[] {
   const { partitions, isChosen, isSpread } = options
   const planner = new Planner(options)
   const drafts = partitions.filter(isChosen).map((partition): Draft => ({ partition, target: planner.fit(partition) }))
-  while (isSpread && drafts.map(draft => planner.even(draft)).includes(true));
+  while (isSpread && drafts.map(draft => planner.rebalance(draft)).includes(true));
   const moves = drafts.filter(draft => isSpread || isChanged(draft))
   // For a partition that is reassigned anyway, changing the preferred leader costs nothing.
-  for (const draft of moves) planner.shareLead(draft)
+  for (const draft of moves) planner.balanceLeader(draft)
   return moves.filter(isChanged).map(({ partition, target }) => ({ ...partition, target }))
 }
 
@@ -58,7 +58,7 @@ class Planner {
   /** Replica counts by broker. */
   readonly #loads: Counts = new Map()
   /** Preferred leader counts by broker. */
-  readonly #leads: Counts = new Map()
+  readonly #leaderCounts: Counts = new Map()
 
   constructor({ partitions, brokers, down = [], replicationFactor }: ReplicaPlanOptions) {
     this.#down = new Map(down.map(broker => [broker.nodeId, broker]))
@@ -66,7 +66,7 @@ class Planner {
     this.#replicationFactor = replicationFactor
     for (const { topic, replicas } of partitions) {
       for (const nodeId of replicas) this.#count(topic, nodeId, 1)
-      this.#lead(topic, replicas[0], 1)
+      this.#countLeader(topic, replicas[0], 1)
     }
   }
 
@@ -77,7 +77,9 @@ class Planner {
     const target = replicas.filter(nodeId => this.#brokers.has(nodeId) || this.#down.has(nodeId))
     for (const nodeId of replicas) if (!target.includes(nodeId)) this.#count(topic, nodeId, -1)
     while (target.length > wanted) {
-      const rest = target.slice(1).toSorted((a, b) => this.#worth(topic, target, a) - this.#worth(topic, target, b))
+      const rest = target
+        .slice(1)
+        .toSorted((a, b) => this.#placementCost(topic, target, a) - this.#placementCost(topic, target, b))
       const dropped = rest.at(-1) as number
       target.splice(target.indexOf(dropped), 1)
       this.#count(topic, dropped, -1)
@@ -87,17 +89,17 @@ class Planner {
       target.push(added)
       this.#count(topic, added, 1)
     }
-    this.#lead(topic, replicas[0], -1)
-    this.#lead(topic, target[0], 1)
+    this.#countLeader(topic, replicas[0], -1)
+    this.#countLeader(topic, target[0], 1)
     return target
   }
 
   /** Moves one replica to a broker that has fewer. False: no move improves the balance. */
-  even({ partition: { topic }, target }: Draft): boolean {
+  rebalance({ partition: { topic }, target }: Draft): boolean {
     for (const from of target) {
       const stay = target.filter(nodeId => nodeId !== from)
       const [to] = this.#others(topic, stay).filter(nodeId => nodeId !== from)
-      if (to === undefined || this.#isNear(stay, to) > this.#isNear(stay, from)) continue
+      if (to === undefined || this.#sharesRack(stay, to) > this.#sharesRack(stay, from)) continue
       const total = this.#load('', from) - this.#load('', to)
       const own = this.#load(topic, from) - this.#load(topic, to)
       // Each step narrows the gap in the totals, or else in the topic's counts, so the loop terminates.
@@ -105,8 +107,8 @@ class Planner {
       this.#count(topic, from, -1)
       this.#count(topic, to, 1)
       if (target[0] === from) {
-        this.#lead(topic, from, -1)
-        this.#lead(topic, to, 1)
+        this.#countLeader(topic, from, -1)
+        this.#countLeader(topic, to, 1)
       }
       target[target.indexOf(from)] = to
       return true
@@ -117,21 +119,21 @@ class Planner {
   /**
    * Prefers another replica as leader if its broker leads fewer of the topic's partitions, or fewer in total on a tie.
    */
-  shareLead({ partition: { topic }, target }: Draft): void {
+  balanceLeader({ partition: { topic }, target }: Draft): void {
     const [first] = target as [number]
-    const [best] = target.toSorted((a, b) => this.#leadsBy(topic, a, b)) as [number]
-    const own = valueIn(this.#leads, topic, first) - valueIn(this.#leads, topic, best)
-    const total = valueIn(this.#leads, '', first) - valueIn(this.#leads, '', best)
+    const [best] = target.toSorted((a, b) => this.#compareLeaderCounts(topic, a, b)) as [number]
+    const own = valueIn(this.#leaderCounts, topic, first) - valueIn(this.#leaderCounts, topic, best)
+    const total = valueIn(this.#leaderCounts, '', first) - valueIn(this.#leaderCounts, '', best)
     if (own < 1 || (own === 1 && total < 2)) return
     target.splice(target.indexOf(best), 1)
     target.unshift(best)
-    this.#lead(topic, first, -1)
-    this.#lead(topic, best, 1)
+    this.#countLeader(topic, first, -1)
+    this.#countLeader(topic, best, 1)
   }
 
-  #leadsBy(topic: string, one: number, other: number): number {
+  #compareLeaderCounts(topic: string, one: number, other: number): number {
     const [ofTopic, ofAll] = [topic, ''].map(
-      key => valueIn(this.#leads, key, one) - valueIn(this.#leads, key, other)
+      key => valueIn(this.#leaderCounts, key, one) - valueIn(this.#leaderCounts, key, other)
     ) as [number, number]
     return ofTopic === 0 ? ofAll : ofTopic
   }
@@ -139,16 +141,18 @@ class Planner {
   /** The brokers without a replica of the partition, best first. */
   #others(topic: string, target: readonly number[]): number[] {
     const others = [...this.#brokers.keys()].filter(nodeId => !target.includes(nodeId))
-    return others.toSorted((a, b) => this.#worth(topic, target, a) - this.#worth(topic, target, b) || a - b)
+    return others.toSorted(
+      (a, b) => this.#placementCost(topic, target, a) - this.#placementCost(topic, target, b) || a - b
+    )
   }
 
   /** Lower is better: first a different rack, then few replicas of the topic, then few replicas in total. */
-  #worth(topic: string, target: readonly number[], nodeId: number): number {
-    return this.#isNear(target, nodeId) * 1e12 + this.#load(topic, nodeId) * 1e6 + this.#load('', nodeId)
+  #placementCost(topic: string, target: readonly number[], nodeId: number): number {
+    return this.#sharesRack(target, nodeId) * 1e12 + this.#load(topic, nodeId) * 1e6 + this.#load('', nodeId)
   }
 
-  /** 1: another replica is in the same rack. */
-  #isNear(target: readonly number[], nodeId: number): 0 | 1 {
+  /** Returns 1 if another replica is in the broker's rack, and 0 otherwise. */
+  #sharesRack(target: readonly number[], nodeId: number): 0 | 1 {
     const rackOf = (id: number): string | null => (this.#brokers.get(id) ?? this.#down.get(id))?.rack ?? null
     const rack = rackOf(nodeId)
     const isSame = (other: number): boolean => other !== nodeId && rackOf(other) === rack
@@ -163,8 +167,8 @@ class Planner {
     addTo(this.#loads, topic, nodeId, by)
   }
 
-  #lead(topic: string, nodeId: number | undefined, by: number): void {
-    if (nodeId !== undefined) addTo(this.#leads, topic, nodeId, by)
+  #countLeader(topic: string, nodeId: number | undefined, by: number): void {
+    if (nodeId !== undefined) addTo(this.#leaderCounts, topic, nodeId, by)
   }
 }
 

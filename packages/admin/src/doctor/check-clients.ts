@@ -1,28 +1,28 @@
 // `doctor` check: client versions with known problems, and requests that the broker cannot parse.
 import { formatCount } from '../format.ts'
-import { gauge, type Moment } from '../monitoring/metrics.ts'
+import { gauge, type TimedScrape } from '../monitoring/metrics.ts'
+import type { DoctorFacts } from './facts.ts'
 import { type Finding, listed, ok, warning, withoutMetrics } from './finding.ts'
-import type { Gathered } from './gathered.ts'
-import { problemsOf, type Sign, softwareOf } from './known-clients.ts'
+import { type ClientBehavior, problemsOf, softwareOf } from './known-clients.ts'
 
 const CHECK = 'clients'
 /** The last ApiVersions version without a client software name. */
 const NAMELESS_VERSION_MAX = 2
-/** What KafkaJS reads only with a codec that the application registers. */
+/** The compression types that KafkaJS reads only if the application registers a codec. */
 const NEEDS_CODEC: ReadonlySet<string> = new Set(['snappy', 'lz4', 'zstd'])
 
 /** Checks connected client versions against known problems, and reports unsupported requests. */
-export function judgeClients({ admin }: Gathered): Finding[] {
+export function checkClients({ admin }: DoctorFacts): Finding[] {
   const now = admin?.metrics.value?.after
   if (!now) return [withoutMetrics(CHECK)]
   const connected = (now.scrape.get('streambus_client_software_connections') ?? [])
     .filter(({ labels, value }) => value > 0 && labels['name'] !== '')
     .map(({ labels, value }) => ({ name: labels['name'] ?? '', version: labels['version'] ?? '', connections: value }))
-  const signs = signsOf(now)
+  const behaviors = behaviorsOf(now)
   const found = [
-    ...connected.flatMap(client => judgeSoftware(client, signs)),
-    ...judgeNameless(now),
-    ...judgeMisunderstood(now)
+    ...connected.flatMap(client => checkSoftware(client, behaviors)),
+    ...checkUnidentifiedClients(now),
+    ...checkUnsupportedRequests(now)
   ]
   if (found.length > 0) return found
   const names = connected.map(({ name, version, connections }) => `${name} ${version} (${connections})`)
@@ -37,25 +37,28 @@ interface ConnectedClient {
   readonly connections: number
 }
 
-function judgeSoftware({ name, version, connections }: ConnectedClient, signs: ReadonlySet<Sign>): Finding[] {
+function checkSoftware(
+  { name, version, connections }: ConnectedClient,
+  behaviors: ReadonlySet<ClientBehavior>
+): Finding[] {
   const software = softwareOf(name, version)
   if (software === null) return []
-  const who = `${name} ${version} (${formatCount(connections)} connections)`
-  return problemsOf(software, signs).map(({ problem, fixedIn, source }) =>
-    warning(CHECK, `${who}: ${problem} (${source})`, `upgrade ${software.library} to ${fixedIn}`)
+  const client = `${name} ${version} (${formatCount(connections)} connections)`
+  return problemsOf(software, behaviors).map(({ problem, fixedIn, source }) =>
+    warning(CHECK, `${client}: ${problem} (${source})`, `upgrade ${software.library} to ${fixedIn}`)
   )
 }
 
-function signsOf(now: Moment): ReadonlySet<Sign> {
-  const signs = new Set<Sign>()
-  if (requests(now, 'InitProducerId') > 0) signs.add('idempotence')
-  if (requests(now, 'ConsumerGroupHeartbeat') > 0) signs.add('consumer-protocol')
-  if (refused(now, 'unsupported_version') > 0) signs.add('unsupported-version')
-  return signs
+function behaviorsOf(now: TimedScrape): ReadonlySet<ClientBehavior> {
+  const behaviors = new Set<ClientBehavior>()
+  if (requests(now, 'InitProducerId') > 0) behaviors.add('idempotence')
+  if (requests(now, 'ConsumerGroupHeartbeat') > 0) behaviors.add('consumer-protocol')
+  if (parseErrorCount(now, 'unsupported_version') > 0) behaviors.add('unsupported-version')
+  return behaviors
 }
 
 /** KafkaJS and old clients report no software name, so their problems are inferred from other metrics. */
-function judgeNameless(now: Moment): Finding[] {
+function checkUnidentifiedClients(now: TimedScrape): Finding[] {
   const nameless = requests(now, 'ApiVersions', version => version <= NAMELESS_VERSION_MAX)
   if (nameless === 0) return []
   const found: Finding[] = []
@@ -74,7 +77,7 @@ function judgeNameless(now: Moment): Finding[] {
   return found
 }
 
-const MISUNDERSTOOD: Readonly<Record<string, readonly [found: string, wayOut: string]>> = {
+const PARSE_ERRORS: Readonly<Record<string, readonly [found: string, wayOut: string]>> = {
   malformed: ['were malformed', 'identify the client: TLS, HTTP or a port scanner on the Kafka port causes this'],
   unknown_api: ['used an unsupported API', 'KNOWN-GAPS.md lists the unsupported APIs; the broker log names the client'],
   unsupported_version: [
@@ -83,10 +86,10 @@ const MISUNDERSTOOD: Readonly<Record<string, readonly [found: string, wayOut: st
   ]
 }
 
-/** Uses counters since startup. */
-function judgeMisunderstood(now: Moment): Finding[] {
-  const found = Object.entries(MISUNDERSTOOD).flatMap(([reason, [what, wayOut]]) => {
-    const count = refused(now, reason)
+/** Reports the malformed and unsupported requests since the broker started. */
+function checkUnsupportedRequests(now: TimedScrape): Finding[] {
+  const found = Object.entries(PARSE_ERRORS).flatMap(([reason, [what, wayOut]]) => {
+    const count = parseErrorCount(now, reason)
     return count === 0 ? [] : [warning(CHECK, `${formatCount(count)} requests since startup ${what}`, wayOut)]
   })
   const tooLong = gauge(now, 'streambus_connections_closed_total', ({ reason }) => reason === 'frame_size') ?? 0
@@ -98,12 +101,12 @@ function judgeMisunderstood(now: Moment): Finding[] {
   ]
 }
 
-function requests(now: Moment, api: string, isMeant: (version: number) => boolean = () => true): number {
+function requests(now: TimedScrape, api: string, matchesVersion: (version: number) => boolean = () => true): number {
   const matching = (labels: Readonly<Record<string, string>>): boolean =>
-    labels['api'] === api && isMeant(Number(labels['version']))
+    labels['api'] === api && matchesVersion(Number(labels['version']))
   return gauge(now, 'streambus_request_versions_total', matching) ?? 0
 }
 
-function refused(now: Moment, reason: string): number {
+function parseErrorCount(now: TimedScrape, reason: string): number {
   return gauge(now, 'streambus_request_parse_errors_total', labels => labels['reason'] === reason) ?? 0
 }

@@ -1,8 +1,8 @@
 // `doctor` check: clock skew between the broker and this machine.
 import { formatDuration, formatSeconds } from '../format.ts'
 import { gauge } from '../monitoring/metrics.ts'
+import type { DoctorFacts, HealthFacts } from './facts.ts'
 import { type Finding, failed, ok, skipped, warning } from './finding.ts'
-import type { Gathered, HealthFacts } from './gathered.ts'
 
 const CHECK = 'clock'
 const WARN_MS = 1_000
@@ -13,17 +13,17 @@ const STEPS = 'streambus_retention_clock_steps_total'
 const SYNCHRONIZE = 'synchronize both clocks (chrony, systemd-timesyncd)'
 
 /** Checks clock skew, and clock steps that the broker has detected. */
-export function judgeClock({ admin }: Gathered): Finding[] {
+export function checkClock({ admin }: DoctorFacts): Finding[] {
   const health = admin?.health.value
   if (!health) return [skipped(CHECK, 'requires the admin port, which is unavailable')]
-  return [judgeOffset(health), ...judgeSteps(admin)]
+  return [checkSkew(health), ...checkSteps(admin)]
 }
 
 /**
  * The minimum skew in milliseconds, positive if the broker is ahead. Skew within the request's duration and the
  * timestamp's resolution counts as 0. Null if the timestamp is invalid.
  */
-export function offsetMs({ timestamp, sentMs, receivedMs }: HealthFacts): number | null {
+export function clockSkewMs({ timestamp, sentMs, receivedMs }: HealthFacts): number | null {
   const from = Date.parse(timestamp)
   if (Number.isNaN(from)) return null
   const least = from - receivedMs
@@ -32,8 +32,8 @@ export function offsetMs({ timestamp, sentMs, receivedMs }: HealthFacts): number
   return most < 0 ? most : 0
 }
 
-function judgeOffset(health: HealthFacts): Finding {
-  const offset = offsetMs(health)
+function checkSkew(health: HealthFacts): Finding {
+  const offset = clockSkewMs(health)
   if (offset === null) return skipped(CHECK, `the broker's timestamp is invalid: '${health.timestamp}'`)
   const size = Math.abs(offset)
   if (size <= WARN_MS)
@@ -42,7 +42,7 @@ function judgeOffset(health: HealthFacts): Finding {
   return (size > FAIL_MS ? failed : warning)(CHECK, `${found}: retention and timestamps depend on it`, SYNCHRONIZE)
 }
 
-function judgeSteps(admin: Gathered['admin']): Finding[] {
+function checkSteps(admin: DoctorFacts['admin']): Finding[] {
   const now = admin?.metrics.value?.after
   if (!now) return []
   const found: Finding[] = []
@@ -62,9 +62,9 @@ function judgeSteps(admin: Gathered['admin']): Finding[] {
     found.push(warning(CHECK, what, steps > 0 ? wayOut : SYNCHRONIZE))
   }
   if (steps > 0) found.push(warning(CHECK, `the broker's clock stepped ${steps} times since startup`, SYNCHRONIZE))
-  const refused = gauge(now, 'streambus_invalid_records_total', ({ reason }) => reason === 'timestamp') ?? 0
-  if (refused > 0) {
-    const what = `${refused} batches were rejected since startup for invalid timestamps (log.message.timestamp.*.max.ms)`
+  const rejected = gauge(now, 'streambus_invalid_records_total', ({ reason }) => reason === 'timestamp') ?? 0
+  if (rejected > 0) {
+    const what = `${rejected} batches were rejected since startup for invalid timestamps (log.message.timestamp.*.max.ms)`
     found.push(
       warning(CHECK, what, "check the producers' clocks: their timestamps are in the future or too far in the past")
     )

@@ -1,7 +1,7 @@
 // `doctor` checks: unknown, unsafe or differing settings in the configuration file, the running brokers and topics.
-import { type Danger, dangersOf } from './config-rules.ts'
+import { findUnsafeSettings, type UnsafeSetting } from './config-rules.ts'
+import type { BrokerFacts, Config, DoctorFacts, FileFacts, Settings, TopicFacts } from './facts.ts'
 import { type Finding, failed, ok, skipped, warning } from './finding.ts'
-import type { BrokerFacts, Config, FileFacts, Gathered, Settings, TopicFacts } from './gathered.ts'
 
 const CHECK = 'config'
 /** Kafka's value for "unlimited", which is MAX_SAFE_INTEGER here. */
@@ -9,33 +9,33 @@ const LONG_MAX_TEXT = '9223372036854775807'
 const AUTHORIZER = 'authorizer.class.name'
 
 /** Checks the configuration file, if given, and every broker's effective settings. */
-export function judgeConfig({ file, brokers }: Gathered): Finding[] {
-  const ofFile = file === null ? [] : judgeFile(file, brokers)
-  const ofBrokers = brokers.flatMap(judgeBroker)
-  const found = [...ofFile, ...ofBrokers, ...judgeAuthorizers(brokers)]
+export function checkConfig({ file, brokers }: DoctorFacts): Finding[] {
+  const ofFile = file === null ? [] : checkFile(file, brokers)
+  const ofBrokers = brokers.flatMap(checkBroker)
+  const found = [...ofFile, ...ofBrokers, ...checkAuthorizers(brokers)]
   return found.length > 0 ? found : [skipped(CHECK, 'no broker responds, and --config is not given')]
 }
 
-function judgeBroker({ id, settings }: BrokerFacts): Finding[] {
+function checkBroker({ id, settings }: BrokerFacts): Finding[] {
   if (settings === null) return []
   const where = `broker ${id}`
   // The advertised-listener check reports which broker responded instead.
   if (settings.error !== null) return [skipped(CHECK, `${where}: DescribeConfigs failed: ${settings.error.message}`)]
-  return judgeSettings(where, settings.value)
+  return checkSettings(where, settings.value)
 }
 
-/** `said` lists findings already reported for the running broker. */
-function judgeSettings(where: string, settings: Settings, said: readonly Danger[] = []): Finding[] {
-  const dangers = dangersOf(settings).filter(({ found }) => !said.some(danger => danger.found === found))
-  if (dangers.length === 0 && said.length > 0) return []
-  if (dangers.length === 0) return [ok(CHECK, `${where}: none of its ${settings.size} settings is unsafe`)]
-  return dangers.map(({ state, found, wayOut }) => {
+/** `reported` lists the findings that were already reported for the running broker. */
+function checkSettings(where: string, settings: Settings, reported: readonly UnsafeSetting[] = []): Finding[] {
+  const unsafe = findUnsafeSettings(settings).filter(({ found }) => !reported.some(setting => setting.found === found))
+  if (unsafe.length === 0 && reported.length > 0) return []
+  if (unsafe.length === 0) return [ok(CHECK, `${where}: none of its ${settings.size} settings is unsafe`)]
+  return unsafe.map(({ state, found, wayOut }) => {
     return (state === 'failed' ? failed : warning)(CHECK, `${where}: ${found}`, wayOut)
   })
 }
 
 /** ACLs are cluster-wide, but each broker's own setting decides whether it enforces them. */
-function judgeAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
+function checkAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
   const known = brokers.filter(({ settings }) => settings?.value)
   const hasOne = ({ settings }: BrokerFacts): boolean => (settings?.value?.get(AUTHORIZER) ?? '') !== ''
   const model = known.find(hasOne)
@@ -48,11 +48,11 @@ function judgeAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
     })
 }
 
-function judgeFile({ path, config }: FileFacts, brokers: readonly BrokerFacts[]): Finding[] {
+function checkFile({ path, config }: FileFacts, brokers: readonly BrokerFacts[]): Finding[] {
   if (config.error !== null) return problemsOf(config.error).map(problem => fileProblem(path, problem))
   const running = brokers.find(({ id }) => id === config.value.values['node.id'])?.settings?.value
   return [
-    ...judgeSettings(path, settingsOf(config.value), running ? dangersOf(running) : []),
+    ...checkSettings(path, settingsOf(config.value), running ? findUnsafeSettings(running) : []),
     ...compare(path, config.value, brokers)
   ]
 }
@@ -75,9 +75,9 @@ function compare(path: string, config: Config, brokers: readonly BrokerFacts[]):
   if (!running) return [skipped(CHECK, `${path} is for broker ${id} (node.id), whose settings are unavailable`)]
   const settings = settingsOf(config)
   const differing = [...config.sources.keys()].flatMap(name => {
-    const [wanted, inForce] = [settings.get(name), running.get(name)]
-    if (wanted === undefined || inForce === undefined || isSame(wanted, inForce)) return []
-    const found = `${name} is ${wanted} in ${path}, but ${inForce} on broker ${id}`
+    const [wanted, effective] = [settings.get(name), running.get(name)]
+    if (wanted === undefined || effective === undefined || isSame(wanted, effective)) return []
+    const found = `${name} is ${wanted} in ${path}, but ${effective} on broker ${id}`
     return [
       warning(CHECK, found, 'restart the broker with this file, or find the override with `streambus config describe`')
     ]
@@ -102,15 +102,15 @@ function textOf(value: unknown): string {
 
 const TOPICS_CHECK = 'topics'
 
-export function judgeTopics({ metadata }: Gathered): Finding[] {
+export function checkTopics({ metadata }: DoctorFacts): Finding[] {
   const topics = metadata?.value?.topics
   if (topics === undefined) return [skipped(TOPICS_CHECK, 'metadata is unavailable')]
   if (topics.error !== null) return [skipped(TOPICS_CHECK, `DescribeConfigs failed: ${topics.error.message}`)]
-  const found = topics.value.flatMap(judgeTopic)
+  const found = topics.value.flatMap(checkTopic)
   return found.length > 0 ? found : [ok(TOPICS_CHECK, `${topics.value.length} with setting overrides, none unsafe`)]
 }
 
-function judgeTopic({ name, replicas, settings }: TopicFacts): Finding[] {
+function checkTopic({ name, replicas, settings }: TopicFacts): Finding[] {
   const found: Finding[] = []
   const least = Number(settings.get('min.insync.replicas') ?? 1)
   if (least > replicas) {

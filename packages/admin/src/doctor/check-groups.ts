@@ -1,8 +1,8 @@
 // `doctor` check: consumer groups that have stopped, or will soon lose unread records to retention.
 import { formatCount, formatSeconds, partialNotice, shellArguments } from '../format.ts'
-import type { Moment, Sample } from '../monitoring/metrics.ts'
+import type { Sample, TimedScrape } from '../monitoring/metrics.ts'
+import type { DoctorFacts, GroupFacts } from './facts.ts'
 import { type Finding, failed, listed, ok, skipped, warning, withoutMetrics } from './finding.ts'
-import type { Gathered, GroupFacts } from './gathered.ts'
 
 const CHECK = 'groups'
 export const HEADROOM_SECONDS_MIN = 3_600
@@ -12,7 +12,7 @@ const STATUSES: Readonly<Record<string, string>> = {
   STALL: 'keeps committing the same offset'
 }
 
-export function judgeGroups({ admin, brokers }: Gathered): Finding[] {
+export function checkGroups({ admin, brokers }: DoctorFacts): Finding[] {
   const fromApi = admin?.groups?.value
   const now = admin?.metrics.value?.after
   const facts = fromApi ?? (now && factsOfMetrics(now))
@@ -22,16 +22,16 @@ export function judgeGroups({ admin, brokers }: Gathered): Finding[] {
     ...(isLocal
       ? [skipped(CHECK, 'the admin API does not list all groups; only those of its own broker are checked')]
       : []),
-    ...judgeHeadrooms(facts),
-    ...judgeStatuses(facts),
-    ...judgeUnknown(facts)
+    ...checkHeadrooms(facts),
+    ...checkStatuses(facts),
+    ...checkUnknown(facts)
   ]
   if (found.length > 0) return found
   const count = facts.groups.length
   return [ok(CHECK, count === 0 ? 'none' : `${formatCount(count)}, none has stopped or is about to lose records`)]
 }
 
-function judgeUnknown({ groups, missingBrokers }: GroupFacts): Finding[] {
+function checkUnknown({ groups, missingBrokers }: GroupFacts): Finding[] {
   const unknown = groups.filter(({ lag }) => lag === null).map(({ group }) => group)
   const parts = [
     ...partialNotice(missingBrokers),
@@ -40,7 +40,7 @@ function judgeUnknown({ groups, missingBrokers }: GroupFacts): Finding[] {
   return parts.length === 0 ? [] : [warning(CHECK, parts.join('; '), 'run `streambus cluster status`')]
 }
 
-function judgeHeadrooms({ headrooms }: GroupFacts): Finding[] {
+function checkHeadrooms({ headrooms }: GroupFacts): Finding[] {
   return headrooms
     .filter(({ seconds }) => seconds < HEADROOM_SECONDS_MIN)
     .map(({ group, topic, seconds }) => {
@@ -55,7 +55,7 @@ function judgeHeadrooms({ headrooms }: GroupFacts): Finding[] {
     })
 }
 
-function judgeStatuses({ groups }: GroupFacts): Finding[] {
+function checkStatuses({ groups }: GroupFacts): Finding[] {
   return groups.flatMap(({ group, lag, status }) => {
     const problem = STATUSES[status ?? '']
     if (problem === undefined) return []
@@ -65,7 +65,7 @@ function judgeStatuses({ groups }: GroupFacts): Finding[] {
 }
 
 /** A broker's metrics cover only the groups that it coordinates. The series without a group name is a placeholder. */
-function factsOfMetrics({ scrape }: Moment): GroupFacts {
+function factsOfMetrics({ scrape }: TimedScrape): GroupFacts {
   const samples = (name: string): readonly Sample[] => scrape.get(`streambus_consumer_group_${name}`) ?? []
   const lags = new Map(samples('lag').map(({ labels, value }) => [labels['group'] ?? '', value]))
   const active = samples('status').filter(({ value }) => value === 1)

@@ -1,10 +1,19 @@
 // `doctor` check: how close the broker is to its limits on descriptors, connections, memory and heap.
 import { formatBytes, formatCount } from '../format.ts'
-import { gauge, type Moment } from '../monitoring/metrics.ts'
-import { type Finding, judged, type Levels, ok, skipped, stateAbove, warning, withoutMetrics } from './finding.ts'
-import type { Gathered } from './gathered.ts'
+import { gauge, type TimedScrape } from '../monitoring/metrics.ts'
+import type { DoctorFacts } from './facts.ts'
+import {
+  type Finding,
+  findingWithState,
+  ok,
+  skipped,
+  stateAbove,
+  type Thresholds,
+  warning,
+  withoutMetrics
+} from './finding.ts'
 
-const SHARE: Levels = { warning: 0.8, failed: 0.95 }
+const USAGE_THRESHOLDS: Thresholds = { warning: 0.8, failed: 0.95 }
 /** The share of file descriptors that the broker reserves for files, and the minimum number. */
 const FILES_SHARE = 0.25
 const FILES_MIN = 64
@@ -12,20 +21,20 @@ const FILES_MIN = 64
 const DESCRIPTORS_MIN = 4_096
 
 /** Descriptors, connections, memory and heap of the broker behind the admin port, each against its limit. */
-export function judgeLimits({ admin }: Gathered): Finding[] {
+export function checkLimits({ admin }: DoctorFacts): Finding[] {
   const now = admin?.metrics.value?.after
   if (!now) return [withoutMetrics('limits')]
-  return [...judgeDescriptors(now), ...judgeConnections(now), ...judgeMemory(now), judgeHeap(now)]
+  return [...checkDescriptors(now), ...checkConnections(now), ...checkMemory(now), checkHeap(now)]
 }
 
-function judgeDescriptors(now: Moment): Finding[] {
+function checkDescriptors(now: TimedScrape): Finding[] {
   const check = 'descriptors'
   const open = gauge(now, 'process_open_fds')
   const max = known(gauge(now, 'process_max_fds'))
   if (open === null || max === null) return [skipped(check, 'the broker does not report its file descriptors')]
   const wayOut = 'raise the open file limit (ulimit -n, LimitNOFILE=) and restart the broker'
-  const share = judged(check, stateAbove(open / max, SHARE), {
-    found: `${formatCount(open)} of at most ${formatCount(max)} open (${percent(open / max)}; expected below ${percent(SHARE.warning)})`,
+  const share = findingWithState(check, stateAbove(open / max, USAGE_THRESHOLDS), {
+    found: `${formatCount(open)} of at most ${formatCount(max)} open (${percent(open / max)}; expected below ${percent(USAGE_THRESHOLDS.warning)})`,
     wayOut
   })
   const segments = gauge(now, 'streambus_segments') ?? 0
@@ -38,7 +47,7 @@ function judgeDescriptors(now: Moment): Finding[] {
   return [share, warning(check, found, wayOut)]
 }
 
-function judgeConnections(now: Moment): Finding[] {
+function checkConnections(now: TimedScrape): Finding[] {
   const check = 'connections'
   const limits = now.scrape.get('streambus_connections_limit') ?? []
   if (limits.length === 0) return [skipped(check, 'the broker does not report its connection limit')]
@@ -46,8 +55,8 @@ function judgeConnections(now: Moment): Finding[] {
   const found = limits.flatMap(({ labels, value: max }): Finding[] => {
     const listener = labels['listener'] ?? ''
     const active = gauge(now, 'streambus_connections_active', each => each['listener'] === listener) ?? 0
-    const share = judged(check, stateAbove(active / max, { warning: SHARE.warning, failed: 1 }), {
-      found: `${listener}: ${formatCount(active)} of at most ${formatCount(max)} (expected below ${percent(SHARE.warning)})`,
+    const share = findingWithState(check, stateAbove(active / max, { warning: USAGE_THRESHOLDS.warning, failed: 1 }), {
+      found: `${listener}: ${formatCount(active)} of at most ${formatCount(max)} (expected below ${percent(USAGE_THRESHOLDS.warning)})`,
       wayOut: 'raise max.connections, or find the client that opens too many connections'
     })
     if (configured === null || max >= configured) return [share]
@@ -55,23 +64,23 @@ function judgeConnections(now: Moment): Finding[] {
     return [share, warning(check, capped, 'raise the open file limit (ulimit -n, LimitNOFILE=)')]
   })
   const rejected = (now.scrape.get('streambus_connections_rejected_total') ?? []).filter(({ value }) => value > 0)
-  const refusals = rejected.map(({ labels, value }) =>
+  const rejections = rejected.map(({ labels, value }) =>
     warning(
       check,
       `${labels['listener']}: ${formatCount(value)} rejected since startup (${labels['reason']})`,
       'raise that limit, or find the client that opens too many connections'
     )
   )
-  return [...found, ...refusals]
+  return [...found, ...rejections]
 }
 
-function judgeMemory(now: Moment): Finding[] {
+function checkMemory(now: TimedScrape): Finding[] {
   const check = 'memory'
   const resident = known(gauge(now, 'process_resident_memory_bytes'))
   const limit = known(gauge(now, 'streambus_memory_limit_bytes'))
   if (resident === null || limit === null) return [skipped(check, 'the broker does not report a memory limit')]
-  const share = judged(check, stateAbove(resident / limit, SHARE), {
-    found: `${formatBytes(resident)} of at most ${formatBytes(limit)} (${percent(resident / limit)}; expected below ${percent(SHARE.warning)})`,
+  const share = findingWithState(check, stateAbove(resident / limit, USAGE_THRESHOLDS), {
+    found: `${formatBytes(resident)} of at most ${formatBytes(limit)} (${percent(resident / limit)}; expected below ${percent(USAGE_THRESHOLDS.warning)})`,
     wayOut: 'add memory to the container or machine, or lower queued.max.request.bytes and output.bytes.max'
   })
   const heap = known(gauge(now, 'nodejs_heap_limit_bytes')) ?? 0
@@ -84,14 +93,14 @@ function judgeMemory(now: Moment): Finding[] {
   return [share, warning(check, found, wayOut)]
 }
 
-function judgeHeap(now: Moment): Finding {
+function checkHeap(now: TimedScrape): Finding {
   const used = gauge(now, 'nodejs_heap_size_used_bytes')
   const limit = known(gauge(now, 'nodejs_heap_limit_bytes'))
   if (used === null || limit === null) return skipped('heap', 'the broker does not report its heap')
   const found = `${formatBytes(used)} of at most ${formatBytes(limit)} (${percent(used / limit)})`
-  if (used / limit < SHARE.warning) return ok('heap', found)
-  return judged('heap', stateAbove(used / limit, SHARE), {
-    found: `${found}; expected below ${percent(SHARE.warning)}: the process crashes at the limit`,
+  if (used / limit < USAGE_THRESHOLDS.warning) return ok('heap', found)
+  return findingWithState('heap', stateAbove(used / limit, USAGE_THRESHOLDS), {
+    found: `${found}; expected below ${percent(USAGE_THRESHOLDS.warning)}: the process crashes at the limit`,
     wayOut:
       'raise the limit (NODE_OPTIONS=--max-old-space-size=MIB), or take a heap snapshot to find what retains memory'
   })

@@ -1,24 +1,23 @@
 // `doctor` check: whether clients can reach each broker at its advertised address.
-
 import { type Address, formatAddress } from '@streambus/wire-client'
 import { isLoopback } from '../monitoring/admin-http.ts'
-import { troubleOf } from './check-ports.ts'
+import { diagnoseConnection } from './check-ports.ts'
 import { listenersOf } from './config-rules.ts'
+import type { BrokerFacts, DoctorFacts, Settings } from './facts.ts'
 import { type Finding, failed, ok, skipped, warning } from './finding.ts'
-import type { BrokerFacts, Gathered, Settings } from './gathered.ts'
 
 const CHECK = 'advertised'
-const SET = 'set advertised.listeners to a host that clients can reach'
+const ADVERTISE_REMEDY = 'set advertised.listeners to a host that clients can reach'
 
 /** Checks from this machine whether the advertised listeners are usable. */
-export function judgeAdvertised({ brokers, bootstrap, metadata }: Gathered): Finding[] {
+export function checkAdvertised({ brokers, bootstrap, metadata }: DoctorFacts): Finding[] {
   if (metadata === null) return [skipped(CHECK, 'no broker responds')]
   if (metadata.error !== null) {
     return [failed(CHECK, `the Metadata request failed: ${metadata.error.message}`, 'check the broker log')]
   }
   if (brokers.length === 0) return [failed(CHECK, 'the metadata lists no brokers', 'check the broker log')]
-  const isRemote = bootstrap.some(({ address, answered }) => answered.error === null && !isLoopback(address.host))
-  return brokers.map(broker => judgeBroker(broker, { brokers, isRemote, clusterId: metadata.value.clusterId }))
+  const isRemote = bootstrap.some(({ address, latency }) => latency.error === null && !isLoopback(address.host))
+  return brokers.map(broker => checkBroker(broker, { brokers, isRemote, clusterId: metadata.value.clusterId }))
 }
 
 interface Cluster {
@@ -28,54 +27,71 @@ interface Cluster {
   readonly isRemote: boolean
 }
 
-function judgeBroker(broker: BrokerFacts, cluster: Cluster): Finding {
-  const { id, address, answered } = broker
-  const says = `broker ${id} advertises ${formatAddress(address)}`
-  if (isWildcard(address.host)) return failed(CHECK, `${says}, which is a wildcard address`, SET)
-  const twin = cluster.brokers.find(other => other.id !== id && isSame(other.address, address))
-  if (twin !== undefined) return failed(CHECK, `${says}, and so does broker ${twin.id}`, `${SET}, unique per broker`)
+function checkBroker(broker: BrokerFacts, cluster: Cluster): Finding {
+  const { id, address, latency } = broker
+  const advertises = `broker ${id} advertises ${formatAddress(address)}`
+  if (isWildcard(address.host)) return failed(CHECK, `${advertises}, which is a wildcard address`, ADVERTISE_REMEDY)
+  const duplicate = cluster.brokers.find(other => other.id !== id && isSame(other.address, address))
+  if (duplicate !== undefined)
+    return failed(CHECK, `${advertises}, and so does broker ${duplicate.id}`, `${ADVERTISE_REMEDY}, unique per broker`)
   if (isLoopback(address.host) && cluster.isRemote) {
-    return failed(CHECK, `${says}: clients on other machines would connect to themselves`, SET)
+    return failed(CHECK, `${advertises}: clients on other machines would connect to themselves`, ADVERTISE_REMEDY)
   }
-  if (answered.error !== null && broker.isAway === true) {
+  if (latency.error !== null && broker.isFenced === true) {
     const wayOut = `restart it; if it will not return, \`streambus cluster leave ${id}\` replaces its replicas`
     return failed(CHECK, `broker ${id} is down`, wayOut)
   }
-  if (answered.error !== null) {
-    const { found } = troubleOf(answered.error, broker)
-    return failed(CHECK, `${says}, which ${found}`, `${SET}; clients can bootstrap, but cannot produce or consume`)
+  if (latency.error !== null) {
+    const { found } = diagnoseConnection(latency.error, broker)
+    return failed(
+      CHECK,
+      `${advertises}, which ${found}`,
+      `${ADVERTISE_REMEDY}; clients can bootstrap, but cannot produce or consume`
+    )
   }
-  return stranger(broker, cluster, says) ?? loopback(broker, says) ?? ok(CHECK, `${says}, reachable from here`)
+  return (
+    checkIdentity(broker, cluster, advertises) ??
+    checkLoopback(broker, advertises) ??
+    ok(CHECK, `${advertises}, reachable from here`)
+  )
 }
 
 /** Null if the expected broker appears to respond at the address. */
-function stranger({ id, identity, settings }: BrokerFacts, { clusterId }: Cluster, says: string): Finding | null {
+function checkIdentity(
+  { id, identity, settings }: BrokerFacts,
+  { clusterId }: Cluster,
+  advertises: string
+): Finding | null {
   const found = identity?.value
   if (found && clusterId !== null && found.clusterId !== null && found.clusterId !== clusterId) {
-    return failed(CHECK, `${says}, but a broker of another cluster (${found.clusterId}) responds there`, SET)
+    return failed(
+      CHECK,
+      `${advertises}, but a broker of another cluster (${found.clusterId}) responds there`,
+      ADVERTISE_REMEDY
+    )
   }
   if (found && !found.ids.includes(id))
-    return failed(CHECK, `${says}, but the broker that responds there does not list it`, SET)
+    return failed(CHECK, `${advertises}, but the broker that responds there does not list it`, ADVERTISE_REMEDY)
   // Only a broker itself describes its settings.
-  const refusal = settings?.error?.message ?? ''
-  if (!refusal.includes('INVALID_REQUEST')) return null
-  return failed(CHECK, `${says}, but a different broker responds there: ${refusal}`, SET)
+  const errorMessage = settings?.error?.message ?? ''
+  if (!errorMessage.includes('INVALID_REQUEST')) return null
+  return failed(CHECK, `${advertises}, but a different broker responds there: ${errorMessage}`, ADVERTISE_REMEDY)
 }
 
 /** Warns about a broker that accepts remote connections but advertises loopback. */
-function loopback({ address, settings }: BrokerFacts, says: string): Finding | null {
+function checkLoopback({ address, settings }: BrokerFacts, advertises: string): Finding | null {
   if (!isLoopback(address.host)) return null
-  const hosts = tellingLoopback(settings?.value ?? new Map())
+  const hosts = hostsAdvertisingLoopback(settings?.value ?? new Map())
   if (hosts.every(host => isLoopback(host))) return null
-  const found = `${says} although it listens on ${hosts.map(host => host || 'all interfaces').join(', ')}`
-  return warning(CHECK, `${found}: clients on other machines would connect to themselves`, SET)
+  const found = `${advertises} although it listens on ${hosts.map(host => host || 'all interfaces').join(', ')}`
+  return warning(CHECK, `${found}: clients on other machines would connect to themselves`, ADVERTISE_REMEDY)
 }
 
 /**
  * Hosts of the listeners that may advertise loopback. StreamBus does so only if advertised.listeners says so; otherwise
  * it advertises the address that the client connected to.
  */
-function tellingLoopback(settings: Settings): string[] {
+function hostsAdvertisingLoopback(settings: Settings): string[] {
   const listeners = listenersOf(settings.get('listeners') ?? '')
   const advertised = listenersOf(settings.get('advertised.listeners') ?? '')
   const isStreamBus = settings.has('admin.listener')

@@ -1,10 +1,9 @@
 // `doctor` check: whether the Kafka and admin ports respond, and whether they belong to the same cluster.
-
 import { formatAddress, WireError, type WireFailure } from '@streambus/wire-client'
 import { isLoopback } from '../monitoring/admin-http.ts'
 import { MetricsOffError } from '../monitoring/scrape.ts'
-import { type Finding, failed, judged, ok, skipped, warning } from './finding.ts'
-import type { AdminFacts, Gathered, HealthFacts, KafkaPort } from './gathered.ts'
+import type { AdminFacts, DoctorFacts, HealthFacts, KafkaPort } from './facts.ts'
+import { type Finding, failed, findingWithState, ok, skipped, warning } from './finding.ts'
 
 const SLOW_MS = 1_000
 
@@ -30,7 +29,7 @@ const FAILURES: Partial<Record<WireFailure, readonly [found: string, wayOut: str
 }
 
 /** Diagnosis and remedy for an address that does not respond. */
-export function troubleOf(
+export function diagnoseConnection(
   error: Error,
   { isTls }: Pick<KafkaPort, 'isTls'>
 ): { readonly found: string; readonly wayOut: string } {
@@ -40,17 +39,17 @@ export function troubleOf(
 }
 
 /** Checks that every bootstrap address speaks Kafka. One failure among several is only a warning. */
-export function judgeBootstrap(ports: readonly KafkaPort[]): Finding[] {
-  const isAnyReached = ports.some(({ answered }) => answered.error === null)
+export function checkBootstrap(ports: readonly KafkaPort[]): Finding[] {
+  const isAnyReached = ports.some(({ latency }) => latency.error === null)
   return ports.map(port => {
-    const { address, answered } = port
+    const { address, latency } = port
     const where = formatAddress(address)
-    if (answered.error !== null) {
-      const { found, wayOut } = troubleOf(answered.error, port)
+    if (latency.error !== null) {
+      const { found, wayOut } = diagnoseConnection(latency.error, port)
       return (isAnyReached ? warning : failed)('kafka port', `${where} ${found}`, wayOut)
     }
-    const took = `${Math.round(answered.value)} ms`
-    if (answered.value < SLOW_MS) return ok('kafka port', `${where} speaks Kafka, responded in ${took}`)
+    const took = `${Math.round(latency.value)} ms`
+    if (latency.value < SLOW_MS) return ok('kafka port', `${where} speaks Kafka, responded in ${took}`)
     return warning(
       'kafka port',
       `${where} speaks Kafka, but connecting and ApiVersions took ${took} (expected below ${SLOW_MS} ms)`,
@@ -60,32 +59,36 @@ export function judgeBootstrap(ports: readonly KafkaPort[]): Finding[] {
 }
 
 /** Checks that the admin port responds, and reports the broker's health checks. */
-export function judgeHealth(admin: AdminFacts | null, missing: string | null = null): Finding[] {
+export function checkHealth(admin: AdminFacts | null, missing: string | null = null): Finding[] {
   if (admin === null)
     return [skipped('admin port', `it ${missing ?? 'is skipped'}; checks that require metrics are skipped`)]
   const where = formatAddress(admin.address)
   const { health, metrics } = admin
   if (health.error !== null) {
     return [
-      failed('admin port', about(where, health.error), 'set it with --admin HOST:PORT, or skip it with --admin none')
+      failed(
+        'admin port',
+        errorSummary(where, health.error),
+        'set it with --admin HOST:PORT, or skip it with --admin none'
+      )
     ]
   }
-  return [ok('admin port', `${where} responds`), ...judgeScrape(where, metrics.error), ...judgeChecks(health.value)]
+  return [ok('admin port', `${where} responds`), ...checkScrape(where, metrics.error), ...healthFindings(health.value)]
 }
 
-function judgeScrape(where: string, error: Error | null): Finding[] {
+function checkScrape(where: string, error: Error | null): Finding[] {
   if (error === null) return []
-  const found = about(`${where}/metrics`, error)
+  const found = errorSummary(`${where}/metrics`, error)
   if (error instanceof MetricsOffError)
     return [skipped('metrics', found, 'set metrics.enabled=true and restart the broker')]
   return [failed('admin port', found, 'check the broker log')]
 }
 
-function judgeChecks({ status, checks }: HealthFacts): Finding[] {
+function healthFindings({ status, checks }: HealthFacts): Finding[] {
   const bad = checks.filter(check => check.status !== 'ok')
   if (bad.length === 0) return [ok('health', `${status}: all ${checks.length} health checks pass`)]
   return bad.map(({ name, status: state, message }) =>
-    judged('health', state === 'error' || message.startsWith('no metadata quorum') ? 'failed' : 'warning', {
+    findingWithState('health', state === 'error' || message.startsWith('no metadata quorum') ? 'failed' : 'warning', {
       found: `${name} is in state ${state}: ${message === '' ? 'no reason given' : message}`,
       wayOut: 'check the broker log'
     })
@@ -93,7 +96,7 @@ function judgeChecks({ status, checks }: HealthFacts): Finding[] {
 }
 
 /** Checks that the admin port belongs to the cluster of --bootstrap. */
-export function judgeAdminIdentity({ admin, metadata }: Gathered): Finding[] {
+export function checkAdminIdentity({ admin, metadata }: DoctorFacts): Finding[] {
   const cluster = metadata?.value
   const info = admin?.metrics.value?.after.scrape.get('streambus_broker_info')?.[0]?.labels
   if (!admin || !cluster || info === undefined) return []
@@ -108,13 +111,13 @@ export function judgeAdminIdentity({ admin, metadata }: Gathered): Finding[] {
 }
 
 /** The error message without its remedy, naming the address once. */
-function about(where: string, { message }: Error): string {
+function errorSummary(where: string, { message }: Error): string {
   const text = message.split('; ')[0] ?? message
   return text.includes(where) ? text : `${where}: ${text}`
 }
 
 /** Each port of the broker with its encryption and authentication. */
-export function judgeOpenPorts({ admin }: Gathered): Finding[] {
+export function checkOpenPorts({ admin }: DoctorFacts): Finding[] {
   if (admin?.ports === undefined || admin.health.error !== null) return []
   const ports = admin.ports.value ?? []
   if (ports.length === 0) {
@@ -135,7 +138,7 @@ export function judgeOpenPorts({ admin }: Gathered): Finding[] {
 }
 
 /** Notes that the checks of one process do not cover the other brokers. */
-export function judgeScope({ admin, brokers }: Gathered): Finding[] {
+export function checkScope({ admin, brokers }: DoctorFacts): Finding[] {
   if (admin === null || brokers.length < 2) return []
   const found =
     'health, limits, event loop, requests, clock and clients are checked only for the broker of the admin port'

@@ -1,8 +1,8 @@
 // `doctor` checks: event loop load and delay, garbage collection, CPU throttling, and broker-side request errors.
 import { formatCount } from '../format.ts'
 import { quantile, rate } from '../monitoring/metrics.ts'
-import { type Finding, judged, ok, skipped, warning, withoutMetrics } from './finding.ts'
-import type { Gathered } from './gathered.ts'
+import type { DoctorFacts } from './facts.ts'
+import { type Finding, findingWithState, ok, skipped, warning, withoutMetrics } from './finding.ts'
 
 // Never worse than a warning: a one-second sample may be transient.
 const BUSY_MAX = 0.8
@@ -11,7 +11,7 @@ const GC_SHARE_MAX = 0.1
 const THROTTLED_MAX = 0.05
 
 /** Event loop utilization and delay, and GC time, between the two scrapes. */
-export function judgeRuntime({ admin }: Gathered): Finding[] {
+export function checkRuntime({ admin }: DoctorFacts): Finding[] {
   const interval = admin?.metrics.value
   if (!interval) return [withoutMetrics('event loop')]
   const seconds = ((interval.after.atMs - interval.before.atMs) / 1000).toFixed(1)
@@ -32,15 +32,15 @@ export function judgeRuntime({ admin }: Gathered): Finding[] {
   }
   return [
     ...stopped,
-    judged('event loop', busy < BUSY_MAX ? 'ok' : 'warning', {
+    findingWithState('event loop', busy < BUSY_MAX ? 'ok' : 'warning', {
       found: `${percent(busy)} utilization ${during} (expected below ${percent(BUSY_MAX)})`,
       wayOut: '`streambus top` shows the load; each broker has one event loop, so spread partitions over more brokers'
     }),
-    judged('event loop', delay < DELAY_SECONDS_MAX ? 'ok' : 'warning', {
+    findingWithState('event loop', delay < DELAY_SECONDS_MAX ? 'ok' : 'warning', {
       found: `p99 delay ${(delay * 1000).toFixed(1)} ms ${during} (expected below ${DELAY_SECONDS_MAX * 1000} ms)`,
       wayOut: 'the event loop is blocked: take a CPU profile on the admin port'
     }),
-    judged('gc', collected < GC_SHARE_MAX ? 'ok' : 'warning', {
+    findingWithState('gc', collected < GC_SHARE_MAX ? 'ok' : 'warning', {
       found: `garbage collection took ${percent(collected)} of the time ${during} (expected below ${percent(GC_SHARE_MAX)})`,
       wayOut: 'the heap is too small for the load, or memory is leaking: take a heap snapshot on the admin port'
     })
@@ -55,7 +55,7 @@ const REQUESTS_CHECK = 'requests'
 const READ_LOG = 'the broker log has the cause'
 
 /** Reports handler failures since startup, and the current rate of broker-side errors. */
-export function judgeRequests({ admin }: Gathered): Finding[] {
+export function checkRequests({ admin }: DoctorFacts): Finding[] {
   const interval = admin?.metrics.value
   if (!interval) return [withoutMetrics(REQUESTS_CHECK)]
   const failures = (interval.after.scrape.get('streambus_request_failures_total') ?? []).filter(

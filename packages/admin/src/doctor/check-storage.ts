@@ -1,8 +1,8 @@
 // `doctor` checks: disk space and errors, slow fsyncs, offline or under-replicated partitions, and the object store.
 import { formatBytes } from '../format.ts'
-import { gauge, type Moment } from '../monitoring/metrics.ts'
+import { gauge, type TimedScrape } from '../monitoring/metrics.ts'
+import type { BrokerFacts, DoctorFacts, LogDirectoryFacts, RemoteFacts, Settings } from './facts.ts'
 import { type Finding, failed, listed, ok, skipped, warning } from './finding.ts'
-import type { BrokerFacts, Gathered, LogDirectoryFacts, RemoteFacts, Settings } from './gathered.ts'
 
 const CHECK = 'disk'
 /** The broker caps its two free-space thresholds at these shares, so that small disks stay writable. */
@@ -12,49 +12,49 @@ const REFUSE_SHARE_MAX = 0.05
 const FREE_SHARE_MIN = 0.1
 const INODES_SHARE = { warning: 0.1, failed: 0.02 } as const
 const SYNC_SECONDS = { warning: 5, failed: 30 } as const
-const MAKE_ROOM = 'free disk space: shorten retention, delete topics, or enlarge the disk'
+const FREE_SPACE_REMEDY = 'free disk space: shorten retention, delete topics, or enlarge the disk'
 
 /** Checks every broker's log directories, then the disk metrics of the admin port's broker. */
-export function judgeDisks({ brokers, admin }: Gathered): Finding[] {
-  const spaces = brokers.flatMap(broker => judgeBroker(broker))
+export function checkDisks({ brokers, admin }: DoctorFacts): Finding[] {
+  const spaces = brokers.flatMap(broker => checkBroker(broker))
   const now = admin?.metrics.value?.after
-  const begun = (admin?.health.value?.newLogDirs ?? []).map(path =>
+  const emptyAtStartup = (admin?.health.value?.newLogDirs ?? []).map(path =>
     ok(CHECK, `${path} was empty at startup: if it should contain data, its disk was not mounted`)
   )
   const seen = spaces.length === 0 ? [skipped(CHECK, 'no broker responds')] : spaces
   const paths = brokers.flatMap(({ logDirectories }) => logDirectories?.value?.map(({ path }) => path) ?? [])
-  return [...seen, ...begun, ...(now ? judgeMetrics(withPlaces(now, paths)) : [])]
+  return [...seen, ...emptyAtStartup, ...(now ? checkMetrics(withAbsolutePaths(now, paths)) : [])]
 }
 
 /** Replaces the `log_dir` labels, which may be relative paths, with absolute ones. */
-function withPlaces(moment: Moment, paths: readonly string[]): Moment {
-  const placeOf = (name: string): string => {
-    const [place, other] = paths.filter(path => path.endsWith(`/${name.replace(/^(?:\.\/)+/, '')}`))
-    return /^([A-Za-z]:)?[\\/]/.test(name) || place === undefined || other !== undefined ? name : place
+function withAbsolutePaths(moment: TimedScrape, paths: readonly string[]): TimedScrape {
+  const absolutePathOf = (name: string): string => {
+    const [match, other] = paths.filter(path => path.endsWith(`/${name.replace(/^(?:\.\/)+/, '')}`))
+    return /^([A-Za-z]:)?[\\/]/.test(name) || match === undefined || other !== undefined ? name : match
   }
   const scrape = new Map(
     [...moment.scrape].map(([metric, samples]) => [
       metric,
       samples.map(({ labels, value }) => {
         const { log_dir: name } = labels
-        return { labels: name === undefined ? labels : { ...labels, log_dir: placeOf(name) }, value }
+        return { labels: name === undefined ? labels : { ...labels, log_dir: absolutePathOf(name) }, value }
       })
     ])
   )
   return { ...moment, scrape }
 }
 
-function judgeBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
+function checkBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
   if (logDirectories === null) return []
   if (logDirectories.error !== null) {
     return [skipped(CHECK, `DescribeLogDirs failed for broker ${id}: ${logDirectories.error.message}`)]
   }
   return logDirectories.value.map(directory =>
-    judgeSpace(`broker ${id}, ${directory.path}`, directory, settings?.value)
+    checkSpace(`broker ${id}, ${directory.path}`, directory, settings?.value)
   )
 }
 
-function judgeSpace(where: string, directory: LogDirectoryFacts, settings: Settings | null | undefined): Finding {
+function checkSpace(where: string, directory: LogDirectoryFacts, settings: Settings | null | undefined): Finding {
   const { error, totalBytes, usableBytes } = directory
   if (error !== null) {
     const wayOut = 'mount or repair it and restart the broker, or accept the loss with log.dirs.lost'
@@ -65,16 +65,16 @@ function judgeSpace(where: string, directory: LogDirectoryFacts, settings: Setti
   const share = Math.round((usableBytes / totalBytes) * 100)
   const found = `${where}: ${formatBytes(usableBytes)} of ${formatBytes(totalBytes)} free (${share} %)`
   if (usableBytes < refuseBelow) {
-    return failed(CHECK, `${found}: writes are rejected below ${formatBytes(refuseBelow)}`, MAKE_ROOM)
+    return failed(CHECK, `${found}: writes are rejected below ${formatBytes(refuseBelow)}`, FREE_SPACE_REMEDY)
   }
   if (usableBytes < warnBelow) {
     const limit = refuseBelow > 0 ? `, and writes are rejected below ${formatBytes(refuseBelow)}` : ''
-    return warning(CHECK, `${found}: expected above ${formatBytes(warnBelow)}${limit}`, MAKE_ROOM)
+    return warning(CHECK, `${found}: expected above ${formatBytes(warnBelow)}${limit}`, FREE_SPACE_REMEDY)
   }
   return ok(CHECK, found)
 }
 
-/** In bytes. */
+/** The free-space thresholds in bytes, below which the broker warns and rejects writes. */
 function limitsOf(totalBytes: number, settings: Settings | null | undefined) {
   const refuse = settings?.get('log.dir.free.refuse.bytes')
   const warn = settings?.get('log.dir.free.warn.bytes')
@@ -84,22 +84,28 @@ function limitsOf(totalBytes: number, settings: Settings | null | undefined) {
   return { refuseBelow, warnBelow: Math.max(Math.min(Number(warn), totalBytes * WARN_SHARE_MAX), refuseBelow * 1.5) }
 }
 
-function judgeMetrics(now: Moment): Finding[] {
-  return [...judgeRefusals(now), ...judgeSyncs(now), ...judgeInodes(now), ...judgeErrors(now), ...judgeDamage(now)]
+function checkMetrics(now: TimedScrape): Finding[] {
+  return [
+    ...checkRejectedWrites(now),
+    ...checkSyncs(now),
+    ...checkInodes(now),
+    ...checkErrors(now),
+    ...checkCorruption(now)
+  ]
 }
 
-function judgeRefusals({ scrape }: Moment): Finding[] {
+function checkRejectedWrites({ scrape }: TimedScrape): Finding[] {
   const refused = (scrape.get('streambus_log_dir_writes_refused') ?? []).filter(({ value }) => value === 1)
   return refused.map(({ labels }) =>
     failed(
       CHECK,
       `writes to ${labels['log_dir']} are being rejected (reason ${labels['reason']})`,
-      labels['reason'] === 'stall' ? 'check the device: fsync calls do not complete' : MAKE_ROOM
+      labels['reason'] === 'stall' ? 'check the device: fsync calls do not complete' : FREE_SPACE_REMEDY
     )
   )
 }
 
-function judgeSyncs({ scrape }: Moment): Finding[] {
+function checkSyncs({ scrape }: TimedScrape): Finding[] {
   const running = scrape.get('streambus_log_dir_sync_running_seconds') ?? []
   const slow = running.filter(({ value }) => value >= SYNC_SECONDS.warning)
   const wayOut = 'check the device and its other users (iostat, dmesg)'
@@ -114,7 +120,7 @@ function judgeSyncs({ scrape }: Moment): Finding[] {
   return [...stuck, ...past]
 }
 
-function judgeInodes({ scrape }: Moment): Finding[] {
+function checkInodes({ scrape }: TimedScrape): Finding[] {
   const free = new Map(
     (scrape.get('streambus_log_dir_free_inodes') ?? []).map(({ labels, value }) => [labels['log_dir'], value])
   )
@@ -124,14 +130,14 @@ function judgeInodes({ scrape }: Moment): Finding[] {
     if (left === undefined || !(total > 0)) return []
     const found = `${labels['log_dir']}: ${left} of ${total} inodes free`
     if (left >= total * INODES_SHARE.warning) return [ok(CHECK, found)]
-    const judge = left < total * INODES_SHARE.failed ? failed : warning
+    const finding = left < total * INODES_SHARE.failed ? failed : warning
     return [
-      judge(CHECK, `${found} (expected above 10 %)`, 'delete small files on that filesystem, or use larger segments')
+      finding(CHECK, `${found} (expected above 10 %)`, 'delete small files on that filesystem, or use larger segments')
     ]
   })
 }
 
-function judgeErrors({ scrape }: Moment): Finding[] {
+function checkErrors({ scrape }: TimedScrape): Finding[] {
   const errors = (scrape.get('streambus_storage_errors_total') ?? []).filter(({ value }) => value > 0)
   return errors.map(({ labels, value }) =>
     warning(
@@ -142,7 +148,7 @@ function judgeErrors({ scrape }: Moment): Finding[] {
   )
 }
 
-function judgeDamage(now: Moment): Finding[] {
+function checkCorruption(now: TimedScrape): Finding[] {
   const damaged = gauge(now, 'streambus_log_corruptions_total') ?? 0
   if (damaged === 0) return []
   const wayOut =
@@ -151,7 +157,7 @@ function judgeDamage(now: Moment): Finding[] {
 }
 
 /** Reports offline and under-replicated partitions. */
-export function judgePartitions({ metadata, admin }: Gathered): Finding[] {
+export function checkPartitions({ metadata, admin }: DoctorFacts): Finding[] {
   const partitions = metadata?.value?.partitions
   if (partitions === undefined) return [skipped('partitions', 'metadata is unavailable')]
   const leaderless = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
@@ -187,21 +193,22 @@ const STORE_REMEDY =
   'correct it; a broker checks again within a minute, but reads its URL and environment only at startup'
 
 /** Reports each broker's own probe of the object store, because only the broker has the credentials. */
-export function judgeRemote({ admin }: Gathered): Finding[] {
+export function checkRemote({ admin }: DoctorFacts): Finding[] {
   const remote = admin?.remote
-  // `judgeHealth` reports an unreachable admin port.
+  // `checkHealth` reports an unreachable admin port.
   if (remote === undefined || admin?.health.error !== null) return []
   if (remote.error !== null) return [skipped(STORE_CHECK, remote.error.message)]
-  return remote.value === null ? [] : judgeStoreProbes(remote.value)
+  return remote.value === null ? [] : checkStoreProbes(remote.value)
 }
 
-function judgeStoreProbes({ url, brokers, missingBrokers }: RemoteFacts): Finding[] {
+function checkStoreProbes({ url, brokers, missingBrokers }: RemoteFacts): Finding[] {
   const findings = [...Map.groupBy(brokers, ({ state, problem }) => `${state} ${problem}`).values()].map(group => {
     const { state, problem } = group[0] as RemoteFacts['brokers'][number]
-    const who = named(group.map(({ id }) => id))
-    if (state === 'usable') return ok(STORE_CHECK, `${url ?? 'the store'} passed the probe of ${who}`)
-    if (state === 'checking') return skipped(STORE_CHECK, `the probe of ${who} has not finished`, 'run doctor again')
-    const found = `${who}: ${problem ?? `the store is unusable (${state})`}`
+    const brokerNames = named(group.map(({ id }) => id))
+    if (state === 'usable') return ok(STORE_CHECK, `${url ?? 'the store'} passed the probe of ${brokerNames}`)
+    if (state === 'checking')
+      return skipped(STORE_CHECK, `the probe of ${brokerNames} has not finished`, 'run doctor again')
+    const found = `${brokerNames}: ${problem ?? `the store is unusable (${state})`}`
     // The metadata keeps the store's id after the URL has been removed on purpose.
     if (state === 'unconfigured') return warning(STORE_CHECK, found, 'set remote.storage.url and restart the broker')
     return failed(STORE_CHECK, found, STORE_REMEDY)

@@ -1,9 +1,9 @@
 // Rules that find unsafe values in a broker's settings.
 import { isLoopback } from '../monitoring/admin-http.ts'
-import type { Settings } from './gathered.ts'
+import type { Settings } from './facts.ts'
 
 /** An unsafe setting. */
-export interface Danger {
+export interface UnsafeSetting {
   readonly state: 'warning' | 'failed'
   readonly found: string
   readonly wayOut: string
@@ -12,7 +12,7 @@ export interface Danger {
 /** Security protocols that can authenticate clients. */
 const AUTHENTICATES = /^(SSL|SASL_.*)$/
 
-type Rule = (settings: Settings) => Danger | null
+type Rule = (settings: Settings) => UnsafeSetting | null
 
 const MINUTE_MS = 60_000
 /** The Java client closes idle connections after 9 minutes; the broker's timeout should be longer. */
@@ -31,16 +31,26 @@ const RULES: readonly Rule[] = [
   retention,
   replication,
   sizes,
-  is('unclean.leader.election.enable', 'true', 'a replica that lacks acknowledged writes may become leader', 'false'),
-  is('log.cleaner.enable', 'false', 'compacted topics, including __consumer_offsets, grow without limit', 'true'),
-  is('log.cleanup.policy', '', 'no records are ever deleted', 'delete or compact'),
-  is(
+  warnIfEquals(
+    'unclean.leader.election.enable',
+    'true',
+    'a replica that lacks acknowledged writes may become leader',
+    'false'
+  ),
+  warnIfEquals(
+    'log.cleaner.enable',
+    'false',
+    'compacted topics, including __consumer_offsets, grow without limit',
+    'true'
+  ),
+  warnIfEquals('log.cleanup.policy', '', 'no records are ever deleted', 'delete or compact'),
+  warnIfEquals(
     'log.dir.free.refuse.bytes',
     '0',
     'writes are rejected only once the disk is completely full',
     '1073741824 (1 GiB)'
   ),
-  is(
+  warnIfEquals(
     'log.dir.stall.exit.ms',
     '0',
     'a broker with a stalled disk keeps running, so its partitions do not fail over',
@@ -53,17 +63,17 @@ const RULES: readonly Rule[] = [
   lostDirectories
 ]
 
-/** All unsafe settings. Pure. */
-export function dangersOf(settings: Settings): Danger[] {
-  return RULES.map(rule => rule(settings)).filter(danger => danger !== null)
+/** All unsafe settings. */
+export function findUnsafeSettings(settings: Settings): UnsafeSetting[] {
+  return RULES.map(rule => rule(settings)).filter(unsafe => unsafe !== null)
 }
 
-function is(name: string, value: string, consequence: string, better: string): Rule {
+function warnIfEquals(name: string, value: string, consequence: string, better: string): Rule {
   return settings =>
     settings.get(name) === value ? warn(`${name}=${value}: ${consequence}`, `set it to ${better}`) : null
 }
 
-function openListeners(settings: Settings): Danger | null {
+function openListeners(settings: Settings): UnsafeSetting | null {
   const listeners = settings.get('listeners') ?? ''
   const protocols = new Map(
     (settings.get('listener.security.protocol.map') ?? '').split(',').map(entry => {
@@ -79,7 +89,7 @@ function openListeners(settings: Settings): Danger | null {
   return warn(found, 'require authentication, or restrict network access (firewall, loopback)')
 }
 
-function openAdmin(settings: Settings): Danger | null {
+function openAdmin(settings: Settings): UnsafeSetting | null {
   const listener = settings.get('admin.listener') ?? 'none'
   const host = /^(?:https?:\/\/)?\[?(.*?)\]?:\d+\/?$/i.exec(listener)?.[1]
   const hasUsers = (settings.get('admin.users') ?? '') !== ''
@@ -88,7 +98,7 @@ function openAdmin(settings: Settings): Danger | null {
   return warn(found, 'set admin.users, or restrict access to the monitoring network')
 }
 
-function flushPolicy(settings: Settings): Danger | null {
+function flushPolicy(settings: Settings): UnsafeSetting | null {
   if (settings.get('log.flush.policy') !== 'os') return null
   const everyMs = Number(settings.get('log.flush.interval.ms') ?? Number.POSITIVE_INFINITY)
   const bound = everyMs < MINUTE_MS ? `up to ${everyMs} ms of writes` : 'up to 30 s of writes in the page cache'
@@ -96,8 +106,8 @@ function flushPolicy(settings: Settings): Danger | null {
   return warn(found, 'set it to synced, unless you accept that loss')
 }
 
-/** Enabled by default, which suits development. */
-function autoCreate(settings: Settings): Danger | null {
+/** Topic auto-creation is enabled by default, so it is reported only outside development. */
+function autoCreate(settings: Settings): UnsafeSetting | null {
   const environment = settings.get('environment') ?? 'development'
   if (settings.get('auto.create.topics.enable') !== 'true' || environment === 'development') return null
   const found = `auto.create.topics.enable=true in environment ${environment}: a misspelled name creates a topic`
@@ -105,7 +115,7 @@ function autoCreate(settings: Settings): Danger | null {
 }
 
 /** The first of the three settings that is set takes precedence, as in Kafka. */
-function retention(settings: Settings): Danger | null {
+function retention(settings: Settings): UnsafeSetting | null {
   const names = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours']
   const name = names.find(each => (settings.get(each) ?? '') !== '')
   const time = name === undefined ? null : settings.get(name)
@@ -124,35 +134,35 @@ function retention(settings: Settings): Danger | null {
   return warn(`${name}=-1 and log.retention.bytes=-1: topics grow until the disk is full`, 'set one of them')
 }
 
-function replication(settings: Settings): Danger | null {
+function replication(settings: Settings): UnsafeSetting | null {
   const [least, replicas] = [number(settings, 'min.insync.replicas'), number(settings, 'default.replication.factor')]
   if (least === null || replicas === null || least <= replicas) return null
   const found = `min.insync.replicas=${least} exceeds default.replication.factor=${replicas}: for new topics it is capped at ${replicas}`
   return warn(found, `set default.replication.factor to ${least} or more`)
 }
 
-function sizes(settings: Settings): Danger | null {
+function sizes(settings: Settings): UnsafeSetting | null {
   const [batch, request] = [number(settings, 'message.max.bytes'), number(settings, 'socket.request.max.bytes')]
   if (batch === null || request === null || batch < request) return null
   const found = `message.max.bytes=${batch} is not below socket.request.max.bytes=${request}: the broker closes connections that send such a batch`
   return { state: 'failed', found, wayOut: 'set socket.request.max.bytes above message.max.bytes' }
 }
 
-function temporaryDirectory(settings: Settings): Danger | null {
+function temporaryDirectory(settings: Settings): UnsafeSetting | null {
   const directories = (settings.get('log.dirs') ?? '').split(',').map(each => each.trim())
   const temporary = directories.find(each => /^\/(tmp|var\/tmp|dev\/shm|run)(\/|$)/.test(each))
   if (temporary === undefined) return null
   return warn(`log.dirs contains ${temporary}: its data may not survive a reboot`, 'use persistent storage')
 }
 
-function idleConnections(settings: Settings): Danger | null {
+function idleConnections(settings: Settings): UnsafeSetting | null {
   const idleMs = number(settings, 'connections.max.idle.ms')
   if (idleMs === null || idleMs > IDLE_MS_MIN) return null
   const found = `connections.max.idle.ms=${idleMs}: the broker closes idle connections before clients do (${IDLE_MS_MIN} ms)`
   return warn(found, 'set it to 600000 or more')
 }
 
-function sessions(settings: Settings): Danger | null {
+function sessions(settings: Settings): UnsafeSetting | null {
   const least = number(settings, 'group.min.session.timeout.ms') ?? 0
   const most = number(settings, 'group.max.session.timeout.ms') ?? Number.POSITIVE_INFINITY
   if (least <= SESSION_MS && most >= SESSION_MS) return null
@@ -160,14 +170,14 @@ function sessions(settings: Settings): Danger | null {
   return { state: 'failed', found, wayOut: `widen the range to include ${SESSION_MS}` }
 }
 
-function offsetsRetention(settings: Settings): Danger | null {
+function offsetsRetention(settings: Settings): UnsafeSetting | null {
   const minutes = number(settings, 'offsets.retention.minutes')
   if (minutes === null || minutes >= DAY_MINUTES) return null
   const found = `offsets.retention.minutes=${minutes}: a group that is inactive for longer loses its committed offsets`
   return warn(found, `set it to ${DAY_MINUTES} or more (default ${7 * DAY_MINUTES})`)
 }
 
-function lostDirectories(settings: Settings): Danger | null {
+function lostDirectories(settings: Settings): UnsafeSetting | null {
   const lost = settings.get('log.dirs.lost') ?? ''
   if (lost === '') return null
   return warn(
@@ -181,7 +191,7 @@ function number(settings: Settings, name: string): number | null {
   return text === undefined || text === '' ? null : Number(text)
 }
 
-function warn(found: string, wayOut: string): Danger {
+function warn(found: string, wayOut: string): UnsafeSetting {
   return { state: 'warning', found, wayOut }
 }
 

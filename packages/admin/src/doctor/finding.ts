@@ -29,24 +29,28 @@ export function skipped(check: string, why: string, wayOut = ''): Finding {
   return { check, state: 'skipped', found: why, wayOut }
 }
 
-export interface Levels {
+export interface Thresholds {
   readonly warning: number
   readonly failed: number
 }
 
-/** For checks that depend on metrics. */
+/** The result of a check that needs metrics when none are available. */
 export function withoutMetrics(check: string): Finding {
   return skipped(check, 'requires metrics from the admin port, which are unavailable')
 }
 
 /** The state of a value for which higher is worse. Thresholds are inclusive. */
-export function stateAbove(value: number, levels: Levels): State {
+export function stateAbove(value: number, levels: Thresholds): State {
   if (value >= levels.failed) return 'failed'
   return value >= levels.warning ? 'warning' : 'ok'
 }
 
 /** A finding with a computed state. The remedy is omitted if the state is ok. */
-export function judged(check: string, state: State, { found, wayOut }: Pick<Finding, 'found' | 'wayOut'>): Finding {
+export function findingWithState(
+  check: string,
+  state: State,
+  { found, wayOut }: Pick<Finding, 'found' | 'wayOut'>
+): Finding {
   return { check, state, found, wayOut: state === 'ok' ? '' : wayOut }
 }
 

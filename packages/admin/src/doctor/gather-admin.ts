@@ -1,10 +1,9 @@
 // Collects facts for `doctor` from a broker's admin port: its health and two scrapes of its metrics.
-
 import type { Clock } from '@streambus/base'
-import { type AdminAddress, askJson, getJson } from '../monitoring/admin-http.ts'
+import { type AdminAddress, getJson, requestJson } from '../monitoring/admin-http.ts'
 import { listAdminGroups, topicHeadrooms } from '../monitoring/groups.ts'
-import type { Moment } from '../monitoring/metrics.ts'
-import { momentAfter, momentOf, NEW_MS_MAX } from '../monitoring/scrape.ts'
+import type { TimedScrape } from '../monitoring/metrics.ts'
+import { FRESH_SCRAPE_TIMEOUT_MS, takeNewerScrape, takeScrape } from '../monitoring/scrape.ts'
 import { HEADROOM_SECONDS_MIN } from './check-groups.ts'
 import {
   type AdminFacts,
@@ -13,7 +12,7 @@ import {
   type HealthFacts,
   type PortFacts,
   type RemoteFacts
-} from './gathered.ts'
+} from './facts.ts'
 
 const REMOTE_PATH = '/api/v1/remote-storage'
 
@@ -34,7 +33,10 @@ export async function gatherAdmin(options: AdminOptions): Promise<AdminFacts> {
     attempt('/api/v1/cluster', () => portsOf(options), { clock, limitMs: 2 * limitMs }),
     attempt('/api/v1/groups', () => groupsOf(options), { clock, limitMs: 2 * limitMs }),
     attempt(REMOTE_PATH, () => remoteOf(options), { clock, limitMs: 2 * limitMs }),
-    attempt('/metrics', () => metricsOf(options), { clock, limitMs: 2 * limitMs + intervalMs + NEW_MS_MAX })
+    attempt('/metrics', () => metricsOf(options), {
+      clock,
+      limitMs: 2 * limitMs + intervalMs + FRESH_SCRAPE_TIMEOUT_MS
+    })
   ])
   return { address, health, ports, groups, remote, metrics }
 }
@@ -52,7 +54,7 @@ async function groupsOf({ address, limitMs: timeoutMs }: AdminOptions): Promise<
 }
 
 async function remoteOf({ address, limitMs }: AdminOptions): Promise<RemoteFacts | null> {
-  const { status, json } = await askJson(address, { path: REMOTE_PATH }, limitMs)
+  const { status, json } = await requestJson(address, { path: REMOTE_PATH }, limitMs)
   if (status === 404) return null
   if (status !== 200) throw new Error(`${REMOTE_PATH} responded with HTTP ${status}`)
   const body = json as { remote_storage?: RemoteFacts | null; missing_brokers?: number[] }
@@ -69,9 +71,9 @@ async function healthOf(options: AdminOptions): Promise<HealthFacts> {
   const sentMs = clock.wallMs()
   const body = await getJson(address, '/health?verbose=1', limitMs)
   const receivedMs = clock.wallMs()
-  if (typeof body !== 'object' || body === null || !('checks' in body)) throw notOurs()
+  if (typeof body !== 'object' || body === null || !('checks' in body)) throw notAnAdminPortError()
   const { status, timestamp, checks, log_dirs: logDirs } = body as Record<string, unknown>
-  if (typeof checks !== 'object' || checks === null) throw notOurs()
+  if (typeof checks !== 'object' || checks === null) throw notAnAdminPortError()
   return {
     status: String(status),
     timestamp: typeof timestamp === 'string' ? timestamp : '',
@@ -98,13 +100,15 @@ function checkOf(value: unknown): { readonly status: string; readonly message: s
   return value === 'ok' ? { status: 'ok', message: '' } : { status: 'error', message: String(value) }
 }
 
-function notOurs(): Error {
+function notAnAdminPortError(): Error {
   return new Error('the /health response has no checks, so this is not a StreamBus admin port')
 }
 
-async function metricsOf(options: AdminOptions): Promise<{ readonly before: Moment; readonly after: Moment }> {
+async function metricsOf(
+  options: AdminOptions
+): Promise<{ readonly before: TimedScrape; readonly after: TimedScrape }> {
   const { address, clock, limitMs: timeoutMs, intervalMs } = options
-  const before = await momentOf({ address, clock, timeoutMs })
+  const before = await takeScrape({ address, clock, timeoutMs })
   await new Promise<void>(resolve => void clock.after(intervalMs, resolve))
-  return { before, after: await momentAfter(before, { address, clock, timeoutMs }) }
+  return { before, after: await takeNewerScrape(before, { address, clock, timeoutMs }) }
 }

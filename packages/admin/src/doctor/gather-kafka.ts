@@ -4,19 +4,19 @@ import type { Clock } from '@streambus/base'
 import { check } from '@streambus/client'
 import { describeConfigsApi, describeLogDirsApi, errorByCode, metadataApi } from '@streambus/protocol'
 import { type Address, type ClientSecurity, Connection, WireError, type WireFailure } from '@streambus/wire-client'
-import { readAway } from '../cluster/cluster-state.ts'
+import { readFencedBrokers } from '../cluster/cluster-state.ts'
 import { ConfigResourceType, isOverride } from '../requests/configs.ts'
 import {
   type Attempt,
   attempt,
   type BrokerFacts,
   type ClusterFacts,
-  type Gathered,
+  type DoctorFacts,
   type KafkaPort,
   type LogDirectoryFacts,
   type Settings,
   type TopicFacts
-} from './gathered.ts'
+} from './facts.ts'
 
 export interface KafkaOptions {
   readonly bootstrap: readonly Address[]
@@ -34,25 +34,30 @@ const TOPICS_MAX = 1_000
 /** The topic settings that are checked. */
 const TOPIC_SETTINGS = ['flush.policy', 'min.insync.replicas', 'retention.ms', 'retention.bytes', 'cleanup.policy']
 /** Failures that suggest another protocol on the port. */
-const STRANGERS: ReadonlySet<WireFailure> = new Set(['not-kafka', 'tls-peer', 'closed', 'request-timeout'])
+const WRONG_PROTOCOL_FAILURES: ReadonlySet<WireFailure> = new Set([
+  'not-kafka',
+  'tls-peer',
+  'closed',
+  'request-timeout'
+])
 
 /** Probes every bootstrap address, then every broker in the first metadata response. Never rejects. */
 export async function gatherKafka(
   options: KafkaOptions
-): Promise<Pick<Gathered, 'bootstrap' | 'metadata' | 'brokers'>> {
+): Promise<Pick<DoctorFacts, 'bootstrap' | 'metadata' | 'brokers'>> {
   const bootstrap = await Promise.all(
-    options.bootstrap.map(async address => (await visit(address, options, async () => null)).port)
+    options.bootstrap.map(async address => (await probePort(address, options, async () => null)).port)
   )
-  const reached = bootstrap.find(({ answered }) => answered.error === null)
+  const reached = bootstrap.find(({ latency }) => latency.error === null)
   if (reached === undefined) return { bootstrap, metadata: null, brokers: [] }
-  const { result } = await visit(reached.address, options, connection => clusterOf(connection, options))
+  const { result } = await probePort(reached.address, options, connection => clusterOf(connection, options))
   const known = result?.value?.brokers ?? []
   const brokers = await Promise.all(known.slice(0, BROKERS_MAX).map(broker => brokerOf(broker, options)))
   return { bootstrap, metadata: result, brokers }
 }
 
 /** Connects, and runs `run` when the port speaks Kafka; `result` is null when it does not. */
-async function visit<T>(
+async function probePort<T>(
   address: Address,
   { clock, limitMs, security = null }: KafkaOptions,
   run: (connection: Connection) => Promise<T>
@@ -73,11 +78,11 @@ async function visit<T>(
     limit
   )
   if (opened.error !== null) {
-    const isStranger = opened.error instanceof WireError && STRANGERS.has(opened.error.failure)
-    const isTls = isStranger && (await speaksTls(address, { clock, limitMs }))
-    return { port: { address, answered: opened, isTls }, result: null }
+    const isWrongProtocol = opened.error instanceof WireError && WRONG_PROTOCOL_FAILURES.has(opened.error.failure)
+    const isTls = isWrongProtocol && (await speaksTls(address, { clock, limitMs }))
+    return { port: { address, latency: opened, isTls }, result: null }
   }
-  const port = { address, answered: { value: clock.monotonicMs() - startedMs, error: null }, isTls: false }
+  const port = { address, latency: { value: clock.monotonicMs() - startedMs, error: null }, isTls: false }
   try {
     return { port, result: await attempt('requests', () => run(opened.value), { clock, limitMs: 3 * limitMs }) }
   } finally {
@@ -94,7 +99,7 @@ async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOption
     .filter(({ isInternal }) => !isInternal)
     .map(({ name, partitions }) => ({ name: name ?? '', replicas: partitions[0]?.replicaNodes.length ?? 0 }))
   // Older Apache Kafka versions do not report fenced brokers.
-  const away = await attempt('DescribeCluster', () => readAway(connection), { clock, limitMs })
+  const fenced = await attempt('DescribeCluster', () => readFencedBrokers(connection), { clock, limitMs })
   return {
     clusterId,
     topics: await attempt('DescribeConfigs', () => topicsOf(connection, known.slice(0, TOPICS_MAX)), {
@@ -102,7 +107,7 @@ async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOption
       limitMs
     }),
     brokers: brokers.map(({ nodeId, host, port }) => {
-      return { id: nodeId, address: { host, port }, isAway: away.value?.includes(nodeId) === true }
+      return { id: nodeId, address: { host, port }, isFenced: fenced.value?.includes(nodeId) === true }
     }),
     partitions: topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex, leaderId, replicaNodes, isrNodes }) => ({
@@ -134,11 +139,11 @@ async function topicsOf(
 }
 
 async function brokerOf(
-  { id, address, isAway = false }: ClusterFacts['brokers'][number],
+  { id, address, isFenced = false }: ClusterFacts['brokers'][number],
   options: KafkaOptions
 ): Promise<BrokerFacts> {
   const { clock, limitMs } = options
-  const { port, result } = await visit(address, options, connection => {
+  const { port, result } = await probePort(address, options, connection => {
     const within = { clock, limitMs }
     return Promise.all([
       attempt('Metadata', () => identityOf(connection), within),
@@ -147,7 +152,7 @@ async function brokerOf(
     ])
   })
   const [identity, settings, logDirectories] = result?.value ?? [null, null, null]
-  return { ...port, id, isAway, identity, settings, logDirectories }
+  return { ...port, id, isFenced, identity, settings, logDirectories }
 }
 
 async function identityOf(connection: Connection) {
@@ -189,10 +194,10 @@ export function speaksTls(
   return new Promise(resolve => {
     // No data is exchanged, so the certificate need not be trusted.
     const socket = tls.connect({ host, port, rejectUnauthorized: false })
-    const end = (answer: boolean): void => {
+    const end = (response: boolean): void => {
       timer.cancel()
       socket.destroy()
-      resolve(answer)
+      resolve(response)
     }
     const timer = clock.after(limitMs, () => end(false))
     socket.once('secureConnect', () => end(true))

@@ -1,6 +1,5 @@
-export { judgeGroups } from './check-groups.ts'
-export { examine, tally } from './examine.ts'
+export { attempt, type DoctorFacts, type FileFacts } from './facts.ts'
 export type { Finding, State } from './finding.ts'
 export { type AdminOptions, gatherAdmin } from './gather-admin.ts'
 export { gatherKafka, type KafkaOptions } from './gather-kafka.ts'
-export { attempt, type FileFacts, type Gathered } from './gathered.ts'
+export { runChecks, tally } from './run-checks.ts'

@@ -2,7 +2,7 @@
 
 /** A Kafka client library, identified by the software name and version that the client reports (KIP-511). */
 export interface ClientSoftware {
-  /** The library underneath: bindings of librdkafka are librdkafka. */
+  /** The underlying library: a binding of librdkafka counts as librdkafka. */
   readonly library: string
   readonly version: Version
 }
@@ -10,15 +10,15 @@ export interface ClientSoftware {
 export type Version = readonly [major: number, minor: number, patch: number]
 
 const VERSION = /^v?(\d{1,4})\.(\d{1,4})(?:\.(\d{1,4}))?/
-/** Bindings put the library behind their own version: 2.2.0-rdkafka-2.2.0, 1.4.0-librdkafka-2.11.0. */
-const UNDERNEATH = /-(?:lib)?rdkafka-v?(\d.*)$/
+/** Bindings append librdkafka's version to their own: 2.2.0-rdkafka-2.2.0, 1.4.0-librdkafka-2.11.0. */
+const LIBRDKAFKA_SUFFIX = /-(?:lib)?rdkafka-v?(\d.*)$/
 /** Confluent numbers its builds of the Java client by its platform: 7.5.0-ccs is 3.5. */
 const CONFLUENT_BUILD = /-(?:ccs|ce)$/
 
 /** Null if the version cannot be parsed. */
 export function softwareOf(name: string, version: string): ClientSoftware | null {
-  const underneath = UNDERNEATH.exec(version)?.[1]
-  if (underneath !== undefined) return software('librdkafka', underneath)
+  const librdkafkaVersion = LIBRDKAFKA_SUFFIX.exec(version)?.[1]
+  if (librdkafkaVersion !== undefined) return software('librdkafka', librdkafkaVersion)
   return CONFLUENT_BUILD.test(version) ? null : software(name.toLowerCase(), version)
 }
 
@@ -38,7 +38,7 @@ export function compareVersions(a: Version, b: Version): number {
 }
 
 /** Client behavior that the broker has observed; some problems apply only if it is present. */
-export type Sign = 'idempotence' | 'consumer-protocol' | 'unsupported-version'
+export type ClientBehavior = 'idempotence' | 'consumer-protocol' | 'unsupported-version'
 
 export interface ClientProblem {
   readonly library: string
@@ -46,12 +46,12 @@ export interface ClientProblem {
   readonly versions: readonly (readonly [from: string, before: string])[]
   readonly problem: string
   readonly fixedIn: string
-  /** Where it is documented. */
+  /** The issue or changelog entry that documents the problem. */
   readonly source: string
-  readonly sign?: Sign
+  readonly behavior?: ClientBehavior
 }
 
-/** Each of these was looked up at its source: what happens, from which version on, and where it was fixed. */
+/** The symptom, the affected versions and the fix of each entry are taken from its `source`. */
 export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
   {
     library: 'librdkafka',
@@ -59,7 +59,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
     problem: 'an idempotent producer fails with "sequence desynchronization" after a lost connection',
     fixedIn: '2.3.0',
     source: 'confluentinc/librdkafka#4438',
-    sign: 'idempotence'
+    behavior: 'idempotence'
   },
   {
     library: 'librdkafka',
@@ -67,7 +67,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
     problem: 'an idempotent producer fails with "Unable to reconstruct MessageSet" when it retries a large batch',
     fixedIn: '2.5.0',
     source: 'confluentinc/librdkafka#4736',
-    sign: 'idempotence'
+    behavior: 'idempotence'
   },
   {
     library: 'librdkafka',
@@ -96,7 +96,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
     problem: 'group.protocol=consumer is a preview, not for production',
     fixedIn: '2.12.0',
     source: "librdkafka's CHANGELOG, 2.10.0 and 2.12.0",
-    sign: 'consumer-protocol'
+    behavior: 'consumer-protocol'
   },
   {
     library: 'librdkafka',
@@ -104,7 +104,7 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
     problem: 'with group.protocol=consumer, a member that exceeds max.poll.interval.ms fails with INVALID_REQUEST',
     fixedIn: '2.15.0',
     source: 'confluentinc/librdkafka#5541',
-    sign: 'consumer-protocol'
+    behavior: 'consumer-protocol'
   },
   {
     library: 'apache-kafka-java',
@@ -134,14 +134,18 @@ export const CLIENT_PROBLEMS: readonly ClientProblem[] = [
       'it does not negotiate API versions, and the broker has rejected unsupported ones: Config.Version does not match this broker',
     fixedIn: '1.46.0, or another Config.Version',
     source: 'IBM/sarama#1916',
-    sign: 'unsupported-version'
+    behavior: 'unsupported-version'
   }
 ]
 
 /** The known problems of a library version that apply to the observed behavior. */
-export function problemsOf({ library, version }: ClientSoftware, signs: ReadonlySet<Sign>): ClientProblem[] {
+export function problemsOf(
+  { library, version }: ClientSoftware,
+  behaviors: ReadonlySet<ClientBehavior>
+): ClientProblem[] {
   return CLIENT_PROBLEMS.filter(problem => {
-    if (problem.library !== library || (problem.sign !== undefined && !signs.has(problem.sign))) return false
+    if (problem.library !== library || (problem.behavior !== undefined && !behaviors.has(problem.behavior)))
+      return false
     return problem.versions.some(([from, before]) => isWithin(version, from, before))
   })
 }

@@ -3,7 +3,7 @@ import { describeShareGroups, fromCoordinators, unknownGroup } from '@streambus/
 import { deleteGroupsApi, Errors, errorByCode } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 
-export interface Refusal {
+export interface FailedDeletion {
   readonly groupId: string
   readonly error: BrokerError
 }
@@ -13,23 +13,23 @@ export async function deleteGroups(
   cluster: ClusterClient,
   groupIds: readonly string[],
   membersCommand: string
-): Promise<Refusal[]> {
+): Promise<FailedDeletion[]> {
   // Shared across retries: a group deleted by the first attempt is unknown in the second.
   const deleted = new Set<string>()
-  const refused = await fromCoordinators(cluster, groupIds, async (connection, coordinated) => {
+  const failed = await fromCoordinators(cluster, groupIds, async (connection, coordinated) => {
     const rest = coordinated.keys.filter(groupId => !deleted.has(groupId))
     const { results } = await connection.send(deleteGroupsApi, { groupsNames: rest })
     for (const { groupId, errorCode } of results) if (errorCode === 0) deleted.add(groupId)
     const errors = results.filter(({ errorCode }) => errorCode !== 0)
-    const refusals = errors.map(({ groupId, errorCode }) => ({
+    const failures = errors.map(({ groupId, errorCode }) => ({
       groupId,
       error: errorOf(groupId, errorCode, membersCommand)
     }))
-    const passing = refusals.find(({ error }) => error.retriable)
-    if (passing !== undefined) throw passing.error
-    return refusals
+    const transient = failures.find(({ error }) => error.retriable)
+    if (transient !== undefined) throw transient.error
+    return failures
   })
-  return refused.sort((a, b) => groupIds.indexOf(a.groupId) - groupIds.indexOf(b.groupId))
+  return failed.sort((a, b) => groupIds.indexOf(a.groupId) - groupIds.indexOf(b.groupId))
 }
 
 function errorOf(groupId: string, errorCode: number, membersCommand: string): BrokerError {
@@ -47,7 +47,10 @@ export function unknownQueue(groupId: string): BrokerError {
 }
 
 /** Like `deleteGroups`, for share groups only. */
-export async function deleteShareGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Refusal[]> {
+export async function deleteShareGroups(
+  cluster: ClusterClient,
+  groupIds: readonly string[]
+): Promise<FailedDeletion[]> {
   // DeleteGroups would delete a consumer group of that id just as well.
   const existing = (await describeShareGroups(cluster, groupIds)).map(({ groupId }) => groupId)
   const absent = groupIds.filter(id => !existing.includes(id))

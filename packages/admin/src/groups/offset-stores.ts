@@ -17,7 +17,7 @@ interface Member {
   readonly host: string
 }
 
-/** Where a type of group keeps its offsets. */
+/** Access to the offsets of one group type: consumer groups or share groups. */
 export interface OffsetStore {
   /** Null: the group does not exist. */
   find(
@@ -87,3 +87,5 @@ export async function rejectShareGroup(cluster: ClusterClient, groupId: string, 
   const detail = `is a share group; use \`streambus queues ${command}\``
   throw new BrokerError(Errors.GROUP_ID_NOT_FOUND, `group ${groupId}`, detail)
 }
+
+export const SHARE_GROUPS_HINT = 'share groups have a backlog instead of lag: see `streambus queues`'

@@ -1,5 +1,4 @@
 // Computes the lag of groups through the Kafka protocol: in offsets, and in seconds from record timestamps.
-
 import {
   EARLIEST,
   fetchCommitted,
@@ -20,7 +19,7 @@ import { UNKNOWN } from '../format.ts'
 export interface PartitionLag {
   readonly topic: string
   readonly partition: number
-  /** Null: nothing committed. */
+  /** The committed offset; null if the group has none. */
   readonly committed: number | null
   /** Null if the partition is deleted or unavailable. */
   readonly end: number | null
@@ -33,7 +32,7 @@ export interface PartitionLag {
 
 export interface GroupLag {
   readonly group: GroupDescription
-  /** By topic and partition. */
+  /** Sorted by topic and partition. */
   readonly partitions: readonly PartitionLag[]
   /** Null if a partition with a committed offset is unavailable. */
   readonly totalLag: number | null
@@ -52,22 +51,22 @@ export async function lagOfGroups(
   const ids = groups.map(({ groupId }) => groupId)
   // Read the log ends last, or a concurrent commit could appear to be beyond them.
   const committed = new Map((await fetchCommitted(cluster, ids)).map(({ groupId, offsets }) => [groupId, offsets]))
-  const wanted = groups.map(group => wantedOf(group, committed.get(group.groupId) ?? []))
+  const wanted = groups.map(group => groupPartitionsOf(group, committed.get(group.groupId) ?? []))
   const partitions = union(wanted)
   const starts = await logOffsets(cluster, partitions, EARLIEST, missing)
   const ends = await logOffsets(cluster, partitions, LATEST, missing)
   return groups.map((group, index) => groupLag(group, wanted[index] ?? [], { starts, ends }))
 }
 
-interface Wanted {
+interface GroupPartition {
   readonly topic: string
   readonly partition: number
   committed: number | null
   owner: MemberDescription | null
 }
 
-function wantedOf({ members }: GroupDescription, committed: readonly PartitionOffset[]): Wanted[] {
-  const found = new Map<string, Wanted>()
+function groupPartitionsOf({ members }: GroupDescription, committed: readonly PartitionOffset[]): GroupPartition[] {
+  const found = new Map<string, GroupPartition>()
   for (const { topic, partition, offset } of committed) {
     found.set(`${topic}-${partition}`, { topic, partition, committed: offset, owner: null })
   }
@@ -84,7 +83,6 @@ function wantedOf({ members }: GroupDescription, committed: readonly PartitionOf
   return [...found.values()].sort(byTopicAndPartition)
 }
 
-/** For sorting. */
 export function byTopicAndPartition(
   a: { readonly topic: string; readonly partition: number },
   b: { readonly topic: string; readonly partition: number }
@@ -92,7 +90,7 @@ export function byTopicAndPartition(
   return a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
 }
 
-function union(wanted: readonly (readonly Wanted[])[]): Map<string, number[]> {
+function union(wanted: readonly (readonly GroupPartition[])[]): Map<string, number[]> {
   const topics = new Map<string, Set<number>>()
   for (const { topic, partition } of wanted.flat()) {
     const partitions = topics.get(topic)
@@ -104,7 +102,7 @@ function union(wanted: readonly (readonly Wanted[])[]): Map<string, number[]> {
 
 function groupLag(
   group: GroupDescription,
-  wanted: readonly Wanted[],
+  wanted: readonly GroupPartition[],
   { starts, ends }: { readonly starts: LogOffsets; readonly ends: LogOffsets }
 ): GroupLag {
   let [knownLag, deletedLag, isComplete] = [0, 0, true]
@@ -122,7 +120,7 @@ function groupLag(
   return { group, partitions, totalLag: isComplete ? knownLag : null, knownLag, deletedLag }
 }
 
-/** One partition's lag, which is never negative. Pure. */
+/** One partition's lag, which is never negative. */
 export function lagOf(
   committed: number | null,
   { start, end }: { readonly start: number | null; readonly end: number | null }

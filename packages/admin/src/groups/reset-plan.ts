@@ -1,5 +1,4 @@
 // Computes the new offset of each partition for `group reset-offsets`, clamped to the partition's log.
-
 import { EARLIEST, LATEST, LogOffsets, logOffsets, type PartitionOffset, type Partitions } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
@@ -13,7 +12,7 @@ export type ResetTarget = OffsetTarget | { readonly kind: 'file'; readonly path:
 export interface ResetRow {
   readonly topic: string
   readonly partition: number
-  /** Null: nothing committed. */
+  /** The committed offset; null if the group has none. */
   readonly old: number | null
   readonly new: number
   /** The requested offset, before clamping. */
@@ -23,7 +22,7 @@ export interface ResetRow {
 }
 
 export interface ResetPlan {
-  /** By topic and partition. */
+  /** Sorted by topic and partition. */
   readonly rows: readonly ResetRow[]
   readonly warnings: readonly string[]
 }

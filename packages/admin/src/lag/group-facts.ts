@@ -11,9 +11,9 @@ export interface PartitionLagFacts {
   readonly lag: number | null
   readonly lostRecords: number | null
   readonly lagSeconds: number | null
-  /** All is read up to a transaction that is open: readers of committed records wait for its end. */
+  /** The group has consumed up to the last stable offset, and waits for an open transaction to end. */
   readonly isHeldBack: boolean
-  /** Until retention may take the next record; Infinity: never, as things are. */
+  /** Seconds until retention may delete the next unread record; Infinity if it currently never will. */
   readonly headroomSeconds: number | null
   readonly status: 'OK' | 'WARN' | 'STOP' | 'STALL' | 'REWIND' | null
 }
@@ -21,7 +21,7 @@ export interface PartitionLagFacts {
 export interface GroupFacts {
   readonly group: { readonly groupId: string; readonly stateName: string }
   readonly memberCount: number
-  /** Null: unknown in at least one partition. */
+  /** The total lag; null if the lag of any partition is unknown. */
   readonly lag: number | null
   readonly lagSeconds: number | null
   readonly trend: {
@@ -35,7 +35,7 @@ export interface MemberFacts {
   readonly memberId: string
   readonly clientId: string
   readonly clientHost: string
-  /** By topic; null when the group is not one of consumers. */
+  /** The assigned partitions by topic; null if the group does not use the consumer protocol. */
   readonly owned: ReadonlyMap<string, readonly number[]> | null
 }
 

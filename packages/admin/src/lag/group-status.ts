@@ -13,48 +13,51 @@ const TEXTS = {
   unknown: 'lag unknown'
 } as const
 
-export type Status = keyof typeof TEXTS
+export type GroupStatus = keyof typeof TEXTS
 
-export interface Standing {
-  /** Null: not known. */
+export interface LagSummary {
+  /** Null if the broker does not report the value. */
   readonly lagSeconds: number | null
-  readonly status: Status
+  readonly status: GroupStatus
 }
 
 /** The coordinator's evaluation of a group, from the admin API. Null values are unknown. */
-export interface Seen {
+export interface LagEvaluation {
   /** Transaction markers and aborted records in the lag, which consumers never receive. */
   readonly hiddenOffsets: number | null
   readonly lagSeconds: number | null
-  /** Burrow's: OK, WARN, STOP, STALL, REWIND. */
+  /** The consumer status as the lag monitor Burrow defines it: OK, WARN, STOP, STALL or REWIND. */
   readonly status: string | null
   readonly trend: 'growing' | 'steady' | 'shrinking' | null
 }
 
 /** A group's state, from the Kafka protocol or from metrics. */
-export interface Reading {
+export interface GroupActivity {
   /** Records left to consume; null if unknown. */
   readonly unread: number | null
-  /** Null: not known. */
+  /** Null if the broker does not report the value. */
   readonly members: number | null
-  /** Kafka's name; empty: not known. */
+  /** Kafka's group state, such as Stable; empty if unknown. */
   readonly state: string
 }
 
-export function statusText(status: Status): string {
+export function statusText(status: GroupStatus): string {
   return TEXTS[status]
 }
 
-/** `seen` is null without the admin API. Pure. */
-export function statusOf({ unread, members, state }: Reading, seen: Pick<Seen, 'status' | 'trend'> | null): Status {
+/** `evaluation` is null if the admin API is unavailable. */
+export function statusOf(
+  { unread, members, state }: GroupActivity,
+  evaluation: Pick<LagEvaluation, 'status' | 'trend'> | null
+): GroupStatus {
   if (unread === null) return 'unknown'
   if (unread === 0) return 'up-to-date'
   if (members === 0) return 'no-members'
   if (/Rebalance|Assigning|Reconciling/.test(state)) return 'rebalancing'
-  if (seen === null) return 'reading'
-  const troubles: Readonly<Record<string, Status>> = { STOP: 'stopped', STALL: 'stuck', REWIND: 'went-back' }
-  const trouble = troubles[seen.status ?? '']
-  if (trouble !== undefined) return trouble
-  if (seen.trend === 'shrinking') return 'catching-up'
-  return seen.trend === 'growing' || seen.status === 'WARN' ? 'falling-behind' : 'keeping-up'
+  if (evaluation === null) return 'reading'
+  const problems: Readonly<Record<string, GroupStatus>> = { STOP: 'stopped', STALL: 'stuck', REWIND: 'went-back' }
+  const problem = problems[evaluation.status ?? '']
+  if (problem !== undefined) return problem
+  if (evaluation.trend === 'shrinking') return 'catching-up'
+  return evaluation.trend === 'growing' || evaluation.status === 'WARN' ? 'falling-behind' : 'keeping-up'
 }

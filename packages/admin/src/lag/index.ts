@@ -1,3 +1,3 @@
 export type { GroupDetails, GroupEvent, GroupFacts, MemberFacts, PartitionLagFacts } from './group-facts.ts'
-export { type Seen, type Standing, statusOf, statusText } from './group-status.ts'
-export { AT_REST, agoText, BEHIND_SECONDS, type LagReason, reasonOf } from './lag-reason.ts'
+export { type LagEvaluation, type LagSummary, statusOf, statusText } from './group-status.ts'
+export { BEHIND_SECONDS, durationText, explainLag, type LagReason, NON_REBALANCING_STATES } from './lag-reason.ts'

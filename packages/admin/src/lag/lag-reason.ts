@@ -1,4 +1,4 @@
-// Explains why a consumer group lags, and what to do next. Pure.
+// Explains why a consumer group lags, and what to do next.
 import type { GroupFacts, MemberFacts, PartitionLagFacts } from './group-facts.ts'
 
 export type ReasonKind =
@@ -20,10 +20,10 @@ export type ReasonKind =
 
 export interface LagReason {
   readonly kind: ReasonKind
-  /** A few words for a table. */
+  /** A short form of the reason, for a table cell. */
   readonly label: string
   readonly text: string
-  /** Empty: there is nothing to do. */
+  /** The recommended action; empty if none is needed. */
   readonly next: string
   /** The group's next unread record, if it may be the cause. */
   readonly record: { readonly topic: string; readonly partition: number; readonly offset: number } | null
@@ -36,20 +36,20 @@ type KnownGroup = Omit<GroupFacts, 'partitions'> & {
 }
 
 /** A partition or member with this share of the group's lag is its cause. */
-const BLAMED_SHARE = 0.8
-/** A group counts as lagging from here on. */
+const DOMINANT_LAG_SHARE = 0.8
+/** A group counts as lagging at this time lag or more. */
 export const BEHIND_SECONDS = 10
 /** A consumer that has committed anything within this time is active. */
 const ACTIVE_MS = 60_000
 /** The states of a group that is not rebalancing. */
-export const AT_REST: ReadonlySet<string> = new Set(['Stable', 'Empty', 'Dead'])
+export const NON_REBALANCING_STATES: ReadonlySet<string> = new Set(['Stable', 'Empty', 'Dead'])
 
 /** Null for a group without lag. */
-export function reasonOf(group: GroupFacts, members: readonly MemberFacts[], nowMs: number): LagReason | null {
-  if (!isKnown(group)) return ofUnknown(group)
+export function explainLag(group: GroupFacts, members: readonly MemberFacts[], nowMs: number): LagReason | null {
+  if (!isKnown(group)) return unknownLagReason(group)
   if (group.lag === 0) return null
   if (group.memberCount === 0) {
-    const since = agoText(nowMs - group.partitions.reduce((last, { commitMs }) => Math.max(last, commitMs), 0))
+    const since = durationText(nowMs - group.partitions.reduce((last, { commitMs }) => Math.max(last, commitMs), 0))
     const behind = group.partitions.filter(({ lag }) => lag !== 0).toSorted((a, b) => b.commitMs - a.commitMs)
     return reason('stopped', 'no consumer', {
       text: `No consumer is connected. The last commit was ${since} ago.`,
@@ -57,18 +57,18 @@ export function reasonOf(group: GroupFacts, members: readonly MemberFacts[], now
       at: behind[0]
     })
   }
-  if (!AT_REST.has(group.group.stateName)) {
+  if (!NON_REBALANCING_STATES.has(group.group.stateName)) {
     return reason('rebalancing', 'rebalancing', {
       text: 'The group is rebalancing, and some partitions are not consumed meanwhile.',
       next: 'If this lasts or repeats, the timeline shows which member keeps joining and leaving.'
     })
   }
   return (
-    ofTransaction(group.partitions) ??
-    ofStatus(group, members, nowMs) ??
-    ofPace(group) ??
-    ofShares(group, members) ??
-    ofTrend(group, members)
+    openTransactionReason(group.partitions) ??
+    commitStatusReason(group, members, nowMs) ??
+    keepingUpReason(group) ??
+    skewReason(group, members) ??
+    trendReason(group, members)
   )
 }
 
@@ -76,7 +76,7 @@ function isKnown(group: GroupFacts): group is GroupFacts & KnownGroup {
   return group.lag !== null
 }
 
-function ofUnknown({ partitions }: GroupFacts): LagReason {
+function unknownLagReason({ partitions }: GroupFacts): LagReason {
   const [first, ...others] = partitions.filter(({ lag }) => lag === null)
   const where = first === undefined ? 'a partition' : nameOf(first)
   return reason('unknown', 'lag unknown', {
@@ -86,7 +86,7 @@ function ofUnknown({ partitions }: GroupFacts): LagReason {
 }
 
 /** Every lagging partition waits for an open transaction. */
-function ofTransaction(partitions: readonly KnownPartition[]): LagReason | null {
+function openTransactionReason(partitions: readonly KnownPartition[]): LagReason | null {
   const behind = partitions.filter(({ lag }) => lag > 0).toSorted((a, b) => b.lag - a.lag)
   const first = behind[0]
   if (first === undefined || !behind.every(({ isHeldBack }) => isHeldBack)) return null
@@ -96,7 +96,11 @@ function ofTransaction(partitions: readonly KnownPartition[]): LagReason | null 
   })
 }
 
-function ofStatus({ partitions }: KnownGroup, members: readonly MemberFacts[], nowMs: number): LagReason | null {
+function commitStatusReason(
+  { partitions }: KnownGroup,
+  members: readonly MemberFacts[],
+  nowMs: number
+): LagReason | null {
   const worst = (status: string): PartitionLagFacts | undefined =>
     partitions.filter(each => each.status === status).toSorted((a, b) => b.lag - a.lag)[0]
   const stuck = worst('STALL')
@@ -107,19 +111,19 @@ function ofStatus({ partitions }: KnownGroup, members: readonly MemberFacts[], n
       at: stuck
     })
   }
-  const silent = worst('STOP')
-  if (silent !== undefined && isOwnerActive(silent, { partitions, members, nowMs })) {
+  const stopped = worst('STOP')
+  if (stopped !== undefined && isOwnerActive(stopped, { partitions, members, nowMs })) {
     return reason('neglected', 'one partition waits', {
-      text: `The consumer commits other partitions, but has not committed ${nameOf(silent)} for ${agoText(nowMs - silent.commitMs)}.`,
+      text: `The consumer commits other partitions, but has not committed ${nameOf(stopped)} for ${durationText(nowMs - stopped.commitMs)}.`,
       next: 'Add consumers if it is overloaded. Otherwise it may be failing on the next record: inspect that record.',
-      at: silent
+      at: stopped
     })
   }
-  if (silent !== undefined) {
+  if (stopped !== undefined) {
     return reason('silent', 'commits nothing', {
-      text: `A consumer is connected, but has not committed ${nameOf(silent)} for ${agoText(nowMs - silent.commitMs)}.`,
+      text: `A consumer is connected, but has not committed ${nameOf(stopped)} for ${durationText(nowMs - stopped.commitMs)}.`,
       next: 'The consumer hangs or fails on the next record. Check its log and that record.',
-      at: silent
+      at: stopped
     })
   }
   const rewound = worst('REWIND')
@@ -145,17 +149,17 @@ function isOwnerActive(
 }
 
 /** Records that have only just arrived need no explanation. */
-function ofPace({ lagSeconds }: KnownGroup): LagReason | null {
+function keepingUpReason({ lagSeconds }: KnownGroup): LagReason | null {
   if (lagSeconds === null || lagSeconds >= BEHIND_SECONDS) return null
   return reason('steady', 'keeps up', { text: 'The group consumes as fast as records arrive.', next: '' })
 }
 
 /** One partition or one member has nearly all of the lag. */
-function ofShares({ lag, partitions }: KnownGroup, members: readonly MemberFacts[]): LagReason | null {
+function skewReason({ lag, partitions }: KnownGroup, members: readonly MemberFacts[]): LagReason | null {
   if (partitions.length < 2) return null
   const share = (part: number): string => `${Math.floor((part / lag) * 100)} %`
   const highest = partitions.toSorted((a, b) => b.lag - a.lag)[0]
-  if (highest !== undefined && highest.lag >= lag * BLAMED_SHARE) {
+  if (highest !== undefined && highest.lag >= lag * DOMINANT_LAG_SHARE) {
     return reason('hot', 'one hot partition', {
       text: `Partition ${highest.partition} of ${highest.topic} has ${share(highest.lag)} of the lag.`,
       next: 'Many records may share one key. More consumers do not help; better distributed keys do.',
@@ -166,18 +170,18 @@ function ofShares({ lag, partitions }: KnownGroup, members: readonly MemberFacts
   const lagOf = ({ owned }: MemberFacts): number =>
     partitions.reduce((sum, each) => sum + (owned?.get(each.topic)?.includes(each.partition) ? each.lag : 0), 0)
   const [slowest] = members.map(member => ({ ...member, lag: lagOf(member) })).sort((a, b) => b.lag - a.lag)
-  if (slowest === undefined || slowest.lag < lag * BLAMED_SHARE) return null
+  if (slowest === undefined || slowest.lag < lag * DOMINANT_LAG_SHARE) return null
   return reason('unbalanced', 'one slow member', {
     text: `The partitions of one member, ${slowest.clientId} at ${slowest.clientHost.replace(/^\//, '')}, have ${share(slowest.lag)} of the lag.`,
     next: 'Check that consumer: its host may be slow, or it has more load than the others.'
   })
 }
 
-function ofTrend({ lag, trend, memberCount, partitions }: KnownGroup, members: readonly MemberFacts[]): LagReason {
+function trendReason({ lag, trend, memberCount, partitions }: KnownGroup, members: readonly MemberFacts[]): LagReason {
   const rate = Math.abs(trend?.recordsPerSecond ?? 0)
   if (trend?.direction === 'shrinking') {
     return reason('catching-up', 'catching up', {
-      text: `The group is catching up and will be done in about ${agoText((lag / rate) * 1000)}.`,
+      text: `The group is catching up and will be done in about ${durationText((lag / rate) * 1000)}.`,
       next: ''
     })
   }
@@ -213,8 +217,8 @@ function nameOf({ topic, partition }: PartitionLagFacts): string {
   return `partition ${partition} of ${topic}`
 }
 
-/** '40 s', '12 min', '3 h', '5 days'. */
-export function agoText(ms: number): string {
+/** Formats a duration with one unit: '40 s', '12 min', '3 h', '5 days'. */
+export function durationText(ms: number): string {
   const seconds = Math.max(0, ms / 1000)
   if (seconds < 90) return `${Math.round(seconds)} s`
   if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`

@@ -2,11 +2,11 @@
 import type { LogRecord } from './read-records.ts'
 
 /** The mirror of a compacted partition is indexed in memory. */
-export const COMPACTED_RECORDS_MAX = 2_000_000
+const COMPACTED_RECORDS_MAX = 2_000_000
 
 export interface Logs {
   readonly source: AsyncIterable<LogRecord>
-  /** Returns the offset at which it ended. */
+  /** The iterator's return value is the offset at which reading ended. */
   readonly target: AsyncIterator<LogRecord, number>
   /** Whether the target has earlier records that are not read. */
   readonly isTargetPartial?: boolean

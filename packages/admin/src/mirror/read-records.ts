@@ -1,5 +1,4 @@
 // Reads a partition as a read_committed consumer, and reduces each record to what a comparison needs.
-
 import { createHash } from 'node:crypto'
 import { committedBatches, fetchPartition, walkRecords } from '@streambus/client'
 import { type RecordView, readLastOffset, walkBatches } from '@streambus/protocol/records'
@@ -8,7 +7,7 @@ import type { ClusterClient } from '@streambus/wire-client'
 export interface LogRecord {
   readonly offset: number
   readonly timestamp: number
-  /** Equal for a record and its copy. */
+  /** A hash of the content, which is equal for a record and its mirrored copy. */
   readonly digest: string
   /** A digest of the key. Null without a key, and in topics that are not compacted. */
   readonly key: string | null

@@ -1,5 +1,4 @@
 // Compares the committed offsets of groups on two clusters, and commits translated offsets on the target.
-
 import { commitOffsets, fetchCommitted, hasCommittedOffsets, listGroups, type PartitionOffset } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Mirror, PartitionResult } from './verify-topics.ts'

@@ -1,5 +1,4 @@
 // Compares topics of two clusters: partition counts, retention settings and records.
-
 import { EARLIEST, LATEST, type LogOffsets, listOffsets, logOffsets, type PartitionOffset } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import { ConfigResourceType, describeConfigs } from '../requests/configs.ts'

@@ -52,7 +52,7 @@ export async function getText(address: AdminAddress, path: string, timeoutMs: nu
   )
 }
 
-export interface Question {
+export interface HttpRequest {
   readonly path: string
   /** Default: POST with a body, GET without. */
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE' | undefined
@@ -62,33 +62,33 @@ export interface Question {
 }
 
 /** For callers that need the status code or send a body. Throws UnreachableError. */
-export async function askJson(
+export async function requestJson(
   address: AdminAddress,
-  question: Question,
+  httpRequest: HttpRequest,
   timeoutMs: number
 ): Promise<{ readonly status: number; readonly json: unknown }> {
-  const { status, text } = await exchange(address, question, timeoutMs)
-  return { status, json: parse(text, address, question.path) }
+  const { status, text } = await exchange(address, httpRequest, timeoutMs)
+  return { status, json: parse(text, address, httpRequest.path) }
 }
 
-interface Answer {
+interface HttpResponse {
   readonly status: number
   readonly text: string
 }
 
-async function exchange(address: AdminAddress, question: Question, timeoutMs: number): Promise<Answer> {
-  const answer = await request(address, question, timeoutMs)
+async function exchange(address: AdminAddress, httpRequest: HttpRequest, timeoutMs: number): Promise<HttpResponse> {
+  const response = await sendRequest(address, httpRequest, timeoutMs)
   // An HTTPS port redirects plain HTTP, so users can omit the scheme.
-  const isTlsNeeded = answer.status === 307 && address.isTls !== true
-  return isTlsNeeded ? request({ ...address, isTls: true }, question, timeoutMs) : answer
+  const isTlsNeeded = response.status === 307 && address.isTls !== true
+  return isTlsNeeded ? sendRequest({ ...address, isTls: true }, httpRequest, timeoutMs) : response
 }
 
-async function request(address: AdminAddress, question: Question, timeoutMs: number): Promise<Answer> {
+async function sendRequest(address: AdminAddress, httpRequest: HttpRequest, timeoutMs: number): Promise<HttpResponse> {
   const { host, port, isTls = false, security = null } = address
-  const { path, body } = question
+  const { path, body } = httpRequest
   const headers = {
     ...authorizationOf(address),
-    ...question.headers,
+    ...httpRequest.headers,
     ...(body === undefined ? {} : { 'Content-Type': 'application/json' })
   }
   const options = {
@@ -98,7 +98,7 @@ async function request(address: AdminAddress, question: Question, timeoutMs: num
     headers,
     timeout: timeoutMs,
     agent: false,
-    method: question.method ?? (body === undefined ? 'GET' : 'POST')
+    method: httpRequest.method ?? (body === undefined ? 'GET' : 'POST')
   }
   const trust = security?.tls ?? { checksHostName: true, checksCertificate: true }
   const { request: open } = isTls ? (await import('node:https')).default : http
@@ -157,7 +157,7 @@ export async function getInCamelCase<Body>({ address, timeoutMs }: AdminRequest,
   return inCamelCase(await getJson(address, path, timeoutMs)) as Body
 }
 
-/** The CLI's JSON has the fields of the admin API, in the CLI's spelling. */
+/** Converts the admin API's snake_case keys to camelCase, recursively. */
 function inCamelCase(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(inCamelCase)
   if (typeof value !== 'object' || value === null) return value

@@ -1,9 +1,9 @@
 // Reads the lag and status of the cluster's consumer groups from the admin API of any broker.
-import type { Seen } from '../lag/group-status.ts'
+import type { LagEvaluation } from '../lag/group-status.ts'
 import { type AdminRequest, getJson } from './admin-http.ts'
 
-/** Null values are unknown. */
-export interface AdminGroup extends Seen {
+/** In a group's fields, null means unknown. */
+export interface AdminGroup extends LagEvaluation {
   readonly group: string
   /** Records that a consumer would receive. */
   readonly lag: number | null
@@ -27,7 +27,7 @@ interface GroupJson {
   readonly retention_headroom_seconds?: number | null
   readonly lag_seconds: number | null
   readonly status: string | null
-  readonly trend: { readonly direction: Seen['trend'] } | null
+  readonly trend: { readonly direction: LagEvaluation['trend'] } | null
   readonly offsets?: readonly { readonly topic: string; readonly retention_headroom_seconds: number | null }[]
 }
 

@@ -1,9 +1,8 @@
 // The checks of `cluster health`: brokers, controller and partitions from the metadata, and the /health route.
-
 import type { MetadataResponse } from '@streambus/protocol'
 import { type AdminAddress, adminUrl, getJson } from './admin-http.ts'
 
-export interface Check {
+export interface HealthCheck {
   readonly check: string
   readonly isHealthy: boolean
   readonly detail: string
@@ -11,14 +10,17 @@ export interface Check {
 
 const NAMES_MAX = 5
 
-export function checkBrokers({ brokers }: MetadataResponse, away: readonly number[]): Check {
-  const there = brokers.filter(({ nodeId }) => !away.includes(nodeId)).length
-  if (away.length === 0) return { check: 'brokers', isHealthy: there > 0, detail: `${there} live` }
-  const detail = `${there} of ${there + away.length} live, down: ${away.join(', ')}`
+export function checkBrokers({ brokers }: MetadataResponse, fenced: readonly number[]): HealthCheck {
+  const liveCount = brokers.filter(({ nodeId }) => !fenced.includes(nodeId)).length
+  if (fenced.length === 0) return { check: 'brokers', isHealthy: liveCount > 0, detail: `${liveCount} live` }
+  const detail = `${liveCount} of ${liveCount + fenced.length} live, down: ${fenced.join(', ')}`
   return { check: 'brokers', isHealthy: false, detail }
 }
 
-export function checkMetadata({ brokers, controllerId, topics }: MetadataResponse, noQuorum: Error | null): Check[] {
+export function checkMetadata(
+  { brokers, controllerId, topics }: MetadataResponse,
+  noQuorum: Error | null
+): HealthCheck[] {
   const partitions = topics.flatMap(topic =>
     topic.partitions.map(partition => ({ ...partition, name: `${topic.name}-${partition.partitionIndex}` }))
   )
@@ -52,7 +54,7 @@ function listed(names: readonly string[], total: number, what: string): string {
   return `${names.length} of ${total} partitions ${what}: ${names.slice(0, NAMES_MAX).join(', ')}${more}`
 }
 
-export async function checksOf(address: AdminAddress, timeoutMs: number): Promise<Check[]> {
+export async function readHealthChecks(address: AdminAddress, timeoutMs: number): Promise<HealthCheck[]> {
   const body = await getJson(address, '/health', timeoutMs)
   const { checks } = body as { checks?: Record<string, unknown> }
   if (typeof checks !== 'object' || checks === null) {

@@ -1,23 +1,23 @@
 export {
   type AdminAddress,
   adminUrl,
-  askJson,
   getInCamelCase,
   getJson,
   isLoopback,
+  requestJson,
   UnreachableError
 } from './admin-http.ts'
 export { type AdminGroup, type AdminGroups, findAdminGroups, listAdminGroups } from './groups.ts'
-export { type Check, checkBrokers, checkMetadata, checksOf } from './health.ts'
+export { checkBrokers, checkMetadata, type HealthCheck, readHealthChecks } from './health.ts'
 export { kafkaQueues } from './kafka-queues.ts'
-export { gauge, type Interval, type Moment, parseExposition, quantile, rate } from './metrics.ts'
+export { gauge, parseExposition, quantile, rate, type ScrapeInterval, type TimedScrape } from './metrics.ts'
 export {
   adminQueues,
-  type Figures,
   type Queue,
   type QueueDetails,
   type QueuePartition,
   type QueueReader,
+  type QueueStats,
   type Queues
 } from './queues.ts'
-export { momentAfter, momentOf, type Scraped } from './scrape.ts'
+export { type ScrapeTarget, takeNewerScrape, takeScrape } from './scrape.ts'

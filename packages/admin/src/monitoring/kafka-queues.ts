@@ -1,5 +1,4 @@
 // Reads job queues through the Kafka protocol, which has their workers, start offsets and backlog.
-
 import {
   describeShareGroups,
   fetchShareOffsets,
@@ -34,7 +33,7 @@ export function kafkaQueues(cluster: ClusterClient): QueueReader {
   }
 }
 
-/** Those that exist, in the order of `groupIds`. */
+/** The share groups that exist, in the order of `groupIds`. */
 async function readGroups(cluster: ClusterClient, groupIds: readonly string[]): Promise<Group[]> {
   const groups = new Map((await describeShareGroups(cluster, groupIds)).map(each => [each.groupId, each]))
   const all = (await fetchShareOffsets(cluster, [...groups.keys()])).sort(byTopicAndPartition)

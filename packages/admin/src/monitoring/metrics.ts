@@ -41,30 +41,30 @@ function parseValue(text: string): number {
   return text === '-Inf' ? Number.NEGATIVE_INFINITY : Number(text)
 }
 
-export interface Moment {
+export interface TimedScrape {
   readonly atMs: number
   readonly scrape: Scrape
 }
 
 /** Two scrapes of one broker, one after the other. */
-export interface Interval {
-  readonly before: Moment
-  readonly after: Moment
+export interface ScrapeInterval {
+  readonly before: TimedScrape
+  readonly after: TimedScrape
 }
 
 /** Selects a metric's samples by label. */
-export type Matching = (labels: Sample['labels']) => boolean
+export type LabelFilter = (labels: Sample['labels']) => boolean
 
-const ALL: Matching = () => true
+const ALL: LabelFilter = () => true
 
 /** The sum of a gauge's samples; null if there are none. */
-export function gauge({ scrape }: Moment, name: string, matching = ALL): number | null {
+export function gauge({ scrape }: TimedScrape, name: string, matching = ALL): number | null {
   const found = (scrape.get(name) ?? []).filter(({ labels }) => matching(labels))
   return found.length === 0 ? null : found.reduce((sum, { value }) => sum + value, 0)
 }
 
 /** A counter's increase per second, allowing for a reset. Null if the counter is absent. */
-export function rate({ before, after }: Interval, name: string, matching = ALL): number | null {
+export function rate({ before, after }: ScrapeInterval, name: string, matching = ALL): number | null {
   const now = gauge(after, name, matching)
   const then = gauge(before, name, matching) ?? 0
   const seconds = (after.atMs - before.atMs) / 1000
@@ -76,8 +76,8 @@ export function rate({ before, after }: Interval, name: string, matching = ALL):
  * A histogram's quantile over the interval, interpolated like Prometheus' histogram_quantile and capped at the largest
  * bound. Null if nothing was observed.
  */
-export function quantile(interval: Interval, name: string, share: number): number | null {
-  const buckets = growthOf(interval, `${name}_bucket`)
+export function quantile(interval: ScrapeInterval, name: string, share: number): number | null {
+  const buckets = bucketIncreases(interval, `${name}_bucket`)
   const total = buckets.at(-1)?.count ?? 0
   if (total <= 0) return null
   const rank = share * total
@@ -93,8 +93,8 @@ export function quantile(interval: Interval, name: string, share: number): numbe
   return from.bound
 }
 
-/** Cumulative, in order of bounds. */
-function growthOf({ before, after }: Interval, name: string): { bound: number; count: number }[] {
+/** The increase of each cumulative histogram bucket, sorted by upper bound. */
+function bucketIncreases({ before, after }: ScrapeInterval, name: string): { bound: number; count: number }[] {
   const then = countsByBound(before.scrape.get(name) ?? [])
   const now = countsByBound(after.scrape.get(name) ?? [])
   const isReset = (now.get(Number.POSITIVE_INFINITY) ?? 0) < (then.get(Number.POSITIVE_INFINITY) ?? 0)

@@ -1,5 +1,4 @@
 // The state of a job queue, in which null always means unknown, and its reader for the admin API.
-
 import { Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
 import { unknownQueue } from '../groups/delete-groups.ts'
@@ -8,7 +7,7 @@ import { type AdminRequest, getInCamelCase as get } from './admin-http.ts'
 type JobState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLetterPending'
 type JobEvent = 'delivered' | 'completed' | 'retried' | 'deadLettered' | 'discarded' | 'deleted'
 
-export interface Figures {
+export interface QueueStats {
   readonly backlog: number | null
   readonly runnable: number | null
   readonly jobs: Readonly<Record<JobState, number>> | null
@@ -18,7 +17,7 @@ export interface Figures {
   readonly totals: Readonly<Record<JobEvent, number>> | null
 }
 
-export interface Queue extends Figures {
+export interface Queue extends QueueStats {
   readonly group: string
   readonly state: string
   readonly topics: readonly string[]
@@ -27,7 +26,7 @@ export interface Queue extends Figures {
   readonly unknownPartitions: number
 }
 
-export interface QueuePartition extends Figures {
+export interface QueuePartition extends QueueStats {
   readonly topic: string
   readonly partition: number
   readonly startOffset: number | null
@@ -50,10 +49,10 @@ export interface Queues<Each> {
   readonly missingBrokers: readonly number[]
 }
 
-/** The admin API, or the Kafka protocol, which has fewer figures. */
+/** Reads queues from the admin API, or through the Kafka protocol, which reports fewer values. */
 export interface QueueReader {
   list(): Promise<Queues<Queue>>
-  /** Throws BrokerError if one of them does not exist. */
+  /** Throws BrokerError if one of the groups does not exist. */
   describe(groupIds: readonly string[]): Promise<Queues<QueueDetails>>
 }
 

@@ -1,4 +1,4 @@
-// The broker's side of the console's admin tasks: selects the planner of each change.
+// Selects the planner for each change that the console previews or applies.
 import { type AdminChange, type AdminTasks, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { planCreateAcls, planDeleteAcl } from './acls.ts'
 import type { TaskContext } from './context.ts'

@@ -1,5 +1,4 @@
 // What the planners of the console's admin tasks get from the broker, and their shared authorization and error checks.
-
 import { errorByCode } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../acl/rule.ts'

@@ -62,7 +62,9 @@ export async function planReassignment(context: TaskContext, change: Reassign): 
 
 export async function planCancellation(context: TaskContext, change: ChangeOf<'cancel-reassignment'>): Promise<Plan> {
   const moving = topicsOf(context, change.topics).chosen.flatMap(topic =>
-    topic.partitions.filter(isMoving).map(partition => ({ topic, partition, name: `${topic.name}-${partition.index}` }))
+    topic.partitions
+      .filter(isReassigning)
+      .map(partition => ({ topic, partition, name: `${topic.name}-${partition.index}` }))
   )
   if (moving.length === 0) throw new ChangeRejected('No reassignment is in progress.')
   const blocked = moving.filter(({ topic, partition }) => !context.topicRules.canCancelReassignment(topic, partition))
@@ -111,12 +113,12 @@ export async function planThrottle(context: TaskContext, change: ChangeOf<'set-t
 }
 
 /** The cluster-wide throttle in bytes per second. Null: none. */
-export function throttleOf(image: MetadataImage): number | null {
+function throttleOf(image: MetadataImage): number | null {
   const value = image.configsOf('broker', '').get(REPLICATION_THROTTLE)
   return value === undefined ? null : Number(value)
 }
 
-function isMoving({ adding = [], removing = [] }: PartitionImage): boolean {
+function isReassigning({ adding = [], removing = [] }: PartitionImage): boolean {
   return adding.length + removing.length > 0
 }
 
@@ -126,11 +128,11 @@ export function originalReplicas({ replicas, adding = [] }: PartitionImage): rea
 }
 
 /** The replicas once a reassignment in progress has completed. */
-export function targetReplicas({ replicas, removing = [] }: PartitionImage): readonly number[] {
+function targetReplicas({ replicas, removing = [] }: PartitionImage): readonly number[] {
   return replicas.filter(id => !removing.includes(id))
 }
 
-/** Sorted and filtered as the CLI sees them, so that both plan the same. No names: all topics are chosen. */
+/** The topics, sorted and filtered as the CLI sees them, so that both compute the same plan. No names selects all. */
 function topicsOf(
   context: TaskContext,
   names: readonly string[]
@@ -188,7 +190,7 @@ function reassignmentWarnings(context: TaskContext, moves: readonly PlannedMove[
     const [minIsr, count] = [context.topicRules.minInSyncOf(topic) ?? 0, move.target.length]
     if (count !== move.replicas.length && count > 1 && minIsr >= count) warnings.add(minIsrWarning(minIsr, count))
     if (partition.leader === -1) warnings.add('Offline partitions cannot be copied until they have a leader again.')
-    if (isMoving(partition)) warnings.add('This replaces the target of a reassignment that is in progress.')
+    if (isReassigning(partition)) warnings.add('This replaces the target of a reassignment that is in progress.')
     const full = move.target.find(id => !move.replicas.includes(id) && context.image.brokers.get(id)?.isFull === true)
     if (full !== undefined) warnings.add(`The disk of broker ${full} is full, so its new replicas cannot catch up.`)
   }
@@ -215,7 +217,7 @@ export async function listReassignments(context: TaskContext, only: string | nul
   if (!isAllowedOverHttp('DESCRIBE', type, name)) throw denied(principal, 'DESCRIBE', type, name)
   const topics = only === null ? [...image.topics()] : [image.topicByName(only) ?? []].flat()
   const moving = topics.flatMap(({ id: topicId, name: topic, partitions }) =>
-    partitions.filter(isMoving).map(partition => {
+    partitions.filter(isReassigning).map(partition => {
       const [from, to] = [originalReplicas(partition), targetReplicas(partition)]
       const { index, leader } = partition
       return { topicId, topic, index, leader, from, to, adding: to.filter(id => !from.includes(id)) }

@@ -4,14 +4,16 @@ export interface PartitionId {
   readonly index: number
 }
 
-/** Bytes on one broker, in order; null where it has no open log. Resolves with null if the broker does not respond. */
+/**
+ * Reads replica sizes from one broker, in order. A size is null without an open log; the result, without a response.
+ */
 export type ReplicaSizeSource = (
   brokerId: number,
   partitions: readonly PartitionId[]
 ) => Promise<readonly (number | null)[] | null>
 
 export interface ReplicaSizes {
-  /** Null: unknown. */
+  /** A null value means unknown. */
   of(partition: PartitionId, brokerId: number): number | null
   readonly missingBrokers: readonly number[]
 }

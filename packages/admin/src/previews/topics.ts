@@ -1,5 +1,4 @@
 // Plans the creation, configuration, expansion and deletion of a topic.
-
 import { deleteTopicsApi } from '@streambus/protocol'
 import { CLUSTER_NAME } from '../acl/rule.ts'
 import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
@@ -129,7 +128,7 @@ export async function planDeleteTopic(context: TaskContext, change: ChangeOf<'de
     ...(context.isPreview && { volume: { action: 'delete', ...(await measure(context.replicaSizes, measured)) } }),
     basis: topicId,
     async apply() {
-      // By id, so that a topic that was just created with the same name is safe.
+      // Deletes by topic id, so that a topic that was just recreated with the same name is not deleted.
       const request = { topics: [{ name: null, topicId }], timeoutMs: TIMEOUT_MS }
       requireSuccess((await context.sender.send(deleteTopicsApi, request)).responses)
       return `Deleted topic ${name}.`

@@ -57,7 +57,7 @@ export async function planDeleteUser(context: TaskContext, change: ChangeOf<'del
   }
 }
 
-/** They change with every new password, and are not secret. */
+/** The salts change with every new password and are not secret, so they reveal a concurrent password change. */
 function saltsOf({ image }: TaskContext, user: string): readonly (string | undefined)[] {
   return ALL_MECHANISMS.map(mechanism => image.scramUsers.find(user, mechanism)?.salt)
 }

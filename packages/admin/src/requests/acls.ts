@@ -1,5 +1,4 @@
 // Lists, creates and deletes ACLs, and reads the settings of the authorizer.
-
 import { check } from '@streambus/client'
 import { createAclsApi, deleteAclsApi, describeAclsApi, Errors } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'

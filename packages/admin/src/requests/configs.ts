@@ -1,5 +1,4 @@
 // Describes and alters the configs of topics, groups and brokers.
-
 import { check } from '@streambus/client'
 import {
   type DescribeConfigsResponse,
@@ -133,7 +132,7 @@ export interface ConfigValue {
   /** Null if it is sensitive or unset. */
   readonly value: string | null
   readonly isOwn: boolean
-  /** Not configured at any level. */
+  /** True if the config is not set at any level, so that its built-in default applies. */
   readonly isBuiltIn: boolean
 }
 

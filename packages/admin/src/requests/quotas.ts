@@ -1,5 +1,4 @@
 // Describes and alters client quotas.
-
 import { check } from '@streambus/client'
 import { type AlterClientQuotasRequest, alterClientQuotasApi, describeClientQuotasApi } from '@streambus/protocol'
 import type { Sender } from './sender.ts'
@@ -16,9 +15,9 @@ export interface Quotas {
 }
 
 export async function describeQuotas(sender: Sender): Promise<readonly Quotas[]> {
-  const answer = await sender.send(describeClientQuotasApi, { components: [], strict: false })
-  check('listing quotas', answer)
-  return (answer.entries ?? []).map(entry => ({ ...entry, entity: userFirst(entry.entity) }))
+  const response = await sender.send(describeClientQuotasApi, { components: [], strict: false })
+  check('listing quotas', response)
+  return (response.entries ?? []).map(entry => ({ ...entry, entity: userFirst(entry.entity) }))
 }
 
 /** Brokers list the client id first, but every command prints the user first. */

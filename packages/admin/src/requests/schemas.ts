@@ -8,7 +8,7 @@ export type Registry = (
   body?: unknown
 ) => Promise<{ readonly status: number; readonly json: unknown }>
 
-/** In the form of the registry's REST API. */
+/** A schema version in the format of the registry's REST API. */
 export interface SchemaVersion {
   readonly version?: number | undefined
   readonly id?: number | undefined

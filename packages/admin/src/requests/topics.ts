@@ -1,5 +1,4 @@
 // Lists, creates, expands and deletes topics. Changes return one result per topic, whose error code the caller checks.
-
 import { check } from '@streambus/client'
 import { createPartitionsApi, createTopicsApi, deleteTopicsApi, metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { ConfigChange } from './configs.ts'

@@ -1,5 +1,4 @@
 // Describes and changes SCRAM users.
-
 import { check, SCRAM_MECHANISMS, scramUpsertion } from '@streambus/client'
 import { alterUserScramCredentialsApi, describeUserScramCredentialsApi, Errors } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
@@ -19,9 +18,9 @@ export const ALL_MECHANISMS: readonly ScramName[] = SCRAM_MECHANISMS.map(([, nam
 
 /** The named users, or all users without `names`. Unknown names are omitted. Throws BrokerError. */
 export async function describeUsers(sender: Sender, names?: readonly string[]): Promise<readonly User[]> {
-  const answer = await sender.send(describeUserScramCredentialsApi, { users: names?.map(name => ({ name })) ?? null })
-  check('listing users', answer)
-  return answer.results.flatMap(result => {
+  const response = await sender.send(describeUserScramCredentialsApi, { users: names?.map(name => ({ name })) ?? null })
+  check('listing users', response)
+  return response.results.flatMap(result => {
     if (result.errorCode === Errors.RESOURCE_NOT_FOUND.code) return []
     check(`user ${result.user}`, result)
     const codes = new Set(result.credentialInfos.map(({ mechanism }) => mechanism))

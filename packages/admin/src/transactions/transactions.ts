@@ -1,5 +1,4 @@
 // Lists, describes and aborts the transactions that coordinators know.
-
 import { check, fromCoordinators, initProducerId } from '@streambus/client'
 import {
   type DescribeTransactionsResponse,
@@ -18,7 +17,7 @@ export interface ListedTransaction {
   readonly transactionalId: string
   readonly state: string
   readonly producerId: number
-  /** The broker that coordinates it. */
+  /** The broker id of the transaction coordinator. */
   readonly coordinator: number
 }
 
@@ -33,11 +32,11 @@ export interface TransactionDescription extends ListedTransaction {
   readonly timeoutMs: number
   /** Wall time; null: no transaction has begun yet. */
   readonly startedMs: number | null
-  /** What the open transaction has written to. */
+  /** The partitions that the open transaction has written to. */
   readonly topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
 }
 
-/** Kafka's names; `Dead` is an id that is about to be forgotten. */
+/** Kafka's transaction states. `Dead` is a transactional id that is expiring. */
 export const TRANSACTION_STATES = [
   'Empty',
   'Ongoing',
@@ -54,7 +53,7 @@ export function isOpen({ state }: Pick<ListedTransaction, 'state'>): boolean {
   return state === 'Ongoing' || state.startsWith('Prepare')
 }
 
-/** By id; with `producerIds` only those of these producers. Throws BrokerError. */
+/** Lists transactional ids in sorted order, filtered by state and producer id. Throws BrokerError. */
 export async function listTransactions(
   cluster: ClusterClient,
   { states = [], producerIds = [] }: { readonly states?: readonly string[]; readonly producerIds?: readonly number[] }
@@ -66,9 +65,9 @@ export async function listTransactions(
     const { brokers } = await cluster.metadata([])
     const found: ListedTransaction[] = []
     for (const { nodeId: coordinator } of brokers) {
-      const answer = await (await cluster.node(coordinator)).send(listTransactionsApi, request)
-      check(`transactions of broker ${coordinator}`, answer)
-      for (const { transactionalId, producerId, transactionState: state } of answer.transactionStates)
+      const response = await (await cluster.node(coordinator)).send(listTransactionsApi, request)
+      check(`transactions of broker ${coordinator}`, response)
+      for (const { transactionalId, producerId, transactionState: state } of response.transactionStates)
         found.push({ transactionalId, state, producerId, coordinator })
     }
     found.sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
@@ -81,12 +80,12 @@ export function describeTransactions(
   cluster: ClusterClient,
   transactionalIds: readonly string[]
 ): Promise<TransactionDescription[]> {
-  const ask = async (...[connection, { nodeId, keys }]: Parameters<Parameters<typeof fromCoordinators>[2]>) => {
+  const describe = async (...[connection, { nodeId, keys }]: Parameters<Parameters<typeof fromCoordinators>[2]>) => {
     const { transactionStates } = await connection.send(describeTransactionsApi, { transactionalIds: [...keys] })
     const known = transactionStates.filter(({ errorCode }) => errorCode !== Errors.TRANSACTIONAL_ID_NOT_FOUND.code)
-    return known.map(answer => descriptionOf(answer, nodeId))
+    return known.map(response => descriptionOf(response, nodeId))
   }
-  return fromCoordinators(cluster, transactionalIds, ask, 'transaction')
+  return fromCoordinators(cluster, transactionalIds, describe, 'transaction')
 }
 
 export function unknownTransaction(transactionalId: string): BrokerError {
@@ -95,18 +94,18 @@ export function unknownTransaction(transactionalId: string): BrokerError {
 }
 
 function descriptionOf(
-  answer: DescribeTransactionsResponse['transactionStates'][number],
+  response: DescribeTransactionsResponse['transactionStates'][number],
   coordinator: number
 ): TransactionDescription {
-  const { errorCode, transactionalId, transactionState: state, transactionStartTimeMs, topics } = answer
+  const { errorCode, transactionalId, transactionState: state, transactionStartTimeMs, topics } = response
   if (errorCode !== 0) throw new BrokerError(errorByCode(errorCode), `transactional id ${transactionalId}`)
-  const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = answer
+  const { producerId, producerEpoch, transactionTimeoutMs: timeoutMs } = response
   const startedMs = transactionStartTimeMs < 0 ? null : transactionStartTimeMs
   return { transactionalId, state, producerId, producerEpoch, coordinator, timeoutMs, startedMs, topics }
 }
 
 /** Throws BrokerError unless the transaction is in state Ongoing. */
-export function openOf(id: string, described: readonly TransactionDescription[]): TransactionDescription {
+export function requireOngoing(id: string, described: readonly TransactionDescription[]): TransactionDescription {
   const found = described.find(({ transactionalId }) => transactionalId === id)
   if (found === undefined) throw unknownTransaction(id)
   if (found.state === 'Ongoing') return found
@@ -115,7 +114,7 @@ export function openOf(id: string, described: readonly TransactionDescription[])
 }
 
 /** InitProducerId bumps the epoch, which makes the coordinator abort the open transaction. */
-export async function fence(
+export async function fenceProducer(
   cluster: ClusterClient,
   { transactionalId, timeoutMs }: TransactionDescription
 ): Promise<void> {
@@ -142,7 +141,7 @@ export function offlineIn(topics: MetadataResponse['topics']): OfflinePartition[
   )
 }
 
-/** `orders:0, orders:3 are offline (assigned to broker 2)`. */
+/** Describes offline partitions, such as `orders:0, orders:3 are offline (assigned to broker 2)`. */
 export function offlineText(offline: readonly OfflinePartition[]): string {
   const names = offline.slice(0, NAMED_MAX).map(({ topic, partition }) => `${printable(topic)}:${partition}`)
   const more = offline.length > NAMED_MAX ? ` and ${offline.length - NAMED_MAX} more` : ''
@@ -151,7 +150,7 @@ export function offlineText(offline: readonly OfflinePartition[]): string {
   return `${names.join(', ')}${more} ${verb} offline (assigned to broker ${brokers.join(', ')})`
 }
 
-/** One line; none if the result is complete. */
+/** A notice that the result lacks the offline partitions; empty if there are none. */
 export function offlineNotice(offline: readonly OfflinePartition[]): string[] {
   return offline.length === 0 ? [] : [`partial result: ${offlineText(offline)}`]
 }

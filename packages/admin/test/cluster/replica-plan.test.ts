@@ -19,7 +19,7 @@ function plan(partitions: HeldPartition[], options: Partial<ReplicaPlanOptions> 
 
 const single = () => partitionsOf('t', ...Array.from({ length: 9 }, () => [1]))
 
-test('a single broker that has become three: every one has a copy, and leads a third', () => {
+test('after growing from one broker to three, each has every partition and leads a third', () => {
   const { after, held, led } = plan(single(), { replicationFactor: 3 })
   expect(after.every(replicas => new Set(replicas).size === 3)).toBe(true)
   expect([held, led]).toEqual([
@@ -28,14 +28,14 @@ test('a single broker that has become three: every one has a copy, and leads a t
   ])
 })
 
-test('fewer copies: the first replica stays, and the brokers keep about as much each', () => {
+test('lowering the replication factor keeps the preferred leader and the balance', () => {
   const partitions = partitionsOf('t', [1, 2, 3], [2, 3, 1], [3, 1, 2])
   const { after, held } = plan(partitions, { replicationFactor: 2 })
   expect(after.map(([first]) => first)).toEqual([1, 2, 3])
   expect(held).toEqual([2, 2, 2])
 })
 
-test('a broker that leaves gives its copies to those without one; with too few of them there is one less', () => {
+test('the replicas of a leaving broker move to others, or are dropped if too few remain', () => {
   const partitions = partitionsOf('t', [3, 1], [1, 2], [2, 3])
   expect(plan(partitions, { brokers: brokers(1, 2) }).moves).toMatchObject([
     { index: 0, target: [1, 2] },
@@ -45,7 +45,7 @@ test('a broker that leaves gives its copies to those without one; with too few o
   expect(after).toEqual([[1, 2]])
 })
 
-test('spreading moves as little as it can, and nothing when nothing is to be gained', () => {
+test('balancing moves as few replicas as possible, and none if already balanced', () => {
   const { held, led, moves, after } = plan(single(), { isSpread: true })
   expect([held, led, moves.length]).toEqual([[3, 3, 3], [3, 3, 3], 6])
   expect(plan(partitionsOf('t', ...after.map(each => [...each])), { isSpread: true }).moves).toEqual([])
@@ -53,7 +53,7 @@ test('spreading moves as little as it can, and nothing when nothing is to be gai
   expect(Math.max(...plan(topics, { isSpread: true }).held)).toBe(2)
 })
 
-test('copies go to other racks first', () => {
+test('new replicas prefer other racks', () => {
   const racks = [
     { nodeId: 1, rack: 'a' },
     { nodeId: 2, rack: 'a' },
@@ -63,13 +63,13 @@ test('copies go to other racks first', () => {
   expect(after.every(replicas => replicas.includes(3))).toBe(true)
 })
 
-test('only what was chosen moves, and the rest counts as load', () => {
+test('only selected partitions move, and the others count as load', () => {
   const partitions = [...partitionsOf('busy', [2], [2], [2]), ...partitionsOf('t', [1])]
   const { moves } = plan(partitions, { isChosen: ({ topic }) => topic === 't', replicationFactor: 2 })
   expect(moves).toMatchObject([{ topic: 't', target: expect.arrayContaining([1, 3]) }])
 })
 
-test('every broker leads a part of each topic, whatever it leads of others', () => {
+test('leaders are balanced within each topic, regardless of other topics', () => {
   const large = partitionsOf(
     'offsets',
     ...Array.from({ length: 50 }, (_, i) => (i < 12 ? [1, 2, 3] : [(i % 2) + 2, 1]))

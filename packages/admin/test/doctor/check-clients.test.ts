@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { judgeClients } from '../../src/doctor/check-clients.ts'
+import { checkClients } from '../../src/doctor/check-clients.ts'
 import { CLIENT_PROBLEMS, compareVersions, parseVersion, softwareOf } from '../../src/doctor/known-clients.ts'
 import { admin, DEAD_ADMIN, gathered } from './facts.ts'
 
@@ -8,22 +8,22 @@ const IDEMPOTENT = 'streambus_request_versions_total{api="InitProducerId",versio
 const CONSUMER_PROTOCOL = 'streambus_request_versions_total{api="ConsumerGroupHeartbeat",version="1"} 9\n'
 const UNSUPPORTED = 'streambus_request_parse_errors_total{reason="unsupported_version"} 1\n'
 
-function judge(text: string) {
-  return judgeClients(gathered({ admin: admin(text) }))
+function check(text: string) {
+  return checkClients(gathered({ admin: admin(text) }))
 }
 
 function connected(name: string, version: string, signs = ''): string[] {
   const text = `${signs}streambus_client_software_connections{name="${name}",version="${version}"} 2`
-  return judge(text)
+  return check(text)
     .filter(({ state }) => state === 'warning')
     .map(({ found }) => found)
 }
 
 describe('clients', () => {
-  it('are skipped without metrics, ok while no known problems in them', () => {
-    expect(judgeClients(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
-    expect(judge('streambus_client_software_connections{name="",version=""} 0')).toMatchObject([{ state: 'ok' }])
-    expect(judge('streambus_client_software_connections{name="librdkafka",version="2.15.0"} 2')).toMatchObject([
+  it('are skipped without metrics, and ok without known problems', () => {
+    expect(checkClients(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
+    expect(check('streambus_client_software_connections{name="",version=""} 0')).toMatchObject([{ state: 'ok' }])
+    expect(check('streambus_client_software_connections{name="librdkafka",version="2.15.0"} 2')).toMatchObject([
       { state: 'ok', found: 'no known problems in librdkafka 2.15.0 (2)' }
     ])
   })
@@ -59,23 +59,23 @@ describe('clients', () => {
     expect(connected(name, version, signs).filter(found => found.includes(name))).toEqual([])
   })
 
-  it('need a sign of idempotence or of the consumer protocol where a problem is about that', () => {
+  it('are reported for idempotence or consumer protocol bugs only if the feature is in use', () => {
     expect(connected('librdkafka', '2.4.0')).not.toContainEqual(expect.stringMatching(/#4736/))
     expect(connected('librdkafka', '2.14.0')).toEqual([])
   })
 
-  it('that do not say what they are may be KafkaJS: compression and sequences', () => {
+  it('without a software name get the KafkaJS warnings on compression and sequences', () => {
     const nameless = 'streambus_request_versions_total{api="ApiVersions",version="2"} 1\n'
     const named = 'streambus_request_versions_total{api="ApiVersions",version="3"} 1\n'
     const zstd = 'streambus_produce_batches_total{codec="zstd"} 1\n'
     const gzip = 'streambus_produce_batches_total{codec="gzip"} 1\n'
     const sequence = 'streambus_producer_out_of_order_total 3\n'
-    expect(judge(nameless + zstd)).toMatchObject([{ state: 'warning', found: expect.stringContaining('kafkajs#1475') }])
-    expect(judge(nameless + sequence)).toMatchObject([
+    expect(check(nameless + zstd)).toMatchObject([{ state: 'warning', found: expect.stringContaining('kafkajs#1475') }])
+    expect(check(nameless + sequence)).toMatchObject([
       { state: 'warning', found: expect.stringContaining('kafkajs#598') }
     ])
-    expect(judge(nameless + gzip)).toMatchObject([{ state: 'ok' }])
-    expect(judge(named + zstd + sequence)).toMatchObject([{ state: 'ok' }])
+    expect(check(nameless + gzip)).toMatchObject([{ state: 'ok' }])
+    expect(check(named + zstd + sequence)).toMatchObject([{ state: 'ok' }])
   })
 
   it.each([
@@ -83,14 +83,14 @@ describe('clients', () => {
     ['streambus_request_parse_errors_total{reason="unknown_api"} 2', /unsupported API/],
     ['streambus_request_parse_errors_total{reason="unsupported_version"} 2', /unsupported API/],
     ['streambus_connections_closed_total{listener="L",reason="frame_size"} 2', /frame size/]
-  ])('that were not understood are counted: %s', (text, found) => {
-    expect(judge(text)).toMatchObject([{ state: 'warning', found: expect.stringMatching(found) }])
-    expect(judge(text.replace(/\d$/, '0'))).toMatchObject([{ state: 'ok' }])
+  ])('with unparsable requests are counted: %s', (text, found) => {
+    expect(check(text)).toMatchObject([{ state: 'warning', found: expect.stringMatching(found) }])
+    expect(check(text.replace(/\d$/, '0'))).toMatchObject([{ state: 'ok' }])
   })
 })
 
 describe('software versions', () => {
-  it('are read from what clients send, bindings as what is underneath', () => {
+  it('are parsed, and a binding counts as its underlying library', () => {
     expect(softwareOf('confluent-kafka-python', '2.2.0-rdkafka-2.3.1')).toEqual({
       library: 'librdkafka',
       version: [2, 3, 1]
@@ -112,7 +112,7 @@ describe('software versions', () => {
     )
   })
 
-  it('of the table are versions in order, and each row has a source', () => {
+  it('in the problem table form valid ranges, and each row has a source', () => {
     for (const { versions, source } of CLIENT_PROBLEMS) {
       expect(source).toMatch(/#\d{4}|KAFKA-\d{5}|CHANGELOG/)
       for (const [from, before] of versions) {

@@ -1,13 +1,13 @@
 import { loadConfig } from '@streambus/broker'
 import { describe, expect, it } from 'vitest'
-import { judgeConfig } from '../../src/doctor/check-config.ts'
-import { dangersOf } from '../../src/doctor/config-rules.ts'
-import { broken, broker, gathered, settings, there } from './facts.ts'
+import { checkConfig } from '../../src/doctor/check-config.ts'
+import { findUnsafeSettings } from '../../src/doctor/config-rules.ts'
+import { broker, failedWith, gathered, settings, succeeded } from './facts.ts'
 
 type Values = Readonly<Record<string, string>>
 
-function dangers(values: Values) {
-  return dangersOf(new Map(Object.entries(values)))
+function unsafeSettings(values: Values) {
+  return findUnsafeSettings(new Map(Object.entries(values)))
 }
 
 describe('settings', () => {
@@ -37,7 +37,7 @@ describe('settings', () => {
     [{ 'offsets.retention.minutes': '60' }, 'warning'],
     [{ 'log.dirs.lost': 'abc' }, 'warning']
   ])('%j is a %s', (values, state) => {
-    expect(dangers(values)).toMatchObject([{ state, wayOut: expect.stringMatching(/./) }])
+    expect(unsafeSettings(values)).toMatchObject([{ state, wayOut: expect.stringMatching(/./) }])
   })
 
   it.each<[Values]>([
@@ -54,57 +54,57 @@ describe('settings', () => {
     [{ 'log.dirs': '/var/lib/streambus,/tmpfoo' }],
     [{ 'message.max.bytes': '1048588', 'socket.request.max.bytes': '104857600' }],
     [{}]
-  ])('%j is no danger', values => {
-    expect(dangers(values)).toEqual([])
+  ])('%j is safe', values => {
+    expect(unsafeSettings(values)).toEqual([])
   })
 
-  it('as shipped are no danger', async () => {
+  it('are safe by default', async () => {
     const { values } = await loadConfig({})
     const shipped = Object.entries(values).filter(([, value]) => value !== undefined)
-    expect(dangers(Object.fromEntries(shipped.map(([name, value]) => [name, String(value)])))).toEqual([])
+    expect(unsafeSettings(Object.fromEntries(shipped.map(([name, value]) => [name, String(value)])))).toEqual([])
   })
 
-  it('of a flush policy tell how much a power cut takes', () => {
-    expect(dangers({ 'log.flush.policy': 'os', 'log.flush.interval.ms': '200' })[0]?.found).toContain('200 ms')
-    expect(dangers({ 'log.flush.policy': 'os', 'log.flush.interval.ms': '9223372036854775807' })[0]?.found).toContain(
-      'up to 30 s'
-    )
+  it('for the flush policy report how much a power loss can lose', () => {
+    expect(unsafeSettings({ 'log.flush.policy': 'os', 'log.flush.interval.ms': '200' })[0]?.found).toContain('200 ms')
+    expect(
+      unsafeSettings({ 'log.flush.policy': 'os', 'log.flush.interval.ms': '9223372036854775807' })[0]?.found
+    ).toContain('up to 30 s')
   })
 })
 
 describe('the configuration', () => {
   const file = async (fileText: string) => {
-    const config = await loadConfig({ fileText, filePath: 'b.yaml' }).then(there, broken)
+    const config = await loadConfig({ fileText, filePath: 'b.yaml' }).then(succeeded, failedWith)
     return { path: 'b.yaml', config }
   }
 
-  it('of brokers is told of each', () => {
+  it('is checked for each broker', () => {
     const brokers = [
       broker({ settings: settings({ 'log.flush.policy': 'os' }) }),
       broker({ id: 1, settings: settings({ 'log.flush.policy': 'synced' }) }),
-      broker({ id: 2, settings: broken('CLUSTER_AUTHORIZATION_FAILED') }),
+      broker({ id: 2, settings: failedWith('CLUSTER_AUTHORIZATION_FAILED') }),
       broker({ id: 3, settings: null })
     ]
-    expect(judgeConfig(gathered({ brokers })).map(({ state, found }) => [state, found.slice(0, 9)])).toEqual([
+    expect(checkConfig(gathered({ brokers })).map(({ state, found }) => [state, found.slice(0, 9)])).toEqual([
       ['warning', 'broker 0:'],
       ['ok', 'broker 1:'],
       ['skipped', 'broker 2:']
     ])
-    expect(judgeConfig(gathered({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkConfig(gathered({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
   })
 
-  it('in a file that no broker starts with is failed, each mistake by itself', async () => {
+  it('in an invalid file fails, with one finding per error', async () => {
     const text = 'log.retention.mss: 5\nnum.partitions: many\nssl.engine.factory.class: z'
-    const findings = judgeConfig(gathered({ brokers: [], file: await file(text) }))
+    const findings = checkConfig(gathered({ brokers: [], file: await file(text) }))
     expect(findings.map(({ state }) => state)).toEqual(['failed', 'failed', 'failed'])
     expect(findings.map(({ found }) => found).join('\n')).toMatch(/did you mean log.retention.ms[^]*z?o*/)
     for (const { found } of findings) expect(found).toContain('b.yaml')
   })
 
-  it('in a file is judged and compared with what runs', async () => {
+  it('in a file is checked and compared with the running broker', async () => {
     const brokers = [broker({ settings: settings({ 'num.partitions': '3', 'log.flush.interval.ms': '100.0' }) })]
     const text = 'num.partitions: 4\nlog.flush.interval.ms: 100\nmax.incremental.fetch.session.cache.slots: 5'
-    const findings = judgeConfig(gathered({ brokers, file: await file(text) }))
+    const findings = checkConfig(gathered({ brokers, file: await file(text) }))
     expect(findings).toMatchObject([
       { state: 'ok', found: expect.stringMatching(/^b\.yaml: none/) },
       { state: 'warning', found: 'num.partitions is 4 in b.yaml, but 3 on broker 0' },
@@ -113,15 +113,15 @@ describe('the configuration', () => {
   })
 
   it('in a file for another broker is not compared', async () => {
-    const findings = judgeConfig(gathered({ file: await file('node.id: 7') }))
+    const findings = checkConfig(gathered({ file: await file('node.id: 7') }))
     expect(findings).toContainEqual(
       expect.objectContaining({ state: 'skipped', found: expect.stringContaining('broker 7') })
     )
   })
 
-  it('says once what file and broker have in common', async () => {
+  it('reports a problem of both the file and the broker once', async () => {
     const brokers = [broker({ settings: settings({ 'log.flush.policy': 'os' }) })]
-    const findings = judgeConfig(gathered({ brokers, file: await file('log.flush.policy: os') }))
+    const findings = checkConfig(gathered({ brokers, file: await file('log.flush.policy: os') }))
     expect(findings.map(({ state }) => state)).toEqual(['ok', 'warning'])
   })
 })
@@ -129,8 +129,8 @@ describe('the configuration', () => {
 it('a broker without the authorizer that others have is named', () => {
   const has = (id: number, value: string) => broker({ id, settings: settings({ 'authorizer.class.name': value }) })
   const warnings = (...brokers: ReturnType<typeof broker>[]) =>
-    judgeConfig(gathered({ brokers })).filter(({ state }) => state === 'warning')
-  expect(warnings(has(0, 'a.B'), has(1, ''), broker({ id: 2, settings: broken('away') }))).toEqual([
+    checkConfig(gathered({ brokers })).filter(({ state }) => state === 'warning')
+  expect(warnings(has(0, 'a.B'), has(1, ''), broker({ id: 2, settings: failedWith('away') }))).toEqual([
     expect.objectContaining({
       found: expect.stringMatching(/^broker 1 has no authorizer\.class\.name, unlike broker 0/)
     })

@@ -1,29 +1,31 @@
 import { WireError } from '@streambus/wire-client'
 import { describe, expect, it } from 'vitest'
-import { isWildcard, judgeAdvertised } from '../../src/doctor/check-listeners.ts'
+import { checkAdvertised, isWildcard } from '../../src/doctor/check-listeners.ts'
 import { listenersOf } from '../../src/doctor/config-rules.ts'
 import { isLoopback } from '../../src/monitoring/admin-http.ts'
-import { broken, broker, gathered, port, settings, there } from './facts.ts'
+import { broker, failedWith, gathered, port, settings, succeeded } from './facts.ts'
 
 const LOCAL = { host: '127.0.0.1', port: 9092 }
 
 describe('advertised addresses', () => {
-  it('are ok when the broker itself answers there', () => {
-    expect(judgeAdvertised(gathered())).toMatchObject([{ state: 'ok', found: expect.stringContaining('one:9092') }])
+  it('are ok if the expected broker responds there', () => {
+    expect(checkAdvertised(gathered())).toMatchObject([{ state: 'ok', found: expect.stringContaining('one:9092') }])
   })
 
   it('are skipped without a broker, and failed without metadata or brokers', () => {
-    expect(judgeAdvertised(gathered({ metadata: null, brokers: [] }))).toMatchObject([{ state: 'skipped' }])
-    expect(judgeAdvertised(gathered({ metadata: broken('late'), brokers: [] }))).toMatchObject([{ state: 'failed' }])
-    expect(judgeAdvertised(gathered({ brokers: [] }))).toMatchObject([{ state: 'failed' }])
+    expect(checkAdvertised(gathered({ metadata: null, brokers: [] }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkAdvertised(gathered({ metadata: failedWith('late'), brokers: [] }))).toMatchObject([
+      { state: 'failed' }
+    ])
+    expect(checkAdvertised(gathered({ brokers: [] }))).toMatchObject([{ state: 'failed' }])
   })
 
-  it('that are not reached are failed', () => {
-    const answered = broken(new WireError('unresolved', { host: 'one', port: 9092 }, ''))
-    expect(judgeAdvertised(gathered({ brokers: [broker({ answered })] }))).toMatchObject([
+  it('fail if they are unreachable', () => {
+    const latency = failedWith(new WireError('unresolved', { host: 'one', port: 9092 }, ''))
+    expect(checkAdvertised(gathered({ brokers: [broker({ latency })] }))).toMatchObject([
       { state: 'failed', found: expect.stringContaining('cannot be resolved') }
     ])
-    expect(judgeAdvertised(gathered({ brokers: [broker({ answered, isAway: true })] }))).toMatchObject([
+    expect(checkAdvertised(gathered({ brokers: [broker({ latency, isFenced: true })] }))).toMatchObject([
       { state: 'failed', found: 'broker 0 is down', wayOut: expect.stringContaining('start it') }
     ])
   })
@@ -32,30 +34,30 @@ describe('advertised addresses', () => {
     ['that name no machine', [broker({ address: { host: '0.0.0.0', port: 9092 } })], /is a wildcard address/],
     [
       'that two brokers share',
-      [broker(), broker({ id: 1, identity: there({ clusterId: 'c', ids: [1] }) })],
+      [broker(), broker({ id: 1, identity: succeeded({ clusterId: 'c', ids: [1] }) })],
       /so does broker 1/
     ],
     ['that mean the machine of each client', [broker({ address: LOCAL })], /connect to themselves/],
     [
       'where another cluster answers',
-      [broker({ identity: there({ clusterId: 'd', ids: [0] }) })],
+      [broker({ identity: succeeded({ clusterId: 'd', ids: [0] }) })],
       /another cluster \(d\)/
     ],
-    ['where a stranger answers', [broker({ identity: there({ clusterId: 'c', ids: [4] }) })], /does not list it/],
+    ['where a stranger answers', [broker({ identity: succeeded({ clusterId: 'c', ids: [4] }) })], /does not list it/],
     [
       'where another broker answers',
-      [broker({ settings: broken('this is broker 4 (INVALID_REQUEST)') })],
+      [broker({ settings: failedWith('this is broker 4 (INVALID_REQUEST)') })],
       /a different broker/
     ]
   ])('%s are failed', (_, brokers, found) => {
-    const [finding] = judgeAdvertised(gathered({ brokers }))
+    const [finding] = checkAdvertised(gathered({ brokers }))
     expect(finding).toMatchObject({ state: 'failed', found: expect.stringMatching(found) })
     expect(finding?.wayOut).toContain('advertised.listeners')
   })
 
-  it('on this machine are ok from this machine, unless the broker listens for others, too', () => {
+  it('on loopback are ok locally, unless the broker also accepts remote connections', () => {
     const judge = (listeners: string, others: Readonly<Record<string, string>> = {}) =>
-      judgeAdvertised(
+      checkAdvertised(
         gathered({
           bootstrap: [port({ address: LOCAL })],
           brokers: [broker({ address: LOCAL, settings: settings({ listeners, ...others }) })]
@@ -65,7 +67,7 @@ describe('advertised addresses', () => {
     expect(judge('PLAINTEXT://:9092')).toMatchObject([
       { state: 'warning', found: expect.stringContaining('all interfaces') }
     ])
-    // A StreamBus tells each client the address that it has reached, unless it is told to say another one.
+    // Without advertised.listeners, StreamBus advertises the address that the client connected to.
     const admin = { 'admin.listener': ':8080' }
     expect(judge('PLAINTEXT://:9092', { ...admin, 'advertised.listeners': '' })).toMatchObject([{ state: 'ok' }])
     expect(
@@ -75,7 +77,7 @@ describe('advertised addresses', () => {
 })
 
 describe('hosts', () => {
-  it('are read from listeners and known for what they are', () => {
+  it('are parsed from listeners and classified as loopback or wildcard', () => {
     expect(listenersOf('A://[::1]:1, B://:2,C://h.x:3,nonsense').map(({ host }) => host)).toEqual(['::1', '', 'h.x'])
     expect(['localhost', '127.9.9.9', '::1', '::ffff:127.0.0.1', '128.0.0.1', 'h'].map(isLoopback)).toEqual([
       true,

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest'
-import { judgeRemote } from '../../src/doctor/check-storage.ts'
-import type { AdminFacts } from '../../src/doctor/gathered.ts'
-import { admin, gathered, there } from './facts.ts'
+import { checkRemote } from '../../src/doctor/check-storage.ts'
+import type { AdminFacts } from '../../src/doctor/facts.ts'
+import { admin, gathered, succeeded } from './facts.ts'
 
-function judged(remote: NonNullable<AdminFacts['remote']>): string[] {
-  const findings = judgeRemote(gathered({ admin: { ...(admin('') as AdminFacts), remote } }))
+function check(remote: NonNullable<AdminFacts['remote']>): string[] {
+  const findings = checkRemote(gathered({ admin: { ...(admin('') as AdminFacts), remote } }))
   return findings.map(({ state, found }) => `${state}: ${found}`)
 }
 
 test('a cluster without a store has no finding', () => {
-  expect(judged(there(null))).toEqual([])
+  expect(check(succeeded(null))).toEqual([])
 })
 
 test('brokers are grouped by their result, and a missing one does not count as passed', () => {
@@ -19,7 +19,7 @@ test('brokers are grouped by their result, and a missing one does not count as p
     { id: 2, state: 'denied', problem: 'no access' },
     { id: 3, ...usable }
   ]
-  expect(judged(there({ url: 's3://bucket/a', brokers, missingBrokers: [4] }))).toEqual([
+  expect(check(succeeded({ url: 's3://bucket/a', brokers, missingBrokers: [4] }))).toEqual([
     'ok: s3://bucket/a passed the probe of brokers 1, 3',
     'failed: broker 2: no access',
     'skipped: broker 4 did not respond'

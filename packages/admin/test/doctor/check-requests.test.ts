@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest'
-import { judgeRequests } from '../../src/doctor/check-runtime.ts'
+import { checkRequests } from '../../src/doctor/check-runtime.ts'
 import { admin, DEAD_ADMIN, gathered } from './facts.ts'
 
 describe('requests', () => {
   const error = (kind: string, count: number) =>
     `streambus_request_errors_total{api="Produce",error="E",class="${kind}"} ${count}`
-  const judge = (after: string, before = '') => judgeRequests(gathered({ admin: admin(after, before) }))
+  const judge = (after: string, before = '') => checkRequests(gathered({ admin: admin(after, before) }))
 
   it('are skipped without metrics', () => {
-    expect(judgeRequests(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkRequests(gathered({ admin: DEAD_ADMIN }))).toMatchObject([{ state: 'skipped' }])
   })
 
-  it('that the broker fails now are warned of, not those of yesterday or of clients', () => {
+  it('with current broker-side errors are a warning, unlike past or client errors', () => {
     expect(judge(error('server', 7), error('server', 5))).toMatchObject([
       { state: 'warning', found: 'Produce fails with E 2.0 times per second' }
     ])

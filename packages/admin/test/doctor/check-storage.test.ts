@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { judgeDisks, judgePartitions } from '../../src/doctor/check-storage.ts'
-import { admin, broken, broker, gathered, settings, there } from './facts.ts'
+import { checkDisks, checkPartitions } from '../../src/doctor/check-storage.ts'
+import { admin, broker, failedWith, gathered, settings, succeeded } from './facts.ts'
 
 const GIB = 2 ** 30
 const LIMITS = { 'log.dir.free.refuse.bytes': String(GIB), 'log.dir.free.warn.bytes': String(5 * GIB) }
@@ -8,7 +8,9 @@ const LIMITS = { 'log.dir.free.refuse.bytes': String(GIB), 'log.dir.free.warn.by
 function space(usableBytes: number, options: { total?: number; error?: string; limits?: Record<string, string> } = {}) {
   const { total = 100 * GIB, error = null, limits = LIMITS } = options
   const directory = { path: '/data', error, totalBytes: total, usableBytes }
-  return judgeDisks(gathered({ brokers: [broker({ logDirectories: there([directory]), settings: settings(limits) })] }))
+  return checkDisks(
+    gathered({ brokers: [broker({ logDirectories: succeeded([directory]), settings: settings(limits) })] })
+  )
 }
 
 describe('disk space', () => {
@@ -20,13 +22,13 @@ describe('disk space', () => {
     expect(space(usable)).toMatchObject([{ state }])
   })
 
-  it('goes by shares on a small disk, as the broker does', () => {
+  it('uses percentage thresholds on a small disk, as the broker does', () => {
     expect(space(0.8 * GIB, { total: 4 * GIB })).toMatchObject([{ state: 'ok' }])
     expect(space(0.5 * GIB, { total: 4 * GIB })).toMatchObject([{ state: 'warning' }])
     expect(space(0.1 * GIB, { total: 4 * GIB })).toMatchObject([{ state: 'failed' }])
   })
 
-  it('near the refusal is a warning even when log.dir.free.warn.bytes=0', () => {
+  it('near the rejection threshold is a warning even with log.dir.free.warn.bytes=0', () => {
     const limits = { ...LIMITS, 'log.dir.free.warn.bytes': '0' }
     expect(space(1.2 * GIB, { limits })).toMatchObject([{ state: 'warning' }])
     expect(space(2 * GIB, { limits })).toMatchObject([{ state: 'ok' }])
@@ -42,19 +44,19 @@ describe('disk space', () => {
     expect(space(GIB, { error: 'KAFKA_STORAGE_ERROR' })).toMatchObject([
       { state: 'failed', found: expect.stringContaining('KAFKA_STORAGE_ERROR') }
     ])
-    expect(judgeDisks(gathered({ brokers: [broker({ logDirectories: broken('late') })] }))).toMatchObject([
+    expect(checkDisks(gathered({ brokers: [broker({ logDirectories: failedWith('late') })] }))).toMatchObject([
       { state: 'skipped' }
     ])
-    expect(judgeDisks(gathered({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkDisks(gathered({ brokers: [] }))).toMatchObject([{ state: 'skipped' }])
   })
 })
 
-describe('what metrics say of disks', () => {
-  it('names the directory by its whole path, as the broker does', () => {
+describe('the check of disk metrics', () => {
+  it('names the directory by its absolute path', () => {
     const directory = { path: '/srv/ann/data', error: null, totalBytes: -1, usableBytes: -1 }
-    const brokers = [broker({ logDirectories: there([directory]) })]
+    const brokers = [broker({ logDirectories: succeeded([directory]) })]
     const metrics = 'streambus_log_dir_stalls_total{log_dir="./data"} 2'
-    expect(judgeDisks(gathered({ brokers, admin: admin(metrics) })).at(-1)).toMatchObject({
+    expect(checkDisks(gathered({ brokers, admin: admin(metrics) })).at(-1)).toMatchObject({
       found: expect.stringContaining('/srv/ann/data: 2 fsyncs')
     })
   })
@@ -82,11 +84,11 @@ describe('what metrics say of disks', () => {
     ['streambus_storage_errors_total{op="sync",code="EIO"} 1', 'warning', /sync failed 1 times with EIO/],
     ['streambus_log_corruptions_total{reason="range"} 1', 'warning', /corruption/]
   ])('%s', (text, state, found) => {
-    const [, ...findings] = judgeDisks(gathered({ brokers: [], admin: admin(text) }))
+    const [, ...findings] = checkDisks(gathered({ brokers: [], admin: admin(text) }))
     expect(findings).toMatchObject([{ state, found: expect.stringMatching(found) }])
   })
 
-  it('and nothing where all is well, or a filesystem has no count of inodes', () => {
+  it('reports no problem for a healthy disk, or for a filesystem without an inode count', () => {
     const text = `streambus_log_dir_writes_refused{log_dir="/d",reason="stall"} 0
 streambus_log_dir_sync_running_seconds{log_dir="/d"} 0
 streambus_log_dir_stalls_total{log_dir="/d"} 0
@@ -94,22 +96,22 @@ streambus_log_dir_total_inodes{log_dir="/d"} 0
 streambus_log_dir_free_inodes{log_dir="/d"} 0
 streambus_storage_errors_total{op="sync",code="EIO"} 0
 streambus_log_corruptions_total{reason="range"} 0`
-    expect(judgeDisks(gathered({ brokers: [], admin: admin(text) }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkDisks(gathered({ brokers: [], admin: admin(text) }))).toMatchObject([{ state: 'skipped' }])
   })
 })
 
 describe('partitions', () => {
   const judge = (leaderId: number, inSync: number, text = '') => {
     const partitions = [{ name: 't-0', leaderId, replicas: 2, inSync }]
-    const metadata = there({ clusterId: 'c', brokers: [], partitions, topics: there([]) })
-    return judgePartitions(gathered({ metadata, admin: admin(text) }))
+    const metadata = succeeded({ clusterId: 'c', brokers: [], partitions, topics: succeeded([]) })
+    return checkPartitions(gathered({ metadata, admin: admin(text) }))
   }
 
-  it('are ok with a leader and all copies, else named', () => {
+  it('are ok with a leader and a full ISR, and are listed otherwise', () => {
     expect(judge(0, 2)).toMatchObject([{ state: 'ok' }])
     expect(judge(-1, 2)).toMatchObject([{ state: 'failed', found: 'offline (no leader): t-0' }])
     expect(judge(0, 1)).toMatchObject([{ state: 'warning', found: 'under-replicated: t-0' }])
     expect(judge(0, 2, 'streambus_offline_partitions 3')).toMatchObject([{ state: 'failed' }])
-    expect(judgePartitions(gathered({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkPartitions(gathered({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
   })
 })

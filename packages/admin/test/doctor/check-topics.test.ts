@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { judgeTopics } from '../../src/doctor/check-config.ts'
-import { broken, gathered, there } from './facts.ts'
+import { checkTopics } from '../../src/doctor/check-config.ts'
+import { failedWith, gathered, succeeded } from './facts.ts'
 
-function judge(settings: Readonly<Record<string, string>>, replicas = 1) {
-  const topics = there([{ name: 't', replicas, settings: new Map(Object.entries(settings)) }])
-  return judgeTopics(gathered({ metadata: there({ clusterId: 'c', brokers: [], partitions: [], topics }) }))
+function check(settings: Readonly<Record<string, string>>, replicas = 1) {
+  const topics = succeeded([{ name: 't', replicas, settings: new Map(Object.entries(settings)) }])
+  return checkTopics(gathered({ metadata: succeeded({ clusterId: 'c', brokers: [], partitions: [], topics }) }))
 }
 
 describe('settings of topics', () => {
@@ -17,16 +17,16 @@ describe('settings of topics', () => {
     [{ 'retention.ms': '-1' }, 'ok'],
     [{ 'flush.policy': 'synced', 'min.insync.replicas': '1' }, 'ok']
   ])('%j are %s', (settings, state) => {
-    expect(judge(settings)).toMatchObject([{ state }])
+    expect(check(settings)).toMatchObject([{ state }])
   })
 
-  it('are judged by the replicas that there are', () => {
-    expect(judge({ 'min.insync.replicas': '2' }, 3)).toMatchObject([{ state: 'ok' }])
+  it('are checked against the actual replication factor', () => {
+    expect(check({ 'min.insync.replicas': '2' }, 3)).toMatchObject([{ state: 'ok' }])
   })
 
   it('are skipped where they cannot be read', () => {
-    const metadata = there({ clusterId: 'c', brokers: [], partitions: [], topics: broken('late') })
-    expect(judgeTopics(gathered({ metadata }))).toMatchObject([{ state: 'skipped' }])
-    expect(judgeTopics(gathered({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
+    const metadata = succeeded({ clusterId: 'c', brokers: [], partitions: [], topics: failedWith('late') })
+    expect(checkTopics(gathered({ metadata }))).toMatchObject([{ state: 'skipped' }])
+    expect(checkTopics(gathered({ metadata: null }))).toMatchObject([{ state: 'skipped' }])
   })
 })

@@ -1,16 +1,16 @@
 // Facts about a healthy broker, which tests of `doctor` change as they need.
-import type { BrokerFacts, Gathered, HealthFacts, KafkaPort } from '../../src/doctor/gathered.ts'
-import { type Interval, parseExposition } from '../../src/monitoring/metrics.ts'
+import type { BrokerFacts, DoctorFacts, HealthFacts, KafkaPort } from '../../src/doctor/facts.ts'
+import { parseExposition, type ScrapeInterval } from '../../src/monitoring/metrics.ts'
 
-/** What gathering would have brought of one healthy broker; tests replace what they are about. */
-export function gathered(parts: Partial<Gathered> = {}): Gathered {
+/** The facts of one healthy broker, with a test's overrides. */
+export function gathered(parts: Partial<DoctorFacts> = {}): DoctorFacts {
   return {
     bootstrap: [port()],
-    metadata: there({
+    metadata: succeeded({
       clusterId: 'c',
       brokers: [{ id: 0, address: { host: 'one', port: 9092 } }],
       partitions: [{ name: 't-0', leaderId: 0, replicas: 1, inSync: 1 }],
-      topics: there([])
+      topics: succeeded([])
     }),
     brokers: [broker()],
     admin: null,
@@ -19,31 +19,31 @@ export function gathered(parts: Partial<Gathered> = {}): Gathered {
   }
 }
 
-export function there<T>(value: T): { readonly value: T; readonly error: null } {
+export function succeeded<T>(value: T): { readonly value: T; readonly error: null } {
   return { value, error: null }
 }
 
-export function broken(error: Error | string): { readonly value: null; readonly error: Error } {
+export function failedWith(error: Error | string): { readonly value: null; readonly error: Error } {
   return { value: null, error: typeof error === 'string' ? new Error(error) : error }
 }
 
 export function port(parts: Partial<KafkaPort> = {}): KafkaPort {
-  return { address: { host: 'one', port: 9092 }, answered: there(3), isTls: false, ...parts }
+  return { address: { host: 'one', port: 9092 }, latency: succeeded(3), isTls: false, ...parts }
 }
 
 export function broker(parts: Partial<BrokerFacts> = {}): BrokerFacts {
   return {
     ...port(),
     id: 0,
-    identity: there({ clusterId: 'c', ids: [0] }),
-    settings: there(new Map()),
-    logDirectories: there([]),
+    identity: succeeded({ clusterId: 'c', ids: [0] }),
+    settings: succeeded(new Map()),
+    logDirectories: succeeded([]),
     ...parts
   }
 }
 
 export function settings(values: Readonly<Record<string, string>>): BrokerFacts['settings'] {
-  return there(new Map(Object.entries(values)))
+  return succeeded(new Map(Object.entries(values)))
 }
 
 export const HEALTHY: HealthFacts = {
@@ -54,18 +54,18 @@ export const HEALTHY: HealthFacts = {
   checks: [{ name: 'storage', status: 'ok', message: '' }]
 }
 
-/** An admin port whose two scrapes, a second apart, say this. */
-export function admin(after: string, before = '', health: HealthFacts = HEALTHY): Gathered['admin'] {
-  const interval: Interval = {
+/** An admin port with the given metrics in two scrapes, one second apart. */
+export function admin(after: string, before = '', health: HealthFacts = HEALTHY): DoctorFacts['admin'] {
+  const interval: ScrapeInterval = {
     before: { atMs: 1_000, scrape: parseExposition(before) },
     after: { atMs: 2_000, scrape: parseExposition(after) }
   }
-  return { address: { host: 'one', port: 8080 }, health: there(health), metrics: there(interval) }
+  return { address: { host: 'one', port: 8080 }, health: succeeded(health), metrics: succeeded(interval) }
 }
 
-/** An admin port that does not answer. */
-export const DEAD_ADMIN: Gathered['admin'] = {
+/** An admin port that does not respond. */
+export const DEAD_ADMIN: DoctorFacts['admin'] = {
   address: { host: 'one', port: 8080 },
-  health: broken('no admin port listens on one:8080; name another'),
-  metrics: broken('no admin port listens on one:8080; name another')
+  health: failedWith('no admin port listens on one:8080; name another'),
+  metrics: failedWith('no admin port listens on one:8080; name another')
 }

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
-import { type Reading, type Seen, statusOf } from '../../src/lag/group-status.ts'
+import { type GroupActivity, type LagEvaluation, statusOf } from '../../src/lag/group-status.ts'
 
-function groupOf(unread: number, members: number, state = 'Stable'): Reading {
+function groupOf(unread: number, members: number, state = 'Stable'): GroupActivity {
   return { unread, members, state }
 }
 
-function seen(status: string, trend: Seen['trend'] = null): Seen {
+function seen(status: string, trend: LagEvaluation['trend'] = null): LagEvaluation {
   return { status, trend, hiddenOffsets: 0, lagSeconds: 1 }
 }
 

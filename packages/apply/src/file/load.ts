@@ -1,5 +1,4 @@
 // Loads a resource file from disk.
-
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { type Spec, SpecError } from '../spec.ts'

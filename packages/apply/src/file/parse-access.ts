@@ -1,5 +1,4 @@
 // Parses the sections `users`, `acls` and `quotas`.
-
 import { ALL_MECHANISMS, entityKey } from '@streambus/admin'
 import {
   type AclRule,

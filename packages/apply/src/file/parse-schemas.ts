@@ -1,5 +1,4 @@
 // Parses the section `schemas`.
-
 import type { RegistryConfig, SchemaVersion } from '@streambus/admin'
 import type { SchemaReference } from '@streambus/admin/changes'
 import type { Located, SchemasSpec } from '../spec.ts'
@@ -71,7 +70,7 @@ function parseJson(value: YamlValue): object {
     const json: unknown = value.isMapping ? null : JSON.parse(value.text())
     if (typeof json === 'object' && json !== null && !Array.isArray(json)) return json
   } catch {
-    // Reported below.
+    // The error is reported below.
   }
   value.fail(`expected a JSON object in quotes, such as '{"key": true}'`)
   return {}

@@ -1,5 +1,4 @@
 // Parses and validates a resource file without contacting a cluster.
-
 import { isBrokerManagedTopic } from '@streambus/admin'
 import { decodeText } from '@streambus/base'
 import { settingInBaseUnit } from '@streambus/client'
@@ -12,7 +11,7 @@ const SECTIONS = ['brokerConfig', 'topicDefaults', 'topics', 'groups', 'users', 
 const FILE_BYTES_MAX = 32 * 1024 * 1024
 const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
 /** A Unicode space in the indentation, or after `:` or `-`. */
-const FALSE_SPACE = /[\u00a0\u2000-\u200b\u202f\u3000](?<=(^ {0,80}|[:-]).)/m
+const UNICODE_SPACE = /[\u00a0\u2000-\u200b\u202f\u3000](?<=(^ {0,80}|[:-]).)/m
 const INT16_MAX = 2 ** 15 - 1
 
 /** `file` names the source in messages. Throws SpecError with every error that it finds. */
@@ -26,7 +25,7 @@ export function parseSpec(bytes: Uint8Array, file: string, inputs: Inputs): Spec
     const fence = /^```/m.exec(text)
     if (fence !== null)
       throw new SpecError([{ at: positionOf(file, fence), message: 'remove the Markdown code fence' }])
-    const space = FALSE_SPACE.exec(text)
+    const space = UNICODE_SPACE.exec(text)
     if (space === null) throw error
     const code = space[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
     const message = `U+${code} is not a space in YAML; replace it with an ordinary space`

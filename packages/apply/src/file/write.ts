@@ -1,5 +1,4 @@
 // Converts a cluster's resources into the entries of a resource file, in a stable order.
-
 import { type Configs, type Subject, THROTTLE_CONFIG, type Topic } from '@streambus/admin'
 import { type AclRule, lower, WILDCARD } from '@streambus/admin/acl'
 import { Document, isScalar, Scalar, visit } from 'yaml'

@@ -1,5 +1,4 @@
 // Reads typed values from a YAML document and records each error with its line and column.
-
 import { decodeText } from '@streambus/base'
 import { didYouMean } from '@streambus/broker/config'
 import { type Alias, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit } from 'yaml'
@@ -181,7 +180,7 @@ export function referencedText(path: YamlValue, inputs: Inputs, isSecret = false
     return decodeText(inputs.readFile(path.text()))
   } catch (error) {
     const { name, message } = error as Error
-    // A decoding error quotes the text.
+    // A decoding error quotes the text, so its message is replaced for a secret.
     path.fail(`cannot read ${path.text()}: ${isSecret && name === 'TextError' ? 'it is not UTF-8 text' : message}`)
     return undefined
   }

@@ -1,5 +1,4 @@
 // Plans the creation and deletion of ACLs.
-
 import { createAcls, deleteAcls, isStreamBus, readAcls } from '@streambus/admin'
 import { type AclRule, ruleKey, ruleText } from '@streambus/admin/acl'
 import type { AclSpec } from '../spec.ts'

@@ -1,5 +1,4 @@
 // Plans config changes of topics, groups and the cluster-wide broker default.
-
 import {
   type ConfigChange,
   type ConfigKind,
@@ -19,7 +18,7 @@ interface Edit extends ConfigChange {
   readonly before: string | null
 }
 
-export interface Wanted extends Located {
+export interface DesiredConfigs extends Located {
   readonly name: string
   readonly config: Settings
   readonly defaults?: Settings
@@ -47,7 +46,7 @@ export function isForeignSetting(name: string, known: ReadonlyMap<string, unknow
 }
 
 /** The edits that turn `current` into `wanted`. An empty `current` means that the defaults are unknown. */
-export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: Wanted, current: Configs): Edit[] {
+export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: DesiredConfigs, current: Configs): Edit[] {
   // Only a topic is described with all its settings, so only there a missing one is unknown.
   const isComplete = current.has('cleanup.policy')
   const edits: Edit[] = []
@@ -62,9 +61,9 @@ export function editsOf(plan: Plan, { config, defaults = new Map(), keeps }: Wan
       continue
     }
     const before = found?.value ?? null
-    const isInForce = before !== null && canonical(before) === canonical(value)
+    const isEffective = before !== null && canonical(before) === canonical(value)
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
-    if (!isInForce || (needsOverride && found?.isOwn !== true)) edits.push({ name, before, value })
+    if (!isEffective || (needsOverride && found?.isOwn !== true)) edits.push({ name, before, value })
   }
   const unlisted = [...current].filter(
     ([name, { isOwn, value }]) =>
@@ -87,7 +86,7 @@ function canonical(value: string): string {
 }
 
 /** The position of the setting that a broker's error message names, or else that of the resource. */
-export function positionOf({ at, config, defaults = new Map() }: Wanted, message: string): string {
+export function positionOf({ at, config, defaults = new Map() }: DesiredConfigs, message: string): string {
   const words = wordsOf(message)
   return [...config, ...defaults].find(([name]) => words.has(name))?.[1].at ?? at
 }
@@ -114,7 +113,7 @@ function dataLoss({ name, before, value: after }: Edit): string[] {
 }
 
 /** Returns the planned edits. */
-export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly Wanted[]): Promise<Edit[]> {
+export async function planConfigs(plan: Plan, kind: ConfigKind, resources: readonly DesiredConfigs[]): Promise<Edit[]> {
   const byName = new Map(resources.map(wanted => [wanted.name, wanted]))
   const current = await readConfigs(plan.target, kind, [...byName.keys()], (name, { message }) =>
     plan.errors.push({ at: byName.get(name)?.at ?? '', message })

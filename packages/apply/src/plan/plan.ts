@@ -1,5 +1,4 @@
 // A plan: the changes that bring a cluster to the state of a file, and the requests that make them.
-
 import type { ResourceResult } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { DEFAULT_RETRY, isRetriable, retry } from '@streambus/wire-client'
@@ -51,11 +50,11 @@ export class Plan {
   readonly options: PlanOptions
   /** In the order of execution. */
   readonly steps: Step[] = []
-  /** What the cluster rejects. */
+  /** The changes that the cluster rejects. */
   readonly errors: Problem[] = []
   /** Differences that no request can remove, such as fewer partitions. */
   readonly conflicts: Problem[] = []
-  /** What is skipped or cannot be checked. */
+  /** Notes on changes that are skipped or cannot be validated. */
   readonly notes = new Set<string>()
   /** Topic settings whose default this plan changes, so that a topic cannot rely on the current one. */
   readonly changingDefaults = new Set<string>()
@@ -132,7 +131,7 @@ export function change(action: Change['action'], kind: Change['kind'], name: str
   return { action, kind, name, details, warnings: [] }
 }
 
-/** `topic orders`. */
+/** Names the changed resource, such as `topic orders`. */
 export function titleOf({ kind, name }: Change): string {
   return name === '' ? kind : `${kind} ${name}`
 }
@@ -173,7 +172,7 @@ export function changeLines(change: Change): string[] {
   ]
 }
 
-/** `2 to create, 1 to update, 0 to delete`. */
+/** Counts the changes by action, such as `2 to create, 1 to update, 0 to delete`. */
 export function summaryOf(changes: readonly Change[]): string {
   return Object.keys(SIGNS)
     .map(action => `${changes.filter(change => change.action === action).length} to ${action}`)

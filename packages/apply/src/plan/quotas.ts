@@ -1,5 +1,4 @@
 // Plans changes of client quotas.
-
 import { alterQuotas, entityKey, isStreamBus, readQuotas, userFirst } from '@streambus/admin'
 import type { QuotaSpec } from '../spec.ts'
 import { change, inOrder, type Plan } from './plan.ts'

@@ -1,5 +1,4 @@
 // Registers schema versions, with their ids if they have any, in an order that resolves their references.
-
 import {
   findInRegistry,
   type Registry,

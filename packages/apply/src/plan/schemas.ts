@@ -1,5 +1,4 @@
 // Plans changes in the schema registry.
-
 import { isDeepStrictEqual } from 'node:util'
 import {
   findInRegistry,
@@ -17,14 +16,14 @@ import {
 } from '@streambus/admin'
 import type { Located, Problem, SchemasSpec, SubjectSpec } from '../spec.ts'
 import { type Change, change, type Plan } from './plan.ts'
-import { emptyRegistry, rehearse } from './schema-rehearsal.ts'
+import { dryRunSteps, emptyRegistry } from './schema-dry-run.ts'
 import { register, type SchemaStep, withReferencesFirst } from './schema-steps.ts'
 
 type Missing = SchemaVersion & Located & { readonly subject: string }
 
 type SchemaPlan = Pick<Plan, 'steps' | 'errors' | 'conflicts' | 'notes' | 'pruned'>
 
-/** What an empty registry would reject. */
+/** The errors that an empty registry would report for these schemas. */
 export async function schemaErrorsOffline(schemas: SchemasSpec): Promise<Problem[]> {
   const errors: Problem[] = []
   await planSchemas({ steps: [], errors, conflicts: [], notes: new Set(), pruned: () => [] }, schemas, emptyRegistry())
@@ -66,7 +65,8 @@ export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, regist
   const pruned = schemas.subjects === undefined ? [] : await pruneSteps(plan, registry, current, at)
   const all = [...steps, ...registrations, ...tombstones.reverse(), ...deletions.reverse(), ...pruned]
   if (all.length === 0) return
-  for (const error of await rehearse(all, { registry, globalConfig, current, added: ordered })) plan.errors.push(error)
+  for (const error of await dryRunSteps(all, { registry, globalConfig, current, added: ordered }))
+    plan.errors.push(error)
   for (const step of all) {
     const run = (): Promise<void> =>
       step.run(registry).catch((error: Error) => Promise.reject(new Error(`${step.at}: ${error.message}`)))

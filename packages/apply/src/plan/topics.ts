@@ -1,5 +1,4 @@
 // Plans the creation, growth, configuration and deletion of topics.
-
 import { type Configs, configsOf, createPartitions, createTopics, deleteTopics, type Topic } from '@streambus/admin'
 import { isAuthorized } from '@streambus/admin/acl'
 import { Errors } from '@streambus/protocol'

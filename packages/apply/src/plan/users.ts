@@ -1,5 +1,4 @@
 // Plans changes of SCRAM users. Passwords never appear in a plan.
-
 import { alterCredentials, type CredentialChange, readUsers, splitByMechanism } from '@streambus/admin'
 import type { ScramName } from '@streambus/wire-client'
 import type { UserSpec } from '../spec.ts'

@@ -1,7 +1,6 @@
 // Connects `export` and `apply` to the cluster and its schema registry.
-
 import { principalOf } from '@streambus/admin/acl'
-import { askJson, UnreachableError } from '@streambus/admin/monitoring'
+import { requestJson, UnreachableError } from '@streambus/admin/monitoring'
 import { clientTarget, isStreamBus, type Registry, type Target } from '@streambus/apply'
 import { type ClusterClient, Connection, WireError } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
@@ -58,7 +57,7 @@ function registryOf(call: Call<TargetOptions>, hasAdminPort: boolean): Registry 
     if (address === null) {
       throw new UnreachableError(`the admin port ${missing}; for schemas, pass --admin or --schema-registry`)
     }
-    return askJson(address, { method, path, body, headers: adminTokenHeader(call.io.env) }, timeout)
+    return requestJson(address, { method, path, body, headers: adminTokenHeader(call.io.env) }, timeout)
   }
 }
 
@@ -77,7 +76,7 @@ function separateRegistry({ io, options }: Call<TargetOptions>, text: string): R
   const headers = credentials ? { Authorization: `Basic ${Buffer.from(credentials).toString('base64')}` } : {}
   const prefix = url.pathname.replace(/\/$/, '')
   return (method, path, body) =>
-    askJson(address, { method, path: prefix + path, body, headers }, options.timeout).catch((error: Error) => {
+    requestJson(address, { method, path: prefix + path, body, headers }, options.timeout).catch((error: Error) => {
       throw new UnreachableError(`no schema registry responds at ${url.origin} (--schema-registry)`, { cause: error })
     })
 }

@@ -1,5 +1,4 @@
 // `streambus acl add`: adds ACLs that allow or deny operations on resources.
-
 import { createAcls, viaController } from '@streambus/admin'
 import { type AclRule, principalOf, ruleProblem, WILDCARD } from '@streambus/admin/acl'
 import { check } from '@streambus/client'

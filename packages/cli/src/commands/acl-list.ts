@@ -1,5 +1,4 @@
 // `streambus acl list`: lists ACLs, optionally filtered by principal or resource.
-
 import { describeAcls, viaAnyBroker } from '@streambus/admin'
 import { type AclRule, lower, matchesResourceName, principalOf, resourceText, WILDCARD } from '@streambus/admin/acl'
 import { printable } from '@streambus/admin/format'

@@ -1,5 +1,4 @@
 // `streambus acl remove`: removes a principal's ACLs after confirmation.
-
 import { deleteAcls, describeAcls, viaAnyBroker, viaController } from '@streambus/admin'
 import { type AclRule, principalOf, WILDCARD } from '@streambus/admin/acl'
 import { check } from '@streambus/client'
@@ -12,7 +11,7 @@ import { confirm } from '../prompt.ts'
 
 export interface AclRemoveOptions extends ResourceOptions {
   readonly yes?: boolean
-  /** Without it, an omitted `prefix`, `deny` or `host` matches any value. */
+  /** Without --exact, an omitted `prefix`, `deny` or `host` matches any value. */
   readonly exact?: boolean
   readonly prefix?: boolean
   readonly deny?: boolean

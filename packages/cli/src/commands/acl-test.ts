@@ -1,5 +1,4 @@
 // `streambus acl test`: reports whether a principal is authorized, and which ACL decides.
-
 import { readAuthorizer } from '@streambus/admin'
 import { principalOf, UNLISTED_HOST, verdictText } from '@streambus/admin/acl'
 import { printable } from '@streambus/admin/format'

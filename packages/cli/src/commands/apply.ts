@@ -1,5 +1,4 @@
 // `streambus apply`: shows the plan for a resource file and applies it.
-
 import { buffer } from 'node:stream/consumers'
 import { printable } from '@streambus/admin/format'
 import { applyPlan, changeLines, loadSpec, type Plan, planChanges, problemText, summaryOf } from '@streambus/apply'

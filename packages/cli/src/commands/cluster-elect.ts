@@ -1,6 +1,13 @@
 // `streambus cluster elect`: runs a preferred or, with --unclean, an unclean leader election.
-
-import { type Elected, elect, listed, nameOf, type PartitionState, planElection, wayOutOf } from '@streambus/admin'
+import {
+  abbreviatedList,
+  diskRecoveryRemedy,
+  type ElectionResult,
+  electLeaders,
+  type PartitionState,
+  partitionName,
+  planElection
+} from '@streambus/admin'
 import { counted } from '@streambus/admin/format'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -19,31 +26,36 @@ export async function clusterElect(call: Call<ElectOptions>): Promise<number> {
   const { io, args, options } = call
   return withCluster(call, async cluster => {
     const isUnclean = options.unclean === true
-    const { due, refused, unreadable } = await planElection(cluster, clientSoftware(), args, isUnclean)
+    const { electable, blocked, unreadable } = await planElection(cluster, clientSoftware(), args, isUnclean)
 
-    if (due.length > 0 && options.unclean && !(await isWanted(call, due))) {
+    if (electable.length > 0 && options.unclean && !(await confirmDataLoss(call, electable))) {
       io.stderr.line('nothing was changed')
       return ExitCode.failure
     }
-    const results = due.length === 0 ? [] : await elect(cluster, due, { isUnclean })
-    const elected = [...results, ...refused]
+    const results = electable.length === 0 ? [] : await electLeaders(cluster, electable, { isUnclean })
+    const elected = [...results, ...blocked]
     if (elected.length > 0 || unreadable.length === 0) report(call, elected)
     for (const replica of unreadable) {
-      io.stderr.line(`the leader of ${nameOf(replica)} cannot read its log: ${wayOutOf(replica.broker)}`)
+      io.stderr.line(
+        `the leader of ${partitionName(replica)} cannot read its log: ${diskRecoveryRemedy(replica.broker)}`
+      )
     }
     if (unreadable.length > 0) return ExitCode.failure
     return elected.every(({ problem }) => problem === null) ? ExitCode.ok : ExitCode.failure
   })
 }
 
-async function isWanted({ io, options }: Call<ElectOptions>, due: readonly PartitionState[]): Promise<boolean> {
-  const what = `${counted(due.length, 'partition')} (${listed(due.map(nameOf))})`
+async function confirmDataLoss(
+  { io, options }: Call<ElectOptions>,
+  electable: readonly PartitionState[]
+): Promise<boolean> {
+  const what = `${counted(electable.length, 'partition')} (${abbreviatedList(electable.map(partitionName))})`
   io.stderr.line(`${what} would lose the records that only the offline replicas have. The loss is permanent,`)
   io.stderr.line('even if those brokers return. Consumers may already have read these records.')
   return options.yes === true || confirm(io, 'accept the data loss?')
 }
 
-function report({ io, options }: Call<ElectOptions>, elected: readonly Elected[]): void {
+function report({ io, options }: Call<ElectOptions>, elected: readonly ElectionResult[]): void {
   if (options.json) return printJson(io.stdout, elected)
   if (elected.length === 0) {
     return io.stdout.line(
@@ -53,7 +65,7 @@ function report({ io, options }: Call<ElectOptions>, elected: readonly Elected[]
   printTable(
     io.stdout,
     [
-      { title: 'PARTITION', value: row => row.partition, cuts: true },
+      { title: 'PARTITION', value: row => row.partition, canTruncate: true },
       { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
       { title: '', value: row => row.problem ?? '', wraps: true }
     ],

@@ -1,13 +1,12 @@
 // `streambus cluster leave`: decommissions a broker by reassigning its partitions and unregistering it.
-
 import { decommissionBroker, type ReassignmentPlan } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { fewerCopies, printPlan } from '../output/reassignment-plan.ts'
+import { fewerReplicasWarning, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
 import { confirm } from '../prompt.ts'
-import { parseWhole } from '../usage-error.ts'
+import { parseInteger } from '../usage-error.ts'
 
 export interface LeaveOptions {
   readonly unclean?: boolean
@@ -17,12 +16,12 @@ export interface LeaveOptions {
 
 export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
   const { io, args, options } = call
-  const id = parseWhole(args[0] as string, 'broker id', { min: 0, max: 2 ** 31 - 1 })
+  const id = parseInteger(args[0] as string, 'broker id', { min: 0, max: 2 ** 31 - 1 })
   const result = await withCluster(call, cluster =>
     decommissionBroker(cluster, id, {
       isUnclean: options.unclean === true,
       isDryRun: options.dryRun === true,
-      confirm: plan => mayBegin(call, plan, id),
+      confirm: plan => confirmPlan(call, plan, id),
       notify: message => io.stderr.line(message)
     })
   )
@@ -34,9 +33,9 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
   return ExitCode.ok
 }
 
-async function mayBegin({ io, options }: Call<LeaveOptions>, plan: ReassignmentPlan, id: number): Promise<boolean> {
+async function confirmPlan({ io, options }: Call<LeaveOptions>, plan: ReassignmentPlan, id: number): Promise<boolean> {
   if (!options.json && plan.moves.length > 0) printPlan(io.stdout, plan)
-  const fewer = fewerCopies(plan)
+  const fewer = fewerReplicasWarning(plan)
   if (fewer !== null) io.stderr.line(`${fewer}: too few brokers remain`)
   if (options.dryRun) return false
   if (options.yes || (await confirm(io, `decommission broker ${id}?`))) return true

@@ -1,5 +1,4 @@
 // `streambus cluster log-dirs`: prints every broker's log directories with the sizes of their partitions.
-
 import { isInternalTopic } from '@streambus/admin'
 import { formatBytes } from '@streambus/admin/format'
 import { check } from '@streambus/client'
@@ -13,7 +12,6 @@ import type { Sink } from '../sink.ts'
 
 type Directory = Awaited<ReturnType<typeof describeBroker>>[number]
 
-/** Every log directory of every broker with the size of its partitions. */
 export async function clusterLogDirs(call: Call<InternalOption>): Promise<number> {
   const { io, options } = call
   const directories = await withCluster(call, async cluster => {
@@ -67,7 +65,7 @@ function print(sink: Sink, directory: Directory, { internal }: InternalOption): 
   printTable(
     sink,
     [
-      { title: 'TOPIC', value: row => (row.isFuture ? `${row.topic} (moving here)` : row.topic), cuts: true },
+      { title: 'TOPIC', value: row => (row.isFuture ? `${row.topic} (moving here)` : row.topic), canTruncate: true },
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'SIZE', value: row => formatBytes(row.bytes), align: 'right' }
     ],

@@ -1,15 +1,14 @@
 // `streambus cluster reassign`: changes the replication factor or replica placement, after showing the plan.
-
 import {
   alterConfigs,
-  beginMoves,
+  awaitReassignments,
   type ClusterState,
-  nameOf,
+  partitionName,
   planAssignment,
   type ReassignmentPlan,
-  readLedCluster,
+  readStateForChange,
+  submitReassignments,
   throttleUpdate,
-  untilMoved,
   withBytesToCopy
 } from '@streambus/admin'
 import { counted, formatBytes } from '@streambus/admin/format'
@@ -19,7 +18,7 @@ import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { fewerCopies, printPlan } from '../output/reassignment-plan.ts'
+import { fewerReplicasWarning, printPlan } from '../output/reassignment-plan.ts'
 import { printJson } from '../output/table.ts'
 import { confirm } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
@@ -48,18 +47,18 @@ export async function clusterReassign(call: Call<ReassignOptions>): Promise<numb
   if (throttle !== undefined) parseRate(throttle)
   return withCluster(call, async cluster => {
     if (isOnlyThrottle) {
-      await readLedCluster(cluster, options.dryRun)
-      await limitMoves(call, cluster)
+      await readStateForChange(cluster, options.dryRun)
+      await applyThrottle(call, cluster)
       return ExitCode.ok
     }
-    const state = await readLedCluster(cluster, options.dryRun)
+    const state = await readStateForChange(cluster, options.dryRun)
     for (const topic of args) if (!state.partitions.some(each => each.topic === topic)) await cluster.topic(topic)
-    return cancel ? cancelMoves(call, cluster, state) : reassign(call, cluster, state)
+    return cancel ? cancelReassignments(call, cluster, state) : reassign(call, cluster, state)
   })
 }
 
 /** Called only after the rest of the command is validated, because the throttle persists. */
-async function limitMoves(call: Call<ReassignOptions>, cluster: ClusterClient): Promise<void> {
+async function applyThrottle(call: Call<ReassignOptions>, cluster: ClusterClient): Promise<void> {
   const { throttle, dryRun = false } = call.options
   if (throttle === undefined || dryRun) return
   const rate = parseRate(throttle)
@@ -72,10 +71,10 @@ async function limitMoves(call: Call<ReassignOptions>, cluster: ClusterClient): 
 async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, state: ClusterState): Promise<number> {
   const { io, options } = call
   const plan = await withBytesToCopy(cluster, state, plannedMoves(call, state))
-  const isBegun = plan.moves.length > 0 && (await mayBegin(call, plan))
-  if (isBegun || plan.moves.length === 0) await limitMoves(call, cluster)
-  if (isBegun) await beginMoves(cluster, plan.moves)
-  if (isBegun && options.watch) await untilMoved(cluster, plan.moves, message => io.stderr.line(message))
+  const isBegun = plan.moves.length > 0 && (await confirmPlan(call, plan))
+  if (isBegun || plan.moves.length === 0) await applyThrottle(call, cluster)
+  if (isBegun) await submitReassignments(cluster, plan.moves)
+  if (isBegun && options.watch) await awaitReassignments(cluster, plan.moves, message => io.stderr.line(message))
   if (options.json) printJson(io.stdout, { ...plan, isBegun })
   else if (plan.moves.length === 0) io.stdout.line('nothing to reassign: the current assignment already matches')
   else if (isBegun) {
@@ -119,9 +118,9 @@ function plannedMoves({ args: topics, options }: Call<ReassignOptions>, state: C
 }
 
 /** Prints the plan and prompts for confirmation. */
-async function mayBegin({ io, options }: Call<ReassignOptions>, plan: ReassignmentPlan): Promise<boolean> {
+async function confirmPlan({ io, options }: Call<ReassignOptions>, plan: ReassignmentPlan): Promise<boolean> {
   if (!options.json) printPlan(io.stdout, plan)
-  const fewer = fewerCopies(plan)
+  const fewer = fewerReplicasWarning(plan)
   if (fewer !== null && options.replicas === undefined) io.stderr.line(`${fewer}: each replica needs its own broker`)
   if (options.dryRun) return false
   if (options.yes || (await confirm(io, 'start the reassignment?'))) return true
@@ -129,31 +128,31 @@ async function mayBegin({ io, options }: Call<ReassignOptions>, plan: Reassignme
   return false
 }
 
-async function cancelMoves(
+async function cancelReassignments(
   call: Call<ReassignOptions>,
   cluster: ClusterClient,
   { moves }: ClusterState
 ): Promise<number> {
   const { io, args, options } = call
-  await limitMoves(call, cluster)
-  const ours = moves.filter(({ topic }) => args.length === 0 || args.includes(topic))
+  await applyThrottle(call, cluster)
+  const selected = moves.filter(({ topic }) => args.length === 0 || args.includes(topic))
   if (!options.dryRun)
-    await beginMoves(
+    await submitReassignments(
       cluster,
-      ours.map(move => ({ ...move, target: null }))
+      selected.map(move => ({ ...move, target: null }))
     )
-  if (options.json) printJson(io.stdout, { cancelled: ours.map(nameOf), isDone: options.dryRun !== true })
-  else if (ours.length === 0) io.stdout.line('no reassignment is in progress')
+  if (options.json) printJson(io.stdout, { cancelled: selected.map(partitionName), isDone: options.dryRun !== true })
+  else if (selected.length === 0) io.stdout.line('no reassignment is in progress')
   else
     io.stdout.line(
-      `reassignment of ${counted(ours.length, 'partition')} ${options.dryRun ? 'would be cancelled' : 'cancelled'}`
+      `reassignment of ${counted(selected.length, 'partition')} ${options.dryRun ? 'would be cancelled' : 'cancelled'}`
     )
   return ExitCode.ok
 }
 
 const UNITS: Readonly<Record<string, number>> = { '': 1, k: 1e3, m: 1e6, g: 1e9 }
 
-/** Null: no limit. */
+/** Null means that there is no limit. */
 export function parseRate(text: string): number | null {
   if (text === 'none') return null
   const [, digits = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*([kmg]?)b?(?:\/s)?$/i.exec(text.trim()) ?? []

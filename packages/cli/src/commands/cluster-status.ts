@@ -1,19 +1,18 @@
 // `streambus cluster status`: shows the state of the brokers, with a remedy for each problem.
-
 import {
   type BrokerState,
   type ClusterFinding,
   type ClusterState,
   describePendingUpgrade,
-  judgeCluster,
-  type MoveState,
-  nameOf,
+  diagnoseCluster,
+  fractionCopied,
+  type OngoingReassignment,
   type PendingUpgrade,
+  partitionName,
   type ReplicaSizes,
   readClusterState,
   readPendingUpgrade,
-  readSizes,
-  shareCopied,
+  readReplicaSizes,
   topicsOnOneBroker
 } from '@streambus/admin'
 import { counted } from '@streambus/admin/format'
@@ -49,7 +48,6 @@ const MOVES_MAX = 10
 /** Raft's terms for the values of the JSON field `metadata`. */
 const QUORUM_ROLES: Readonly<Record<string, string>> = { leads: 'leader', votes: 'voter', follows: 'observer' }
 
-/** Once, or with --watch until interrupted. */
 export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Promise<number> {
   const { io, options } = call
   const readRemote = remoteStatusReader(call)
@@ -57,28 +55,28 @@ export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Pro
     await watchCluster(call, {
       what: 'the cluster',
       frame: async cluster => {
-        const status = await look(cluster, readRemote)
+        const status = await readStatus(cluster, readRemote)
         return printedLines(io.stdout, sink => print(sink, status))
       }
     })
     return ExitCode.ok
   }
-  const status = await withCluster(call, cluster => look(cluster, readRemote))
+  const status = await withCluster(call, cluster => readStatus(cluster, readRemote))
   if (options.json) printJson(io.stdout, toJson(status))
   else print(io.stdout, status)
   return ExitCode.ok
 }
 
-async function look(cluster: ClusterClient, readRemote: RemoteStatusReader): Promise<Status> {
+async function readStatus(cluster: ClusterClient, readRemote: RemoteStatusReader): Promise<Status> {
   const state = await readClusterState(cluster)
-  const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readSizes(cluster, state.brokers)
+  const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readReplicaSizes(cluster, state.brokers)
   const [pendingUpgrade, remoteStorage] = await Promise.all([
     readPendingUpgrade(cluster, clientSoftware(), state.brokers),
     readRemote(cluster, state)
   ])
   return {
     state,
-    findings: [...judgeCluster(state), ...remoteFindings(remoteStorage)],
+    findings: [...diagnoseCluster(state), ...remoteFindings(remoteStorage)],
     sizes,
     pendingUpgrade,
     remoteStorage
@@ -106,7 +104,7 @@ function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage }: Statu
     findings,
     brokers: state.brokers.map(broker => rowOf(state, broker)),
     metadataLeader: state.quorum?.leaderId ?? null,
-    moves: state.moves.map(move => ({ ...move, copied: shareCopied(state, sizes, move) })),
+    moves: state.moves.map(move => ({ ...move, copied: fractionCopied(state, sizes, move) })),
     topicsOnOneBroker: topicsOnOneBroker(state),
     pendingUpgrade,
     ...(remoteStorage && { remoteStorage })
@@ -117,7 +115,7 @@ function print(sink: Sink, status: Status): void {
   const { state, findings } = status
   const { clusterId, brokers, partitions } = state
   // Without an active controller, broker liveness is stale.
-  const isOld = state.quorum !== null && state.quorum.leaderId < 0
+  const isStale = state.quorum !== null && state.quorum.leaderId < 0
   const topics = new Set(partitions.map(({ topic }) => topic)).size
   printFacts(sink, [
     ['cluster', clusterId],
@@ -131,18 +129,18 @@ function print(sink: Sink, status: Status): void {
       { title: 'BROKER', value: row => row.id, align: 'right' },
       {
         title: 'STATE',
-        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isOld ? '?' : 'up')
+        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isStale ? '?' : 'up')
       },
       { title: 'LEADERS', value: row => row.leads, align: 'right' },
       { title: 'REPLICAS', value: row => row.replicas, align: 'right' },
       { title: 'OUT OF SYNC', value: row => row.notInSync, align: 'right' },
       { title: 'QUORUM', value: row => QUORUM_ROLES[row.metadata ?? ''] ?? '-' },
-      { title: 'ADDRESS', value: row => `${row.host}:${row.port}`, cuts: true },
-      { title: 'RACK', value: row => row.rack ?? '-', cuts: true, drops: true }
+      { title: 'ADDRESS', value: row => `${row.host}:${row.port}`, canTruncate: true },
+      { title: 'RACK', value: row => row.rack ?? '-', canTruncate: true, canOmit: true }
     ],
     brokers.map(broker => rowOf(state, broker))
   )
-  printMoves(sink, status)
+  printReassignments(sink, status)
   for (const { problem, wayOut } of findings) {
     sink.line('')
     sink.line(bold(sink, problem))
@@ -163,22 +161,22 @@ function printPendingUpgrade(sink: Sink, { pendingUpgrade, state }: Status): voi
   printIndented(sink, remedy)
 }
 
-function printMoves(sink: Sink, { state, sizes }: Status): void {
+function printReassignments(sink: Sink, { state, sizes }: Status): void {
   const { moves } = state
   if (moves.length === 0) return
   const shown = moves.slice(0, MOVES_MAX)
   const ids = (brokers: readonly number[]): string => brokers.join(',') || '-'
   sink.line('')
-  printTable<MoveState>(
+  printTable<OngoingReassignment>(
     sink,
     [
-      { title: 'REASSIGNING', value: nameOf, cuts: true },
+      { title: 'REASSIGNING', value: partitionName, canTruncate: true },
       { title: 'ADDING', value: ({ adding }) => ids(adding) },
       { title: 'REMOVING', value: ({ removing }) => ids(removing) },
-      { title: 'COPIED', value: move => `${Math.floor(shareCopied(state, sizes, move) * 100)} %`, align: 'right' }
+      { title: 'COPIED', value: move => `${Math.floor(fractionCopied(state, sizes, move) * 100)} %`, align: 'right' }
     ],
     shown
   )
-  const copied = moves.reduce((sum, move) => sum + shareCopied(state, sizes, move), 0) / moves.length
+  const copied = moves.reduce((sum, move) => sum + fractionCopied(state, sizes, move), 0) / moves.length
   sink.line(`${counted(moves.length, 'partition')} being reassigned, ${Math.floor(copied * 100)} % copied`)
 }

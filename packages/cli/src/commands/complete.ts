@@ -1,5 +1,4 @@
 // `streambus complete` (hidden): prints the candidates for the word being typed, for shell completion.
-
 import { listTransactions } from '@streambus/admin'
 import { listGroups } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
@@ -16,10 +15,7 @@ interface Candidate {
 /** Timeout for fetching topic and group names, so that the prompt stays responsive. */
 const NAMES_TIMEOUT_MS = 500
 
-/**
- * Prints the candidates for the last of the words typed so far, one a line, with their meaning after a tab. Nothing
- * when anything goes wrong.
- */
+/** Prints one completion per line for the last word, with its description after a tab. Prints nothing on an error. */
 export async function complete(call: Call, program: Command): Promise<number> {
   const words = [...call.args]
   const typed = words.pop() ?? ''
@@ -108,11 +104,11 @@ function transactionalIds(call: Call): Promise<Candidate[]> {
 async function names(
   call: Call,
   meaning: string,
-  ask: (cluster: ClusterClient) => Promise<readonly string[]>
+  fetchNames: (cluster: ClusterClient) => Promise<readonly string[]>
 ): Promise<Candidate[]> {
   try {
-    const hurried = { ...call, options: { ...call.options, timeout: NAMES_TIMEOUT_MS } }
-    return (await withCluster(hurried, ask)).map(value => ({ value, meaning }))
+    const withShortTimeout = { ...call, options: { ...call.options, timeout: NAMES_TIMEOUT_MS } }
+    return (await withCluster(withShortTimeout, fetchNames)).map(value => ({ value, meaning }))
   } catch {
     return []
   }

@@ -2,8 +2,8 @@
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 
-// All three hand the words typed so far to `streambus complete` and take a candidate and its meaning, separated by a
-// tab, from each line it prints. Errors stay silent: a prompt is no place for them.
+// Each script passes the words typed so far to `streambus complete`, and reads a candidate and its description,
+// separated by a tab, from each output line. Errors are discarded, so that they do not garble the prompt.
 const BASH = `# bash completion for streambus
 _streambus() {
   local line
@@ -46,7 +46,6 @@ const SCRIPTS: ReadonlyMap<string, string> = new Map([
   ['fish', FISH]
 ])
 
-/** Prints the script of one shell. */
 export async function completion({ io, args }: Call): Promise<number> {
   io.stdout.line(SCRIPTS.get(args[0] as string) ?? '')
   return ExitCode.ok

@@ -1,5 +1,4 @@
 // `streambus config delete`: resets settings of a topic, group or broker to the values they inherit.
-
 import { alterConfigs, configResourceText } from '@streambus/admin'
 import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -7,7 +6,6 @@ import type { Call } from '../io.ts'
 import { parseResource } from '../options/settings.ts'
 import { printJson } from '../output/table.ts'
 
-/** Resets settings to their inherited values, atomically. */
 export async function configDelete(call: Call<{ readonly dryRun?: boolean }>): Promise<number> {
   const { io, args, options } = call
   const [kind = '', name = '', ...settings] = args

@@ -1,5 +1,4 @@
 // `streambus config describe`: prints the settings of a topic, group or broker, by default only changed ones.
-
 import {
   ConfigResourceType,
   configResourceText,
@@ -15,9 +14,8 @@ import { parseResource } from '../options/settings.ts'
 import { printJson, printTable } from '../output/table.ts'
 
 /** The source name of static settings, which the table abbreviates. */
-const STARTED_WITH = sourceName(4)
+const STATIC_SOURCE = sourceName(4)
 
-/** Settings of a topic, group or broker; only the changed ones unless --all is given. */
 export async function configDescribe(call: Call<{ readonly all?: boolean }>): Promise<number> {
   const { io, args, options } = call
   const resource = parseResource(args[0] as string, args[1] as string)
@@ -41,9 +39,9 @@ export async function configDescribe(call: Call<{ readonly all?: boolean }>): Pr
       io.stdout,
       [
         { title: 'SETTING', value: row => row.name },
-        { title: 'VALUE', value: row => (row.isSensitive ? '(hidden)' : (row.value ?? '')), cuts: true },
-        { title: 'FROM', value: row => (row.source === STARTED_WITH ? 'start' : row.source) },
-        { title: '', value: row => (row.isReadOnly ? 'requires a restart' : ''), drops: true }
+        { title: 'VALUE', value: row => (row.isSensitive ? '(hidden)' : (row.value ?? '')), canTruncate: true },
+        { title: 'FROM', value: row => (row.source === STATIC_SOURCE ? 'start' : row.source) },
+        { title: '', value: row => (row.isReadOnly ? 'requires a restart' : ''), canOmit: true }
       ],
       rows
     )

@@ -1,5 +1,4 @@
 // `streambus consume`: prints the records of a topic.
-
 import {
   Consumer,
   CorruptPartitionsError,
@@ -13,14 +12,14 @@ import {
 } from '@streambus/client'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
-import { troubleTeller, withCluster } from '../cluster.ts'
+import { retryReporter, withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 import { jsonPrinter, OutputBuffer, type Printer, rawPrinter } from '../output/records.ts'
 import type { ReadSchemas } from '../schema/record-schemas.ts'
 import { parseTime } from '../time-text.ts'
-import { parseWhole, UsageError, unescape } from '../usage-error.ts'
+import { parseInteger, UsageError, unescape } from '../usage-error.ts'
 
 export interface ConsumeOptions extends AdminOption {
   readonly offset: string
@@ -41,8 +40,8 @@ export interface ConsumeOptions extends AdminOption {
 }
 
 /** Default retry timeout when reading to the log end. */
-const GIVE_UP_MS = 60_000
-const REFUSAL = 'the broker rejects fetches'
+const RETRY_TIMEOUT_MS = 60_000
+const REJECTION_TEXT = 'the broker rejects fetches'
 
 interface State {
   records: number
@@ -99,15 +98,15 @@ async function readTopic(call: Call<ConsumeOptions>, cluster: ClusterClient, sta
   }
 }
 
-interface Reading {
+interface ReadControl {
   readonly state: State
   readonly isDone: () => boolean
   readonly interrupted: Promise<void>
 }
 
-async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, reading: Reading): Promise<void> {
+async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, control: ReadControl): Promise<void> {
   const { io, args, options } = call
-  const { state, isDone, interrupted } = reading
+  const { state, isDone, interrupted } = control
   const topic = args[0] as string
   const start = parseStart(options.offset, options.timestamp, io.clock.wallMs())
   if (start.kind === 'end' && options.follow !== true && options.group === undefined) {
@@ -115,15 +114,15 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, reading:
   }
   const partitions = choosePartitions(await cluster.topic(topic), options.partition ?? [])
   const stopsAtEnd = options.follow !== true
-  const patienceMs = stopsAtEnd ? GIVE_UP_MS : Number.POSITIVE_INFINITY
-  const retryTimeoutMs = options.isTimeoutGiven === true ? options.timeout : patienceMs
-  const common = { cluster, topic, stopsAtEnd, isDone, retryTimeoutMs, onRetry: tellTrouble(call) }
+  const defaultTimeoutMs = stopsAtEnd ? RETRY_TIMEOUT_MS : Number.POSITIVE_INFINITY
+  const retryTimeoutMs = options.isTimeoutGiven === true ? options.timeout : defaultTimeoutMs
+  const common = { cluster, topic, stopsAtEnd, isDone, retryTimeoutMs, onRetry: outageReporter(call) }
   const schemas = options.schema || options.logicalTypes ? await openSchemas(call) : null
   const makeDeliver = (ranges: ReadonlyMap<number, Range>) => {
     const deliver = deliverer(call, { ranges, stopsAtEnd, state, schemas })
     return schemas === null
       ? deliver
-      : (part: Fetched) => schemas.learn(part.batches).then(() => deliver(part) ?? undefined)
+      : (part: Fetched) => schemas.loadSchemas(part.batches).then(() => deliver(part) ?? undefined)
   }
   if (options.group !== undefined) {
     const notice = (text: string): void => io.stderr.line(`streambus: ${text}`)
@@ -165,12 +164,12 @@ function countMaxOf({ count }: ConsumeOptions): number {
   return count ?? Number.POSITIVE_INFINITY
 }
 
-/** Reports once per outage. */
-function tellTrouble(call: Call<ConsumeOptions>): (error: unknown, failures: number) => void {
-  let tell = troubleTeller(call, REFUSAL)
+/** Returns a retry callback that prints one notice per outage. */
+function outageReporter(call: Call<ConsumeOptions>): (error: unknown, failures: number) => void {
+  let report = retryReporter(call, REJECTION_TEXT)
   return (error, failures) => {
-    if (failures === 0) tell = troubleTeller(call, REFUSAL)
-    tell(error, failures)
+    if (failures === 0) report = retryReporter(call, REJECTION_TEXT)
+    report(error, failures)
   }
 }
 
@@ -178,7 +177,7 @@ interface Delivery {
   readonly ranges: ReadonlyMap<number, Range>
   readonly stopsAtEnd: boolean
   readonly state: State
-  /** Null when records are printed as they are. */
+  /** Null if records are printed without schema decoding. */
   readonly schemas: ReadSchemas | null
 }
 
@@ -222,7 +221,7 @@ function choosePartitions({ name, partitions }: TopicMetadata, wanted: readonly 
   return wanted
     .flatMap(text => text.split(','))
     .map(text => {
-      const partition = parseWhole(text, '--partition', { min: 0, max: 2 ** 31 - 1 })
+      const partition = parseInteger(text, '--partition', { min: 0, max: 2 ** 31 - 1 })
       if (all.includes(partition)) return partition
       throw new UsageError(`--partition is ${partition}; topic ${name} has partitions 0 … ${all.length - 1}`)
     })
@@ -237,7 +236,7 @@ export function parseStart(offset: string, timestamp: string | undefined, nowMs:
     throw new UsageError(`--offset is '${offset}'; expected 'beginning', 'end', an offset N or -N (the last N records)`)
   }
   if (offset.startsWith('-')) {
-    return { kind: 'last', count: parseWhole(offset.slice(1), '--offset', { min: 0, max: Number.MAX_SAFE_INTEGER }) }
+    return { kind: 'last', count: parseInteger(offset.slice(1), '--offset', { min: 0, max: Number.MAX_SAFE_INTEGER }) }
   }
-  return { kind: 'offset', offset: parseWhole(offset, '--offset', { min: 0, max: Number.MAX_SAFE_INTEGER }) }
+  return { kind: 'offset', offset: parseInteger(offset, '--offset', { min: 0, max: Number.MAX_SAFE_INTEGER }) }
 }

@@ -1,17 +1,16 @@
 // `streambus doctor`: examines running brokers and reports problems with advice.
-
 import { readFile } from 'node:fs/promises'
 import { styleText } from 'node:util'
 import {
   type AdminOptions,
   attempt,
-  examine,
+  type DoctorFacts,
   type FileFacts,
   type Finding,
-  type Gathered,
   gatherAdmin,
   gatherKafka,
   type KafkaOptions,
+  runChecks,
   type State,
   tally
 } from '@streambus/admin/doctor'
@@ -50,7 +49,7 @@ export async function doctor(call: Call<DoctorOptions>): Promise<number> {
     security: options.security ?? null,
     intervalMs: options.interval
   })
-  const findings = examine({ ...gathered, adminMissing: missing })
+  const findings = runChecks({ ...gathered, adminMissing: missing })
   if (options.json) printJsonReport(io.stdout, findings)
   else printReport(io.stdout, findings)
   return tally(findings).failed > 0 ? ExitCode.failure : ExitCode.ok
@@ -72,7 +71,7 @@ const COLORS: Record<State, Parameters<typeof styleText>[0]> = {
 }
 
 /** Minimum width of the text column. */
-const MIN = 30
+const TEXT_WIDTH_MIN = 30
 
 /** One line per finding (state, check, observation, remedy), then the totals. */
 export function printReport(sink: Sink, findings: readonly Finding[]): void {
@@ -83,7 +82,7 @@ export function printReport(sink: Sink, findings: readonly Finding[]): void {
     const colored = sink.isTty ? styleText(COLORS[state], shown, { stream: sink.stream }) : shown
     const line = wayOut === '' ? found : `${found}. ${capitalized(wayOut)}`
     const indent = shown.length + width + 4
-    const [first = '', ...more] = wrapText(printable(line), Math.max(MIN, sink.size.columns - indent))
+    const [first = '', ...more] = wrapText(printable(line), Math.max(TEXT_WIDTH_MIN, sink.size.columns - indent))
     sink.line(`${colored}  ${check.padEnd(width)}  ${first}`)
     for (const each of more) sink.line(`${' '.repeat(indent)}${each}`)
   }
@@ -91,7 +90,7 @@ export function printReport(sink: Sink, findings: readonly Finding[]): void {
   sink.line(`${failed} failed, ${warning} ${warning === 1 ? 'warning' : 'warnings'}, ${ok} ok, ${skipped} skipped`)
 }
 
-export function printJsonReport(sink: Sink, findings: readonly Finding[]): void {
+function printJsonReport(sink: Sink, findings: readonly Finding[]): void {
   const { failed, warning } = tally(findings)
   const status = failed > 0 ? 'failed' : warning > 0 ? 'warning' : 'ok'
   printJson(sink, { status, counts: tally(findings), checks: findings })
@@ -109,7 +108,7 @@ export interface GatherOptions extends KafkaOptions, Pick<AdminOptions, 'interva
 }
 
 /** Runs all probes concurrently. A failed probe records its error and blocks no other. Never rejects. */
-export async function gather(options: GatherOptions): Promise<Gathered> {
+export async function gather(options: GatherOptions): Promise<DoctorFacts> {
   const { admin, file, clock, limitMs } = options
   const [kafka, adminFacts, fileFacts] = await Promise.all([
     gatherKafka(options),

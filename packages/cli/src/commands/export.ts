@@ -1,5 +1,4 @@
 // `streambus export`: writes a cluster's resources as YAML.
-
 import { writeFileSync } from 'node:fs'
 import { printable } from '@streambus/admin/format'
 import { exportCluster } from '@streambus/apply'

@@ -1,5 +1,4 @@
 // `streambus feature list`: lists the protocol features of the cluster with their levels.
-
 import { describeFeatures } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -7,7 +6,6 @@ import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
 import { clientSoftware } from '../version.ts'
 
-/** As reported by the first broker that responds. */
 export async function featureList(call: Call): Promise<number> {
   const { io, options } = call
   const features = await withCluster(call, cluster => describeFeatures(cluster, clientSoftware()))
@@ -16,7 +14,7 @@ export async function featureList(call: Call): Promise<number> {
     printTable(
       io.stdout,
       [
-        { title: 'FEATURE', value: row => row.name, cuts: true },
+        { title: 'FEATURE', value: row => row.name, canTruncate: true },
         { title: 'LEVEL', value: row => (row.level === 0 ? 'off' : row.level), align: 'right' },
         { title: 'SUPPORTED', value: row => `${row.minLevel} to ${row.maxLevel}`, align: 'right' }
       ],

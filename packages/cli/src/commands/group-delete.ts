@@ -1,6 +1,5 @@
 // `streambus group delete`: deletes consumer groups after confirmation.
-
-import { deleteGroups, type Refusal } from '@streambus/admin'
+import { deleteGroups, type FailedDeletion } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
 import { Errors, errorByCode } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
@@ -25,7 +24,7 @@ export function groupDelete(call: Call<GroupDeleteOptions>): Promise<number> {
 export async function deleteConfirmed(
   call: Call<GroupDeleteOptions>,
   contents: string,
-  remove: (cluster: ClusterClient, groupIds: readonly string[]) => Promise<readonly Refusal[]>
+  remove: (cluster: ClusterClient, groupIds: readonly string[]) => Promise<readonly FailedDeletion[]>
 ): Promise<number> {
   const { io, args, options } = call
   const groupIds = [...new Set(args)]
@@ -33,12 +32,12 @@ export async function deleteConfirmed(
     io.stderr.line('nothing was deleted')
     return ExitCode.failure
   }
-  const refused = await withCluster(call, cluster => remove(cluster, groupIds))
-  const missing = refused.filter(({ error }) => error.code === Errors.GROUP_ID_NOT_FOUND.code)
+  const rejected = await withCluster(call, cluster => remove(cluster, groupIds))
+  const missing = rejected.filter(({ error }) => error.code === Errors.GROUP_ID_NOT_FOUND.code)
   const tolerated = new Set(options.ifExists ? missing.map(({ groupId }) => groupId) : [])
-  const failed = refused.filter(({ groupId }) => !tolerated.has(groupId))
+  const failed = rejected.filter(({ groupId }) => !tolerated.has(groupId))
   const done = groupIds
-    .filter(groupId => !failed.some(refusal => refusal.groupId === groupId))
+    .filter(groupId => !failed.some(failure => failure.groupId === groupId))
     .map(group => ({ group, deleted: !tolerated.has(group) }))
   if (options.json) printJson(io.stdout, done)
   else {
@@ -55,7 +54,7 @@ function questionFor(groupIds: readonly string[], contents: string): string {
   return `delete ${what} ${printable(groupIds.join(', '))} with ${contents}? This cannot be undone`
 }
 
-function throwFirst([first, ...others]: readonly Refusal[]): void {
+function throwFirst([first, ...others]: readonly FailedDeletion[]): void {
   if (first === undefined) return
   if (others.length === 0) throw first.error
   const names = others.map(({ groupId }) => groupId).join(', ')

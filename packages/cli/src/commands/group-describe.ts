@@ -1,5 +1,4 @@
 // `streambus group describe`: prints the offsets, lag, members or state of consumer groups.
-
 import { type GroupLag, lagOfGroups, lagText, rejectShareGroup } from '@streambus/admin'
 import { partialNotice, UNKNOWN } from '@streambus/admin/format'
 import {
@@ -31,7 +30,7 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
   const isBrief = options.members === true || options.state === true
   const wanted = [...new Set(args)]
   let missing = new MissingBrokers()
-  const look = async (cluster: ClusterClient): Promise<GroupLag[]> => {
+  const readGroups = async (cluster: ClusterClient): Promise<GroupLag[]> => {
     missing = new MissingBrokers()
     const described = new Map((await describeGroups(cluster, wanted)).map(each => [each.groupId, each]))
     const groups: GroupDescription[] = []
@@ -49,13 +48,13 @@ export async function groupDescribe(call: Call<GroupDescribeOptions>): Promise<n
   }
   if (isWatching(call)) {
     const frame = async (cluster: ClusterClient): Promise<string[]> => {
-      const found = await look(cluster)
+      const found = await readGroups(cluster)
       return [...partialNotice(missing.ids), ...printedLines(io.stdout, sink => printAll(sink, found))]
     }
     await watchCluster(call, { what: wanted.join(', '), frame })
     return ExitCode.ok
   }
-  const found = await withCluster(call, look)
+  const found = await withCluster(call, readGroups)
   for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
   if (!options.json) printAll(io.stdout, found)
   else
@@ -108,14 +107,14 @@ function printPartitions(sink: Sink, { partitions }: GroupLag): void {
   printTable(
     sink,
     [
-      { title: 'TOPIC', value: row => row.topic, cuts: true },
+      { title: 'TOPIC', value: row => row.topic, canTruncate: true },
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
       { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
       { title: 'LAG', value: lagText, align: 'right' },
-      { title: 'MEMBER', value: row => row.owner?.memberId ?? '-', cuts: true, drops: true },
-      { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', cuts: true },
-      { title: 'HOST', value: row => row.owner?.host ?? '-', drops: true },
+      { title: 'MEMBER', value: row => row.owner?.memberId ?? '-', canTruncate: true, canOmit: true },
+      { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', canTruncate: true },
+      { title: 'HOST', value: row => row.owner?.host ?? '-', canOmit: true },
       { title: '', value: row => row.note, wraps: true }
     ],
     partitions
@@ -129,27 +128,27 @@ function printMembers(sink: Sink, { members, type }: GroupDescription): void {
       title: 'EPOCH',
       value: (row: MemberDescription) => row.epoch ?? '-',
       align: 'right' as const,
-      drops: true as const
+      canOmit: true as const
     },
     {
       title: 'TARGET',
       value: (row: MemberDescription) => assignmentText(row.target ?? []) || '-',
-      drops: true as const
+      canOmit: true as const
     }
   ]
   printTable(
     sink,
     [
-      { title: 'MEMBER', value: row => row.memberId, cuts: true },
-      { title: 'INSTANCE', value: row => row.instanceId ?? '-', cuts: true, drops: true },
-      { title: 'CLIENT', value: row => row.clientId, cuts: true, drops: true },
-      { title: 'HOST', value: row => row.host, drops: true },
+      { title: 'MEMBER', value: row => row.memberId, canTruncate: true },
+      { title: 'INSTANCE', value: row => row.instanceId ?? '-', canTruncate: true, canOmit: true },
+      { title: 'CLIENT', value: row => row.clientId, canTruncate: true, canOmit: true },
+      { title: 'HOST', value: row => row.host, canOmit: true },
       {
         title: 'PARTITIONS',
         value: row => (row.assignment === null ? '?' : partitionCount(row.assignment)),
         align: 'right'
       },
-      { title: 'ASSIGNMENT', value: memberAssignment, cuts: true },
+      { title: 'ASSIGNMENT', value: memberAssignment, canTruncate: true },
       ...(type === 'consumer' ? epochs : [])
     ],
     members

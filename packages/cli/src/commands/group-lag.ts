@@ -1,8 +1,14 @@
 // `streambus group lag`: prints the lag of consumer groups, the largest first.
-
-import { type GroupLag, lagOfGroups, lagText, rejectShareGroup, unreadSeconds } from '@streambus/admin'
+import {
+  type GroupLag,
+  lagOfGroups,
+  lagText,
+  rejectShareGroup,
+  SHARE_GROUPS_HINT,
+  unreadSeconds
+} from '@streambus/admin'
 import { formatDuration, partialNotice, UNKNOWN } from '@streambus/admin/format'
-import { type Seen, type Standing, statusOf, statusText } from '@streambus/admin/lag'
+import { type LagEvaluation, type LagSummary, statusOf, statusText } from '@streambus/admin/lag'
 import { findAdminGroups } from '@streambus/admin/monitoring'
 import {
   describeGroups,
@@ -19,9 +25,7 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { bold, printJson, renderTable } from '../output/table.ts'
 import { isWatching, type WatchOptions, watchCluster } from '../output/watch.ts'
-import { SHARE_GROUPS_HINT } from './group-list.ts'
 
-/** Lag of groups in total and by partition, the largest first; once, or with --watch until interrupted. */
 export async function groupLag(call: Call<LagOptions>): Promise<number> {
   const { io, options } = call
   const measure = measurer(call)
@@ -52,7 +56,7 @@ export async function groupLag(call: Call<LagOptions>): Promise<number> {
 }
 
 /** Timeout for the admin API. Lag is still reported without it. */
-const ADMIN_MS = 5_000
+const ADMIN_TIMEOUT_MS = 5_000
 
 const NO_GROUPS = 'no consumer groups; a group is created when a consumer joins it or commits offsets'
 
@@ -64,15 +68,15 @@ function frameLines({ groups, missingBrokers }: Measurement, columns: number): r
 
 interface LagOptions extends WatchOptions, AdminOption {}
 
-interface JudgedGroup extends GroupLag {
+interface EvaluatedGroup extends GroupLag {
   /** The records that a consumer would receive, like `lag` in the admin API; null if unknown. */
   readonly unread: number | null
-  readonly standing: Standing
+  readonly summary: LagSummary
 }
 
 interface Measurement {
   /** The largest lag first, after the groups whose lag is unknown. */
-  readonly groups: readonly JudgedGroup[]
+  readonly groups: readonly EvaluatedGroup[]
   readonly missingBrokers: readonly number[]
 }
 
@@ -80,30 +84,33 @@ interface Measurement {
 function measurer(call: Call<LagOptions>): (cluster: ClusterClient) => Promise<Measurement> {
   const { io, options } = call
   let port: Promise<AdminPort> | null = null
-  const evaluate = async (cluster: ClusterClient, found: readonly GroupLag[]): Promise<ReadonlyMap<string, Seen>> => {
+  const evaluate = async (
+    cluster: ClusterClient,
+    found: readonly GroupLag[]
+  ): Promise<ReadonlyMap<string, LagEvaluation>> => {
     port ??= findAdminPort(call)
     const { address } = await port
     if (address === null || found.length === 0) return new Map()
     const { clusterId } = await cluster.metadata([])
     const groupIds = found.map(({ group }) => group.groupId)
-    return findAdminGroups({ address, timeoutMs: Math.min(options.timeout, ADMIN_MS) }, { groupIds, clusterId })
+    return findAdminGroups({ address, timeoutMs: Math.min(options.timeout, ADMIN_TIMEOUT_MS) }, { groupIds, clusterId })
   }
   return async cluster => {
     const missing = new MissingBrokers()
     const found = await readLag(call, cluster, missing)
-    const seen = await evaluate(cluster, found).catch((error: Error): ReadonlyMap<string, Seen> => {
+    const evaluations = await evaluate(cluster, found).catch((error: Error): ReadonlyMap<string, LagEvaluation> => {
       if (options.verbose) io.stderr.line(`continuing without the admin port: ${error.message}`)
       return new Map()
     })
-    const groups: JudgedGroup[] = []
+    const groups: EvaluatedGroup[] = []
     for (const each of found) {
       const { group, totalLag, deletedLag } = each
-      const known = seen.get(group.groupId) ?? null
+      const known = evaluations.get(group.groupId) ?? null
       const lagSeconds =
         totalLag === null ? null : (known?.lagSeconds ?? (await unreadSeconds(cluster, each, io.clock.wallMs())))
       const unread = totalLag === null ? null : Math.max(0, totalLag - deletedLag - (known?.hiddenOffsets ?? 0))
       const status = statusOf({ unread, members: group.members.length, state: group.state }, known)
-      groups.push({ ...each, unread, standing: { lagSeconds, status } })
+      groups.push({ ...each, unread, summary: { lagSeconds, status } })
     }
     return { groups, missingBrokers: missing.ids }
   }
@@ -133,7 +140,7 @@ async function readLag(
 }
 
 function toJson(
-  { group, partitions, totalLag, knownLag, unread, standing }: JudgedGroup,
+  { group, partitions, totalLag, knownLag, unread, summary }: EvaluatedGroup,
   missingBrokers: readonly number[]
 ) {
   return {
@@ -144,7 +151,7 @@ function toJson(
     unread,
     missingBrokers,
     members: group.members.length,
-    ...standing,
+    ...summary,
     partitions: [...partitions].sort(byLag).map(({ owner, ...partition }) => ({
       ...partition,
       member: owner?.memberId ?? null
@@ -156,20 +163,20 @@ function byLag(a: { readonly lag: number | null }, b: { readonly lag: number | n
   return (b.lag ?? -1) - (a.lag ?? -1)
 }
 
-/** Shown only if it differs from the total lag. */
-const UNREAD = { title: 'UNREAD', value: (row: JudgedGroup) => row.unread ?? UNKNOWN, align: 'right' } as const
+/** The UNREAD column, which is shown only if it differs from the total lag. */
+const UNREAD = { title: 'UNREAD', value: (row: EvaluatedGroup) => row.unread ?? UNKNOWN, align: 'right' } as const
 
-/** Totals by group, then partitions. Names are cut so that numbers stay within `columns`. */
-function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
+/** A table of group totals and a table of partitions. Names are truncated so that the numbers fit `columns`. */
+function tables(found: readonly EvaluatedGroup[], columns?: number): string[][] {
   const rows = found.flatMap(({ group, partitions }) =>
     partitions.map(partition => ({ ...partition, group: group.groupId }))
   )
   const totals = renderTable(
     [
-      { title: 'GROUP', value: row => row.group.groupId, cuts: true },
+      { title: 'GROUP', value: row => row.group.groupId, canTruncate: true },
       { title: 'STATE', value: row => row.group.state },
       { title: 'MEMBERS', value: row => row.group.members.length, align: 'right' },
-      { title: 'PARTITIONS', value: row => row.partitions.length, align: 'right', drops: true },
+      { title: 'PARTITIONS', value: row => row.partitions.length, align: 'right', canOmit: true },
       { title: 'TOTAL LAG', value: row => row.totalLag ?? UNKNOWN, align: 'right' },
       ...(found.some(({ totalLag, unread }) => unread !== totalLag) ? [UNREAD] : []),
       {
@@ -177,10 +184,10 @@ function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
         value: row =>
           row.totalLag === null ? UNKNOWN : row.partitions.reduce((most, { lag }) => Math.max(most, lag ?? 0), 0),
         align: 'right',
-        drops: true
+        canOmit: true
       },
-      { title: 'BEHIND', value: ({ standing }) => behindText(standing), align: 'right' },
-      { title: 'STATUS', value: row => statusText(row.standing.status) }
+      { title: 'BEHIND', value: ({ summary }) => behindText(summary), align: 'right' },
+      { title: 'STATUS', value: row => statusText(row.summary.status) }
     ],
     found,
     columns
@@ -188,13 +195,13 @@ function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
   if (rows.length === 0) return [totals]
   const partitions = renderTable(
     [
-      { title: 'GROUP', value: row => row.group, cuts: true },
-      { title: 'TOPIC', value: row => row.topic, cuts: true },
+      { title: 'GROUP', value: row => row.group, canTruncate: true },
+      { title: 'TOPIC', value: row => row.topic, canTruncate: true },
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'COMMITTED', value: row => row.committed ?? '-', align: 'right' },
       { title: 'END', value: row => row.end ?? UNKNOWN, align: 'right' },
       { title: 'LAG', value: lagText, align: 'right' },
-      { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', cuts: true },
+      { title: 'CLIENT', value: row => row.owner?.clientId ?? '-', canTruncate: true },
       { title: '', value: row => row.note, wraps: true }
     ],
     rows.sort(byLag),
@@ -203,7 +210,7 @@ function tables(found: readonly JudgedGroup[], columns?: number): string[][] {
   return [totals, partitions]
 }
 
-function behindText({ lagSeconds, status }: Standing): string {
+function behindText({ lagSeconds, status }: LagSummary): string {
   if (status === 'up-to-date') return '0s'
   return lagSeconds === null ? UNKNOWN : formatDuration(lagSeconds * 1000)
 }

@@ -1,5 +1,5 @@
 // `streambus group list`: lists consumer groups, optionally by state and type.
-
+import { SHARE_GROUPS_HINT } from '@streambus/admin'
 import { partialNotice } from '@streambus/admin/format'
 import { describeGroups, describeShareGroups, hasCommittedOffsets, listGroups, MissingBrokers } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
@@ -9,8 +9,6 @@ import type { Call } from '../io.ts'
 import { type Column, printJson, printTable } from '../output/table.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import { UsageError } from '../usage-error.ts'
-
-export const SHARE_GROUPS_HINT = 'share groups have a backlog instead of lag: see `streambus queues`'
 
 export interface GroupListOptions extends WatchOptions {
   readonly state?: readonly string[]
@@ -37,13 +35,12 @@ interface Row {
   readonly members: number | null
 }
 
-/** All groups by name, or those of the wanted states and types; once, or with --watch until interrupted. */
 export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   const { io, options } = call
   const isState = filterOf(options.state, '--state', STATES)
   const isType = filterOf(options.type, '--type', TYPES)
   let missing = new MissingBrokers()
-  const look = async (cluster: ClusterClient): Promise<Row[]> => {
+  const readRows = async (cluster: ClusterClient): Promise<Row[]> => {
     missing = new MissingBrokers()
     const listed = (await listGroups(cluster, missing)).filter(({ type }) => isType(type))
     const ids = listed.filter(hasCommittedOffsets).map(({ groupId }) => groupId)
@@ -71,11 +68,11 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
   if (isWatching(call)) {
     await watchCluster(call, {
       what: 'groups',
-      frame: cluster => look(cluster).then(rows => [...partialNotice(missing.ids), ...lines(rows)])
+      frame: cluster => readRows(cluster).then(rows => [...partialNotice(missing.ids), ...lines(rows)])
     })
     return ExitCode.ok
   }
-  const rows = await withCluster(call, look)
+  const rows = await withCluster(call, readRows)
   for (const notice of partialNotice(missing.ids)) io.stderr.line(`streambus: ${notice}`)
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length === 0) io.stderr.line(noneText(options))
@@ -85,7 +82,7 @@ export async function groupList(call: Call<GroupListOptions>): Promise<number> {
 }
 
 const COLUMNS: readonly Column<Row>[] = [
-  { title: 'GROUP', value: row => row.group, cuts: true },
+  { title: 'GROUP', value: row => row.group, canTruncate: true },
   { title: 'STATE', value: row => row.state || '?' },
   { title: 'TYPE', value: row => row.type },
   { title: 'PROTOCOL', value: row => row.protocolType || '-' },

@@ -1,5 +1,4 @@
 // `streambus group reset-offsets`: shows new offsets for a group without members, and commits them with --execute.
-
 import {
   CONSUMER_OFFSETS,
   type OffsetStore,
@@ -29,7 +28,7 @@ export interface GroupResetOptions extends TargetOptions {
 }
 
 /** The validated command line. */
-interface Order {
+interface ResetRequest {
   readonly groupId: string
   readonly target: ResetTarget
   /** Null: the group's committed partitions, or those in the file. */
@@ -48,12 +47,12 @@ export function groupResetOffsets(call: ResetCall): Promise<number> {
 /** Shows what would be committed for a group without members, and with --execute commits it. */
 export async function resetOffsets(call: ResetCall, store: OffsetStore): Promise<number> {
   const { io, options } = call
-  const order = await readOrder(call)
-  const { groupId, target } = order
+  const request = await parseRequest(call)
+  const { groupId, target } = request
   const isDone = options.execute === true
   const { plan, failed } = await withCluster(call, async cluster => {
     const isNew = target.kind !== 'current' && (await requireNoMembers(cluster, store, groupId))
-    const made = await makePlan(cluster, store, order)
+    const made = await makePlan(cluster, store, request)
     if (isNew) made.warnings.push(`group ${groupId} does not exist yet; committing offsets creates it`)
     const commits = made.rows.map(({ topic, partition, new: offset }) => ({ topic, partition, offset }))
     return { plan: made, failed: isDone ? await store.commit(cluster, groupId, commits) : [] }
@@ -67,7 +66,7 @@ export async function resetOffsets(call: ResetCall, store: OffsetStore): Promise
   return ExitCode.ok
 }
 
-async function readOrder({ io, args, options }: ResetCall): Promise<Order> {
+async function parseRequest({ io, args, options }: ResetCall): Promise<ResetRequest> {
   const groupId = args[0] as string
   const { topic: texts, allTopics = false } = options
   if (options.execute && options.dryRun) throw new UsageError('--execute and --dry-run are mutually exclusive')
@@ -92,9 +91,9 @@ async function readOrder({ io, args, options }: ResetCall): Promise<Order> {
   return { groupId, target, topics: texts === undefined ? null : parseTopics(texts), file: NO_FILE }
 }
 
-async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, target, topics, file }: Order) {
+async function makePlan(cluster: ClusterClient, store: OffsetStore, { groupId, target, topics, file }: ResetRequest) {
   const stored = await store.fetch(cluster, groupId)
-  const committed = stored.flatMap(({ offset, ...place }) => (offset === null ? [] : [{ ...place, offset }]))
+  const committed = stored.flatMap(({ offset, ...partition }) => (offset === null ? [] : [{ ...partition, offset }]))
   const isFile = target.kind === 'file'
   const partitions =
     topics === null ? partitionsOf(isFile ? file.offsets : stored) : await resolveTopics(cluster, topics)
@@ -122,8 +121,8 @@ function partitionsOf(offsets: readonly TopicPartition[]): Map<string, number[]>
 function report({ io, args, options }: ResetCall, rows: readonly ResetRow[]): void {
   const isDone = options.execute === true
   if (options.json) {
-    const partitions = rows.map(({ topic, partition, old, new: taken, wanted, start, end }) => {
-      return { topic, partition, old, new: taken, wanted, start, end }
+    const partitions = rows.map(({ topic, partition, old, new: newOffset, wanted, start, end }) => {
+      return { topic, partition, old, new: newOffset, wanted, start, end }
     })
     printJson(io.stdout, { group: args[0], executed: isDone, partitions })
     return
@@ -149,7 +148,7 @@ function report({ io, args, options }: ResetCall, rows: readonly ResetRow[]): vo
   else io.stderr.line('dry run: nothing was changed; add --execute to commit the new offsets')
 }
 
-function changeText({ old, new: taken }: ResetRow): string {
+function changeText({ old, new: newOffset }: ResetRow): string {
   if (old === null) return '-'
-  return taken > old ? `+${taken - old}` : String(taken - old)
+  return newOffset > old ? `+${newOffset - old}` : String(newOffset - old)
 }

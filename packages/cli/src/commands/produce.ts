@@ -1,5 +1,4 @@
 // `streambus produce`: sends records from files or standard input to a topic.
-
 import { randomInt } from 'node:crypto'
 import { formatCount } from '@streambus/admin/format'
 import { decodeText, TextError } from '@streambus/base'
@@ -7,13 +6,13 @@ import { Producer } from '@streambus/client'
 import type { CodecName } from '@streambus/protocol/records'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
-import { troubleTeller, withCluster } from '../cluster.ts'
+import { retryReporter, withCluster } from '../cluster.ts'
 import { InputError, InterruptedError } from '../errors.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson } from '../output/table.ts'
-import { type InputFormat, type LineRules, lineRecords, type RecordTaker } from '../produce/line-records.ts'
+import { type InputFormat, type LineRules, lineRecords, type RecordHandler } from '../produce/line-records.ts'
 import { openSources, readAll, type Source } from '../produce/source.ts'
 import { TextLines } from '../produce/text-lines.ts'
 import { parsePairs, UsageError, unescape } from '../usage-error.ts'
@@ -44,13 +43,13 @@ export interface ProduceOptions extends AdminOption {
 const CREATION_RETRY = { totalMs: 5000, pauseMs: 50, pauseMsMax: 500 }
 
 /** Default retry timeout, like the Java client's delivery.timeout.ms. */
-const GIVE_UP_MS = 120_000
+const RETRY_TIMEOUT_MS = 120_000
 
 interface Counters {
   records: number
   bytes: number
   isInterrupted: boolean
-  /** Null until it is open. */
+  /** Null until the producer is open. */
   producer: Producer | null
 }
 
@@ -61,7 +60,7 @@ interface Counters {
 export async function produce(call: Call<ProduceOptions>): Promise<number> {
   const { io, args, options } = call
   const topic = args[0] as string
-  refuseContradictions(options)
+  rejectConflictingOptions(options)
   const sources = openSources(io, options.file ?? [])
   if (io.stdin.isTTY && sources.some(({ stream }) => stream === io.stdin)) {
     io.stderr.line('each line you type is sent as a record; press Ctrl-D to finish')
@@ -101,7 +100,7 @@ export async function produce(call: Call<ProduceOptions>): Promise<number> {
     report(call, producer, { topic, counters, summary: progress.summary(), elapsedMs: progress.elapsedMs })
   } catch (error) {
     const { records, producer, isInterrupted } = counters
-    throw withUnconfirmed(error, { read: records, confirmed: producer?.ackedRecords ?? 0, isInterrupted })
+    throw withUnacknowledgedCount(error, { read: records, confirmed: producer?.ackedRecords ?? 0, isInterrupted })
   } finally {
     progress.stop()
     undo()
@@ -124,8 +123,8 @@ async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, 
     batchBytes: options.batchBytes,
     lingerMs: options.linger,
     timeoutMs: options.timeout,
-    retryTimeoutMs: options.isTimeoutGiven === true ? options.timeout : GIVE_UP_MS,
-    onRetry: troubleTeller(call, 'the broker rejects writes')
+    retryTimeoutMs: options.isTimeoutGiven === true ? options.timeout : RETRY_TIMEOUT_MS,
+    onRetry: retryReporter(call, 'the broker rejects writes')
   })
 }
 
@@ -151,7 +150,7 @@ async function sendSource(
   }
   const before = counters.records
   const encode = options.schema || options.keySchema ? await encodersOf(call) : null
-  const take: RecordTaker = (givenKey, given, extras) => {
+  const take: RecordHandler = (givenKey, given, extras) => {
     const key = givenKey === null ? null : (encode?.key?.(givenKey) ?? givenKey)
     const value = given === null ? null : (encode?.value?.(given) ?? given)
     producer.append(
@@ -167,9 +166,9 @@ async function sendSource(
       take(rules.key, options.schema ? Buffer.from(decodeText(await readAll(source))) : await readAll(source))
     else await sendLines(producer, source, { rules, take, isBinary: options.binary === true })
   } catch (error) {
-    // An interrupt destroys the stream under the loop; that is no failure.
+    // An interrupt destroys the input stream during the read, which is not a failure.
     if (counters.isInterrupted) return
-    if (!isOfInput(error)) throw error
+    if (!isInputError(error)) throw error
     const sent = counters.records - before
     throw new InputError(`${source.name}: ${error.message}. The ${formatCount(sent)} records before it were sent`)
   }
@@ -188,14 +187,14 @@ async function encodersOf(call: Call<ProduceOptions>): Promise<{ key: Encoder; v
   }
 }
 
-function isOfInput(error: unknown): error is Error {
+function isInputError(error: unknown): error is Error {
   return error instanceof InputError || error instanceof TextError || error instanceof RangeError
 }
 
 async function sendLines(
   producer: Producer,
   { stream }: Source,
-  { rules, take, isBinary }: { rules: LineRules; take: RecordTaker; isBinary: boolean }
+  { rules, take, isBinary }: { rules: LineRules; take: RecordHandler; isBinary: boolean }
 ): Promise<void> {
   const records = lineRecords(rules, take)
   const lines = new TextLines({
@@ -211,7 +210,7 @@ async function sendLines(
   records.end()
 }
 
-function refuseContradictions(options: ProduceOptions): void {
+function rejectConflictingOptions(options: ProduceOptions): void {
   const { key, keySeparator, format, raw, keepPartitions, partition, null: nullText } = options
   if ((options.message !== undefined && !options.schema) || (options.keyMessage !== undefined && !options.keySchema)) {
     throw new UsageError('--message requires --schema, and --key-message requires --key-schema')
@@ -263,7 +262,7 @@ function report(
 }
 
 /** Some of the unacknowledged records may have been stored anyway. */
-export function withUnconfirmed(
+function withUnacknowledgedCount(
   error: unknown,
   counts: { readonly read: number; readonly confirmed: number; readonly isInterrupted: boolean }
 ): unknown {

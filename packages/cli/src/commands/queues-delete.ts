@@ -1,5 +1,4 @@
 // `streambus queues delete`: deletes share groups after confirmation.
-
 import { deleteShareGroups } from '@streambus/admin'
 import type { Call } from '../io.ts'
 import { deleteConfirmed, type GroupDeleteOptions } from './group-delete.ts'

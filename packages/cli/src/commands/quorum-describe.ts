@@ -1,5 +1,4 @@
 // `streambus quorum describe`: prints the metadata quorum's voters and observers with their lag.
-
 import { readQuorum } from '@streambus/admin'
 import { formatDuration } from '@streambus/admin/format'
 import { Errors } from '@streambus/protocol'
@@ -37,7 +36,7 @@ export async function quorumDescribe(call: Call): Promise<number> {
       { title: 'LAG', value: row => row.behind ?? '?', align: 'right' },
       { title: 'LAST FETCH', value: row => ago(row.heardMs), align: 'right' },
       { title: 'LAST CAUGHT UP', value: row => ago(row.caughtUpMs), align: 'right' },
-      { title: 'DIRECTORY', value: row => row.directoryId, cuts: true, drops: true }
+      { title: 'DIRECTORY', value: row => row.directoryId, canTruncate: true, canOmit: true }
     ],
     [...voters, ...observers]
   )

@@ -1,5 +1,4 @@
 // `streambus quota list`: prints all quotas.
-
 import { describeQuotas, type Quotas, viaAnyBroker } from '@streambus/admin'
 import { formatBytes } from '@streambus/admin/format'
 import { withCluster } from '../cluster.ts'

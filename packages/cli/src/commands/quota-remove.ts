@@ -1,5 +1,4 @@
 // `streambus quota remove`: removes all quotas of a user, a client id, or the pair.
-
 import { alterQuotas, describeQuotas, entityKey, viaAnyBroker, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { withController } from '../cluster.ts'

@@ -1,5 +1,4 @@
 // `streambus quota set`: limits what a user or a client id may use.
-
 import { alterQuotas, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { withController } from '../cluster.ts'

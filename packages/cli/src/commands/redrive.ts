@@ -1,5 +1,4 @@
 // `streambus redrive`: previews the selected dead letters, and sends their jobs back after confirmation.
-
 import { formatCount, printable } from '@streambus/admin/format'
 import {
   countOf,
@@ -143,7 +142,7 @@ function printLetters(sink: Sink, { letters }: DeadLetterReport, isDryRun: boole
     {
       title: 'EXAMPLE',
       value: ({ example }) => `partition ${example.partition}, offset ${example.offset}`,
-      drops: true
+      canOmit: true
     }
   ]
   if (letters.some(({ reason }) => reason !== null))

@@ -1,5 +1,4 @@
 // `streambus schema compatibility`: shows, sets or resets the compatibility level of a subject or of the registry.
-
 import { registryPath } from '@streambus/admin'
 import type { AdminOption } from '../admin-port.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -21,9 +20,9 @@ export async function schemaCompatibility(call: Call<Options>): Promise<number> 
   if (subject === '') throw new UsageError("the subject is empty; leave it out for the registry's default")
   const registry = await SchemaRegistry.of(call)
   const path = registryPath('config', subject ?? '')
-  if (options.set !== undefined) await registry.ask(path, { compatibility: options.set.toUpperCase() }, 'PUT')
-  if (options.reset) await registry.ask(path, undefined, 'DELETE')
-  const { compatibilityLevel: level } = await registry.ask<{ compatibilityLevel: string }>(
+  if (options.set !== undefined) await registry.request(path, { compatibility: options.set.toUpperCase() }, 'PUT')
+  if (options.reset) await registry.request(path, undefined, 'DELETE')
+  const { compatibilityLevel: level } = await registry.request<{ compatibilityLevel: string }>(
     `${path}?defaultToGlobal=true`
   )
   if (options.json) printJson(io.stdout, { subject, level })

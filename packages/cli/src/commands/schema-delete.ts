@@ -13,7 +13,7 @@ export async function schemaDelete(call: Call<AdminOption & { readonly number?: 
   const registry = await SchemaRegistry.of(call)
   const version = options.number === undefined ? '' : `/versions/${options.number}`
   const path = `/subjects/${encodeURIComponent(subject)}${version}`
-  const versions = [await registry.ask<number | number[]>(path, undefined, 'DELETE')].flat()
+  const versions = [await registry.request<number | number[]>(path, undefined, 'DELETE')].flat()
   if (options.json) printJson(io.stdout, { subject, versions })
   else io.stdout.line(`deleted ${versions.length === 1 ? 'version' : 'versions'} ${versions.join(', ')} of ${subject}`)
   return ExitCode.ok

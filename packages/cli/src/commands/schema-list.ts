@@ -8,7 +8,7 @@ import { type RegisteredSchema, SchemaRegistry } from '../schema/registry.ts'
 export async function schemaList(call: Call<AdminOption>): Promise<number> {
   const { io, options } = call
   const registry = await SchemaRegistry.of(call)
-  const schemas = await registry.ask<readonly RegisteredSchema[]>('/schemas?latestOnly=true')
+  const schemas = await registry.request<readonly RegisteredSchema[]>('/schemas?latestOnly=true')
   const rows = schemas.map(({ subject, version, id, schemaType: type = 'AVRO' }) => ({ subject, type, version, id }))
   if (options.json) printJson(io.stdout, rows)
   else {

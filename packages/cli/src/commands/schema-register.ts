@@ -36,8 +36,8 @@ export async function schemaRegister(call: Call<Options>): Promise<number> {
   const name = encodeURIComponent(subject)
   if (options.dryRun) {
     const checked = `/compatibility/subjects/${name}/versions?verbose=true`
-    const answer = await registry.ask<{ is_compatible: boolean; messages?: readonly string[] }>(checked, body)
-    const { is_compatible: isCompatible, messages = [] } = answer
+    const response = await registry.request<{ is_compatible: boolean; messages?: readonly string[] }>(checked, body)
+    const { is_compatible: isCompatible, messages = [] } = response
     if (options.json) printJson(io.stdout, { subject, isCompatible, messages })
     else {
       io.stdout.line(`${file} ${isCompatible ? 'can' : 'cannot'} become the next version of ${subject}`)
@@ -45,7 +45,7 @@ export async function schemaRegister(call: Call<Options>): Promise<number> {
     }
     return isCompatible ? ExitCode.ok : ExitCode.failure
   }
-  const { id, version } = await registry.ask<{ id: number; version: number }>(`/subjects/${name}/versions`, body)
+  const { id, version } = await registry.request<{ id: number; version: number }>(`/subjects/${name}/versions`, body)
   if (options.json) printJson(io.stdout, { subject, version, id })
   else io.stdout.line(`${file} is version ${version} of ${subject}, with id ${id}`)
   return ExitCode.ok
@@ -59,13 +59,15 @@ async function readText({ stdin }: Io, file: string): Promise<string> {
   }
 }
 
-/** `common.proto=common:2`; without a number it is the newest version. Subjects of a context have colons, too. */
+/**
+ * Parses --reference, such as `common.proto=common:2`. The default version is the latest. A subject may have colons.
+ */
 export async function referenceOf(text: string, registry: SchemaRegistry): Promise<SchemaReference> {
   const [, name, subject, version] = /^(.+)=(.+?)(?::(\d+))?$/.exec(text) ?? []
   if (name === undefined || subject === undefined) {
     throw new UsageError(`--reference must be NAME=SUBJECT or NAME=SUBJECT:VERSION, not ${text}`)
   }
-  // The number is kept: what is registered later does not change this schema.
+  // Pin the version, so that later registrations do not change this schema.
   const found = await registry.version(subject, version === undefined ? 'latest' : Number(version))
   return { name, subject, version: found.version }
 }

@@ -1,5 +1,4 @@
 // `streambus secure init`: creates certificates and an administrator, and prints how to use them.
-
 import {
   certificateHosts,
   filesIn,

@@ -31,7 +31,8 @@ export async function start(call: Call<StartOptions>): Promise<number> {
     const hook = file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, plain, call)
     const given =
       options.secure === true ? await (await import('../secure/secured-start.ts')).securedStart(plain, io) : plain
-    if (options.brokers !== undefined) return await startSeveral(options.brokers, { ...given, applyFile: file }, io)
+    if (options.brokers !== undefined)
+      return await startLocalCluster(options.brokers, { ...given, applyFile: file }, io)
     const { runBroker } = await import('@streambus/broker')
     return await runBroker({ ...given, ...hook })
   } catch (error) {
@@ -50,7 +51,7 @@ function stopWithParent(): void {
   else process.once('disconnect', stop)
 }
 
-async function startSeveral(count: number, given: SharedOptions, io: Io): Promise<number> {
+async function startLocalCluster(count: number, given: SharedOptions, io: Io): Promise<number> {
   const { startConfig } = await import('@streambus/broker/config')
   const [{ planBrokers }, { runBrokers }, { localClusterId, portProblem }, { nodeDisk, nodePrng }] = await Promise.all([
     import('../local-cluster/plan.ts'),
@@ -72,8 +73,8 @@ async function startSeveral(count: number, given: SharedOptions, io: Io): Promis
   // A user who ran a single broker before would look for its topics.
   const own = config.values['log.dirs'].find(directory => existsSync(path.join(directory, 'meta.properties')))
   if (own !== undefined) {
-    const wayOut = 'to grow that broker into a cluster, start the other brokers with --join'
-    io.stderr.line(`the topics of the single broker in ${own} are not in this cluster: ${wayOut}`)
+    const remedy = 'to grow that broker into a cluster, start the other brokers with --join'
+    io.stderr.line(`the topics of the single broker in ${own} are not in this cluster: ${remedy}`)
   }
   const flags = { ...given.flags, 'cluster.id': localClusterId(configs, nodeDisk, nodePrng) }
   return runBrokers(plans, { ...given, flags }, io)

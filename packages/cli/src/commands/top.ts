@@ -1,12 +1,11 @@
 // `streambus top`: shows live throughput, latency, lag and disk usage of a cluster and one of its brokers.
-
 import { formatTimestamp } from '@streambus/admin/format'
-import { adminUrl, momentAfter, momentOf } from '@streambus/admin/monitoring'
+import { adminUrl, takeNewerScrape, takeScrape } from '@streambus/admin/monitoring'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call, InternalOption } from '../io.ts'
 import { printJson } from '../output/table.ts'
-import { roomFor, watch } from '../output/watch.ts'
+import { usableRows, watch } from '../output/watch.ts'
 import { sampleCluster } from '../top/cluster.ts'
 import { type Reading, readingOf } from '../top/reading.ts'
 import { type ScreenSize, screenOf } from '../top/screen.ts'
@@ -17,24 +16,24 @@ export interface TopOptions extends AdminOption, InternalOption {
 }
 
 /** Interval between the first two scrapes. */
-const FIRST_MS = 1_000
+const FIRST_INTERVAL_MS = 1_000
 
 /** Refreshes on a terminal, and prints once otherwise. Rates are computed between two scrapes. */
 export async function top(call: Call<TopOptions>): Promise<number> {
   const { io, options } = call
   const address = await requireAdminPort(call)
-  const scraped = { address, clock: io.clock, timeoutMs: options.timeout }
-  let before = await momentOf(scraped)
-  let sample = await sampleCluster(scraped)
+  const target = { address, clock: io.clock, timeoutMs: options.timeout }
+  let before = await takeScrape(target)
+  let sample = await sampleCluster(target)
   const read = async (): Promise<Reading> => {
-    const after = await momentAfter(before, scraped)
-    const next = await sampleCluster(scraped)
+    const after = await takeNewerScrape(before, target)
+    const next = await sampleCluster(target)
     const reading = readingOf({ before, after }, { before: sample, after: next })
     before = after
     sample = next
     return reading
   }
-  await new Promise<void>(resolve => void io.clock.after(Math.min(FIRST_MS, options.interval), resolve))
+  await new Promise<void>(resolve => void io.clock.after(Math.min(FIRST_INTERVAL_MS, options.interval), resolve))
   if (options.json) {
     printJson(io.stdout, await read())
     return ExitCode.ok
@@ -47,11 +46,11 @@ export async function top(call: Call<TopOptions>): Promise<number> {
     for (const line of screenOf(await read(), title(''), { columns, internal })) stdout.line(line)
     return ExitCode.ok
   }
-  const room = (): ScreenSize => ({ columns: stdout.size.columns, rows: roomFor(stdout), internal })
+  const screenSize = (): ScreenSize => ({ columns: stdout.size.columns, rows: usableRows(stdout), internal })
   await watch({
     io,
     intervalMs: options.interval,
-    frame: async () => screenOf(await read(), title(`  Ctrl-C to exit; every ${options.interval} ms`), room()),
+    frame: async () => screenOf(await read(), title(`  Ctrl-C to exit; every ${options.interval} ms`), screenSize()),
     abort() {}
   })
   return ExitCode.ok

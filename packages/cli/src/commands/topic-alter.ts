@@ -1,12 +1,11 @@
 // `streambus topic alter`: changes the settings of a topic and adds partitions.
-
 import { alterConfigs, type ConfigChange, ConfigResourceType, createPartitions, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { parseSettings, settingText } from '../options/settings.ts'
-import { keptByTopic } from '../output/effective-retention.ts'
+import { readEffectiveRetention } from '../output/effective-retention.ts'
 import { printIndented, printJson } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
 
@@ -17,7 +16,7 @@ export interface TopicAlterOptions {
   readonly dryRun?: boolean
 }
 
-/** Settings first, then partitions; each step is printed when it is done. */
+/** Changes the settings first, and then adds the partitions. */
 export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number> {
   const { io, args, options } = call
   const name = args[0] as string
@@ -42,7 +41,7 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
       for (const result of results) check(`topic ${name}`, result)
       done.push(`${partitions} partitions`)
     }
-    return validateOnly ? null : keptByTopic(cluster, name).catch(() => null)
+    return validateOnly ? null : readEffectiveRetention(cluster, name).catch(() => null)
   })
   if (options.json) {
     printJson(io.stdout, { name, changed: done, dryRun: validateOnly, keptAtMost: keeps?.kept ?? null })

@@ -1,5 +1,4 @@
 // `streambus topic create`: creates one or more topics.
-
 import { createTopics, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { type CreateTopicsResponse, Errors } from '@streambus/protocol'
@@ -7,7 +6,7 @@ import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { parseSettings, settingText } from '../options/settings.ts'
-import { type KeptByTopic, keptByTopic } from '../output/effective-retention.ts'
+import { type EffectiveRetention, readEffectiveRetention } from '../output/effective-retention.ts'
 import { printIndented, printJson } from '../output/table.ts'
 
 export interface TopicCreateOptions {
@@ -29,10 +28,10 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
   const { topics, kept } = await withController(call, async cluster => {
     const results = await createTopics(viaController(cluster), newTopics, validateOnly, timeoutMs)
     const created = options.dryRun ? [] : results.filter(({ errorCode }) => errorCode === 0)
-    const found = new Map<string, KeptByTopic>()
+    const found = new Map<string, EffectiveRetention>()
     for (const { name } of created) {
       // The topic exists even if its retention cannot be read.
-      const each = await keptByTopic(cluster, name).catch(() => null)
+      const each = await readEffectiveRetention(cluster, name).catch(() => null)
       if (each !== null) found.set(name, each)
     }
     // Without DESCRIBE_CONFIGS the response has −1 for both counts.
@@ -52,7 +51,7 @@ export async function topicCreate(call: Call<TopicCreateOptions>): Promise<numbe
 function report(
   { io, options }: Call<TopicCreateOptions>,
   done: CreateTopicsResponse['topics'],
-  { kept, settings }: { readonly kept: ReadonlyMap<string, KeptByTopic>; readonly settings: readonly string[] }
+  { kept, settings }: { readonly kept: ReadonlyMap<string, EffectiveRetention>; readonly settings: readonly string[] }
 ): void {
   if (options.json) {
     printJson(

@@ -1,5 +1,4 @@
 // `streambus topic delete`: deletes one or more topics.
-
 import { deleteTopics, viaController } from '@streambus/admin'
 import { check } from '@streambus/client'
 import { Errors } from '@streambus/protocol'

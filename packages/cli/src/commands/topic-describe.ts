@@ -1,5 +1,4 @@
 // `streambus topic describe`: prints the partitions, offsets, settings and retention of topics.
-
 import { ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
 import { formatBytes } from '@streambus/admin/format'
 import { EARLIEST, LATEST, listOffsets } from '@streambus/client'
@@ -8,14 +7,13 @@ import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { keptOf, keptText } from '../output/effective-retention.ts'
+import { retentionBoundsOf, retentionText } from '../output/effective-retention.ts'
 import { bold, printFacts, printJson, printTable } from '../output/table.ts'
 import { type RemoteLog, readRemoteLogs, uploadLagText } from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
 
 type Description = Awaited<ReturnType<typeof describe>>
 
-/** One topic after the other. */
 export async function topicDescribe(call: Call<AdminOption>): Promise<number> {
   const { io, args, options } = call
   const descriptions = await withCluster(call, async cluster => {
@@ -34,7 +32,7 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
   const first = await listOffsets(cluster, name, { partitions: led, timestampMs: EARLIEST })
   const next = await listOffsets(cluster, name, { partitions: led, timestampMs: LATEST })
   const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
-  const kept = keptOf(configs, topic.partitions.length)
+  const kept = retentionBoundsOf(configs, topic.partitions.length)
   const isTiered = configs.some(each => each.name === 'remote.storage.enable' && each.value?.toLowerCase() === 'true')
   const remoteLogs = isTiered ? await remoteLogsOf(call, cluster, name) : null
   return {
@@ -43,7 +41,7 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
     isInternal: topic.isInternal,
     configs: Object.fromEntries(configs.filter(isOverride).map(config => [config.name, config.value])),
     keptAtMost: kept,
-    keeps: kept === null ? null : keptText(kept, configs, topic.partitions.length),
+    keeps: kept === null ? null : retentionText(kept, configs, topic.partitions.length),
     partitions: topic.partitions
       .map(partition => ({
         partition: partition.partitionIndex,
@@ -87,8 +85,8 @@ function print(sink: Sink, { name, id, configs, keeps, partitions }: Description
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'LEADER', value: row => (row.leader < 0 ? 'none' : row.leader), align: 'right' },
       { title: 'EPOCH', value: row => row.leaderEpoch, align: 'right' },
-      { title: 'REPLICAS', value: row => row.replicas.join(','), cuts: true },
-      { title: 'IN SYNC', value: row => row.inSync.join(','), cuts: true },
+      { title: 'REPLICAS', value: row => row.replicas.join(','), canTruncate: true },
+      { title: 'IN SYNC', value: row => row.inSync.join(','), canTruncate: true },
       { title: 'FIRST', value: row => row.firstOffset ?? '?', align: 'right' },
       { title: 'NEXT', value: row => row.nextOffset ?? '?', align: 'right' }
     ],

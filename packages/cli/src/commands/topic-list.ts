@@ -4,7 +4,6 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call, InternalOption } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
 
-/** All topics by name; internal topics only with --internal. */
 export async function topicList(call: Call<InternalOption>): Promise<number> {
   const { io, options } = call
   const { topics } = await withCluster(call, cluster => cluster.retry(() => cluster.metadata(null)))
@@ -24,10 +23,10 @@ export async function topicList(call: Call<InternalOption>): Promise<number> {
     printTable(
       io.stdout,
       [
-        { title: 'TOPIC', value: row => row.name, cuts: true },
+        { title: 'TOPIC', value: row => row.name, canTruncate: true },
         { title: 'PARTITIONS', value: row => row.partitions, align: 'right' },
         { title: 'REPLICAS', value: row => row.replicationFactor, align: 'right' },
-        { title: 'ID', value: row => row.id, drops: true }
+        { title: 'ID', value: row => row.id, canOmit: true }
       ],
       rows
     )

@@ -1,6 +1,5 @@
 // `streambus txn abort`: aborts open transactions after confirmation.
-
-import { abortHanging, describeTransactions, fence, openOf } from '@streambus/admin'
+import { abortHanging, describeTransactions, fenceProducer, requireOngoing } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
@@ -28,11 +27,11 @@ export async function txnAbort(call: Call<TxnAbortOptions>): Promise<number> {
 async function abortNamed({ io, args, options }: Call<TxnAbortOptions>, cluster: ClusterClient): Promise<number> {
   const ids = [...new Set(args)]
   const described = await describeTransactions(cluster, ids)
-  const open = ids.map(id => openOf(id, described))
+  const open = ids.map(id => requireOngoing(id, described))
   const question = `abort the transaction of ${printable(ids.join(', '))} and fence its producer? This cannot be undone`
   if (!options.yes && !(await confirm(io, question))) return nothingDone(io)
   for (const transaction of open) {
-    await fence(cluster, transaction)
+    await fenceProducer(cluster, transaction)
     if (!options.json) io.stdout.line(`transaction of ${printable(transaction.transactionalId)} aborted`)
   }
   if (options.json) {

@@ -1,5 +1,4 @@
 // `streambus txn describe`: prints what the coordinator knows of transactional ids.
-
 import { describeTransactions, isOpen, type TransactionDescription, unknownTransaction } from '@streambus/admin'
 import { formatDuration, formatTimestamp } from '@streambus/admin/format'
 import { withCluster } from '../cluster.ts'
@@ -8,7 +7,7 @@ import type { Call } from '../io.ts'
 import { bold, printFacts, printJson } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
 
-/** One id after the other. Throws BrokerError for one that does not exist. */
+/** Throws BrokerError if a transactional id does not exist. */
 export async function txnDescribe(call: Call): Promise<number> {
   const { io, args, options } = call
   const ids = [...new Set(args)]

@@ -1,6 +1,11 @@
 // `streambus txn find-hanging`: finds open transactions that no coordinator knows.
-
-import { everyPartition, findHanging, type Hanging, type OpenTransaction, offlineNotice } from '@streambus/admin'
+import {
+  everyPartition,
+  findHanging,
+  type HangingSearchResult,
+  type OpenTransaction,
+  offlineNotice
+} from '@streambus/admin'
 import { formatTimestamp } from '@streambus/admin/format'
 import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
@@ -13,7 +18,6 @@ export interface HangingOptions {
   readonly topic?: readonly string[]
 }
 
-/** In all topics, or in those that --topic names. */
 export async function txnFindHanging(call: Call<HangingOptions>): Promise<number> {
   const { io, options } = call
   const { hanging, offline } = await withCluster(call, cluster => hangingOf(call, cluster))
@@ -24,7 +28,10 @@ export async function txnFindHanging(call: Call<HangingOptions>): Promise<number
 }
 
 /** Names the offline partitions on stderr. Throws UsageError, BrokerError. */
-export async function hangingOf({ io, options }: Call<HangingOptions>, cluster: ClusterClient): Promise<Hanging> {
+export async function hangingOf(
+  { io, options }: Call<HangingOptions>,
+  cluster: ClusterClient
+): Promise<HangingSearchResult> {
   const { topic } = options
   const searched = topic === undefined ? everyPartition(cluster) : resolveTopics(cluster, parseTopics(topic))
   const found = await findHanging(cluster, await searched)
@@ -33,10 +40,10 @@ export async function hangingOf({ io, options }: Call<HangingOptions>, cluster: 
 }
 
 export const HANGING_COLUMNS: readonly Column<OpenTransaction>[] = [
-  { title: 'TOPIC', value: row => row.topic, cuts: true },
+  { title: 'TOPIC', value: row => row.topic, canTruncate: true },
   { title: 'PARTITION', value: row => row.partition, align: 'right' },
   { title: 'FROM OFFSET', value: row => row.startOffset, align: 'right' },
   { title: 'LAST RECORD', value: row => formatTimestamp(row.lastTimestampMs) },
   { title: 'PRODUCER', value: row => row.producerId, align: 'right' },
-  { title: 'EPOCH', value: row => row.producerEpoch, align: 'right', drops: true }
+  { title: 'EPOCH', value: row => row.producerEpoch, align: 'right', canOmit: true }
 ]

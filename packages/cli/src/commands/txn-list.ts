@@ -1,5 +1,4 @@
 // `streambus txn list`: lists transactional ids, optionally by state.
-
 import {
   describeTransactions,
   isOpen,
@@ -28,25 +27,24 @@ interface Row extends ListedTransaction {
   readonly partitions: number
 }
 
-/** All ids, or those of the wanted states; once, or with --watch until interrupted. */
 export async function txnList(call: Call<TxnListOptions>): Promise<number> {
   const { io, options } = call
   const states = statesOf(options)
-  const look = async (cluster: ClusterClient): Promise<{ rows: Row[]; notices: string[] }> => {
+  const readRows = async (cluster: ClusterClient): Promise<{ rows: Row[]; notices: string[] }> => {
     const { transactions, offline } = await listTransactions(cluster, { states })
     const listed = transactions.filter(each => options.open !== true || isOpen(each))
     return { rows: await withAges(cluster, listed, io.clock.wallMs()), notices: offlineNotice(offline) }
   }
   if (isWatching(call)) {
     const frame = async (cluster: ClusterClient): Promise<string[]> => {
-      const { rows, notices } = await look(cluster)
+      const { rows, notices } = await readRows(cluster)
       if (rows.length === 0) return notices.length > 0 ? notices : [noneText(options)]
       return [...notices, ...printedLines(io.stdout, sink => printTable(sink, COLUMNS, rows))]
     }
     await watchCluster(call, { what: 'transactions', frame })
     return ExitCode.ok
   }
-  const { rows, notices } = await withCluster(call, look)
+  const { rows, notices } = await withCluster(call, readRows)
   for (const notice of notices) io.stderr.line(`streambus: ${notice}`)
   if (options.json) printJson(io.stdout, rows)
   else if (rows.length > 0) printTable(io.stdout, COLUMNS, rows)
@@ -66,12 +64,12 @@ async function withAges(cluster: ClusterClient, listed: readonly ListedTransacti
 }
 
 const COLUMNS: readonly Column<Row>[] = [
-  { title: 'ID', value: row => row.transactionalId, cuts: true },
+  { title: 'ID', value: row => row.transactionalId, canTruncate: true },
   { title: 'STATE', value: row => row.state },
   { title: 'OPEN FOR', value: row => (row.openMs === null ? '-' : formatDuration(row.openMs)), align: 'right' },
   { title: 'PARTITIONS', value: row => row.partitions, align: 'right' },
   { title: 'PRODUCER', value: row => row.producerId, align: 'right' },
-  { title: 'COORDINATOR', value: row => row.coordinator, align: 'right', drops: true }
+  { title: 'COORDINATOR', value: row => row.coordinator, align: 'right', canOmit: true }
 ]
 
 function noneText({ state, open }: TxnListOptions): string {

@@ -1,5 +1,4 @@
 // `streambus user delete`: deletes a user's SCRAM credentials.
-
 import { alterUser, describeUsers, viaAnyBroker, viaController } from '@streambus/admin'
 import { withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'

@@ -1,5 +1,4 @@
 // `streambus user list`: prints the users that have a password, and for which mechanisms.
-
 import { describeUsers, viaAnyBroker } from '@streambus/admin'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'

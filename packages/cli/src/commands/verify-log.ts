@@ -1,5 +1,4 @@
 // `streambus verify-log`: checks log directories, partitions or files without changing them.
-
 import { dirname } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { lockHolder as holderOfFile, nodeDisk } from '@streambus/base/node'
@@ -17,7 +16,7 @@ import type { Call, Io } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 
 export interface VerifyLogOptions {
-  /** `--no-gaps` */
+  /** False with --no-gaps. */
   readonly gaps?: boolean
   readonly quiet?: boolean
   readonly progress?: boolean
@@ -28,7 +27,6 @@ class OutputClosed extends Error {
   override readonly name = 'OutputClosed'
 }
 
-/** Checks logs without changing anything. */
 export async function verifyLog({ io, args, options }: Call<VerifyLogOptions>): Promise<number> {
   const { json = false, quiet = false } = options
   const targets = args.map(findTarget)
@@ -52,7 +50,7 @@ export async function verifyLog({ io, args, options }: Call<VerifyLogOptions>): 
   }
   try {
     for (const target of targets) {
-      const isLive = sayWhoHolds(io, target)
+      const isLive = warnIfInUse(io, target)
       await verifyTarget(target, { report, output, verify: { noGaps: options.gaps === false, isLive } })
     }
     output.summary()
@@ -82,7 +80,7 @@ async function verifyTarget(
   }
 }
 
-function sayWhoHolds(io: Io, { kind, directory }: VerifyTarget): boolean {
+function warnIfInUse(io: Io, { kind, directory }: VerifyTarget): boolean {
   const logDirectory = kind === 'partition' ? dirname(directory) : directory
   const holder = lockHolder(logDirectory)
   if (holder === null) return false

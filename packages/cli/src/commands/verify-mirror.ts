@@ -1,5 +1,4 @@
 // `streambus verify-mirror`: checks that this cluster has the records of another, and translates group offsets.
-
 import { printable } from '@streambus/admin/format'
 import {
   type GroupResult,
@@ -104,7 +103,7 @@ function print({ io, options }: Call<VerifyMirrorOptions>, { partitions, groups,
   printTable(
     io.stdout,
     [
-      { title: 'TOPIC', value: row => row.topic, cuts: true },
+      { title: 'TOPIC', value: row => row.topic, canTruncate: true },
       { title: 'PARTITION', value: row => row.partition, align: 'right' },
       { title: 'RECORDS', value: row => row.records, align: 'right' },
       { title: 'EXTRA', value: row => row.extra, align: 'right' },
@@ -117,8 +116,8 @@ function print({ io, options }: Call<VerifyMirrorOptions>, { partitions, groups,
     printTable(
       io.stdout,
       [
-        { title: 'GROUP', value: row => row.group, cuts: true },
-        { title: 'TOPIC', value: row => row.topic, cuts: true },
+        { title: 'GROUP', value: row => row.group, canTruncate: true },
+        { title: 'TOPIC', value: row => row.topic, canTruncate: true },
         { title: 'PARTITION', value: row => row.partition, align: 'right' },
         { title: 'SOURCE', value: row => row.source, align: 'right' },
         { title: 'TRANSLATED', value: row => row.translated ?? '?', align: 'right' },

@@ -1,5 +1,5 @@
 // Arguments and help of `streambus backup` and `streambus restore`.
-import { type Definition, examples, lazy, whole } from './define.ts'
+import { type Definition, examples, integerOption, lazy } from './define.ts'
 
 const BROKERS_MAX = 1_000
 
@@ -43,9 +43,9 @@ function defineRestore(definition: Definition): void {
     .option(
       '--brokers <number>',
       'restore a cluster onto brokers 1 to this number (default: the original brokers)',
-      whole('--brokers', 1, BROKERS_MAX)
+      integerOption('--brokers', 1, BROKERS_MAX)
     )
-    .option('--node-id <id>', 'restore only this broker of a cluster', whole('--node-id', 0))
+    .option('--node-id <id>', 'restore only this broker of a cluster', integerOption('--node-id', 0))
     .option(
       '--restore-id <text>',
       'with --node-id: an id that all brokers of one restore share; use a new one for each restore'

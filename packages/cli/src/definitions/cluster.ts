@@ -1,9 +1,7 @@
 // Arguments and help of the `streambus cluster`, `quorum` and `feature` commands.
-
 import type { Command } from 'commander'
-import { type Definition, examples, INTERNAL_OPTION, lazy, whole, withWatch } from './define.ts'
+import { type Definition, examples, INTERNAL_OPTION, integerOption, lazy, withWatch } from './define.ts'
 
-/** `cluster status|reassign|elect|leave|describe|health|log-dirs` */
 export function defineCluster(definition: Definition): void {
   const cluster = definition.program
     .command('cluster')
@@ -60,7 +58,7 @@ function defineReassign(definition: Definition, cluster: Command): void {
     .command('reassign [topic...]')
     .description('reassign partitions: change the replication factor or the brokers (default: balance replicas evenly)')
     .option('--all', 'all topics')
-    .option('--replicas <n>', 'the new replication factor', whole('--replicas', 1, 32_767))
+    .option('--replicas <n>', 'the new replication factor', integerOption('--replicas', 1, 32_767))
     .option('--brokers <ids>', 'place replicas only on these brokers, such as 1,2,3')
     .option('--cancel', 'cancel reassignments in progress')
     .option('--throttle <rate>', "replication throttle per broker in bytes per second, such as 20MB; 'none' removes it")
@@ -114,7 +112,6 @@ If the command is interrupted, run it again to resume. A running broker shuts do
     )
 }
 
-/** `quorum describe` */
 export function defineQuorum(definition: Definition): void {
   const quorum = definition.program.command('quorum').description('inspect the metadata quorum')
   quorum.addHelpText('after', examples([['streambus quorum describe', '']]))
@@ -131,20 +128,19 @@ five. Use \`streambus cluster leave\` to remove a broker that will not return.`
     )
 }
 
-const MEANING = `
+const FEATURE_HELP = `
 A feature level applies to the whole cluster (KIP-584). Clients see a change when they reconnect, and keep using the
 previous level until then.`
 
-/** `feature list|set` */
 export function defineFeature(definition: Definition): void {
   const feature = definition.program.command('feature').description("show and change the cluster's feature levels")
-  feature.addHelpText('after', `${examples([['streambus feature list', '']])}\n${MEANING}`)
+  feature.addHelpText('after', `${examples([['streambus feature list', '']])}\n${FEATURE_HELP}`)
 
   feature
     .command('list')
     .description('list all features and their levels')
     .action(lazy(definition, async () => (await import('../commands/feature-list.ts')).featureList))
-    .addHelpText('after', `${examples([['streambus feature list', '']])}\n${MEANING}`)
+    .addHelpText('after', `${examples([['streambus feature list', '']])}\n${FEATURE_HELP}`)
 
   feature
     .command('set <feature=level...>')
@@ -157,6 +153,6 @@ export function defineFeature(definition: Definition): void {
         ['streambus feature set metadata.version=28', 'finalizes a rolling upgrade; cannot be reverted'],
         ['streambus feature set transaction.version=1', 'the transaction protocol before KIP-890'],
         ['streambus feature set transaction.version=2 --dry-run', '']
-      ])}\n${MEANING}`
+      ])}\n${FEATURE_HELP}`
     )
 }

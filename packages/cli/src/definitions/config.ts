@@ -1,22 +1,21 @@
 // Arguments and help of the `streambus config` commands.
 import { type Definition, examples, lazy, SETTINGS_HELP } from './define.ts'
 
-const NOUNS = `KIND is 'topic', 'group' or 'broker'. NAME is a topic, a consumer group or a broker id; 'broker default'
+const HELP = `KIND is 'topic', 'group' or 'broker'. NAME is a topic, a consumer group or a broker id; 'broker default'
 means all brokers. Group settings apply to share groups and to the consumer protocol (KIP-848).`
 
-/** `config describe|set|delete` */
 export function defineConfig(definition: Definition): void {
   const config = definition.program
     .command('config')
     .description('show and change settings of topics, groups and brokers')
-  config.addHelpText('after', `${examples([['streambus config describe topic orders', '']])}\n\n${NOUNS}`)
+  config.addHelpText('after', `${examples([['streambus config describe topic orders', '']])}\n\n${HELP}`)
 
   config
     .command('describe <kind> <name>')
     .description('show settings that differ from their default')
     .option('-a, --all', 'show all settings')
     .action(lazy(definition, async () => (await import('../commands/config-describe.ts')).configDescribe))
-    .addHelpText('after', `${examples([['streambus config describe broker 1 --all', '']])}\n\n${NOUNS}`)
+    .addHelpText('after', `${examples([['streambus config describe broker 1 --all', '']])}\n\n${HELP}`)
 
   config
     .command('set <kind> <name> <setting=value...>')
@@ -25,7 +24,7 @@ export function defineConfig(definition: Definition): void {
     .action(lazy(definition, async () => (await import('../commands/config-set.ts')).configSet))
     .addHelpText(
       'after',
-      `${examples([['streambus config set topic orders retention.ms=12h', '']])}\n\n${NOUNS}${SETTINGS_HELP}`
+      `${examples([['streambus config set topic orders retention.ms=12h', '']])}\n\n${HELP}${SETTINGS_HELP}`
     )
 
   config
@@ -33,5 +32,5 @@ export function defineConfig(definition: Definition): void {
     .description('reset settings to their defaults')
     .option('--dry-run', 'validate without changing anything')
     .action(lazy(definition, async () => (await import('../commands/config-delete.ts')).configDelete))
-    .addHelpText('after', `${examples([['streambus config delete topic orders retention.ms', '']])}\n\n${NOUNS}`)
+    .addHelpText('after', `${examples([['streambus config delete topic orders retention.ms', '']])}\n\n${HELP}`)
 }

@@ -1,8 +1,8 @@
 // Arguments and help of `streambus consume`.
 import { Option } from 'commander'
-import { collect, type Definition, examples, lazy, whole } from './define.ts'
+import { collect, type Definition, examples, integerOption, lazy } from './define.ts'
 
-/** `consume`. It exits at the log end by default, so that a pipeline finishes. */
+/** `consume` exits at the log end by default, so that a pipeline finishes. */
 export function defineConsume(definition: Definition): void {
   definition.program
     .command('consume <topic>')
@@ -14,7 +14,7 @@ export function defineConsume(definition: Definition): void {
     )
     .option('-p, --partition <n>', 'read only this partition (repeatable)', collect)
     .option('-g, --group <name>', 'join this consumer group: resume from its committed offsets, and commit')
-    .option('-n, --count <n>', 'stop after this many records', whole('-n', 1))
+    .option('-n, --count <n>', 'stop after this many records', integerOption('-n', 1))
     .option('-F, --follow', 'wait for new records until interrupted')
     .option('-e, --exit-at-end', 'exit at the end offsets found when the command started (the default)')
     .addOption(

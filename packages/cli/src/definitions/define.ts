@@ -80,7 +80,7 @@ export function collect(value: string, previous: readonly string[] = []): readon
 }
 
 /** Parser for integer options in the range `min` … `max`. */
-export function whole(option: string, min: number, max: number = Number.MAX_SAFE_INTEGER) {
+export function integerOption(option: string, min: number, max: number = Number.MAX_SAFE_INTEGER) {
   return (text: string): number => {
     const value = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN
     if (Number.isSafeInteger(value) && value >= min && value <= max) return value
@@ -91,7 +91,7 @@ export function whole(option: string, min: number, max: number = Number.MAX_SAFE
 
 /** Parser for durations from 1 ms to 24 days, the longest timer that Node supports. */
 export function milliseconds(option: string) {
-  return whole(option, 1, 2 ** 31 - 1)
+  return integerOption(option, 1, 2 ** 31 - 1)
 }
 
 /** Adds --watch and --interval. */
@@ -101,6 +101,6 @@ export function withWatch(command: Command): Command {
     .option(
       '--interval <ms>',
       'with --watch: refresh interval (default: 2000)',
-      whole('--interval', INTERVAL_MS_MIN, INTERVAL_MS_MAX)
+      integerOption('--interval', INTERVAL_MS_MIN, INTERVAL_MS_MAX)
     )
 }

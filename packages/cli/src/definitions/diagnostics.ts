@@ -16,7 +16,6 @@ Checks:
   groups                   groups that have stopped, or will lose unread records to retention within an hour
   clients                  client versions with known problems, and unsupported or malformed requests`
 
-/** `doctor` */
 export function defineDoctor(definition: Definition): void {
   definition.program
     .command('doctor')
@@ -44,7 +43,6 @@ export function defineDoctor(definition: Definition): void {
 
 const TOP_INTERVAL_MS = 2000
 
-/** `top` */
 export function defineTop(definition: Definition): void {
   definition.program
     .command('top')

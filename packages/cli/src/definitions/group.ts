@@ -2,7 +2,6 @@
 import type { Command } from 'commander'
 import { collect, type Definition, examples, lazy, withWatch } from './define.ts'
 
-/** `group list|describe|lag|reset-offsets|delete` */
 export function defineGroup(definition: Definition): void {
   const group = definition.program.command('group').description('consumer groups: members, offsets and lag')
   group.addHelpText('after', examples([['streambus group lag', 'the lag of every group']]))

@@ -1,6 +1,6 @@
 // Arguments and help of `streambus produce`.
 import { Option } from 'commander'
-import { collect, type Definition, examples, lazy, whole } from './define.ts'
+import { collect, type Definition, examples, integerOption, lazy } from './define.ts'
 
 const NOTES = `
 
@@ -14,7 +14,7 @@ A missing topic is created if auto.create.topics.enable is true.
 Retriable errors, such as a full disk, are retried for two minutes, or for --timeout if it is given. Ctrl-C flushes the
 records read so far and reports any that were not acknowledged.`
 
-/** `produce`. Batches are large by default, because the input is usually a file. */
+/** `produce` uses large batches by default, because the input is usually a file. */
 export function defineProduce(definition: Definition): void {
   definition.program
     .command('produce <topic>')
@@ -38,7 +38,7 @@ export function defineProduce(definition: Definition): void {
     .option('--null <text>', 'send a key or value that equals this text as null; a null value is a tombstone')
     .option('--binary', 'send lines unchanged, including byte-order marks and carriage returns')
     .option('-H, --header <name=value>', 'a header for every record (repeatable)', collect)
-    .option('-p, --partition <n>', 'send all records to this partition', whole('-p', 0))
+    .option('-p, --partition <n>', 'send all records to this partition', integerOption('-p', 0))
     .option('--keep-partitions', 'with --format json: send each record to the partition named in its line')
     .addOption(
       new Option('-a, --acks <acks>', 'required acknowledgements: 0 none, 1 the leader, all the ISR')
@@ -53,13 +53,13 @@ export function defineProduce(definition: Definition): void {
     .option(
       '--linger <ms>',
       'how long to wait for more records before a batch is sent',
-      whole('--linger', 0, 60_000),
+      integerOption('--linger', 0, 60_000),
       5
     )
     .option(
       '--batch-bytes <n>',
       'maximum batch size before compression',
-      whole('--batch-bytes', 1024, 64 << 20),
+      integerOption('--batch-bytes', 1024, 64 << 20),
       900_000
     )
     .option('--progress', 'show progress on stderr even if it is not a terminal')

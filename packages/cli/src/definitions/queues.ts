@@ -1,7 +1,6 @@
 // Arguments and help of the `streambus queues` commands and `streambus redrive`.
-
 import type { Command } from 'commander'
-import { type Definition, examples, lazy, whole, withWatch } from './define.ts'
+import { type Definition, examples, integerOption, lazy, withWatch } from './define.ts'
 import { withResetOptions } from './group.ts'
 
 const LEGEND = `BACKLOG is all unfinished jobs. OLDEST is the age of the oldest one, counted from the end of
@@ -9,7 +8,6 @@ its delay. RETRIES and DEAD (dead letters) count from when the partition's leade
 for example because a partition is offline; in JSON it is null. Without an admin port, as with Apache Kafka, only the
 workers, start offsets and backlog are known, and the backlog may include transaction markers.`
 
-/** `queues list|describe|reset-offsets|delete` */
 export function defineQueues(definition: Definition): void {
   const queues = definition.program.command('queues').description('job queues (share groups): backlog and workers')
   queues.addHelpText(
@@ -73,7 +71,7 @@ export function defineRedrive(definition: Definition): void {
     .description("send a share group's dead letters back to their source topics")
     .option('-g, --group <group>', 'only the letters of this share group')
     .option('-t, --topic <topic>', 'only the letters from this source topic')
-    .option('-p, --partition <n>', 'only this partition of the dead-letter topic', whole('--partition', 0))
+    .option('-p, --partition <n>', 'only this partition of the dead-letter topic', integerOption('--partition', 0))
     .option('--offset <n[-m]>', 'with --partition: only the letter at this offset, or those from n to m')
     .option('--since <time>', 'only letters written at or after this time: 2026-11-01T12:00Z, 2h')
     .option('--until <time>', 'only letters written before this time')

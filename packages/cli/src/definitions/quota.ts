@@ -2,12 +2,11 @@
 import { type Command, Option } from 'commander'
 import { type Definition, examples, lazy } from './define.ts'
 
-const SHARED = `
+const QUOTA_HELP = `
 
 The most specific quota applies: user and client id, then user, then client id; a named quota overrides --each-user and
 --each-client. Clients over their quota are throttled and lose no data. A burst may use up to ten seconds of quota.`
 
-/** `streambus quota list|set|remove` */
 export function defineQuota(definition: Definition): void {
   const quota = definition.program.command('quota').description('list, set and remove client quotas')
   quota.addHelpText('after', examples([['streambus quota set --user alice --produce 10MB', 'bytes per second']]))
@@ -29,7 +28,7 @@ export function defineQuota(definition: Definition): void {
         ['streambus quota set --user alice --produce 10MB --fetch 50MB', ''],
         ['streambus quota set --each-user --produce 1MB', 'the default for users without their own quota'],
         ['streambus quota set --client-id batch --requests 20', '']
-      ])}${SHARED}`
+      ])}${QUOTA_HELP}`
     )
   withEntity(quota.command('remove'))
     .description('remove all quotas of a user, a client id, or a user and client id pair')

@@ -1,10 +1,9 @@
 // Arguments and help of the `streambus schema` commands.
 import { type Command, Option } from 'commander'
-import { collect, type Definition, examples, lazy, whole } from './define.ts'
+import { collect, type Definition, examples, integerOption, lazy } from './define.ts'
 
 const SUBJECTS = "A topic's subjects are TOPIC-value for its values and TOPIC-key for its keys."
 
-/** `schema list|show|register|compatibility|delete|types` */
 export function defineSchema(definition: Definition): void {
   const schema = definition.program.command('schema').description('manage schemas in the schema registry')
   schema.addHelpText('after', `${examples([['streambus schema types orders > orders.ts', '']])}\n\n${SUBJECTS}`)
@@ -18,7 +17,7 @@ export function defineSchema(definition: Definition): void {
   schema
     .command('show <subject>')
     .description('print a schema')
-    .option('--number <n>', 'the version to print (default: the latest)', whole('--number', 1))
+    .option('--number <n>', 'the version to print (default: the latest)', integerOption('--number', 1))
     .action(lazy(definition, async () => (await import('../commands/schema-show.ts')).schemaShow))
     .addHelpText('after', `${examples([['streambus schema show orders-value > order.avsc', '']])}\n\n${SUBJECTS}`)
 
@@ -70,7 +69,7 @@ function defineChanges(definition: Definition, schema: Command): void {
   schema
     .command('delete <subject>')
     .description('soft-delete a subject or one version; consumers can still fetch the schemas by id')
-    .option('--number <n>', 'only this version', whole('--number', 1))
+    .option('--number <n>', 'only this version', integerOption('--number', 1))
     .action(lazy(definition, async () => (await import('../commands/schema-delete.ts')).schemaDelete))
     .addHelpText('after', examples([['streambus schema delete orders-value --number 2', '']]))
 }

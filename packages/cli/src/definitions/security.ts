@@ -1,13 +1,11 @@
 // Arguments and help of the `streambus acl`, `user` and `secure` commands.
-
 import type { Command } from 'commander'
 import { collect, type Definition, examples, lazy } from './define.ts'
 
-const WORDS = `
+const ACL_HELP = `
 A principal is a username (alice means User:alice), or '*' for all users. Operations: all, read, write, create, delete,
 alter, describe, describe-configs, alter-configs, idempotent-write, cluster-action.`
 
-/** `streambus acl list|add|remove|test` */
 export function defineAcl(definition: Definition): void {
   const acl = definition.program.command('acl').description('list, add, remove and test ACLs')
   acl.addHelpText(
@@ -56,7 +54,7 @@ function defineAdd(definition: Definition, acl: Command): void {
         ['streambus acl add bob read --topic orders --group billing', 'to consume'],
         ['streambus acl add ops all --topic "*" --group "*" --cluster', ''],
         ['streambus acl add team read --topic team- --prefix', 'all topics with the prefix team-']
-      ])}${WORDS}`
+      ])}${ACL_HELP}`
     )
 }
 
@@ -83,7 +81,7 @@ function defineTest(definition: Definition, acl: Command): void {
     .description('test whether a principal is authorized and print the deciding ACL; exit code 1 if denied')
     .option('--host <address>', 'the client IP address to test with')
     .action(lazy(definition, async () => (await import('../commands/acl-test.ts')).aclTest))
-    .addHelpText('after', `${examples([['streambus acl test alice write --topic orders', '']])}${WORDS}`)
+    .addHelpText('after', `${examples([['streambus acl test alice write --topic orders', '']])}${ACL_HELP}`)
 }
 
 const PASSWORD_HELP = `
@@ -91,7 +89,6 @@ const PASSWORD_HELP = `
 On a terminal the command prompts for the password; otherwise it reads the first line of stdin. The password is never
 an argument, because other local users can see arguments.`
 
-/** `streambus user list|add|set-password|delete` */
 export function defineUser(definition: Definition): void {
   const user = definition.program.command('user').description('manage SCRAM users and passwords')
   user
@@ -123,7 +120,6 @@ function withPassword(command: Command): Command {
   return command.option('--generate', 'generate a 32-character password and print it')
 }
 
-/** `streambus secure init` */
 export function defineSecure(definition: Definition): void {
   const secure = definition.program
     .command('secure')

@@ -1,11 +1,11 @@
 // Arguments and help of `streambus start`.
 import { Option } from 'commander'
-import { collect, type Definition, examples, lazy, whole } from './define.ts'
+import { collect, type Definition, examples, integerOption, lazy } from './define.ts'
 
 const BROKERS_MAX = 9
 const FILE_HELP = 'STREAMBUS_CONFIG is an alternative to --config, and STREAMBUS_APPLY to --apply.'
 
-/** `start`. --set accepts every setting; the most common ones also have their own flags. */
+/** --set accepts every setting; the most common ones also have their own flags. */
 export function defineStart(definition: Definition): void {
   definition.program
     .command('start')
@@ -22,7 +22,7 @@ export function defineStart(definition: Definition): void {
     .option(
       '--brokers <number>',
       'run a local cluster of this many brokers; ports increase by 100 per broker',
-      whole('--brokers', 1, BROKERS_MAX)
+      integerOption('--brokers', 1, BROKERS_MAX)
     )
     .option('--apply <file>', 'create and update the resources of this file, as `streambus apply` does; never prunes')
     .addOption(new Option('--with-parent').hideHelp())

@@ -1,10 +1,9 @@
 // Arguments and help of the `streambus topic` commands.
 import type { Command } from 'commander'
-import { collect, type Definition, examples, INTERNAL_OPTION, lazy, SETTINGS_HELP, whole } from './define.ts'
+import { collect, type Definition, examples, INTERNAL_OPTION, integerOption, lazy, SETTINGS_HELP } from './define.ts'
 
 const PARTITIONS_MAX = 100_000
 
-/** `topic list|create|describe|delete|alter` */
 export function defineTopic(definition: Definition): void {
   const topic = definition.program.command('topic').description('list, create, describe, delete and alter topics')
   topic.addHelpText('after', examples([['streambus topic create orders --partitions 3', '']]))
@@ -36,12 +35,12 @@ function defineCreate(definition: Definition, topic: Command): void {
     .option(
       '-p, --partitions <n>',
       "number of partitions (default: the broker's num.partitions)",
-      whole('-p', 1, PARTITIONS_MAX)
+      integerOption('-p', 1, PARTITIONS_MAX)
     )
     .option(
       '-r, --replication-factor <n>',
       "replication factor (default: the broker's default.replication.factor)",
-      whole('-r', 1, 100)
+      integerOption('-r', 1, 100)
     )
     .option('-c, --config <name=value>', 'a topic setting (repeatable)', collect)
     .option('--if-not-exists', 'do not fail if a topic already exists')
@@ -69,7 +68,7 @@ function defineAlter(definition: Definition, topic: Command): void {
   topic
     .command('alter <name>')
     .description('add partitions or change settings')
-    .option('-p, --partitions <n>', 'new partition count; it can only increase', whole('-p', 1, PARTITIONS_MAX))
+    .option('-p, --partitions <n>', 'new partition count; it can only increase', integerOption('-p', 1, PARTITIONS_MAX))
     .option('-c, --config <name=value>', 'a setting to change (repeatable)', collect)
     .option('--delete-config <name>', 'a setting to reset to its default (repeatable)', collect)
     .option('--dry-run', 'validate without changing anything')

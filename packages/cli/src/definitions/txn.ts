@@ -2,7 +2,6 @@
 import type { Command } from 'commander'
 import { collect, type Definition, examples, lazy, withWatch } from './define.ts'
 
-/** `txn list|describe|find-hanging|abort` */
 export function defineTxn(definition: Definition): void {
   const txn = definition.program.command('txn').description('list, describe and abort transactions')
   txn.addHelpText('after', examples([['streambus txn find-hanging', 'finds what blocks read_committed consumers']]))

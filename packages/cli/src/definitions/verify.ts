@@ -1,7 +1,6 @@
 // Arguments and help of the commands that check stored data: `dump-log` and the `verify-*` commands.
 import { type Definition, examples, lazy } from './define.ts'
 
-/** `verify-log`: the offline, read-only check. */
 export function defineVerifyLog(definition: Definition): void {
   definition.program
     .command('verify-log <path...>')
@@ -55,7 +54,6 @@ the files.`
     )
 }
 
-/** `verify-audit`: the offline check of the audit log. */
 export function defineVerifyAudit(definition: Definition): void {
   definition.program
     .command('verify-audit <file>')
@@ -70,7 +68,6 @@ them elsewhere regularly, because truncation at the end of the log is otherwise 
     )
 }
 
-/** `verify-mirror`: the comparison of two clusters during a migration. */
 export function defineVerifyMirror(definition: Definition): void {
   definition.program
     .command('verify-mirror [topic...]')

@@ -1,5 +1,4 @@
 // Prints checkpoint files, producer snapshots and the clean-shutdown marker, for `dump-log`.
-
 import { readFileSync } from 'node:fs'
 import { markerProblem, readCheckpointText, snapshotProblem } from '@streambus/storage-log/verify'
 import type { DumpFile } from './find-files.ts'
@@ -7,7 +6,7 @@ import type { Fact, Report } from './report.ts'
 
 interface CheckpointShape {
   readonly item: string
-  /** A row begins with this, before its numbers. */
+  /** The label of the text column that precedes the numbers of a row; null if there is none. */
   readonly name: string | null
   readonly numbers: readonly string[]
 }
@@ -19,7 +18,7 @@ const SHAPES: Partial<Record<DumpFile['kind'], CheckpointShape>> = {
   manifest: { item: 'segment', name: 'what', numbers: ['value'] }
 }
 
-/** Text files in Kafka's checkpoint format: version, number of rows, rows; in ours a checksum line follows. */
+/** Prints a file in Kafka's checkpoint format: version, row count, rows. StreamBus appends a checksum line. */
 export function dumpCheckpoint({ path, kind }: DumpFile, report: Report): void {
   const shape = SHAPES[kind]
   if (shape === undefined) return

@@ -1,5 +1,4 @@
 // Prints offset, time and transaction indexes (.index, .timeindex, .txnindex), for `dump-log`.
-
 import { readFileSync } from 'node:fs'
 import { formatTimestamp } from '@streambus/admin/format'
 import { nodeDisk } from '@streambus/base/node'
@@ -10,7 +9,7 @@ import type { Report } from './report.ts'
 const OFFSET_ENTRY_BYTES = 8
 const TIME_ENTRY_BYTES = 12
 
-/** Offset index: int32 offset (relative to the file's name) and int32 position; both rise. */
+/** An offset index entry is an int32 relative offset and an int32 position. Both must increase. */
 export function dumpOffsetIndex(file: DumpFile, report: Report): void {
   const last = { offset: -1, position: -1 }
   dumpEntries(file, report, OFFSET_ENTRY_BYTES, (bytes, at) => {
@@ -24,7 +23,7 @@ export function dumpOffsetIndex(file: DumpFile, report: Report): void {
   })
 }
 
-/** Time index: int64 milliseconds and int32 offset (relative to the file's name); both rise. */
+/** A time index entry is an int64 timestamp and an int32 relative offset. Neither may decrease. */
 export function dumpTimeIndex(file: DumpFile, report: Report): void {
   const last = { timestamp: -1, offset: -1 }
   dumpEntries(file, report, TIME_ENTRY_BYTES, (bytes, at) => {
@@ -38,7 +37,7 @@ export function dumpTimeIndex(file: DumpFile, report: Report): void {
   })
 }
 
-/** Kafka keeps the indexes of an active segment at full size; what follows the last entry is zero. */
+/** Kafka preallocates the indexes of an active segment, so trailing zeros are not entries. */
 function dumpEntries(
   { path }: DumpFile,
   report: Report,

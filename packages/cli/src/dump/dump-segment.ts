@@ -1,5 +1,4 @@
 // Prints and checks a segment file (.log) batch by batch, for `dump-log`.
-
 import { formatTimestamp } from '@streambus/admin/format'
 import type { DiskFile } from '@streambus/base'
 import { nodeDisk } from '@streambus/base/node'
@@ -102,7 +101,7 @@ export class SegmentDump {
     return until
   }
 
-  /** Puts the batch at `at` into the buffer; its size, or 0 when there is none. */
+  /** Reads the batch at position `at` into the buffer. Returns its size, or 0 if no valid batch starts there. */
   #readBatch(file: DiskFile, at: number, fileBytes: number): number {
     const leftBytes = fileBytes - at
     const prefixBytes = Math.min(HEADER_BYTES, leftBytes)
@@ -112,22 +111,22 @@ export class SegmentDump {
       return 0
     }
     if (leftBytes < HEADER_BYTES)
-      return this.#refuse(at, `${leftBytes} bytes are too few for a batch header; possibly a torn write`)
+      return this.#reportInvalid(at, `${leftBytes} bytes are too few for a batch header; possibly a torn write`)
     const magic = readMagic(this.#buffer, 0)
     if (magic !== MAGIC)
-      return this.#refuse(at, `magic at byte +${MAGIC_AT} is ${magic}; only record format ${MAGIC} is supported`)
+      return this.#reportInvalid(at, `magic at byte +${MAGIC_AT} is ${magic}; only record format ${MAGIC} is supported`)
     const sizeBytes = PREFIX_BYTES + this.#buffer.readInt32BE(LENGTH_AT)
     if (sizeBytes < HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX)
-      return this.#refuse(at, `invalid batch size ${sizeBytes}`)
+      return this.#reportInvalid(at, `invalid batch size ${sizeBytes}`)
     if (sizeBytes > leftBytes) {
-      return this.#refuse(at, `batch of ${sizeBytes} bytes, but only ${leftBytes} remain; possibly a torn write`)
+      return this.#reportInvalid(at, `batch of ${sizeBytes} bytes, but only ${leftBytes} remain; possibly a torn write`)
     }
     if (sizeBytes > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(sizeBytes)
     file.read(this.#buffer.subarray(0, sizeBytes), at)
     return sizeBytes
   }
 
-  #refuse(at: number, message: string): 0 {
+  #reportInvalid(at: number, message: string): 0 {
     this.#report.problem(at, message)
     return 0
   }
@@ -145,16 +144,16 @@ export class SegmentDump {
 
   #dumpBatch(position: number, sizeBytes: number): void {
     const batch = this.#buffer.subarray(0, sizeBytes)
-    const isCrcRight = computeCrc(batch, 0, sizeBytes) === readCrc(batch, 0)
-    this.#report.item('batch', batchFacts(batch, position, isCrcRight))
+    const isCrcValid = computeCrc(batch, 0, sizeBytes) === readCrc(batch, 0)
+    this.#report.item('batch', batchFacts(batch, position, isCrcValid))
     this.#batches++
     this.#records += readRecordCount(batch, 0)
-    this.#check(batch, position, isCrcRight)
-    if ((this.#options.records || isControl(batch, 0)) && isCrcRight) this.#dumpRecords(batch, position)
+    this.#check(batch, position, isCrcValid)
+    if ((this.#options.records || isControl(batch, 0)) && isCrcValid) this.#dumpRecords(batch, position)
   }
 
-  #check(batch: Buffer, position: number, isCrcRight: boolean): void {
-    if (!isCrcRight) {
+  #check(batch: Buffer, position: number, isCrcValid: boolean): void {
+    if (!isCrcValid) {
       this.#report.problem(
         position,
         `stored CRC is ${readCrc(batch, 0)}, computed CRC is ${computeCrc(batch, 0, batch.length)}`
@@ -203,7 +202,7 @@ export class SegmentDump {
 function batchFacts(
   batch: Buffer,
   position: number,
-  isCrcRight: boolean
+  isCrcValid: boolean
 ): Record<string, string | number | boolean | null> {
   const producerId = readProducerId(batch, 0)
   const producer =
@@ -227,7 +226,7 @@ function batchFacts(
     ...((readAttributes(batch, 0) & DELETE_HORIZON_BIT) === 0
       ? {}
       : { deleteHorizon: formatTimestamp(readBaseTimestamp(batch, 0)) }),
-    isValid: isCrcRight
+    isValid: isCrcValid
   }
 }
 

@@ -1,5 +1,4 @@
 // Resolves the paths given to `dump-log` and `verify-log` to log files, partitions and log directories.
-
 import { readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { parsePartitionDirectoryName } from '@streambus/storage-log'
@@ -9,22 +8,22 @@ import { UsageError } from '../usage-error.ts'
 export interface DumpFile {
   readonly path: string
   readonly kind: StoredFileKind
-  /** From the name: the offset that entries of indexes are relative to. */
+  /** The segment's base offset, from the file name. */
   readonly baseOffset: number
   /** For a tail that recovery truncated: its position in the segment. Null for any other file. */
   readonly tornPosition: number | null
 }
 
-/** Files as they are, directories as the log files in them (and in partition directories below). Throws UsageError. */
+/** Expands each directory to its log files and those of its partition directories. Throws UsageError. */
 export function findFiles(paths: readonly string[]): DumpFile[] {
   return paths.flatMap(path => {
-    const files = statOrRefuse(path).isDirectory() ? inDirectory(path, true) : [describe(path)]
+    const files = statOrThrow(path).isDirectory() ? inDirectory(path, true) : [describe(path)]
     if (files.length === 0) throw new UsageError(`${path} contains no log files`)
     return files
   })
 }
 
-function statOrRefuse(path: string): ReturnType<typeof statSync> & object {
+function statOrThrow(path: string): ReturnType<typeof statSync> & object {
   try {
     return statSync(path)
   } catch (error) {
@@ -57,22 +56,22 @@ function dumpFile(path: string, { kind, baseOffset, suffixes, tornPosition }: St
 }
 
 export interface VerifyTarget {
-  /** A partition, or a log directory with many. */
+  /** A partition directory, or a log directory that contains partition directories. */
   readonly kind: 'partition' | 'log-directory'
   readonly directory: string
-  /** Not null: only this file of it was asked for. */
+  /** The only file to report on; null for the whole directory. */
   readonly onlyPath: string | null
 }
 
-/** What a path on the command line stands for. Throws UsageError when it cannot be read or holds nothing of a log. */
+/** Classifies a path from the command line. Throws UsageError if it is unreadable or has no log files. */
 export function findTarget(path: string): VerifyTarget {
   const trimmed = path.length > 1 ? path.replace(/\/+$/, '') : path
-  // The name of a partition is in the name of its directory.
-  const whole = /^\.{1,2}$/.test(basename(trimmed)) || basename(trimmed) === trimmed ? resolve(trimmed) : trimmed
-  if (statOrRefuse(whole).isDirectory()) return { ...kindOf(whole), directory: whole, onlyPath: null }
-  if (classifyFileName(basename(whole)) === null) throw new UsageError(`${path} is not a log file or checkpoint`)
-  const directory = dirname(whole)
-  return { ...kindOf(directory), directory, onlyPath: whole }
+  // Resolve a bare or dotted path, because the partition's name is taken from its directory name.
+  const resolved = /^\.{1,2}$/.test(basename(trimmed)) || basename(trimmed) === trimmed ? resolve(trimmed) : trimmed
+  if (statOrThrow(resolved).isDirectory()) return { ...kindOf(resolved), directory: resolved, onlyPath: null }
+  if (classifyFileName(basename(resolved)) === null) throw new UsageError(`${path} is not a log file or checkpoint`)
+  const directory = dirname(resolved)
+  return { ...kindOf(directory), directory, onlyPath: resolved }
 }
 
 function kindOf(directory: string): { readonly kind: VerifyTarget['kind'] } {

@@ -1,5 +1,4 @@
 // Prints what `dump-log` finds: a line for each batch, record or entry, and a verdict for each file.
-
 import { formatBytes, formatCount, printable } from '@streambus/admin/format'
 import type { Sink } from '../sink.ts'
 
@@ -12,7 +11,7 @@ export interface Verdict {
   readonly counts: Readonly<Record<string, number>>
 }
 
-/** Prints what a dump finds: a line of facts per item, a verdict per file. With `json`, an object a line. */
+/** Prints one line per batch, record or entry, and one verdict per file, as text or as JSON lines. */
 export class Report {
   readonly #sink: Sink
   readonly #json: boolean
@@ -78,7 +77,7 @@ export class Report {
   }
 }
 
-/** Anything but a plain word is quoted, so that a value can neither look like another fact nor steer a terminal. */
+/** Quotes anything but a plain word, so that a value cannot look like another field or control the terminal. */
 function show(value: Fact): string {
   if (typeof value === 'string') return /^[\w.:+-]+$/.test(value) ? value : printable(JSON.stringify(value))
   return typeof value === 'object' && value !== null ? printable(JSON.stringify(value)) : String(value)

@@ -1,5 +1,4 @@
 // Prints the findings, verdicts and summary of `verify-log`, as text or JSON.
-
 import { formatBytes, formatCount, printable } from '@streambus/admin/format'
 import type { CheckedFile, Finding, PartitionFacts } from '@streambus/storage-log/verify'
 import type { Sink } from '../sink.ts'
@@ -18,11 +17,11 @@ export interface VerifyOutputOptions {
   readonly json: boolean
   /** Print only problems and the summary. */
   readonly quiet: boolean
-  /** Null: everything. Else only findings and verdicts of this file. */
+  /** Restricts the output to this file; null prints all files. */
   onlyPath: string | null
 }
 
-/** Collects what the checks report, and prints a line a finding, a verdict a file and a partition, and a summary. */
+/** Prints one line per finding, one verdict per file and partition, and a summary. */
 export class VerifyOutput {
   readonly #sink: Sink
   readonly #options: VerifyOutputOptions
@@ -142,7 +141,7 @@ export class VerifyOutput {
     for (const { severity, path, position, message, nextOffset } of shown) {
       const where = position < 0 ? '' : ` at byte ${position}`
       const word = severity === 'damage' ? 'DAMAGED' : severity
-      this.#line(`  ${word}: ${printable(path)}${where}: ${printable(message)}${behind(nextOffset)}`)
+      this.#line(`  ${word}: ${printable(path)}${where}: ${printable(message)}${nextReadableText(nextOffset)}`)
     }
     if (found.omitted > 0) this.#line(`  … and ${formatCount(found.omitted)} more findings for this file`)
     if (file.bytes < 0 || (this.#options.quiet && found.isSound)) return
@@ -156,7 +155,7 @@ export class VerifyOutput {
   }
 }
 
-function behind(nextOffset: number | null | undefined): string {
+function nextReadableText(nextOffset: number | null | undefined): string {
   if (nextOffset === undefined) return ''
   return nextOffset === null ? '; no readable record follows' : `; readable again from offset ${nextOffset}`
 }

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import type { Clock, Timer } from '@streambus/base'
 
 const MAIN = fileURLToPath(new URL('../../bin/streambus.js', import.meta.url))
-/** Long enough to observe a failover. */
+/** The restart delay, which is long enough to observe a failover. */
 const RESTART_MS = 2_000
 
 export interface BrokerProcessOptions {
@@ -14,7 +14,7 @@ export interface BrokerProcessOptions {
   /** Arguments of `streambus start`. */
   readonly args: readonly string[]
   /** Receives the broker's log lines and notices about the process. */
-  readonly say: (line: string) => void
+  readonly log: (line: string) => void
 }
 
 export class BrokerProcess {
@@ -29,7 +29,7 @@ export class BrokerProcess {
 
   /** Resolves with its ready line, or with its exit code when it cannot start. */
   async start(): Promise<string | number> {
-    const { args, say, clock } = this.#options
+    const { args, log, clock } = this.#options
     // A separate process group: Ctrl-C signals the terminal's whole group, but the brokers must stop one at a time.
     const child = spawn(process.execPath, [...process.execArgv, MAIN, 'start', ...args, '--with-parent'], {
       detached: true,
@@ -37,19 +37,19 @@ export class BrokerProcess {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc']
     })
     this.#child = child
-    const ended = once(child, 'exit') as Promise<[number | null, string | null]>
-    createInterface({ input: child.stderr as NodeJS.ReadableStream }).on('line', say)
+    const exited = once(child, 'exit') as Promise<[number | null, string | null]>
+    createInterface({ input: child.stderr as NodeJS.ReadableStream }).on('line', log)
     const lines = createInterface({ input: child.stdout as NodeJS.ReadableStream })
     const ready = once(lines, 'line') as Promise<[string]>
-    const [first] = await Promise.race([ready, ended])
+    const [first] = await Promise.race([ready, exited])
     if (typeof first !== 'string') {
       this.#child = null
       return first ?? 1
     }
-    void ended.then(([code, signal]) => {
+    void exited.then(([code, signal]) => {
       this.#child = null
       if (this.#isStopping) return
-      say(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_MS / 1000} s`)
+      log(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_MS / 1000} s`)
       this.#restart = clock.after(RESTART_MS, () => void this.start())
     })
     return first
@@ -61,9 +61,9 @@ export class BrokerProcess {
     this.#restart?.cancel()
     const child = this.#child
     if (child === null) return
-    const ended = once(child, 'exit')
+    const exited = once(child, 'exit')
     // Not SIGTERM, which on Windows terminates the process without a graceful shutdown.
     if (child.connected) child.disconnect()
-    await ended
+    await exited
   }
 }

@@ -23,24 +23,26 @@ export function planBrokers(count: number, config: Config): readonly BrokerPlan[
   const highest = Math.max(port + 1, adminListener?.port ?? 0) + (count - 1) * PORT_STEP
   if (port === 0 || highest > 65_535)
     throw new UsageError(`--brokers ${count} requires a fixed listener port low enough for all brokers, not ${port}`)
-  const asksWho = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
+  const isSecured = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
   // The inter-broker listener is unauthenticated, so it binds to loopback when client listeners are secured.
-  const peerHost = asksWho ? '127.0.0.1' : host
-  const peersOf = Array.from({ length: count }, (_, i) => port + 1 + i * PORT_STEP)
-  const seeds = peersOf.map(peer => addressOf(peerHost || '127.0.0.1', peer)).join(',')
-  return peersOf.map((peer, i) => {
-    const [told] = advertised
-    const isTold = sources.has('advertised.listeners') && told !== undefined
+  const peerHost = isSecured ? '127.0.0.1' : host
+  const peerPorts = Array.from({ length: count }, (_, i) => port + 1 + i * PORT_STEP)
+  const seeds = peerPorts.map(peer => addressOf(peerHost || '127.0.0.1', peer)).join(',')
+  return peerPorts.map((peer, i) => {
+    const [firstAdvertised] = advertised
+    const isAdvertised = sources.has('advertised.listeners') && firstAdvertised !== undefined
     return {
       nodeId: i + 1,
       settings: {
         'node.id': String(i + 1),
         listeners: `${name}://${addressOf(host, port + i * PORT_STEP)}`,
-        ...(isTold && { 'advertised.listeners': `${name}://${addressOf(told.host, told.port + i * PORT_STEP)}` }),
+        ...(isAdvertised && {
+          'advertised.listeners': `${name}://${addressOf(firstAdvertised.host, firstAdvertised.port + i * PORT_STEP)}`
+        }),
         'cluster.listener': addressOf(peerHost, peer),
         'cluster.join': count === 1 ? '' : seeds,
         'admin.listener': adminOf(adminListener, i),
-        // The admin ports serve it, too.
+        // Only the first broker opens the registry listener. Every admin port also serves the registry.
         ...(i > 0 && { 'schema.registry.listener': 'none' }),
         // The hash chain of an audit log has one writer.
         ...(values['audit.log.path'] !== '' &&

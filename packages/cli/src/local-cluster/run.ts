@@ -6,11 +6,11 @@ import { BrokerProcess } from './broker-process.ts'
 import type { BrokerPlan } from './plan.ts'
 
 export interface SharedOptions extends RunOptions {
-  /** Every broker applies it, so the last one to join does so before its ready line. */
+  /** Every broker applies this resource file, so the last one to join does so before it reports ready. */
   readonly applyFile?: string | undefined
 }
 
-/** `given`: what all have in common. Returns the exit code. */
+/** `given` has the options that all brokers share. Returns the exit code. */
 export async function runBrokers(plans: readonly BrokerPlan[], given: SharedOptions, io: Io): Promise<number> {
   const stopped = Promise.withResolvers<'stopped'>()
   const undo = io.onInterrupt(() => stopped.resolve('stopped'))
@@ -20,8 +20,8 @@ export async function runBrokers(plans: readonly BrokerPlan[], given: SharedOpti
     const file = given.configFile === undefined ? [] : ['--config', given.configFile]
     const apply = given.applyFile === undefined ? [] : ['--apply', given.applyFile]
     // JSON log lines already carry the broker id.
-    const say = (line: string): void => io.stderr.line(line.startsWith('{') ? line : `broker ${nodeId}: ${line}`)
-    return new BrokerProcess({ clock: io.clock, args: [...file, ...apply, ...args], say })
+    const log = (line: string): void => io.stderr.line(line.startsWith('{') ? line : `broker ${nodeId}: ${line}`)
+    return new BrokerProcess({ clock: io.clock, args: [...file, ...apply, ...args], log })
   })
   const started = brokers.map(broker => broker.start())
   const failed = Promise.race(
@@ -41,7 +41,7 @@ export async function runBrokers(plans: readonly BrokerPlan[], given: SharedOpti
   return typeof result === 'number' ? result : ExitCode.ok
 }
 
-/** As for a single broker, with the addresses and folders of all. */
+/** Combines the brokers' ready lines into one line with all addresses and log directories. */
 export function readyLine(lines: readonly string[]): string {
   const parts = lines.map(line => /^streambus ready: kafka (.*?), data in (.*), (admin .*)$/.exec(line) ?? [])
   const all = (at: 1 | 2): string => parts.map(part => part[at]).join(', ')

@@ -1,5 +1,4 @@
 // Parses the resources and operations of the `acl` commands, and formats ACLs for the terminal.
-
 import {
   type AclRule,
   CLUSTER_NAME,
@@ -46,7 +45,7 @@ export function operationOf(text: string): AnyOperation {
   throw new UsageError(`'${text}' is not an operation; expected one of ${known}`)
 }
 
-/** `User:alice may write topic orders`. */
+/** Describes an ACL, such as `User:alice may write topic orders`. */
 export function ruleText(rule: AclRule): string {
   return printable(textOf(rule))
 }

@@ -1,10 +1,9 @@
 // Reads and writes offsets in the CSV format of Kafka's `kafka-consumer-groups` tool.
-
 import { open } from 'node:fs/promises'
 import { decodeText } from '@streambus/base'
 import type { PartitionOffset } from '@streambus/client'
-import { dropEmptyEnd, saidSeparator, separatorsFor, splitRow } from '../csv.ts'
-import { parseWhole, UsageError } from '../usage-error.ts'
+import { declaredSeparator, dropEmptyEnd, separatorsFor, splitRow } from '../csv.ts'
+import { parseInteger, UsageError } from '../usage-error.ts'
 
 /** Enough for over a million partitions. */
 const FILE_BYTES_MAX = 64 << 20
@@ -18,7 +17,7 @@ export interface OffsetsFile {
   readonly otherCount: number
 }
 
-/** Reads such a file. Throws UsageError that names file and line. */
+/** Throws UsageError with the file name and line number. */
 export async function readOffsetsFile(path: string, groupId: string): Promise<OffsetsFile> {
   return parseOffsets(await readText(path), { path, groupId })
 }
@@ -54,11 +53,11 @@ export function parseOffsets(
   let titles: readonly string[] = []
   for (const [index, line] of text.split(/\r\n|\r|\n/).entries()) {
     if (/^[\s,;"]*$/.test(line)) continue
-    const said: string | null = separator === null ? saidSeparator(line) : null
+    const declared: string | null = separator === null ? declaredSeparator(line) : null
     const where = `--from-file ${path}, line ${index + 1}`
     const isFirst = separator === null || offsets.length + otherCount + titles.length === 0
-    separator ??= said ?? separatorsFor(line, count => count >= COLUMNS_MIN)[0] ?? ','
-    if (said !== null) continue
+    separator ??= declared ?? separatorsFor(line, count => count >= COLUMNS_MIN)[0] ?? ','
+    if (declared !== null) continue
     const found = splitColumns(line, separator)
     if (found === null) throw new UsageError(`${where}: unterminated quote`)
     if (isFirst && found.some(column => column.toLowerCase() === 'offset')) {
@@ -75,8 +74,14 @@ export function parseOffsets(
     }
     const [topic = '', partitionText = '', offsetText = ''] = columns.slice(-3)
     if (topic === '') throw new UsageError(`${where}: the topic is empty; expected ${EXPECTED}`)
-    const partition = parseWhole(withoutPoint(partitionText), `${where}: partition`, { min: 0, max: PARTITION_MAX })
-    const offset = parseWhole(withoutPoint(offsetText), `${where}: offset`, { min: 0, max: Number.MAX_SAFE_INTEGER })
+    const partition = parseInteger(withoutZeroFraction(partitionText), `${where}: partition`, {
+      min: 0,
+      max: PARTITION_MAX
+    })
+    const offset = parseInteger(withoutZeroFraction(offsetText), `${where}: offset`, {
+      min: 0,
+      max: Number.MAX_SAFE_INTEGER
+    })
     const before = lineOf.get(`${topic}-${partition}`)
     if (before !== undefined) {
       throw new UsageError(
@@ -89,12 +94,12 @@ export function parseOffsets(
   return { offsets, otherCount }
 }
 
-/** One line of that CSV. Names of topics need no quotes. */
+/** Formats one CSV line. Topic names never need quotes. */
 export function formatOffset({ topic, partition, offset }: PartitionOffset): string {
   return `${topic},${partition},${offset}`
 }
 
-/** Columns without the space around them. */
+/** Splits a row into trimmed columns. */
 function splitColumns(line: string, separator: string): string[] | null {
   const columns = splitRow(line, separator)
   return columns && dropEmptyEnd(columns, COLUMNS_MIN).map(column => column.trim())
@@ -109,6 +114,6 @@ function inOrder(columns: readonly string[], titles: readonly string[]): readonl
 }
 
 /** Data tools write whole numbers as 5.0 where another row of the column is empty. */
-function withoutPoint(text: string): string {
+function withoutZeroFraction(text: string): string {
   return text.replace(/\.0+$/, '')
 }

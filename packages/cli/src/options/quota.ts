@@ -1,5 +1,4 @@
 // Parses and formats the entity of the `quota` commands.
-
 import { type EntityPart, entityParts } from '@streambus/admin'
 import { printable } from '@streambus/admin/format'
 import { UsageError } from '../usage-error.ts'
@@ -18,7 +17,7 @@ export function entityOf({ user, eachUser, clientId, eachClient }: EntityOptions
   return entity
 }
 
-/** `user alice, each client id` */
+/** Describes a quota entity, such as `user alice, each client id`. */
 export function entityText(entity: readonly EntityPart[]): string {
   return entity
     .map(({ entityType, entityName }) => {

@@ -1,8 +1,7 @@
 // Parses the target options of `group reset-offsets`.
-
 import type { ResetTarget } from '@streambus/admin'
 import { parseDuration, parseTime } from '../time-text.ts'
-import { parseWhole, UsageError } from '../usage-error.ts'
+import { parseInteger, UsageError } from '../usage-error.ts'
 
 export interface TargetOptions {
   readonly toEarliest?: boolean
@@ -35,11 +34,11 @@ export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget 
   if (toOffset !== undefined) {
     given.push([
       '--to-offset',
-      () => ({ kind: 'offset', offset: parseWhole(toOffset, '--to-offset', { min: 0, max }) })
+      () => ({ kind: 'offset', offset: parseInteger(toOffset, '--to-offset', { min: 0, max }) })
     ])
   }
   if (shiftBy !== undefined) {
-    given.push(['--shift-by', () => ({ kind: 'shift', by: parseWhole(shiftBy, '--shift-by', { min, max }) })])
+    given.push(['--shift-by', () => ({ kind: 'shift', by: parseInteger(shiftBy, '--shift-by', { min, max }) })])
   }
   if (toDatetime !== undefined) {
     given.push(['--to-datetime', () => ({ kind: 'time', timestampMs: parseTime(toDatetime, '--to-datetime', nowMs) })])

@@ -1,9 +1,8 @@
 // Parses the resource and the NAME=VALUE settings of a command line, with units such as 3d or 5GB.
-
 import { type ConfigResource, ConfigResourceType } from '@streambus/admin'
 import { isSecret } from '@streambus/broker/config'
 import { settingInBaseUnit } from '@streambus/client'
-import { parsePairs, parseWhole, UsageError } from '../usage-error.ts'
+import { parseInteger, parsePairs, UsageError } from '../usage-error.ts'
 
 export interface SettingPair {
   readonly name: string
@@ -24,7 +23,7 @@ export function settingValue(name: string, text: string): string {
   }
 }
 
-/** `retention.ms=259200000`, as it is sent, except for secrets. */
+/** Formats a setting as it is sent, such as `retention.ms=259200000`. Hides secret values. */
 export function settingText({ name, value }: SettingPair): string {
   return `${name}=${isSecret(name) ? '(hidden)' : value}`
 }
@@ -39,6 +38,6 @@ export function parseResource(kind: string, name: string): ConfigResource {
   if (name === 'default') return { type: ConfigResourceType.broker, name: '' }
   return {
     type: ConfigResourceType.broker,
-    name: String(parseWhole(name, 'broker id', { min: 0, max: BROKER_ID_MAX }))
+    name: String(parseInteger(name, 'broker id', { min: 0, max: BROKER_ID_MAX }))
   }
 }

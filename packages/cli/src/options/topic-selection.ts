@@ -1,9 +1,8 @@
 // Parses --topic options such as `orders:0,1,2` and checks that the partitions exist.
-
 import type { ClusterClient } from '@streambus/wire-client'
-import { parseWhole, UsageError } from '../usage-error.ts'
+import { parseInteger, UsageError } from '../usage-error.ts'
 
-/** Partitions by topic; null: all of the topic. */
+/** Partitions by topic; null selects all partitions of the topic. */
 export type TopicSelection = ReadonlyMap<string, readonly number[] | null>
 
 const PARTITION_MAX = 2 ** 31 - 1
@@ -24,7 +23,7 @@ export function parseTopics(texts: readonly string[]): TopicSelection {
 }
 
 function parsePartitions(list: string, text: string): number[] {
-  return list.split(',').map(part => parseWhole(part, `--topic ${text}: partition`, { min: 0, max: PARTITION_MAX }))
+  return list.split(',').map(part => parseInteger(part, `--topic ${text}: partition`, { min: 0, max: PARTITION_MAX }))
 }
 
 /** Throws UsageError for an unknown partition, and BrokerError for an unknown topic. */

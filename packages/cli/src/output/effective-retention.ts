@@ -4,16 +4,16 @@ import { formatBytes, formatDuration } from '@streambus/admin/format'
 import { keptAtMost, shorterLimit } from '@streambus/storage-log'
 import type { ClusterClient } from '@streambus/wire-client'
 
-export interface Kept {
-  /** How old a record may get; null: no limit. */
+export interface RetentionBounds {
+  /** The maximum age of a record; null if there is no limit. */
   readonly ms: number | null
-  /** Null: no limit. */
+  /** Null means that there is no limit. */
   readonly bytesPerPartition: number | null
   readonly bytes: number | null
 }
 
 /** Computed from all topic settings, including inherited ones. Null if a required setting is missing. */
-export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kept | null {
+export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: number): RetentionBounds | null {
   const byName = new Map(configs.map(config => [config.name, config]))
   const number = (name: string): number => Number(byName.get(name)?.value ?? Number.NaN)
   const isOwn = (name: string): boolean => {
@@ -21,7 +21,7 @@ export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kep
     return config !== undefined && isOverride(config)
   }
   // Only StreamBus rolls segments early to keep retention close to its limits.
-  const isOurs = byName.has('flush.policy')
+  const isStreamBus = byName.has('flush.policy')
   const settings = {
     deletes: (byName.get('cleanup.policy')?.value ?? '').split(',').some(policy => policy.trim() === 'delete'),
     retentionMs: number('retention.ms'),
@@ -29,8 +29,8 @@ export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kep
     segmentMs: number('segment.ms'),
     segmentBytes: number('segment.bytes'),
     maxMessageBytes: number('max.message.bytes'),
-    hasOwnSegmentMs: !isOurs || isOwn('segment.ms'),
-    hasOwnSegmentBytes: !isOurs || isOwn('segment.bytes')
+    hasOwnSegmentMs: !isStreamBus || isOwn('segment.ms'),
+    hasOwnSegmentBytes: !isStreamBus || isOwn('segment.bytes')
   }
   if (Object.values(settings).some(Number.isNaN)) return null
   const isOn = (name: string): boolean => byName.get(name)?.value === 'true'
@@ -38,26 +38,30 @@ export function keptOf(configs: readonly ConfigEntry[], partitions: number): Kep
     retentionMs: shorterLimit(number('local.retention.ms'), settings.retentionMs),
     retentionBytes: shorterLimit(number('local.retention.bytes'), settings.retentionBytes)
   }
-  const isUploaded = isOurs && isOn('remote.storage.enable') && !isOn('remote.log.copy.disable')
+  const isUploaded = isStreamBus && isOn('remote.storage.enable') && !isOn('remote.log.copy.disable')
   const { ms, bytes } = keptAtMost(isUploaded ? { ...settings, local } : settings)
   return { ms, bytesPerPartition: bytes, bytes: bytes === null ? null : bytes * partitions }
 }
 
 /** The effective retention of an existing topic. Throws BrokerError. */
-export async function keptByTopic(cluster: ClusterClient, name: string): Promise<KeptByTopic> {
+export async function readEffectiveRetention(cluster: ClusterClient, name: string): Promise<EffectiveRetention> {
   const partitions = (await cluster.topic(name)).partitions.length
   const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
-  const kept = keptOf(configs, partitions)
-  return { kept, text: kept === null ? null : keptText(kept, configs, partitions) }
+  const kept = retentionBoundsOf(configs, partitions)
+  return { kept, text: kept === null ? null : retentionText(kept, configs, partitions) }
 }
 
-export interface KeptByTopic {
-  readonly kept: Kept | null
+export interface EffectiveRetention {
+  readonly kept: RetentionBounds | null
   readonly text: string | null
 }
 
 /** For example: 'all records for 3d, at most 3d 18h; at most 6.25 GB per partition, 18.8 GB in all 3'. */
-export function keptText({ ms, bytesPerPartition, bytes }: Kept, configs: readonly ConfigEntry[], partitions: number) {
+export function retentionText(
+  { ms, bytesPerPartition, bytes }: RetentionBounds,
+  configs: readonly ConfigEntry[],
+  partitions: number
+) {
   const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value ?? ''
   const isCompacted = policy.includes('compact')
   const what = isCompacted ? 'the latest record of each key' : 'all records'

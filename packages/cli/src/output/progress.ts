@@ -1,5 +1,4 @@
 // Shows the progress and speed of long work on stderr.
-
 import { formatBytes, formatCount, formatSeconds } from '@streambus/admin/format'
 import type { Clock, Timer } from '@streambus/base'
 import type { Sink } from '../sink.ts'
@@ -7,12 +6,12 @@ import type { Sink } from '../sink.ts'
 const EVERY_MS = 500
 
 export interface Amount {
-  /** Left out where only bytes are counted. */
+  /** Undefined if only bytes are counted. */
   readonly records?: number
   readonly bytes: number
 }
 
-/** A line on stderr that says how far long work is and how fast it goes. Silent unless `isShown`. */
+/** A progress line on stderr with the totals and the current rate. Prints nothing unless `isShown`. */
 export class Progress {
   readonly #clock: Clock
   readonly #sink: Sink
@@ -36,14 +35,14 @@ export class Progress {
     return this.#clock.monotonicMs() - this.#startedMs
   }
 
-  /** Ends the line. */
+  /** Stops the updates and clears the progress line. */
   stop(): void {
     this.#timer?.cancel()
     this.#timer = null
     if (this.#isShown && this.#sink.canRedraw) this.#sink.write('\r\u001b[K')
   }
 
-  /** Everything so far: '12,345 records, 1.23 MB in 0.52 s (23,740 records/s, 2.37 MB/s)'. */
+  /** The totals, such as '12,345 records, 1.23 MB in 0.52 s (23,740 records/s, 2.37 MB/s)'. */
   summary(): string {
     const amount = this.#amount()
     return `${describe(amount)} in ${formatSeconds(this.elapsedMs)} (${rate(amount, this.elapsedMs)})`

@@ -1,14 +1,13 @@
 // Reads and prints job queues, once or with --watch until interrupted.
-
 import { formatDuration, partialNotice, printable, UNKNOWN } from '@streambus/admin/format'
 import {
   adminQueues,
-  type Figures,
   kafkaQueues,
   type Queue,
   type QueueDetails,
   type QueuePartition,
   type QueueReader,
+  type QueueStats,
   type Queues
 } from '@streambus/admin/monitoring'
 import type { ClusterClient } from '@streambus/wire-client'
@@ -22,8 +21,8 @@ import { isWatching, printedLines, type WatchOptions, watchCluster } from './wat
 
 export type QueuesCall = Call<WatchOptions & AdminOption>
 
-/** Above the time for which a broker waits for the others. */
-const ADMIN_MS = 10_000
+/** The admin API timeout, which exceeds the time that a broker waits for the other brokers. */
+const ADMIN_TIMEOUT_MS = 10_000
 const NO_QUEUES = 'no queues; a queue is a share group, which is created by its setup or its first worker'
 
 interface Source {
@@ -38,7 +37,7 @@ export async function showQueues<Each extends Queue>(
 ): Promise<number> {
   const { io, options } = call
   let source: Source | null = null
-  const look = async (cluster: ClusterClient) => {
+  const readQueues = async (cluster: ClusterClient) => {
     source ??= await sourceOf(call, cluster)
     const { queues, missingBrokers } = await read(source.reader)
     const none = queues.length === 0 && missingBrokers.length === 0 && options.json !== true ? [NO_QUEUES] : []
@@ -46,13 +45,13 @@ export async function showQueues<Each extends Queue>(
   }
   if (isWatching(call)) {
     const frame = async (cluster: ClusterClient): Promise<string[]> => {
-      const { queues, notices } = await look(cluster)
+      const { queues, notices } = await readQueues(cluster)
       return [...notices, ...(queues.length === 0 ? [] : printedLines(io.stdout, sink => print(sink, queues)))]
     }
     await watchCluster(call, { what: call.args.join(', ') || 'queues', frame })
     return ExitCode.ok
   }
-  const { queues, missingBrokers, notices } = await withCluster(call, look)
+  const { queues, missingBrokers, notices } = await withCluster(call, readQueues)
   for (const notice of notices) io.stderr.line(`streambus: ${notice}`)
   if (options.json)
     printJson(
@@ -72,7 +71,7 @@ async function sourceOf(call: QueuesCall, cluster: ClusterClient): Promise<Sourc
   const { address, missing } = await findAdminPort(call)
   if (address === null) return fallback(`the admin port ${missing}`)
   const { clusterId } = await cluster.metadata([])
-  return adminQueues({ address, timeoutMs: Math.min(call.options.timeout, ADMIN_MS) }, clusterId).then(
+  return adminQueues({ address, timeoutMs: Math.min(call.options.timeout, ADMIN_TIMEOUT_MS) }, clusterId).then(
     reader => ({ reader, notices: [] }),
     (error: Error) => fallback(error.message)
   )
@@ -84,22 +83,22 @@ function count<Row>(title: string, read: (row: Row) => number | null | undefined
   return { title, value: row => read(row) ?? UNKNOWN, align: 'right' }
 }
 
-const FIGURES: readonly Column<Figures>[] = [
+const STATS_COLUMNS: readonly Column<QueueStats>[] = [
   count('BACKLOG', row => row.backlog),
   { title: 'OLDEST', value: ageText, align: 'right' },
   count('READY', row => row.jobs?.ready),
   count('IN FLIGHT', row => row.jobs?.inFlight),
-  { ...count<Figures>('DELAYED', row => row.jobs?.delayed), drops: true },
-  { ...count<Figures>('RETRIES', row => row.totals?.retried), drops: true },
-  { ...count<Figures>('DEAD', row => row.totals?.deadLettered), drops: true }
+  { ...count<QueueStats>('DELAYED', row => row.jobs?.delayed), canOmit: true },
+  { ...count<QueueStats>('RETRIES', row => row.totals?.retried), canOmit: true },
+  { ...count<QueueStats>('DEAD', row => row.totals?.deadLettered), canOmit: true }
 ]
 
 export function printQueues(sink: Sink, queues: readonly Queue[]): void {
   const columns: readonly Column<Queue>[] = [
-    { title: 'GROUP', value: row => row.group, cuts: true },
+    { title: 'GROUP', value: row => row.group, canTruncate: true },
     count('WORKERS', row => row.workers),
-    ...FIGURES,
-    { title: 'TOPICS', value: row => row.topics.join(',') || '-', cuts: true, drops: true }
+    ...STATS_COLUMNS,
+    { title: 'TOPICS', value: row => row.topics.join(',') || '-', canTruncate: true, canOmit: true }
   ]
   printTable(sink, columns, queues)
 }
@@ -109,10 +108,10 @@ export function printQueue(sink: Sink, queue: QueueDetails): void {
   sink.line(bold(sink, `Queue ${printable(group)}`))
   printFacts(sink, facts(queue))
   const columns: readonly Column<QueuePartition>[] = [
-    { title: 'TOPIC', value: row => row.topic, cuts: true },
+    { title: 'TOPIC', value: row => row.topic, canTruncate: true },
     count('PARTITION', row => row.partition),
     count('START', row => row.startOffset),
-    ...FIGURES
+    ...STATS_COLUMNS
   ]
   if (partitions.length > 0) {
     sink.line('')
@@ -123,10 +122,10 @@ export function printQueue(sink: Sink, queue: QueueDetails): void {
   printTable(
     sink,
     [
-      { title: 'WORKER', value: row => row.clientId, cuts: true },
+      { title: 'WORKER', value: row => row.clientId, canTruncate: true },
       { title: 'HOST', value: row => row.clientHost },
-      { title: 'MEMBER', value: row => row.memberId, cuts: true, drops: true },
-      { title: 'TOPICS', value: row => row.topics.join(',') || '-', cuts: true }
+      { title: 'MEMBER', value: row => row.memberId, canTruncate: true, canOmit: true },
+      { title: 'TOPICS', value: row => row.topics.join(',') || '-', canTruncate: true }
     ],
     members
   )
@@ -152,7 +151,7 @@ function facts(queue: QueueDetails): (readonly [string, string | number])[] {
   return all.flatMap(([name, value]) => (value === null ? [] : [[name, value] as const]))
 }
 
-function ageText({ oldestAgeSeconds: seconds }: Figures): string {
+function ageText({ oldestAgeSeconds: seconds }: QueueStats): string {
   if (seconds === 0) return '-'
   return seconds === null ? UNKNOWN : formatDuration(seconds * 1000)
 }

@@ -1,6 +1,5 @@
 // Prints a reassignment plan, for `cluster reassign` and `cluster leave`.
-
-import { nameOf, type ReassignmentPlan } from '@streambus/admin'
+import { partitionName, type ReassignmentPlan } from '@streambus/admin'
 import { counted, formatBytes } from '@streambus/admin/format'
 import type { Sink } from '../sink.ts'
 import { printTable } from './table.ts'
@@ -10,7 +9,7 @@ export function printPlan(sink: Sink, { moves, bytes }: ReassignmentPlan): void 
   printTable(
     sink,
     [
-      { title: 'PARTITION', value: nameOf, cuts: true },
+      { title: 'PARTITION', value: partitionName, canTruncate: true },
       { title: 'CURRENT', value: ({ replicas }) => replicas.join(',') },
       { title: 'TARGET', value: ({ target }) => target.join(',') }
     ],
@@ -21,7 +20,7 @@ export function printPlan(sink: Sink, { moves, bytes }: ReassignmentPlan): void 
 }
 
 /** Null if no partition loses replicas. */
-export function fewerCopies({ moves }: ReassignmentPlan): string | null {
+export function fewerReplicasWarning({ moves }: ReassignmentPlan): string | null {
   const count = moves.filter(({ replicas, target }) => target.length < replicas.length).length
   return count === 0 ? null : `${counted(count, 'partition')} will have fewer replicas`
 }

@@ -1,26 +1,25 @@
 // Prints records as raw bytes or as lines of JSON, through an output buffer.
-
 import { isUtf8 } from 'node:buffer'
 import { formatTimestamp } from '@streambus/admin/format'
 import type { RecordHeader, RecordView } from '@streambus/protocol/records'
-import type { Readable } from '../schema/record-schemas.ts'
+import type { PrintableRecord } from '../schema/record-schemas.ts'
 import type { Sink } from '../sink.ts'
 
 /** Prints one record of a partition. Synchronous: the record is a view that the next one replaces. */
-export type Printer = (record: Readable, partition: number) => void
+export type Printer = (record: PrintableRecord, partition: number) => void
 
 export interface RawParts {
   readonly keys: boolean
   readonly headers: boolean
   readonly offsets: boolean
-  /** In place of a key or value that is null. */
+  /** The text that is printed for a null key or value. */
   readonly nullText: Buffer | null
 }
 
 const TAB = 0x09
 const NEWLINE = 0x0a
 
-/** The value as it is and a newline; before it, if wanted, where it is, its headers and its key, each with a tab. */
+/** Prints the raw value and a newline, optionally preceded by the position, headers and key, separated by tabs. */
 export function rawPrinter(output: OutputBuffer, parts: RawParts): Printer {
   return (record, partition) => {
     if (parts.offsets) output.text(`${partition}\t${record.offset}\t${formatTimestamp(record.timestamp)}\t`)
@@ -44,7 +43,7 @@ function printHeaders(output: OutputBuffer, headers: readonly RecordHeader[]): v
   }
 }
 
-/** One JSON object a line. */
+/** Prints one JSON object per line. */
 export function jsonPrinter(output: OutputBuffer, topic: string): Printer {
   return (record, partition) => {
     const { offset, timestamp } = record
@@ -53,7 +52,7 @@ export function jsonPrinter(output: OutputBuffer, topic: string): Printer {
   }
 }
 
-/** `name` for text, `nameBase64` for bytes that are not UTF-8, so that JSON always says what it holds. */
+/** Uses the field `name` for UTF-8 text, and `nameBase64` for other bytes. */
 function jsonBytes(name: string, bytes: Buffer | null): Record<string, string | null> {
   if (bytes === null) return { [name]: null }
   return isUtf8(bytes) ? { [name]: bytes.toString('utf8') } : { [`${name}Base64`]: bytes.toString('base64') }
@@ -80,7 +79,7 @@ export class OutputBuffer {
     this.#sink = sink
   }
 
-  /** Copies `bytes`; nothing for null. */
+  /** Appends a copy of `bytes`. Null appends nothing. */
   bytes(bytes: Buffer | null): void {
     if (bytes === null) return
     if (bytes.length > this.#chunk.length - this.#used) {

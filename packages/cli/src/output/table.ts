@@ -1,5 +1,4 @@
 // Prints tables, lists of facts and JSON, fitted to the width of the terminal.
-
 import { styleText } from 'node:util'
 import { printable } from '@streambus/admin/format'
 import type { Sink } from '../sink.ts'
@@ -10,21 +9,21 @@ export interface Column<Row> {
   readonly value: (row: Row) => string | number
   readonly align?: 'right'
   /** Values may be truncated in the middle if the table is too wide. */
-  readonly cuts?: true
+  readonly canTruncate?: true
   /** The column may be omitted if the table is too wide; later columns are omitted first. */
-  readonly drops?: true
+  readonly canOmit?: true
   /** For the last column: text wraps if the table is too wide. */
   readonly wraps?: true
 }
 
 const GAP = 2
 /** Minimum and preferred width of a truncated cell. Droppable columns are omitted to keep the preferred width. */
-const CUT_MIN = 8
-const CUT_WANTED = 14
+const TRUNCATED_WIDTH_MIN = 8
+const TRUNCATED_WIDTH_PREFERRED = 14
 /** Text in a narrower column would be hard to read. */
 const WRAP_MIN = 20
 
-/** Columns two spaces apart, a title line, no trailing spaces; as wide as its values, or as `widthMax` if it can be. */
+/** Renders a header line and the rows, with two spaces between columns. Fits the table to `widthMax` if possible. */
 export function renderTable<Row>(
   all: readonly Column<Row>[],
   rows: readonly Row[],
@@ -36,12 +35,12 @@ export function renderTable<Row>(
     return { ...column, cells, widest }
   })
   const columns = withoutDropped(measured, widthMax)
-  const widths = narrowed(columns, widthMax)
+  const widths = fittedWidths(columns, widthMax)
   const last = columns.length - 1
   const lines = rows.flatMap((_, row) => {
     const cells = columns.map(({ cells: own, wraps }, index) => {
       const [cell = '', width = 0] = [own[row], widths[index]]
-      return wraps && index === last ? wrapText(cell, width) : [cutMiddle(cell, width)]
+      return wraps && index === last ? wrapText(cell, width) : [truncateMiddle(cell, width)]
     })
     const height = Math.max(...cells.map(parts => parts.length))
     return Array.from({ length: height }, (__, line) => cells.map(parts => parts[line] ?? ''))
@@ -57,26 +56,26 @@ export function renderTable<Row>(
   )
 }
 
-interface Measured extends Pick<Column<never>, 'title' | 'cuts' | 'drops' | 'wraps'> {
+interface Measured extends Pick<Column<never>, 'title' | 'canTruncate' | 'canOmit' | 'wraps'> {
   readonly widest: number
 }
 
-/** Those that stay, so that names in the others need not be cut beyond recognition. */
+/** Omits droppable columns from the right until the remaining columns fit at their preferred widths. */
 function withoutDropped<C extends Measured>(columns: readonly C[], max: number): readonly C[] {
-  const wanted = ({ widest, cuts, wraps }: C): number =>
-    cuts ? Math.min(widest, CUT_WANTED) : wraps ? Math.min(widest, WRAP_MIN) : widest
+  const wanted = ({ widest, canTruncate, wraps }: C): number =>
+    canTruncate ? Math.min(widest, TRUNCATED_WIDTH_PREFERRED) : wraps ? Math.min(widest, WRAP_MIN) : widest
   const total = columns.reduce((sum, column) => sum + wanted(column) + GAP, -GAP)
-  const at = columns.findLastIndex(({ drops }) => drops)
+  const at = columns.findLastIndex(({ canOmit }) => canOmit)
   return total <= max || at < 0 ? columns : withoutDropped(columns.toSpliced(at, 1), max)
 }
 
-/** The widths, the widest of those that may be cut made smaller until all fit, or nothing is left to cut. */
-function narrowed(columns: readonly Measured[], max: number): number[] {
+/** Returns the column widths after shrinking the widest truncatable columns until the table fits, if it can. */
+function fittedWidths(columns: readonly Measured[], max: number): number[] {
   const widths = columns.map(({ widest }) => widest)
   const total = widths.reduce((sum, width) => sum + width + GAP, -GAP)
   const spare = (index: number): number => {
-    const { title, cuts, wraps } = columns[index] as Measured
-    const least = wraps ? WRAP_MIN : cuts ? CUT_MIN : Number.POSITIVE_INFINITY
+    const { title, canTruncate, wraps } = columns[index] as Measured
+    const least = wraps ? WRAP_MIN : canTruncate ? TRUNCATED_WIDTH_MIN : Number.POSITIVE_INFINITY
     return (widths[index] as number) - Math.max(least, title.length)
   }
   for (let over = total - max; over > 0; over--) {
@@ -87,21 +86,21 @@ function narrowed(columns: readonly Measured[], max: number): number[] {
   return widths
 }
 
-/** At most `width` characters: both ends of a name tell more than its middle. */
-function cutMiddle(text: string, width: number): string {
+/** Truncates the middle of the text, because the start and end of a name identify it best. */
+function truncateMiddle(text: string, width: number): string {
   if (text.length <= width) return text
   const end = Math.floor((width - 1) / 2)
   return `${text.slice(0, width - 1 - end)}…${end === 0 ? '' : text.slice(-end)}`.toWellFormed()
 }
 
-/** Prints a table, within the width of a terminal; titles are bold there. A pipe gets all of it. */
+/** On a terminal, the table is fitted to the width and has a bold header. Piped output is never truncated. */
 export function printTable<Row>(sink: Sink, columns: readonly Column<Row>[], rows: readonly Row[]): void {
   const [title = '', ...lines] = renderTable(columns, rows, sink.size.columns)
   sink.line(bold(sink, title))
   for (const line of lines) sink.line(line)
 }
 
-/** Respects NO_COLOR and what the terminal can do. */
+/** Respects NO_COLOR and the terminal's capabilities. */
 export function bold(sink: Sink, text: string): string {
   return sink.isTty ? styleText('bold', text, { stream: sink.stream }) : text
 }
@@ -119,12 +118,12 @@ export function printFacts(sink: Sink, facts: readonly (readonly [name: string, 
   }
 }
 
-/** A line that belongs to the one above, in as many as it needs. */
+/** Prints indented text, wrapped to the terminal's width. */
 export function printIndented(sink: Sink, text: string): void {
   for (const line of wrapText(printable(text), sink.size.columns - GAP)) sink.line(`${' '.repeat(GAP)}${line}`)
 }
 
-/** One JSON document, readable. */
+/** Prints one indented JSON document. */
 export function printJson(sink: Sink, value: unknown): void {
   sink.line(JSON.stringify(value, null, 2))
 }

@@ -1,5 +1,4 @@
 // Implements --watch: redraws a command's output in place until Ctrl-C.
-
 import { Writable } from 'node:stream'
 import { formatTimestamp, printable } from '@streambus/admin/format'
 import type { Timer } from '@streambus/base'
@@ -23,7 +22,7 @@ export interface RedrawOptions {
   readonly abort: () => void
 }
 
-/** Throws UsageError unless something can be refreshed in place. */
+/** Throws UsageError unless stdout is a terminal that supports redrawing. */
 export function requireTerminal({ stdout }: Io, isJson: boolean): void {
   if (isJson) throw new UsageError('--watch and --json are mutually exclusive; run the command in a loop instead')
   if (stdout.canRedraw) return
@@ -50,17 +49,17 @@ export async function watch({ io, intervalMs, frame, abort }: RedrawOptions): Pr
   let last: readonly string[] | null = null
   try {
     while (!isDone()) {
-      let trouble: string[] = []
+      let errorLines: string[] = []
       const before = last
       try {
         last = await frame()
       } catch (error) {
         if (isDone()) break
         if (before === null || !isRetriable(error)) throw error
-        trouble = [`streambus: ${(error as Error).message}`]
+        errorLines = [`streambus: ${(error as Error).message}`]
       }
       if (isDone()) break
-      show(stdout, [...trouble, ...(last ?? [])], before === null)
+      show(stdout, [...errorLines, ...(last ?? [])], before === null)
       await stdout.drained()
       if (isDone()) break
       await new Promise<void>(resolve => {
@@ -73,23 +72,23 @@ export async function watch({ io, intervalMs, frame, abort }: RedrawOptions): Pr
   }
 }
 
-/** Lines that fit; the cursor rests on the line below the text. */
-export function roomFor({ size }: Sink): number {
+/** The number of lines that fit on the screen, leaving the last row for the cursor. */
+export function usableRows({ size }: Sink): number {
   return Math.max(1, size.rows - 1)
 }
 
 function show(sink: Sink, lines: readonly string[], isFirst: boolean): void {
   const { columns } = sink.size
-  const room = roomFor(sink)
-  const fits = lines.length <= room
-  const shown = fits ? lines : [...lines.slice(0, room - 1), `… ${lines.length - room + 1} more lines`]
+  const rows = usableRows(sink)
+  const fits = lines.length <= rows
+  const shown = fits ? lines : [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more lines`]
   const text = shown.map(line => `${printable(line).slice(0, columns)}${CLEAR_LINE}\n`).join('')
   sink.write(`${isFirst ? CLEAR : HOME}${text}${CLEAR_BELOW}`)
 }
 
 export interface WatchOptions {
   readonly watch?: boolean
-  /** Milliseconds. */
+  /** In milliseconds. */
   readonly interval?: number
 }
 
@@ -138,7 +137,7 @@ export async function watchCluster(
 }
 
 /** A sink with the width of another one, but without terminal styles. */
-class Page extends Sink {
+class CaptureSink extends Sink {
   readonly #like: Sink
 
   constructor(stream: Writable, like: Sink) {
@@ -151,7 +150,7 @@ class Page extends Sink {
   }
 }
 
-/** What `print` prints, line by line, without styles, as wide as `like`. */
+/** Captures the lines that `print` writes, without styles, at the width of `like`. */
 export function printedLines(like: Sink, print: (sink: Sink) => void): string[] {
   const chunks: string[] = []
   const stream = new Writable({
@@ -160,6 +159,6 @@ export function printedLines(like: Sink, print: (sink: Sink) => void): string[] 
       done()
     }
   })
-  print(new Page(stream, like))
+  print(new CaptureSink(stream, like))
   return chunks.join('').replace(/\n$/, '').split('\n')
 }

@@ -1,4 +1,5 @@
 // Wraps text and help between words to fit the width of a terminal.
+
 /** Lines of at most `width` characters, broken between words, or within one that is longer. */
 export function wrapText(text: string, width: number): string[] {
   if (text.length <= width) return [text]
@@ -20,10 +21,10 @@ export function wrapText(text: string, width: number): string[] {
   return line === '' ? lines : [...lines, line]
 }
 
-/** An example in a help text: a command, and behind a gap what it is for. */
+/** Matches an example in a help text: a command, two or more spaces, and its description. */
 const EXAMPLE = /^( {2}\S.*?) {2,}(\S.*)$/
 
-/** A help text within `columns`: paragraphs that are too wide are set anew, meanings of examples go below them. */
+/** Fits a help text to `columns`: rewraps wide paragraphs, and moves the descriptions of examples below them. */
 export function fitHelp(text: string, columns: number): string {
   const end = /\n*$/.exec(text)?.[0] ?? ''
   const paragraphs = text

@@ -1,5 +1,5 @@
 // Turns the rows of a CSV file into records: a value, or a key and a value.
-import { dropEmptyEnd, saidSeparator, separatorsFor, splitRow } from '../csv.ts'
+import { declaredSeparator, dropEmptyEnd, separatorsFor, splitRow } from '../csv.ts'
 import { InputError } from '../errors.ts'
 
 const COLUMNS_MAX = 2
@@ -13,7 +13,7 @@ export interface CsvRules {
 
 type Take = (key: Buffer | null, value: Buffer | null) => void
 
-/** Works on latin1 text, in which every byte is a character, so that bytes stay what they are. */
+/** Decodes lines as latin1, which maps each byte to one character, so that all bytes are preserved. */
 export class CsvRecords {
   readonly #rules: CsvRules
   readonly #take: Take
@@ -39,15 +39,15 @@ export class CsvRecords {
     const text = bytes.toString('latin1', start, end)
     // Spreadsheets save empty rows with their separators.
     if (this.#open === null && /^[\s,;]*$/.test(text)) return
-    const said = this.#line === 1 ? saidSeparator(text) : null
-    if (said !== null) {
-      this.#separator ??= said
+    const declared = this.#line === 1 ? declaredSeparator(text) : null
+    if (declared !== null) {
+      this.#separator ??= declared
       return
     }
     const line = this.#open?.line ?? this.#line
     const row = this.#open === null ? text : `${this.#open.text}\n${text}`
     this.#separator ??= this.#find(row)
-    // Without a separator there is one column, which a comma that it holds must not cut.
+    // Without a separator the row is one column, which must not be split at a comma.
     const columns = splitRow(row, this.#separator ?? '\n')
     this.#open = columns === null ? { text: row, line } : null
     if (columns !== null) this.#takeRow(columns, line)
@@ -81,7 +81,7 @@ export class CsvRecords {
     return column === this.#nullText ? null : Buffer.from(column, 'latin1')
   }
 
-  /** By the first row; null when it has one column. */
+  /** Detects the separator from the first row; null if the row has one column. */
   #find(row: string): string | null {
     const found = separatorsFor(row, count => count === COLUMNS_MAX)
     if (found.length > 1) {

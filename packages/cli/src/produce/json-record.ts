@@ -1,14 +1,13 @@
 // Parses records from lines of JSON, as `consume --json` prints them.
-
 import type { Header } from '@streambus/client'
 import { InputError } from '../errors.ts'
-import { parseMoment } from '../time-text.ts'
+import { parseTimestamp } from '../time-text.ts'
 
 export interface JsonRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly Header[]
-  /** Null: now. */
+  /** Null selects the current time. */
   readonly timestamp: number | null
   /** The record's original partition; null if absent. */
   readonly partition: number | null
@@ -23,7 +22,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}(?:==)?|[A-Za-z0-9+/]{3
 /** Throws InputError. */
 export function parseJsonRecord(text: string): JsonRecord {
   const record = objectOf(parse(text), 'the line')
-  refuseUnknown(record, NAMES)
+  rejectUnknownFields(record, NAMES)
   if (!('value' in record) && !('valueBase64' in record)) {
     throw new InputError('has neither "value" nor "valueBase64"; use "value": null for a tombstone')
   }
@@ -34,7 +33,7 @@ export function parseJsonRecord(text: string): JsonRecord {
     value: bytesOf(record, 'value'),
     headers: headers.map(headerOf),
     timestamp: timestampOf(record),
-    partition: wholeOf(record, 'partition', 0)
+    partition: integerOf(record, 'partition', 0)
   }
 }
 
@@ -51,8 +50,8 @@ function objectOf(value: unknown, what: string): Record<string, unknown> {
   throw new InputError(`${what} is not an object such as {"key": "k", "value": "v"}`)
 }
 
-/** A misspelt name would drop what it holds. */
-function refuseUnknown(record: Record<string, unknown>, known: ReadonlySet<string>): void {
+/** Rejects unknown fields, because the value of a misspelled field would be lost silently. */
+function rejectUnknownFields(record: Record<string, unknown>, known: ReadonlySet<string>): void {
   const unknown = Object.keys(record).find(name => !known.has(name))
   if (unknown === undefined) return
   throw new InputError(`has the unknown field ${JSON.stringify(unknown)}; expected one of ${[...known].join(', ')}`)
@@ -60,7 +59,7 @@ function refuseUnknown(record: Record<string, unknown>, known: ReadonlySet<strin
 
 function headerOf(value: unknown): Header {
   const header = objectOf(value, 'a header')
-  refuseUnknown(header, HEADER_NAMES)
+  rejectUnknownFields(header, HEADER_NAMES)
   if (typeof header['name'] !== 'string') throw new InputError('a header has no "name"')
   return { key: header['name'], value: bytesOf(header, 'value') }
 }
@@ -85,18 +84,18 @@ function bytesOf(record: Record<string, unknown>, name: string): Buffer | null {
  */
 function timestampOf(record: Record<string, unknown>): number | null {
   const { timestamp = null, time = null } = record
-  if (typeof timestamp === 'number' && (time !== null || timestamp < 0)) return wholeOf(record, 'timestamp', -1)
-  const said = timestamp ?? time
-  if (said === null) return null
-  const timestampMs = typeof said === 'string' || typeof said === 'number' ? parseMoment(`${said}`) : null
+  if (typeof timestamp === 'number' && (time !== null || timestamp < 0)) return integerOf(record, 'timestamp', -1)
+  const given = timestamp ?? time
+  if (given === null) return null
+  const timestampMs = typeof given === 'string' || typeof given === 'number' ? parseTimestamp(`${given}`) : null
   if (timestampMs !== null) return timestampMs
   const name = timestamp === null ? 'time' : 'timestamp'
   throw new InputError(
-    `"${name}" is ${JSON.stringify(said)}; expected a time such as 2026-11-01T12:00Z, or Unix time in seconds or milliseconds`
+    `"${name}" is ${JSON.stringify(given)}; expected a time such as 2026-11-01T12:00Z, or Unix time in seconds or milliseconds`
   )
 }
 
-function wholeOf(record: Record<string, unknown>, name: string, min: number): number | null {
+function integerOf(record: Record<string, unknown>, name: string, min: number): number | null {
   const value = record[name] ?? null
   if (value === null) return null
   if (Number.isSafeInteger(value) && (value as number) >= min) return value as number

@@ -1,5 +1,4 @@
 // Turns lines of input into records, for the formats raw, JSON and CSV.
-
 import { isUtf8 } from 'node:buffer'
 import type { RecordExtras } from '@streambus/client'
 import { InputError } from '../errors.ts'
@@ -10,33 +9,33 @@ export type InputFormat = 'raw' | 'json' | 'csv'
 
 export interface LineRules {
   readonly format: InputFormat
-  /** The key of every record that brings none; null for none. */
+  /** The key for records that have none in the input. */
   readonly key: Buffer | null
-  /** What separates key and value in a line; null when lines are values. */
+  /** The separator between key and value; null if each line is only a value. */
   readonly separator: Buffer | null
-  /** A key or value that is exactly this is null. */
+  /** A key or value that equals this text is sent as null. */
   readonly nullText: Buffer | null
-  /** Lines are JSON documents, so a blank one is no record. */
+  /** True if the lines are JSON documents, in which case a blank line is not a record. */
   readonly skipsBlankLines?: boolean
   /** Receives warnings about the input. */
   readonly notice: (text: string) => void
 }
 
 /** Buffers are valid only during the call. */
-export type RecordTaker = (key: Buffer | null, value: Buffer | null, extras?: RecordExtras) => void
+export type RecordHandler = (key: Buffer | null, value: Buffer | null, extras?: RecordExtras) => void
 
-/** Gets the lines of one input, one after the other. Both throw InputError that names the line. */
+/** Receives the lines of one input in order. Both methods throw an InputError with the line number. */
 export interface LineRecords {
   take(bytes: Buffer, start: number, end: number): void
   end(): void
 }
 
-export function lineRecords(rules: LineRules, take: RecordTaker): LineRecords {
+export function lineRecords(rules: LineRules, take: RecordHandler): LineRecords {
   if (rules.format === 'csv') return new CsvRecords(rules, take)
   return rules.format === 'json' ? jsonRecords(rules, take) : rawRecords(rules, take)
 }
 
-function jsonRecords({ key }: LineRules, take: RecordTaker): LineRecords {
+function jsonRecords({ key }: LineRules, take: RecordHandler): LineRecords {
   let line = 0
   return {
     take(bytes, start, end) {
@@ -62,15 +61,18 @@ const TAB = 0x09
 const SPREADSHEET_SEPARATORS: ReadonlySet<string> = new Set([',', ';', '\t'])
 const BLANKS: ReadonlySet<number> = new Set([0x20, 0x09, 0x0d])
 
-function rawRecords({ key, separator, nullText, notice, skipsBlankLines }: LineRules, take: RecordTaker): LineRecords {
+function rawRecords(
+  { key, separator, nullText, notice, skipsBlankLines }: LineRules,
+  take: RecordHandler
+): LineRecords {
   const orNull = (bytes: Buffer): Buffer | null => (nullText?.equals(bytes) ? null : bytes)
   let line = 0
   let isLastEmpty = false
   let hasQuotes = false
-  const isOfSpreadsheets = separator !== null && SPREADSHEET_SEPARATORS.has(separator.toString('latin1'))
-  // JSON as value has quotes of its own; behind a tab they alone are no sign of a spreadsheet.
+  const isCsvSeparator = separator !== null && SPREADSHEET_SEPARATORS.has(separator.toString('latin1'))
+  // A JSON value may be quoted, so with a tab separator one quoted column does not indicate a spreadsheet.
   const quotesMax = separator?.[0] === TAB ? 1 : 0
-  const lookForQuotes = (text: Buffer, at: number): void => {
+  const checkQuotes = (text: Buffer, at: number): void => {
     const closing = text[0] === QUOTE ? text.indexOf(QUOTE, 1) : -1
     if (closing > at) {
       throw new InputError(`line ${line} starts with a quoted column that contains the separator; use --format csv`)
@@ -81,11 +83,11 @@ function rawRecords({ key, separator, nullText, notice, skipsBlankLines }: LineR
   }
   const withKey = (text: Buffer): void => {
     const at = text.indexOf(separator as Buffer)
-    // Nothing in it is a key or a value.
+    // Skip a blank line.
     if (at === -1 && text.every(byte => BLANKS.has(byte))) return
     if (at === -1) throw noKey(line, separator as Buffer)
     const valueAt = at + (separator as Buffer).length
-    if (isOfSpreadsheets && !hasQuotes && (text[0] === QUOTE || text[valueAt] === QUOTE)) lookForQuotes(text, at)
+    if (isCsvSeparator && !hasQuotes && (text[0] === QUOTE || text[valueAt] === QUOTE)) checkQuotes(text, at)
     take(orNull(text.subarray(0, at)), orNull(text.subarray(valueAt)))
   }
   return {
@@ -94,7 +96,7 @@ function rawRecords({ key, separator, nullText, notice, skipsBlankLines }: LineR
       const text = bytes.subarray(start, end)
       if (separator !== null) return withKey(text)
       if (skipsBlankLines === true && orNull(text) !== null && text.every(byte => BLANKS.has(byte))) return
-      if (line === 1 && isConsumed(text)) {
+      if (line === 1 && isConsumeOutput(text)) {
         notice(
           'the input looks like the output of `consume --json`, but is sent as plain text; use --format json to restore the records'
         )
@@ -118,6 +120,6 @@ function isQuoted(text: Buffer): boolean {
   return text.length >= 2 && text[0] === QUOTE && text.at(-1) === QUOTE
 }
 
-function isConsumed(line: Buffer): boolean {
+function isConsumeOutput(line: Buffer): boolean {
   return line.indexOf('{"topic":"') === 0 && /^.*?,"partition":\d+,"offset":\d+,"timestamp":/.test(line.toString())
 }

@@ -3,20 +3,20 @@ const NEWLINE = 0x0a
 /** No broker accepts a longer record, so longer lines are rejected instead of buffered. */
 const LINE_BYTES_MAX = 64 * 1024 * 1024
 
-/** Gets `bytes[start, end)`; valid only during the call. */
-export type LineTaker = (bytes: Buffer, start: number, end: number) => void
+/** Receives the line `bytes[start, end)`, which is valid only during the call. */
+export type LineHandler = (bytes: Buffer, start: number, end: number) => void
 
 /**
- * Cuts a byte stream at \n bytes and never looks at anything else, so that lines may hold any bytes. Lines inside one
- * chunk are handed out in place; a line across chunks is joined once.
+ * Splits a byte stream at \n, so lines may contain any other bytes. A line within one chunk is not copied; a line that
+ * spans chunks is copied once.
  */
 export class LineSplitter {
-  readonly #take: LineTaker
+  readonly #take: LineHandler
   readonly #lineBytesMax: number
   #parts: Buffer[] = []
   #partsBytes = 0
 
-  constructor(take: LineTaker, lineBytesMax = LINE_BYTES_MAX) {
+  constructor(take: LineHandler, lineBytesMax = LINE_BYTES_MAX) {
     this.#take = take
     this.#lineBytesMax = lineBytesMax
   }
@@ -39,7 +39,7 @@ export class LineSplitter {
     if (start < chunk.length) this.#keep(chunk.subarray(start))
   }
 
-  /** The end of the stream: what stands after the last \n is a line too, unless it is empty. */
+  /** Ends the stream, and emits the last line if it has no trailing \n. */
   end(): void {
     if (this.#partsBytes > 0) this.#flush()
   }

@@ -5,7 +5,7 @@ import type { Io } from '../io.ts'
 import { UsageError } from '../usage-error.ts'
 
 const READ_BYTES = 1024 * 1024
-/** More than any broker takes as one record. */
+/** No broker accepts a record of this size. */
 const RAW_BYTES_MAX = 1024 * 1024 * 1024
 
 export interface Source {
@@ -13,7 +13,7 @@ export interface Source {
   readonly stream: Readable
 }
 
-/** Opens what is to be sent. Throws UsageError for what cannot be read, before anything is sent. */
+/** Opens the inputs. Throws UsageError for an unreadable file before any record is sent. */
 export function openSources(io: Io, paths: readonly string[]): Source[] {
   if (paths.length === 0) return [{ name: 'stdin', stream: io.stdin }]
   for (const path of paths) if (path !== '-') mustBeReadable(path)

@@ -1,22 +1,21 @@
 // Reads lines of text saved on any system: handles byte-order marks, UTF-16, UTF-32 and CRLF.
 import { isAscii, isUtf8 } from 'node:buffer'
 import { textDecoding } from '@streambus/base'
-import { LineSplitter, type LineTaker } from './line-splitter.ts'
+import { type LineHandler, LineSplitter } from './line-splitter.ts'
 
 const CARRIAGE_RETURN = 0x0d
 
 export interface TextLinesOptions {
-  readonly take: LineTaker
+  readonly take: LineHandler
   /** Receives warnings about the input, each kind once. */
   readonly notice: (text: string) => void
-  /** Lines are bytes: nothing is taken off or converted. */
+  /** Passes lines on unchanged, without encoding or line-ending conversion. */
   readonly isBinary: boolean
 }
 
 /**
- * Cuts a stream into lines. A byte-order mark goes, and what it marks as UTF-16 or UTF-32 becomes UTF-8. When the first
- * line is text, in whatever code page, and ends in CRLF, so do the others, and their carriage returns go. All other
- * bytes stay as they are.
+ * Splits a stream into lines. Removes a byte-order mark, and converts UTF-16 or UTF-32 with such a mark to UTF-8. If
+ * the first line is text and ends in CRLF, removes the CR from all lines. Other bytes are unchanged.
  */
 export class TextLines {
   readonly #options: TextLinesOptions
@@ -24,10 +23,10 @@ export class TextLines {
   readonly #decoding = textDecoding()
   #line = 0
   #isWindows = false
-  /** Until it was said, or the input has shown that it is no text. */
-  #looksForEncoding = true
-  #looksForReturns = true
-  /** Chunks of plain ASCII need no look at each line; one may have begun in the chunk before. */
+  /** Each check runs until it has warned once, or has found that the input is binary. */
+  #checksEncoding = true
+  #checksLineEndings = true
+  /** Lines in ASCII-only chunks need no encoding check. A line may have begun in the previous chunk. */
   #isPlain = true
   #wasPlain = true
 
@@ -51,7 +50,7 @@ export class TextLines {
 
   #pushText(text: Buffer): void {
     this.#wasPlain = this.#isPlain
-    this.#isPlain = !this.#looksForEncoding || (isAscii(text) && !text.includes(0))
+    this.#isPlain = !this.#checksEncoding || (isAscii(text) && !text.includes(0))
     this.#splitter.push(text)
   }
 
@@ -62,18 +61,19 @@ export class TextLines {
       this.#isWindows = true
       this.#options.notice('lines end in CRLF; the CR is removed unless --binary is given')
     }
-    if (this.#line === 1 && isOldMac(bytes.subarray(start, end))) {
+    if (this.#line === 1 && hasCrLineEndings(bytes.subarray(start, end))) {
       this.#options.notice('line 1 contains carriage returns; if they are line endings, convert the input to LF')
     }
-    if (this.#looksForEncoding && !(this.#isPlain && this.#wasPlain)) this.#lookForEncoding(bytes.subarray(start, end))
-    if (endsInReturn && this.#looksForReturns && !this.#isWindows) this.#lookForReturns(bytes.subarray(start, end - 1))
+    if (this.#checksEncoding && !(this.#isPlain && this.#wasPlain)) this.#checkEncoding(bytes.subarray(start, end))
+    if (endsInReturn && this.#checksLineEndings && !this.#isWindows)
+      this.#checkLineEnding(bytes.subarray(start, end - 1))
     this.#options.take(bytes, start, this.#isWindows && endsInReturn ? end - 1 : end)
   }
 
-  #lookForEncoding(line: Buffer): void {
+  #checkEncoding(line: Buffer): void {
     if (isUtf8(line) && !line.includes(0)) return
-    this.#looksForEncoding = false
-    if (isWide(line)) {
+    this.#checksEncoding = false
+    if (looksLikeUtf16(line)) {
       this.#options.notice(`line ${this.#line} looks like UTF-16 without a byte-order mark; save the input as UTF-8`)
     } else if (!hasControls(line)) {
       this.#options.notice(
@@ -82,8 +82,8 @@ export class TextLines {
     }
   }
 
-  #lookForReturns(line: Buffer): void {
-    this.#looksForReturns = false
+  #checkLineEnding(line: Buffer): void {
+    this.#checksLineEndings = false
     if (hasControls(line)) return
     this.#options.notice(
       `line ${this.#line} ends in CRLF, unlike the first, and is sent with the CR; use consistent line endings`
@@ -95,8 +95,8 @@ function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Returns within the line, and no other control characters. */
-function isOldMac(line: Buffer): boolean {
+/** Whether the line contains carriage returns, but no other control characters. */
+function hasCrLineEndings(line: Buffer): boolean {
   const at = line.indexOf(CARRIAGE_RETURN)
   return at !== -1 && at < line.length - 1 && !hasControls(line.filter(byte => byte !== CARRIAGE_RETURN) as Buffer)
 }
@@ -105,8 +105,8 @@ function hasControls(line: Buffer): boolean {
   return line.some((byte, at) => byte < 0x20 && byte !== 0x09 && !(byte === CARRIAGE_RETURN && at === line.length - 1))
 }
 
-/** Every other byte is zero. The first line has lost half of its \n. */
-function isWide(line: Buffer): boolean {
+/** Whether about half of the bytes are zero, as in UTF-16. Splitting at \n has removed one byte of the line ending. */
+function looksLikeUtf16(line: Buffer): boolean {
   const zeros = line.reduce((count, byte) => (byte === 0 ? count + 1 : count), 0)
   return line.length >= 4 && Math.abs(zeros * 2 - line.length) <= 1 && !line.includes('\0\0')
 }

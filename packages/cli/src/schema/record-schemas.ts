@@ -1,5 +1,4 @@
 // Turns records that were written with schemas into JSON, and JSON into such records.
-
 import { isUtf8 } from 'node:buffer'
 import { CorruptBatchError, walkRecords } from '@streambus/client'
 import type { RecordView } from '@streambus/protocol/records'
@@ -12,25 +11,25 @@ const ID_BYTES = 5
 const WARNINGS_MAX = 20
 
 /** The parts of a record that are printed. */
-export type Readable = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
+export type PrintableRecord = Pick<RecordView, 'offset' | 'timestamp' | 'key' | 'value' | 'headers'>
 
 /** Prints each warning once. */
 export function warner(stderr: { line(text: string): void }): (text: string) => void {
-  const said = new Set<string>()
+  const printed = new Set<string>()
   return text => {
-    if (said.has(text) || said.size > WARNINGS_MAX) return
-    said.add(text)
-    stderr.line(`streambus: warning: ${said.size > WARNINGS_MAX ? 'further warnings are not shown' : text}`)
+    if (printed.has(text) || printed.size > WARNINGS_MAX) return
+    printed.add(text)
+    stderr.line(`streambus: warning: ${printed.size > WARNINGS_MAX ? 'further warnings are not shown' : text}`)
   }
 }
 
-/** For records that are read. What has no schema stays as it is. */
+/** Decodes consumed records with their schemas. A record without a schema is left unchanged. */
 export class ReadSchemas {
   readonly #registry: SchemaRegistry
   readonly #options: CodecOptions
-  /** By id; null: there is no such schema, and the bytes are something else. */
+  /** Codecs by schema id. Null if the id has no usable schema. */
   readonly #codecs = new Map<number, RecordCodec | null>()
-  /** Ids of which a record could not be decoded. */
+  /** The schema ids for which a decoding failure has been reported. */
   readonly #failed = new Set<number>()
 
   constructor(registry: SchemaRegistry, options: CodecOptions = {}) {
@@ -38,8 +37,8 @@ export class ReadSchemas {
     this.#options = options
   }
 
-  /** Asks for the schemas of these batches that are not known yet. */
-  async learn(batches: Buffer): Promise<void> {
+  /** Fetches the schemas that these batches use and that are not cached yet. */
+  async loadSchemas(batches: Buffer): Promise<void> {
     const missing = new Set<number>()
     const note = (id: number | null): void => void (id !== null && !this.#codecs.has(id) && missing.add(id))
     try {
@@ -55,7 +54,7 @@ export class ReadSchemas {
     for (const id of missing) this.#codecs.set(id, await this.#codecOf(id))
   }
 
-  decoded({ offset, timestamp, key, value, headers }: Readable): Readable {
+  decoded({ offset, timestamp, key, value, headers }: PrintableRecord): PrintableRecord {
     return { offset, timestamp, headers, key: this.#decode(key, offset), value: this.#decode(value, offset) }
   }
 

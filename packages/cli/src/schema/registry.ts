@@ -1,7 +1,6 @@
 // A client for the schema registry on a broker's admin port.
-
 import type { SchemaReference } from '@streambus/admin/changes'
-import { type AdminAddress, askJson } from '@streambus/admin/monitoring'
+import { type AdminAddress, requestJson } from '@streambus/admin/monitoring'
 import { type AdminOption, requireAdminPort } from '../admin-port.ts'
 import type { Call, Io } from '../io.ts'
 
@@ -37,9 +36,9 @@ export class SchemaRegistry {
   }
 
   /** Throws with the registry's message on an error status. */
-  async ask<T>(path: string, body?: unknown, method?: 'PUT' | 'DELETE'): Promise<T> {
+  async request<T>(path: string, body?: unknown, method?: 'PUT' | 'DELETE'): Promise<T> {
     const headers = this.#headers
-    const { status, json } = await askJson(this.#address, { path, body, headers, method }, this.#timeoutMs)
+    const { status, json } = await requestJson(this.#address, { path, body, headers, method }, this.#timeoutMs)
     if (status < 400) return json as T
     const { message = `HTTP status ${status}` } = json as { readonly message?: string }
     throw new Error(
@@ -49,20 +48,20 @@ export class SchemaRegistry {
     )
   }
 
-  /** Null when there is none. */
+  /** Returns null for HTTP 404. */
   async find<T>(path: string): Promise<T | null> {
-    const { status, json } = await askJson(this.#address, { path }, this.#timeoutMs)
-    return status === 404 ? null : status < 400 ? (json as T) : this.ask(path)
+    const { status, json } = await requestJson(this.#address, { path }, this.#timeoutMs)
+    return status === 404 ? null : status < 400 ? (json as T) : this.request(path)
   }
 
   version(subject: string, version: number | 'latest'): Promise<RegisteredSchema> {
-    return this.ask(`/subjects/${encodeURIComponent(subject)}/versions/${version}`)
+    return this.request(`/subjects/${encodeURIComponent(subject)}/versions/${version}`)
   }
 
-  /** The texts of all that a schema refers to, by name; inner ones first. */
+  /** The text of every referenced schema by reference name, with dependencies first. */
   async referenced(schema: RegisteredSchema): Promise<ReadonlyMap<string, string>> {
     // Most commands need none of the codecs.
     const { writtenSchema } = await import('@streambus/schema-registry/codec')
-    return (await writtenSchema(schema, path => this.ask(`${path}?deleted=true`))).references
+    return (await writtenSchema(schema, path => this.request(`${path}?deleted=true`))).references
   }
 }

@@ -1,4 +1,4 @@
-// Lets the settings of `start --secure` be read before it has added its own.
+// Lets `start --secure` load the configuration before the generated security settings are added.
 import type { RunOptions } from '@streambus/broker'
 
 /** A broker with secured listeners that joins others needs a cluster CA, which --secure supplies. */

@@ -1,5 +1,4 @@
 // Adds the settings of `start --secure` to a broker's configuration, and prints how clients connect.
-
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { RunOptions } from '@streambus/broker'
@@ -33,11 +32,11 @@ export async function securedStart(given: RunOptions, io: Io): Promise<RunOption
   const files = filesIn(directory)
   const secured = (): RunOptions => ({ ...given, flags: { ...given.flags, ...secureSettings(config, files) } })
   const mechanism = passwordLogin(await load(secured()))?.mechanism
-  const wish = { directory, hosts: hostsOf(config), nowMs: io.clock.wallMs(), isRenewal: false, mechanism }
-  const made = await makeFiles(wish)
+  const fileOptions = { directory, hosts: hostsOf(config), nowMs: io.clock.wallMs(), isRenewal: false, mechanism }
+  const made = await makeFiles(fileOptions)
   // The settings depend on the files.
   const result = await load(secured())
-  if (made.length > 0) sayHowClientsConnect(result, files, io)
+  if (made.length > 0) printClientHints(result, files, io)
   if (result.schemaRegistryListener !== null && !result.values['schema.registry.login.required']) {
     io.stderr.line('Still unauthenticated: schema.registry.listener: set schema.registry.login.required=true')
   }
@@ -50,15 +49,15 @@ export async function securedStart(given: RunOptions, io: Io): Promise<RunOption
   }
   if (!config.sources.has('ssl.keystore.location')) {
     for (const host of hostsWithoutCertificate(files.broker, toldHosts(config))) {
-      const wayOut = `streambus secure init --dir ${files.directory} --renew --host ${host}`
-      io.stderr.line(`Clients will reject ${host}, because the certificate does not cover it: ${wayOut}`)
+      const remedy = `streambus secure init --dir ${files.directory} --renew --host ${host}`
+      io.stderr.line(`Clients will reject ${host}, because the certificate does not cover it: ${remedy}`)
     }
   }
   return secured()
 }
 
 /** Prints only the logins that work with the operator's own settings. */
-function sayHowClientsConnect(config: Config, files: SecureFiles, io: Io): void {
+function printClientHints(config: Config, files: SecureFiles, io: Io): void {
   io.stderr.line(`TLS and SASL authentication are enabled; client credentials are in ${files.directory}:`)
   const [host = 'localhost'] = hostsOf(config)
   const { values, adminListener } = config
@@ -80,7 +79,7 @@ function sayHowClientsConnect(config: Config, files: SecureFiles, io: Io): void 
 }
 
 /** Where clients reach the broker. */
-export interface Reachable {
+export interface ClientEndpoints {
   /** Null if no listener accepts passwords. */
   readonly bootstrap: string | null
   /** Default: SCRAM-SHA-512. */
@@ -90,7 +89,7 @@ export interface Reachable {
 }
 
 /** Connection examples for a secured broker. They name the secret files instead of printing secrets. */
-export function clientHints(files: SecureFiles, reachable: Reachable): readonly string[] {
+export function clientHints(files: SecureFiles, reachable: ClientEndpoints): readonly string[] {
   const { bootstrap, consoleUrl, mechanism = 'SCRAM-SHA-512' } = reachable
   const { authority, password, clientProperties, kcat } = files
   const forBrowsers =

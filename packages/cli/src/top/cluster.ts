@@ -1,7 +1,7 @@
 // The cluster-wide part of `top`, from the admin API: all brokers with their traffic, and all consumer groups.
-import { type AdminGroups, getJson, listAdminGroups, type Scraped } from '@streambus/admin/monitoring'
+import { type AdminGroups, getJson, listAdminGroups, type ScrapeTarget } from '@streambus/admin/monitoring'
 
-/** Per second. Null values are unknown. */
+/** Rates per second. Null means unknown. */
 export interface Traffic {
   readonly messagesIn: number | null
   readonly bytesIn: number | null
@@ -44,7 +44,7 @@ interface BrokerJson {
 type Counter = 'messages_in' | 'bytes_in' | 'messages_out' | 'bytes_out'
 
 /** Never rejects. */
-export async function sampleCluster({ address, clock, timeoutMs }: Scraped): Promise<ClusterSample> {
+export async function sampleCluster({ address, clock, timeoutMs }: ScrapeTarget): Promise<ClusterSample> {
   // Brokers report at once, but the response may wait for one that is missing.
   const atMs = clock.monotonicMs()
   const [cluster, groups] = await Promise.all([

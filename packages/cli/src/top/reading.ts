@@ -1,7 +1,13 @@
 // Computes the values that `top` shows from two scrapes of a broker's metrics and two samples of the admin API.
-
 import { isInternalTopic } from '@streambus/admin'
-import { type AdminGroup, gauge, type Interval, type Moment, quantile, rate } from '@streambus/admin/monitoring'
+import {
+  type AdminGroup,
+  gauge,
+  quantile,
+  rate,
+  type ScrapeInterval,
+  type TimedScrape
+} from '@streambus/admin/monitoring'
 import { type ClusterReading, type ClusterSample, clusterReadingOf } from './cluster.ts'
 
 /**
@@ -62,13 +68,16 @@ export interface GroupReading {
   readonly group: string
   readonly lag: number | null
   readonly lagSeconds: number | null
-  /** Burrow's: OK, WARN, STOP, STALL, REWIND; '-' if unknown. */
+  /** The status as the lag monitor Burrow defines it: OK, WARN, STOP, STALL or REWIND; '-' if unknown. */
   readonly status: string
   /** Null if the broker does not report it. */
   readonly members: number | null
 }
 
-export function readingOf(interval: Interval, samples?: { before: ClusterSample; after: ClusterSample }): Reading {
+export function readingOf(
+  interval: ScrapeInterval,
+  samples?: { before: ClusterSample; after: ClusterSample }
+): Reading {
   const { after } = interval
   const cluster = samples === undefined ? null : clusterReadingOf(samples.before, samples.after)
   const listed = samples?.after.groups ?? null
@@ -104,7 +113,7 @@ export function readingOf(interval: Interval, samples?: { before: ClusterSample;
   }
 }
 
-function freeShareOf({ after }: Interval): number | null {
+function freeShareOf({ after }: ScrapeInterval): number | null {
   const shares = labelsOf(after, 'streambus_log_dir_total_bytes', 'log_dir').map(directory => {
     const of = (name: string): number => gauge(after, name, ({ log_dir: found }) => found === directory) ?? 0
     return of('streambus_log_dir_free_bytes') / of('streambus_log_dir_total_bytes')
@@ -114,7 +123,7 @@ function freeShareOf({ after }: Interval): number | null {
   return known.length === 0 ? null : Math.min(...known)
 }
 
-function flowOf(interval: Interval, done: string, verb: string): Flow {
+function flowOf(interval: ScrapeInterval, done: string, verb: string): Flow {
   return {
     messages: rate(interval, `streambus_messages_${done}_total`),
     bytes: rate(interval, `streambus_bytes_${done}_total`),
@@ -123,7 +132,7 @@ function flowOf(interval: Interval, done: string, verb: string): Flow {
   }
 }
 
-function requestsOf(interval: Interval): RequestRate[] {
+function requestsOf(interval: ScrapeInterval): RequestRate[] {
   const name = 'streambus_request_duration_seconds_count'
   const rates = labelsOf(interval.after, name, 'api').map(api => {
     return { api, perSecond: rate(interval, name, labels => labels['api'] === api) ?? 0 }
@@ -131,7 +140,7 @@ function requestsOf(interval: Interval): RequestRate[] {
   return rates.filter(({ perSecond }) => perSecond > 0).sort((a, b) => b.perSecond - a.perSecond)
 }
 
-function topicsOf(interval: Interval): Reading['topics'] {
+function topicsOf(interval: ScrapeInterval): Reading['topics'] {
   const name = 'streambus_topic_bytes_in_total'
   const of = (metric: string, topic: string): number => rate(interval, metric, labels => labels['topic'] === topic) ?? 0
   return labelsOf(interval.after, name, 'topic')
@@ -156,7 +165,7 @@ function byLag(a: GroupReading, b: GroupReading): number {
 }
 
 /** The groups in the broker's own metrics. The series without a group name is a placeholder. */
-function groupsOf({ after }: Interval): GroupReading[] {
+function groupsOf({ after }: ScrapeInterval): GroupReading[] {
   const { scrape } = after
   const seconds = new Map<string, number>()
   for (const { labels, value } of scrape.get('streambus_consumer_group_lag_seconds') ?? []) {
@@ -175,6 +184,6 @@ function groupsOf({ after }: Interval): GroupReading[] {
     })
 }
 
-function labelsOf(after: Moment, name: string, label: string): string[] {
+function labelsOf(after: TimedScrape, name: string, label: string): string[] {
   return [...new Set((after.scrape.get(name) ?? []).map(({ labels }) => labels[label] ?? ''))]
 }

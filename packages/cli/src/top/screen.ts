@@ -1,5 +1,4 @@
 // Lays out the values of `top` as lines for a terminal.
-
 import {
   formatBytes,
   formatCount,
@@ -37,8 +36,8 @@ export function screenOf(reading: Reading, title: string, size: ScreenSize = {})
     { rows: reading.groups.length, show: lines => list(GROUP_COLUMNS, reading.groups, { lines, columns }) }
   ]
   const none = ['no requests', 'no topic traffic', 'no consumer groups']
-  // An empty line before each, and a line of titles.
-  const lines = sharesOf(
+  // Each list also needs a blank line and a header line.
+  const lines = distributeLines(
     lists.map(each => Math.min(each.rows, ROWS_MAX + 1)),
     rows - head.length - 2 * lists.length
   )
@@ -54,11 +53,13 @@ interface List {
   readonly show: (lines: number) => string[]
 }
 
-/** Distributes `room` lines round-robin among the lists that need more; each gets at least one. */
-function sharesOf(wanted: readonly number[], room: number): number[] {
+/**
+ * Distributes the available lines round-robin among the lists that need more. Each non-empty list gets at least one.
+ */
+function distributeLines(wanted: readonly number[], available: number): number[] {
   const shares = wanted.map(lines => Math.min(lines, 1))
   const sum = (counts: readonly number[]): number => counts.reduce((total, lines) => total + lines, 0)
-  let left = Math.min(room, sum(wanted)) - sum(shares)
+  let left = Math.min(available, sum(wanted)) - sum(shares)
   while (left > 0) {
     for (const [at, lines] of wanted.entries()) {
       if (left <= 0 || (shares[at] ?? 0) >= lines) continue
@@ -131,12 +132,12 @@ const FLOW_COLUMNS: readonly Column<Flow & { readonly name: string }>[] = [
 ]
 
 const REQUEST_COLUMNS: readonly Column<Reading['requests'][number]>[] = [
-  { title: 'REQUEST', value: row => row.api, cuts: true },
+  { title: 'REQUEST', value: row => row.api, canTruncate: true },
   { title: 'PER SECOND', value: row => perSecond(row.perSecond), align: 'right' }
 ]
 
 const TOPIC_COLUMNS: readonly Column<Reading['topics'][number]>[] = [
-  { title: 'TOPIC', value: row => row.topic, cuts: true },
+  { title: 'TOPIC', value: row => row.topic, canTruncate: true },
   { title: 'IN/S', value: row => bytes(row.bytesIn), align: 'right' },
   { title: 'OUT/S', value: row => bytes(row.bytesOut), align: 'right' }
 ]
@@ -148,7 +149,7 @@ function groupStatus({ lag, members, status }: GroupReading): string {
 }
 
 const GROUP_COLUMNS: readonly Column<GroupReading>[] = [
-  { title: 'GROUP', value: row => row.group, cuts: true },
+  { title: 'GROUP', value: row => row.group, canTruncate: true },
   { title: 'LAG', value: row => (row.lag === null ? UNKNOWN : formatCount(row.lag)), align: 'right' },
   {
     title: 'BEHIND',

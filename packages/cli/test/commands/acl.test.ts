@@ -17,7 +17,7 @@ afterAll(() => broker.stop())
 const cli = (...args: string[]) => run(['-b', broker.bootstrap, 'acl', ...args])
 const printed = async (...args: string[]) => (await cli(...args)).stdout.toString()
 
-test('rules are added, listed, tested and removed', async () => {
+test('ACLs are added, listed, tested and removed', async () => {
   expect((await cli('list')).stderr).toBe('no ACLs\n')
   expect(await printed('add', 'alice', 'write,create', '--topic', 'orders')).toBe(
     'User:alice may write topic orders\nUser:alice may create topic orders\n'
@@ -50,6 +50,6 @@ test.each([
   [['add', 'alice', 'wrote', '--topic', 't'], /'wrote' is not an operation/],
   [['add', 'alice', 'write', '--topic', 't', '--host', 'db'], /neither an IP address/],
   [['test', 'alice', 'write', '--topic', 't', '--cluster'], /exactly one operation and one resource/]
-])('%j is refused', async (args, message) => {
+])('%j is rejected', async (args, message) => {
   expect(await cli(...args)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) })
 })

@@ -28,7 +28,7 @@ async function status(path: string, authorization: string | null, init: RequestI
   return response.status
 }
 
-test('each role may use what it is for, a token everything, and probes need neither', async () => {
+test('each role allows its routes, a token allows all, and probes need neither', async () => {
   const level = { method: 'PUT', body: '{"level":"info"}' }
   const seen: Record<string, number[]> = {}
   const callers = { nobody: null, ann: basic('ann'), bob: basic('bob'), eve: basic('eve'), token: `Bearer ${TOKEN}` }
@@ -52,7 +52,7 @@ test('each role may use what it is for, a token everything, and probes need neit
   expect(await status('/api/v1/topics', basic('joe'))).toBe(401)
 })
 
-test('an address whose logins have failed ten times has to wait, also with the right password', async () => {
+test('an address is throttled after ten failed logins, even with the right password', async () => {
   const codes: number[] = []
   for (let i = 0; i < 12; i++) codes.push(await status('/api/v1/topics', basic('joe', `guess ${i}`)))
   expect(codes.at(-1)).toBe(429)

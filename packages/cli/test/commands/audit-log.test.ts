@@ -1,4 +1,4 @@
-// The audit log of a broker that somebody uses, and whose log is as quiet as it can be.
+// Tests the audit log of a broker that runs with its least verbose log level.
 import fs from 'node:fs'
 import path from 'node:path'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
@@ -48,7 +48,7 @@ afterAll(async () => {
 const basic = (name: string, password = `secret of ${name}`): string =>
   `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`
 
-async function ask(target: string, authorization: string, init: RequestInit = {}): Promise<number> {
+async function send(target: string, authorization: string, init: RequestInit = {}): Promise<number> {
   const headers = { 'content-type': 'application/json', authorization }
   const response = await fetch(`${broker.adminUrl}${target}`, { ...init, headers })
   await response.arrayBuffer()
@@ -62,16 +62,16 @@ const events = (): Record<string, unknown>[] =>
     .split('\n')
     .map(line => JSON.parse(line) as Record<string, unknown>)
 
-test('who did what from where is in it, whatever the level of the log is', async () => {
+test('records the principal, action and address at any log level', async () => {
   const put = (body: string): RequestInit => ({ method: 'PUT', body })
-  expect(await ask('/api/v1/log-level', basic('bob'), put('{"level":"fatal"}'))).toBe(200)
+  expect(await send('/api/v1/log-level', basic('bob'), put('{"level":"fatal"}'))).toBe(200)
   const schema = { method: 'POST', body: '{"schema":"\\"string\\""}' }
-  expect(await ask('/subjects/s/versions', basic('bob'), schema)).toBe(200)
-  expect(await ask('/subjects/s', basic('bob'), schema)).toBe(200)
-  expect(await ask('/api/v1/diagnostics/heap', `Bearer ${TOKEN}`)).toBe(200)
-  expect(await ask('/api/v1/diagnostics/heap', basic('ann'))).toBe(403)
-  expect(await ask('/api/v1/topics', basic('ann'))).toBe(200)
-  for (let i = 0; i < 3; i++) expect(await ask('/api/v1/topics', basic('ann', 'wrong'))).toBe(401)
+  expect(await send('/subjects/s/versions', basic('bob'), schema)).toBe(200)
+  expect(await send('/subjects/s', basic('bob'), schema)).toBe(200)
+  expect(await send('/api/v1/diagnostics/heap', `Bearer ${TOKEN}`)).toBe(200)
+  expect(await send('/api/v1/diagnostics/heap', basic('ann'))).toBe(403)
+  expect(await send('/api/v1/topics', basic('ann'))).toBe(200)
+  for (let i = 0; i < 3; i++) expect(await send('/api/v1/topics', basic('ann', 'wrong'))).toBe(401)
   for (const user of ['eve', 'nobody']) {
     expect(await run(['-b', broker.bootstrap, ...as(user, 'wrong'), 'topic', 'list'])).not.toMatchObject({
       exitCode: 0

@@ -1,4 +1,4 @@
-import { type ClusterState, judgeCluster, type PartitionState } from '@streambus/admin'
+import { type ClusterState, diagnoseCluster, type PartitionState } from '@streambus/admin'
 import { expect, test } from 'vitest'
 import { parseRate } from '../../src/commands/cluster-reassign.ts'
 
@@ -14,14 +14,14 @@ function state(away: readonly number[], partitions: readonly Partial<PartitionSt
   }
 }
 
-const said = (of: ClusterState) => judgeCluster(of).map(({ problem, wayOut }) => `${problem}: ${wayOut}`)
+const findingsOf = (of: ClusterState) => diagnoseCluster(of).map(({ problem, wayOut }) => `${problem}: ${wayOut}`)
 
-test('when all copies are there and up to date, there is nothing to say', () => {
-  expect(said(state([], [{}, {}]))).toEqual([])
+test('a cluster with all replicas in sync has no findings', () => {
+  expect(findingsOf(state([], [{}, {}]))).toEqual([])
 })
 
-test('each trouble comes with its way out, the worst first', () => {
-  expect(said(state([3], [{ inSync: [1, 2] }, { leader: -1, replicas: [3], inSync: [3] }]))).toEqual([
+test('each problem has a remedy, and the most severe is first', () => {
+  expect(findingsOf(state([3], [{ inSync: [1, 2] }, { leader: -1, replicas: [3], inSync: [3] }]))).toEqual([
     expect.stringMatching(/^1 partition offline: t-1: start broker 3; .*elect --unclean/),
     expect.stringMatching(/^broker 3 is down, with replicas of 2 partitions: .*cluster leave 3/),
     expect.stringMatching(/^1 of 3 voters down.*: start broker 3$/),
@@ -29,33 +29,33 @@ test('each trouble comes with its way out, the worst first', () => {
       /^1 topic with replication factor 1 would be lost with one disk: t: .*reassign t --replicas 2/
     )
   ])
-  expect(said(state([], [{ inSync: [1, 3] }]))).toEqual([expect.stringMatching(/^broker 2 is out of sync .*t-0/)])
+  expect(findingsOf(state([], [{ inSync: [1, 3] }]))).toEqual([expect.stringMatching(/^broker 2 is out of sync .*t-0/)])
   const damaged = [{ topic: 't', index: 0, broker: 2 }]
-  expect(said({ ...state([], [{}]), damaged })).toEqual([
+  expect(findingsOf({ ...state([], [{}]), damaged })).toEqual([
     expect.stringMatching(/^broker 2 has corrupt records in .*t-0/)
   ])
-  const [unreadable] = said({ ...state([], [{ leader: 2, inSync: [2] }]), damaged })
+  const [unreadable] = findingsOf({ ...state([], [{ leader: 2, inSync: [2] }]), damaged })
   expect(unreadable).toMatch(/^1 partition cannot be read: t-0; broker 2 is the only in-sync replica/)
   expect(unreadable).toMatch(/: restore the disk .*stop broker 2, .*elect --unclean/)
-  expect(said(state([], [{}], -1))).toEqual([expect.stringMatching(/^no metadata quorum: voters 1, 2, 3 have/)])
-  expect(said(state([], [{ replicas: [1, 2, 9] }]))).toEqual([expect.stringMatching(/^broker 9 .*leave 9/)])
+  expect(findingsOf(state([], [{}], -1))).toEqual([expect.stringMatching(/^no metadata quorum: voters 1, 2, 3 have/)])
+  expect(findingsOf(state([], [{ replicas: [1, 2, 9] }]))).toEqual([expect.stringMatching(/^broker 9 .*leave 9/)])
 })
 
-test('two brokers are told that one of them cannot be replaced', () => {
+test('a two-broker cluster is warned that its only voter cannot fail over', () => {
   const { quorum, brokers, ...rest } = state([], [{ replicas: [1, 2], inSync: [1, 2] }])
   const voters = quorum?.voters.slice(0, 1) ?? []
   const two = { ...rest, brokers: brokers.slice(0, 2), quorum: quorum && { ...quorum, voters } }
-  expect(said(two)).toEqual([expect.stringMatching(/^broker 1 is the only voter .*: add a third/)])
+  expect(findingsOf(two)).toEqual([expect.stringMatching(/^broker 1 is the only voter .*: add a third/)])
 })
 
-test('the speed of moves is read as people write it', () => {
+test('--throttle accepts rates with units', () => {
   expect(['1000', '20MB', '1.5 gb/s', '64k', 'none'].map(parseRate)).toEqual([1_000, 2e7, 1.5e9, 64_000, null])
   for (const text of ['', 'fast', '0', '-1', '20 parsecs']) expect(() => parseRate(text)).toThrow('--throttle')
 })
 
-test('a broker that was given up is not told to start on its old data', () => {
+test('a broker removed as a lost voter is not advised to restart with its old data', () => {
   const { quorum, ...rest } = state([3], [])
   const voters = quorum?.voters.slice(0, 1) ?? []
-  expect(said({ ...rest, quorum: quorum && { ...quorum, voters } })[0]).toMatch(/restart it, with empty log.dirs/)
-  expect(said(state([3], []))[0]).toMatch(/restart it; /)
+  expect(findingsOf({ ...rest, quorum: quorum && { ...quorum, voters } })[0]).toMatch(/restart it, with empty log.dirs/)
+  expect(findingsOf(state([3], []))[0]).toMatch(/restart it; /)
 })

@@ -27,7 +27,9 @@ interface Status {
   readonly topicsOnOneBroker: readonly string[]
 }
 
-test('a topic of one copy gets three, and a broker that dies is taken out', { timeout: 300_000 }, async () => {
+test('the replication factor grows from 1 to 3, and a failed broker is decommissioned', {
+  timeout: 300_000
+}, async () => {
   await cli('topic', 'create', 'orders', '--partitions', '3', '--replication-factor', '1')
   const before = await json('cluster', 'status')
   expect(before as Status).toMatchObject({

@@ -22,14 +22,14 @@ interface Report {
   readonly checks: readonly { check: string; state: string; found: string; wayOut: string }[]
 }
 
-async function examine(...args: string[]): Promise<{ report: Report; exitCode: number; stderr: string }> {
+async function runDoctor(...args: string[]): Promise<{ report: Report; exitCode: number; stderr: string }> {
   const { stdout, exitCode, stderr } = await run(['doctor', '--interval', '20', '--json', ...args])
   return { report: JSON.parse(stdout.toString()) as Report, exitCode, stderr }
 }
 
 describe('doctor', () => {
-  it('finds nothing wrong with a broker as shipped', async () => {
-    const { report, exitCode } = await examine('-b', broker.bootstrap, '--admin', admin)
+  it('finds no problem in a broker with default settings', async () => {
+    const { report, exitCode } = await runDoctor('-b', broker.bootstrap, '--admin', admin)
     expect(report.checks.filter(({ state }) => state === 'failed')).toEqual([])
     expect(exitCode).toBe(0)
     const states = new Map(report.checks.map(({ check, state }) => [check, state]))
@@ -50,7 +50,7 @@ describe('doctor', () => {
     }
   })
 
-  it('prints a line for each check and the sum', async () => {
+  it('prints one line per check and the totals', async () => {
     const { stdout, exitCode } = await run(['doctor', '--interval', '20', '-b', broker.bootstrap, '--admin', admin])
     const lines = stdout.toString().trimEnd().split('\n')
     expect(exitCode).toBe(0)
@@ -58,8 +58,8 @@ describe('doctor', () => {
     expect(lines.at(-1)).toMatch(/^0 failed, \d+ warnings?, \d+ ok, \d+ skipped$/)
   })
 
-  it('without an admin port judges the rest', async () => {
-    const { report, exitCode } = await examine('-b', broker.bootstrap, '--admin', 'none')
+  it('runs the other checks without an admin port', async () => {
+    const { report, exitCode } = await runDoctor('-b', broker.bootstrap, '--admin', 'none')
     expect(exitCode).toBe(0)
     expect(report.checks.filter(({ state }) => state === 'skipped').map(({ check }) => check)).toEqual(
       expect.arrayContaining(['admin port', 'limits', 'event loop', 'clock', 'groups', 'clients'])
@@ -67,40 +67,40 @@ describe('doctor', () => {
     expect(report.checks).toContainEqual(expect.objectContaining({ check: 'advertised', state: 'ok' }))
   })
 
-  it('fails where nothing is, and where the ports are mixed up', async () => {
-    const { report, exitCode } = await examine('-b', admin, '--admin', broker.bootstrap)
+  it('fails if nothing listens, or if the ports are swapped', async () => {
+    const { report, exitCode } = await runDoctor('-b', admin, '--admin', broker.bootstrap)
     expect(exitCode).toBe(1)
     expect(report.status).toBe('failed')
     expect(report.checks.slice(0, 2)).toMatchObject([
       { check: 'kafka port', state: 'failed', found: expect.stringContaining('HTTP port') },
       { check: 'admin port', state: 'failed', found: expect.stringContaining('Kafka port') }
     ])
-    const dead = await examine()
+    const dead = await runDoctor()
     expect(dead.exitCode).toBe(1)
     expect(dead.report.checks.filter(({ state }) => state === 'ok')).toEqual([])
   })
 
-  it('judges a file and compares it with what runs', async () => {
+  it('checks a file and compares it with the running broker', async () => {
     const file = path.join(dir.path, 'broker.yaml')
-    // As Notepad saves it.
+    // The file is encoded as Windows Notepad saves it.
     fs.writeFileSync(file, '\uFEFFnum.partitions: 7\r\nlog.flush.policy: os\r\n', 'utf16le')
-    const { report, exitCode } = await examine('-b', broker.bootstrap, '--admin', admin, '--config', file)
+    const { report, exitCode } = await runDoctor('-b', broker.bootstrap, '--admin', admin, '--config', file)
     expect(exitCode).toBe(0)
     expect(report.status).toBe('warning')
     const found = report.checks.filter(({ state }) => state === 'warning').map(each => each.found)
     expect(found).toContainEqual(expect.stringContaining('log.flush.policy=os'))
     expect(found).toContainEqual(`num.partitions is 7 in ${file}, but 1 on broker 0`)
     fs.writeFileSync(file, 'num.partition: 7\n')
-    expect((await examine('-b', broker.bootstrap, '--config', file, '--admin', 'none')).exitCode).toBe(1)
+    expect((await runDoctor('-b', broker.bootstrap, '--config', file, '--admin', 'none')).exitCode).toBe(1)
   })
 
-  it('notices a broker that advertises an address which nobody reaches', async () => {
+  it('detects an unreachable advertised address', async () => {
     const other = await startBroker({
       memory: true,
       config: { 'advertised.listeners': 'PLAINTEXT://broker.invalid:9092' }
     })
     try {
-      const { report, exitCode } = await examine('-b', other.bootstrap, '--admin', 'none')
+      const { report, exitCode } = await runDoctor('-b', other.bootstrap, '--admin', 'none')
       expect(exitCode).toBe(1)
       expect(report.checks.find(({ check }) => check === 'advertised')).toMatchObject({
         state: 'failed',
@@ -118,7 +118,7 @@ describe('doctor', () => {
       config: { 'node.id': '5', 'advertised.listeners': `PLAINTEXT://127.0.0.1:${port}` }
     })
     try {
-      const { report, exitCode } = await examine('-b', other.bootstrap, '--admin', admin)
+      const { report, exitCode } = await runDoctor('-b', other.bootstrap, '--admin', admin)
       expect(exitCode).toBe(1)
       const failed = report.checks.filter(({ state }) => state === 'failed').map(({ check }) => check)
       expect(failed).toEqual(['admin port', 'advertised'])
@@ -127,7 +127,7 @@ describe('doctor', () => {
     }
   })
 
-  it('looks into the settings of topics', async () => {
+  it('checks topic configs', async () => {
     await run([
       'topic',
       'create',
@@ -139,7 +139,7 @@ describe('doctor', () => {
       '-c',
       'min.insync.replicas=2'
     ])
-    const { report, exitCode } = await examine('-b', broker.bootstrap, '--admin', 'none')
+    const { report, exitCode } = await runDoctor('-b', broker.bootstrap, '--admin', 'none')
     expect(exitCode).toBe(0)
     expect(report.checks.filter(({ check }) => check === 'topics')).toMatchObject([
       { state: 'warning', found: expect.stringMatching(/^fast: min\.insync/) },
@@ -148,10 +148,10 @@ describe('doctor', () => {
     await run(['topic', 'delete', 'fast', '-b', broker.bootstrap, '--yes'])
   })
 
-  it('asks for no metric that a broker does not have', async () => {
+  it('uses only metrics that the broker exports', async () => {
     const text = await (await fetch(`${broker.adminUrl}/metrics`)).text()
     const served = new Set([...text.matchAll(/^# TYPE (\w+) /gm)].map(match => match[1]))
-    const folder = path.join(import.meta.dirname, '../../src/doctor')
+    const folder = path.join(import.meta.dirname, '../../../admin/src/doctor')
     const sources = fs.readdirSync(folder).map(name => fs.readFileSync(path.join(folder, name), 'utf8'))
     const asked = sources.flatMap(source => [...source.matchAll(/'((?:streambus|nodejs|process)_\w+)'/g)])
     const names = new Set(asked.map(match => (match[1] ?? '').replace(/_(sum|count|bucket)$/, '')))
@@ -159,7 +159,7 @@ describe('doctor', () => {
     expect([...names].filter(name => !served.has(name))).toEqual([])
   })
 
-  it('names an option that makes no sense, and a file that cannot be read', async () => {
+  it('reports an invalid option and an unreadable file', async () => {
     expect(await run(['doctor', '--admin', 'http://x:y'])).toMatchObject({ exitCode: 2 })
     expect(await run(['doctor', '-b', ''])).toMatchObject({ exitCode: 2 })
     const { exitCode, stderr } = await run(['doctor', '--config', path.join(dir.path, 'none.yaml')])

@@ -32,7 +32,7 @@ test.each([
   ['transaction.version=7', 1, /7 is outside 0…2/],
   ['transaction.version=two', 2, /expected an integer/],
   ['transaction.version', 2, /NAME=VALUE/]
-])('%s is refused', async (pair, exitCode, message) => {
+])('%s is rejected', async (pair, exitCode, message) => {
   expect(await cli('set', pair)).toMatchObject({ exitCode, stderr: expect.stringMatching(message) })
 })
 

@@ -22,7 +22,7 @@ describe('group delete', () => {
     ['n\n', 1, ['asked', 'busy']],
     ['\n', 1, ['asked', 'busy']],
     ['', 1, ['asked', 'busy']]
-  ])('asks first: %j', async (answer, code, left) => {
+  ])('prompts for confirmation: %j', async (answer, code, left) => {
     await rig.commit('asked', 'orders', { 0: 1 })
     const { exitCode, stderr } = await rig.cli(['group', 'delete', 'asked'], {
       stdin: Buffer.from(answer),
@@ -33,14 +33,14 @@ describe('group delete', () => {
     await rig.cli(['group', 'delete', 'asked', '--yes'])
   })
 
-  it('is refused where nobody can be asked', async () => {
+  it('fails without a terminal to prompt on', async () => {
     await rig.commit('safe', 'orders', { 0: 1 })
     const { exitCode, stderr } = await rig.cli(['group', 'delete', 'safe'])
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining('add --yes')])
     expect(await groups()).toContain('safe')
   })
 
-  it('deletes what it can and says what it could not', async () => {
+  it('deletes the groups that it can and reports the others', async () => {
     await rig.commit('idle', 'orders', { 0: 1 })
     const { exitCode, stdout, stderr } = await rig.cli(['group', 'delete', 'busy', 'idle', 'nope', '--yes'])
     expect([exitCode, stdout.toString()]).toEqual([1, 'group idle deleted\n'])
@@ -48,7 +48,7 @@ describe('group delete', () => {
     expect(await groups()).toContain('busy')
   })
 
-  it('takes a group that is not there for done with --if-exists', async () => {
+  it('ignores a missing group with --if-exists', async () => {
     expect(await rig.cli(['group', 'delete', 'nope', '--yes'])).toMatchObject({ exitCode: 1 })
     expect(await rig.json('group', 'delete', 'nope', '--yes', '--if-exists')).toEqual([
       { group: 'nope', deleted: false }

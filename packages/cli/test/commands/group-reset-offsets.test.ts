@@ -30,7 +30,7 @@ async function plan(...args: string[]): Promise<(number | null)[][]> {
   return partitions.map(row => [row.partition, row.old, row.new])
 }
 
-/** What is committed, as --export prints it. */
+/** The committed offsets, as --export prints them. */
 function committed(group = 'g'): Promise<string> {
   return rig.text('group', 'reset-offsets', group, '--all-topics', '--export')
 }
@@ -114,7 +114,7 @@ describe('group reset-offsets', () => {
     expect(await committed()).toBe('orders,0,4\norders,1,12\n')
   })
 
-  it('changes nothing until it is told to', async () => {
+  it('changes nothing without --execute', async () => {
     const dry = await rig.cli(['group', 'reset-offsets', 'g', '--topic', 'orders:0', '--to-offset', '99'])
     expect(dry.exitCode).toBe(0)
     expect(dry.stdout.toString()).toBe(
@@ -130,7 +130,7 @@ describe('group reset-offsets', () => {
     expect(await committed()).toBe('orders,0,9\norders,1,12\n')
   })
 
-  it('goes back to what --export has saved', async () => {
+  it('restores the offsets that --export saved', async () => {
     const saved = file(await committed())
     await rig.text('group', 'reset-offsets', 'g', '--all-topics', '--to-latest', '--execute')
     expect(await committed()).toBe('orders,0,10\norders,1,20\n')
@@ -149,14 +149,14 @@ describe('group reset-offsets', () => {
     expect([stdout.toString(), stderr]).toEqual(['clicks,0,99\n', ''])
   })
 
-  it('makes a group that is not there, and says so', async () => {
+  it('creates a missing group with a warning', async () => {
     const args = ['group', 'reset-offsets', 'fresh', '--topic', 'clicks', '--to-earliest', '--execute']
     const { exitCode, stderr } = await rig.cli(args)
     expect([exitCode, stderr]).toEqual([0, expect.stringContaining('group fresh does not exist yet')])
     expect(await committed('fresh')).toBe('clicks,0,0\n')
   })
 
-  it('takes the lines of its own group', async () => {
+  it("uses only the file's lines for this group", async () => {
     const name = file('g,orders,0,1\nother,orders,1,2\n')
     const { stdout, stderr } = await rig.cli(['group', 'reset-offsets', 'g', '--from-file', name, '--export'])
     expect([stdout.toString(), stderr]).toEqual([
@@ -165,7 +165,7 @@ describe('group reset-offsets', () => {
     ])
   })
 
-  it('with --all-topics knows nothing of a topic that took its offsets along', async () => {
+  it('with --all-topics ignores a deleted topic', async () => {
     await rig.topic('gone', [3])
     await rig.commit('wide', 'clicks', { 0: 1 })
     await rig.commit('wide', 'gone', { 0: 1 })
@@ -181,7 +181,7 @@ describe('group reset-offsets', () => {
     expect([exitCode, stdout.toString(), stderr]).toEqual([0, 'clicks,0,5\n', ''])
   })
 
-  it('is refused while the group has members, also as a dry run; exporting is not', async () => {
+  it('is rejected while the group has members, also as a dry run; exporting is not', async () => {
     const leave = await rig.join('g', { assignment: assignmentOf({ orders: [0] }) })
     const { exitCode, stderr } = await rig.cli(['group', 'reset-offsets', 'g', '--all-topics', '--to-latest'])
     expect(exitCode).toBe(1)
@@ -194,7 +194,7 @@ describe('group reset-offsets', () => {
   })
 })
 
-describe('group reset-offsets refuses', () => {
+describe('group reset-offsets rejects', () => {
   const TO = '--to-latest'
   it.each([
     [['--topic', 'orders'], 'specify a target: one of --to-earliest'],
@@ -219,7 +219,7 @@ describe('group reset-offsets refuses', () => {
     expect([exitCode, stderr, stdout.toString()]).toEqual([2, expect.stringContaining(message), ''])
   })
 
-  it('a topic or partition that is not there', async () => {
+  it('a topic or partition that does not exist', async () => {
     const topic = await rig.cli(['group', 'reset-offsets', 'g', '--topic', 'nope', TO])
     expect([topic.exitCode, topic.stderr]).toEqual([1, expect.stringContaining('topic nope does not exist')])
     const partition = await rig.cli(['group', 'reset-offsets', 'g', '--from-file', file('orders,7,0')])
@@ -233,7 +233,7 @@ describe('group reset-offsets refuses', () => {
     expect([none.exitCode, none.stderr]).toEqual([2, expect.stringContaining('group none has no committed offsets')])
   })
 
-  it('to shift what was never committed', async () => {
+  it('--shift-by without a committed offset', async () => {
     const { exitCode, stderr } = await rig.cli(['group', 'reset-offsets', 'g', '--topic', 'orders', '--shift-by', '1'])
     expect([exitCode, stderr]).toEqual([1, expect.stringContaining('no committed offset in partition 2 of orders')])
   })

@@ -57,7 +57,7 @@ describe('group list', () => {
   it.each([
     [['--state', 'Sleeping'], /--state is 'Sleeping'; expected one or more of .*Stable/],
     [['--type', 'new'], /--type is 'new'; expected one or more of classic, consumer/]
-  ])('refuses %j', async (filter, message) => {
+  ])('rejects %j', async (filter, message) => {
     const { exitCode, stderr } = await rig.cli(['group', 'list', ...filter])
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(message)])
   })
@@ -73,14 +73,14 @@ describe('group describe', () => {
     ])
   })
 
-  it('prints what has no owner and no commit as dashes', async () => {
+  it('prints dashes for a missing owner or committed offset', async () => {
     const text = await rig.text('group', 'describe', 'idle', 'busy')
     expect(text).toMatch(/^Group idle\nstate: +Empty\n/)
     expect(text).toMatch(/\norders +0 +9 +10 +1 +- +- +-\norders +1 +4 +20 +16 +-/)
     expect(text).toMatch(/\norders +2 +- +30 +- +rack-1-\S+ +tester +\S+\n/)
   })
 
-  it('shows members with what they are assigned, or how long what it cannot read is', async () => {
+  it("shows each member's assignment, or its size if it cannot be decoded", async () => {
     const busy = await rig.text('group', 'describe', 'busy', '--members')
     expect(busy).toMatch(/rack-1-\S+ +rack-1 +tester +\/127\.0\.0\.1 +2 +orders:0,2\n/)
     expect(busy).not.toContain('COMMITTED')
@@ -101,7 +101,7 @@ describe('group describe', () => {
     ])
   })
 
-  it('refuses --members with --state', async () => {
+  it('rejects --members with --state', async () => {
     expect(await rig.cli(['group', 'describe', 'busy', '--members', '--state'])).toMatchObject({ exitCode: 2 })
   })
 })
@@ -121,7 +121,7 @@ describe('group lag', () => {
     expect(text).toMatch(/\nidle +orders +1 +4 +20 +16 +-\nidle +orders +0 +9 +10 +1 +-\n/)
   })
 
-  it.each([['with'], ['without']])('says how long records wait, and who reads them, %s the admin port', async how => {
+  it.each([['with'], ['without']])('reports the time lag and the consumer, %s the admin port', async how => {
     const env = how === 'with' ? { STREAMBUS_ADMIN: rig.broker.adminUrl } : {}
     const { stdout } = await rig.cli(['group', 'lag', 'idle', 'busy', 'sink', '--json'], { env })
     const found = JSON.parse(stdout.toString()) as { group: string; lagSeconds: number; status: string }[]
@@ -134,7 +134,7 @@ describe('group lag', () => {
     if (how === 'with') expect(found[1]?.status).not.toBe('reading')
   })
 
-  it('tells records from what aborted transactions leave behind', async () => {
+  it('excludes aborted records and markers from the unread count', async () => {
     await rig.topic('payments', [2])
     const { end } = await beginTransaction(rig.broker.bootstrap, {
       transactionalId: 'till',
@@ -148,7 +148,7 @@ describe('group lag', () => {
       const { stdout } = await rig.cli(['group', 'lag', 'books', '--json'], { env })
       return JSON.parse(stdout.toString()) as object
     }
-    // The marker is written after the answer.
+    // The marker is written after the EndTxn response.
     await vi.waitFor(async () => expect(await lagOf()).toMatchObject([{ totalLag: 3, unread: 1 }]), 10_000)
     const { stdout } = await rig.cli(['group', 'lag', 'books'], { env })
     expect(stdout.toString()).toMatch(/TOTAL LAG +UNREAD +LARGEST.*\nbooks +Empty +0 +1 +3 +1 +3 /)
@@ -158,7 +158,7 @@ describe('group lag', () => {
     }, 10_000)
   })
 
-  it('does not believe the admin port of another cluster', async () => {
+  it('ignores the admin port of another cluster', async () => {
     const other = await GroupRig.start()
     try {
       const env = { STREAMBUS_ADMIN: other.broker.adminUrl }
@@ -169,7 +169,7 @@ describe('group lag', () => {
     }
   })
 
-  it('goes on beside a topic that is gone', async () => {
+  it('still works after a topic is deleted', async () => {
     await rig.topic('gone', [3])
     await rig.commit('orphan', 'gone', { 0: 1 })
     await rig.commit('orphan', 'clicks', { 0: 1 })
@@ -190,14 +190,14 @@ describe('group lag', () => {
     [['--watch', '--json'], /--watch and --json are mutually exclusive/],
     [['--interval', '500'], /--interval requires --watch/],
     [['--watch', '--interval', '5'], /--interval must be an integer, 100 … 3600000/]
-  ])('refuses %j', async (args, message) => {
+  ])('rejects %j', async (args, message) => {
     const { exitCode, stderr } = await rig.cli(['group', 'lag', ...args])
     expect([exitCode, stderr]).toEqual([2, expect.stringMatching(message)])
   })
 })
 
 describe('group lag --watch', () => {
-  it('shows frames in one place until it is interrupted', async () => {
+  it('redraws in place until it is interrupted', async () => {
     const clock = new ManualClock()
     const started = Promise.withResolvers<{ interrupt: () => void; printedBytes: () => number }>()
     const outcome = rig.cli(['group', 'lag', 'idle', '--watch', '--interval', '500'], {
@@ -223,7 +223,7 @@ describe('group lag --watch', () => {
     expect(frames[1]).toMatch(/\nidle +Empty +0 +2 +17 +\S+ +inactive: no members/)
   })
 
-  it('ends at once, also while a broker does not answer', async () => {
+  it('exits at once, even if a broker does not respond', async () => {
     const connected = Promise.withResolvers<net.Socket>()
     const server = net.createServer(connected.resolve)
     await new Promise<void>(resolve => {
@@ -231,7 +231,7 @@ describe('group lag --watch', () => {
     })
     const started = Promise.withResolvers<() => void>()
     const outcome = run(['group', 'lag', '--watch', '-b', `127.0.0.1:${(server.address() as net.AddressInfo).port}`], {
-      // Time stands still: no time limit ends it instead.
+      // The clock is stopped, so that no timeout can end the command.
       clock: new ManualClock(),
       terminal: { rows: 24, columns: 60 },
       onInterrupt: started.resolve
@@ -245,7 +245,7 @@ describe('group lag --watch', () => {
 })
 
 describe('a broker without groups', () => {
-  it('has empty lists, and says so', async () => {
+  it('reports that it has none', async () => {
     const fresh = await GroupRig.start()
     try {
       expect(await fresh.json('group', 'list')).toEqual([])
@@ -262,7 +262,7 @@ describe('a broker without groups', () => {
 })
 
 describe('completion', () => {
-  it('knows commands and groups', async () => {
+  it('completes commands and groups', async () => {
     expect(await rig.text('complete', '--', 'group', 'de')).toMatch(/^describe\t/)
     expect(await rig.text('complete', '--', 'group', 'describe', 'i')).toBe('idle\tgroup\n')
   })

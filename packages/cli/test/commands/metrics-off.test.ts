@@ -10,7 +10,7 @@ beforeAll(async () => {
 })
 afterAll(() => broker.stop())
 
-it('top says that the broker counts nothing, and how to have it count', async () => {
+it('top reports that metrics are disabled, and how to enable them', async () => {
   const { stderr, stdout, exitCode } = await run(['top', '--once', '--admin', admin])
   expect(stderr).toContain(
     'metrics are disabled because metrics.enabled is false; set it to true and restart the broker'
@@ -19,7 +19,7 @@ it('top says that the broker counts nothing, and how to have it count', async ()
   expect(exitCode).not.toBe(0)
 })
 
-it('doctor skips what only metrics tell, and says why', async () => {
+it('doctor skips the checks that need metrics, and gives the reason', async () => {
   const { stdout, exitCode } = await run([
     'doctor',
     '--interval',

@@ -30,6 +30,6 @@ test.each([
   [['set', '--user', 'a'], /specify a quota/],
   [['set', '--user', 'a', '--requests', 'many'], /--requests is 'many'/],
   [['set', '--user', 'a', '--each-user', '--produce', '1'], /cannot be used with/]
-])('%j is refused', async (args, message) => {
+])('%j is rejected', async (args, message) => {
   expect(await cli(...args)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) })
 })

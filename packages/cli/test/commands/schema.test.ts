@@ -30,7 +30,7 @@ function write(name: string, text: unknown): string {
 const order = (...fields: readonly object[]): object => ({ type: 'record', name: 'Order', fields })
 const ID = { name: 'id', type: 'long' }
 
-test('a file becomes a version, is shown again, and is TypeScript', async () => {
+test('a file is registered, shown, and converted to TypeScript', async () => {
   const first = write('order.avsc', order(ID))
   const registered = await schema('register', 'orders-value', first)
   expect(registered.stdout.toString()).toBe(`${first} is version 1 of orders-value, with id 1\n`)
@@ -41,7 +41,7 @@ test('a file becomes a version, is shown again, and is TypeScript', async () => 
   expect((await schema('list')).stdout.toString()).toMatch(/^orders-value +AVRO +1 +1$/m)
 })
 
-test('what is not compatible is told, and registers nothing', async () => {
+test('an incompatible schema is reported and not registered', async () => {
   const priced = write('priced.avsc', order(ID, { name: 'price', type: 'int' }))
   const checked = await schema('register', 'orders-value', priced, '--dry-run')
   expect([checked.exitCode, checked.stdout.toString()]).toEqual([1, expect.stringMatching(/cannot become .*price/s)])
@@ -51,7 +51,7 @@ test('what is not compatible is told, and registers nothing', async () => {
   expect(JSON.parse(stdout.toString())).toMatchObject({ version: 1, id: 1, schemaType: 'AVRO' })
 })
 
-test('mistakes are named', async () => {
+test('invalid input is reported', async () => {
   expect((await schema('register', 'x', 'order.txt')).stderr).toContain(
     'order.txt must have one of the extensions .avsc, .json, .proto'
   )
@@ -63,7 +63,7 @@ test('mistakes are named', async () => {
   expect((await run(args)).stderr).toContain('set STREAMBUS_ADMIN_TOKEN')
 })
 
-test('a file may use schemas that are registered, each by the name that stands in it', async () => {
+test('a file can reference registered schemas by name', async () => {
   const money = write('money.proto', 'syntax = "proto3"; message Money { int64 cents = 1; }')
   for (const subject of ['money', ':.team:money']) expect((await schema('register', subject, money)).exitCode).toBe(0)
   const bill = write('bill.proto', 'syntax = "proto3"; import "money.proto"; message Bill { Money total = 1; }')
@@ -81,12 +81,12 @@ test('a file may use schemas that are registered, each by the name that stands i
   expect((await schema('register', 'bills-value', bill, '--reference', 'money')).exitCode).toBe(2)
 })
 
-test('Node loads what decodes records, without a tool that is more lenient with modules', () => {
+test('plain Node loads the record decoders, without the module loader of vitest', () => {
   const codec = fileURLToPath(new URL('../../../schema-registry/src/codec/index.ts', import.meta.url))
   expect(execFileSync(process.execPath, [codec], { encoding: 'utf8' })).toBe('')
 })
 
-test('records are written from JSON and read as JSON, whatever they are written in', async () => {
+test('records are produced from JSON and consumed as JSON in every schema format', async () => {
   const at = ['-b', broker.bootstrap, '--admin', new URL(broker.adminUrl).host]
   const files = {
     avro: write('a.avsc', order(ID, { name: 'note', type: ['null', 'string'] })),
@@ -103,7 +103,7 @@ test('records are written from JSON and read as JSON, whatever they are written 
     const line = records[topic as keyof typeof records]
     const sent = await run(['produce', topic, '--schema', ...at], { stdin: Buffer.from(`${line}\n`) })
     expect([sent.exitCode, sent.stderr]).toEqual([0, expect.stringMatching(`^sent to ${topic}: 1 records`)])
-    // What has no schema is printed as it is.
+    // A record without a schema is printed unchanged.
     await run(['produce', topic, ...at], { stdin: Buffer.from('text\n') })
     expect((await run(['consume', topic, '--schema', ...at])).stdout.toString()).toBe(`${line}\ntext\n`)
     const asJson = await run(['consume', topic, '--schema', '--json', '-n', '1', ...at])

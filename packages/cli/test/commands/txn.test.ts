@@ -43,7 +43,7 @@ test('transactions are listed, described and aborted by their ids', async () => 
 test('a transaction that its coordinator does not know is found and aborted', async () => {
   await begin('lost', [0, 1])
   expect((await cli('find-hanging')).stderr).toBe('no hanging transactions\n')
-  // The coordinator loses its memory.
+  // Discard the coordinator's transaction state.
   const deleted = await run(['-b', broker.bootstrap, 'topic', 'delete', '__transaction_state'])
   expect(deleted.exitCode).toBe(0)
   await begin('kept', [1])
@@ -64,6 +64,6 @@ test.each([
   [['abort'], /specify transactional ids, or --hanging/],
   [['abort', 'billing', '--hanging'], /mutually exclusive/],
   [['abort', 'billing', '--topic', 'orders'], /--topic requires --hanging/]
-])('refuses %j', async (args, message) => {
+])('rejects %j', async (args, message) => {
   expect(await cli(...args)).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(message) })
 })

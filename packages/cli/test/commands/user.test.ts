@@ -16,7 +16,7 @@ const expired = makeCertificate({
   fromMs: fromMs - 1e10,
   days: 2
 })
-const stranger = makeCertificate({ commonName: 'stranger', authority: null, fromMs, days: 2 })
+const otherCa = makeCertificate({ commonName: 'otherCa', authority: null, fromMs, days: 2 })
 
 let broker: TestBroker
 let directory: TempDir
@@ -41,7 +41,7 @@ beforeAll(async () => {
     }
   })
   addresses = broker.bootstrap.split(',')
-  for (const [name, { certificate }] of Object.entries({ authority, stranger })) {
+  for (const [name, { certificate }] of Object.entries({ authority, otherCa })) {
     writeFileSync(path.join(directory.path, `${name}.pem`), certificate)
   }
 }, 60_000)
@@ -53,7 +53,7 @@ afterAll(async () => {
 const open = (args: readonly string[], stdin?: string) =>
   run(['-b', addresses[0] as string, ...args], stdin === undefined ? {} : { stdin: Buffer.from(stdin) })
 
-/** Over the listener at this place, with the settings of a client in a file. */
+/** Runs a command against the listener with this index, with client settings from a file. */
 async function secured(listener: number, settings: Readonly<Record<string, string>>, ...args: string[]) {
   const file = path.join(directory.path, 'client.properties')
   const ca = path.join(directory.path, 'authority.pem')
@@ -69,7 +69,7 @@ async function secured(listener: number, settings: Readonly<Record<string, strin
   return result
 }
 
-test('a user gets a password, comes in with it by every mechanism, and is deleted', async () => {
+test('a user is added, authenticates with every mechanism, and is deleted', async () => {
   expect((await open(['user', 'list'])).stderr).toMatch(/^no users/)
   expect(await open(['user', 'add', 'ann'], 'first\n')).toMatchObject({ exitCode: 0 })
   expect(await open(['user', 'add', 'ann'], 'x\n')).toMatchObject({ exitCode: 1 })
@@ -91,7 +91,7 @@ test('a user gets a password, comes in with it by every mechanism, and is delete
 })
 
 test.each([
-  ['another authority', 1, { 'ssl.ca.location': 'stranger.pem' }, /untrusted CA: set ssl/],
+  ['another authority', 1, { 'ssl.ca.location': 'otherCa.pem' }, /untrusted CA: set ssl/],
   ['a certificate for another name', 2, {}, /certificate is for other names .*b\.example/],
   ['a certificate that has expired', 3, {}, /certificate has expired/],
   ['a port without TLS', 0, {}, /does not use TLS/],
@@ -101,7 +101,7 @@ test.each([
     { 'sasl.mechanism': 'OAUTHBEARER', 'sasl.oauthbearer.token': 'x' },
     /enable OAUTHB.* one of PLAIN/
   ]
-])('what is wrong is said with the way out: %s', async (_, listener, more: Record<string, string>, problem) => {
+])('an error is reported with its remedy: %s', async (_, listener, more: Record<string, string>, problem) => {
   const protocol = more['sasl.mechanism'] === undefined ? 'SSL' : 'SASL_SSL'
   const ca = more['ssl.ca.location']
   const named = ca === undefined ? more : { ...more, 'ssl.ca.location': path.join(directory.path, ca) }

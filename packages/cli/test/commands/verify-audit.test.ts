@@ -4,7 +4,7 @@ import { startBroker, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { run } from '../fake-io.ts'
 
-test('the audit log says who changed what and who was refused what, and shows when it was changed', async () => {
+test('the audit log records changes and denials, and reveals tampering', async () => {
   const directory = tempDir('audit')
   onTestFinished(() => directory.remove())
   const file = path.join(directory.path, 'audit.log')
@@ -42,7 +42,7 @@ test('the audit log says who changed what and who was refused what, and shows wh
   expect((await verify()).stdout.toString()).toMatch(/audit.log:5 was changed.*; the 4 events before it are verified/)
 })
 
-test('a file between others that somebody has removed is missed', async () => {
+test('a deleted rotated file breaks the hash chain', async () => {
   const directory = tempDir('audit')
   onTestFinished(() => directory.remove())
   const file = path.join(directory.path, 'audit.log')

@@ -7,7 +7,7 @@ import { run } from '../fake-io.ts'
 
 const PARTITIONS = 5
 const FACTORS = [1, 2, 3]
-const PATIENCE = { timeout: 90_000, interval: 200 }
+const WAIT_OPTIONS = { timeout: 90_000, interval: 200 }
 
 let cluster: TestCluster
 let client: ClusterClient
@@ -72,7 +72,7 @@ async function reportsOf({ bootstrap, adminUrl }: ClusterBroker) {
 
 async function expectEverywhere(expected: object): Promise<void> {
   for (const broker of cluster.brokers.filter(({ isRunning }) => isRunning)) {
-    await vi.waitFor(async () => expect(await reportsOf(broker)).toMatchObject(expected), PATIENCE)
+    await vi.waitFor(async () => expect(await reportsOf(broker)).toMatchObject(expected), WAIT_OPTIONS)
   }
 }
 

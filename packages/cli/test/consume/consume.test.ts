@@ -12,7 +12,7 @@ async function produce(...lines: string[]): Promise<void> {
   expect(exitCode).toBe(0)
 }
 
-describe('a damaged batch', () => {
+describe('a corrupt batch', () => {
   async function damagedSecond(): Promise<void> {
     kafka = await FakeKafka.start()
     await produce('a', 'b')
@@ -22,16 +22,19 @@ describe('a damaged batch', () => {
     damaged[damaged.length - 2] = (damaged.at(-2) as number) ^ 1
   }
 
-  it.each([[], ['--follow']])('ends it behind what is good, with where it is and how to go on %s', async (...args) => {
-    await damagedSecond()
-    const { exitCode, stdout, stderr } = await run(['consume', 't', '-b', kafka.bootstrap, ...args])
-    expect([exitCode, stdout.toString()]).toEqual([1, 'a\nb\n'])
-    expect(stderr).toMatch(/^streambus: partition 0 of t is corrupt at offset 2 .* --partition 0 --offset 5\n$/)
-    const behind = await run(['consume', 't', '-b', kafka.bootstrap, '--partition', '0', '--offset', '5'])
-    expect([behind.exitCode, behind.stdout.toString()]).toEqual([0, 'f\n'])
-  })
+  it.each([[], ['--follow']])(
+    'stops the output after the valid records, with its offset and how to skip it %s',
+    async (...args) => {
+      await damagedSecond()
+      const { exitCode, stdout, stderr } = await run(['consume', 't', '-b', kafka.bootstrap, ...args])
+      expect([exitCode, stdout.toString()]).toEqual([1, 'a\nb\n'])
+      expect(stderr).toMatch(/^streambus: partition 0 of t is corrupt at offset 2 .* --partition 0 --offset 5\n$/)
+      const behind = await run(['consume', 't', '-b', kafka.bootstrap, '--partition', '0', '--offset', '5'])
+      expect([behind.exitCode, behind.stdout.toString()]).toEqual([0, 'f\n'])
+    }
+  )
 
-  it('is of no interest to who has had enough before it', async () => {
+  it('is ignored if the record count is reached before it', async () => {
     await damagedSecond()
     const { exitCode, stdout } = await run(['consume', 't', '-b', kafka.bootstrap, '-n', '2'])
     expect([exitCode, stdout.toString()]).toEqual([0, 'a\nb\n'])

@@ -26,7 +26,7 @@ function linesOf({ stdout }: Outcome): string[] {
 const committed = (group: string): Promise<string> =>
   rig.text('group', 'reset-offsets', group, '--all-topics', '--export')
 
-/** Follows as a member until `isEnough` of what it has printed; resolves to how it ended after its Ctrl-C. */
+/** Consumes as a group member until `isEnough` accepts the output, then interrupts it. Resolves with the outcome. */
 function follow(args: readonly string[], isEnough: (printedBytes: number) => boolean): Promise<Outcome> {
   return rig.cli(['consume', ...args, '--follow'], {
     onInterrupt(interrupt, printedBytes) {
@@ -40,7 +40,7 @@ function follow(args: readonly string[], isEnough: (printedBytes: number) => boo
 }
 
 describe('consume --group', () => {
-  it('reads to the end, and the next time what came since', async () => {
+  it('reads to the end, and resumes there on the next run', async () => {
     await topic('ends')
     const first = await rig.cli(['consume', 'ends', '--group', 'ends'])
     expect([first.exitCode, linesOf(first)]).toEqual([0, ['a1', 'a2', 'a3', 'b1', 'b2', 'b3']])
@@ -49,7 +49,7 @@ describe('consume --group', () => {
     expect(linesOf(await rig.cli(['consume', 'ends', '--group', 'ends']))).toEqual(['b4'])
   })
 
-  it('commits exactly what -n has let through', async () => {
+  it('commits exactly the records that -n printed', async () => {
     await topic('counts')
     const all: string[] = []
     for (const count of ['1', '3', '9']) {
@@ -102,7 +102,7 @@ describe('consume --group', () => {
     expect(all.sort()).toEqual(['a1', 'a2', 'a3', 'a4', 'b1', 'b2', 'b3', 'b4'])
   })
 
-  it.each([[['--partition', '0']], [['--group', '']]])('refuses %j', async args => {
+  it.each([[['--partition', '0']], [['--group', '']]])('rejects %j', async args => {
     expect(await rig.cli(['consume', 'ends', '--group', 'g', ...args])).toMatchObject({ exitCode: 2 })
   })
 })

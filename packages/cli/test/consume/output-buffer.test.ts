@@ -9,7 +9,7 @@ const piece = fc.oneof(
   fc.integer({ min: 100_000, max: 600_000 }).map(length => new Uint8Array(length).fill(length % 251))
 )
 
-it('passes everything on, in order, whatever the sizes and however often it is flushed', () => {
+it('writes all bytes in order, for any sizes and flushes', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(piece, fc.boolean()), { maxLength: 20 }), pieces => {
       const stream = new PassThrough({ highWaterMark: 1 << 30 })

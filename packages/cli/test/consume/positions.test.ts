@@ -36,6 +36,6 @@ it.each([
   ['0', 'last week'],
   ['0', '2026-99-99'],
   ['0', '-1']
-])('refuses --offset %s --timestamp %s', (offset, timestamp) => {
+])('rejects --offset %s --timestamp %s', (offset, timestamp) => {
   expect(() => parseStart(offset, timestamp, NOW)).toThrow(UsageError)
 })

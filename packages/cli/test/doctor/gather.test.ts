@@ -22,7 +22,7 @@ async function listening(server: net.Server): Promise<{ host: string; port: numb
   return { host: '127.0.0.1', port: (server.address() as net.AddressInfo).port }
 }
 
-/** Takes connections and says nothing. */
+/** A server that accepts connections and never responds. */
 function silent(): Promise<{ host: string; port: number }> {
   return listening(
     net.createServer(socket => {
@@ -36,12 +36,12 @@ function serving(answer: (path: string) => string): Promise<{ host: string; port
   return listening(http.createServer((request, response) => response.end(answer(request.url ?? ''))))
 }
 
-/** What answers at all has that long on a busy machine. */
+/** The probe timeout, which is long enough for a busy machine. */
 const LIMIT_MS = 2_000
 const OPTIONS = { clock: nodeClock, limitMs: LIMIT_MS, intervalMs: 1, file: null, admin: null }
 
 describe('gathering', () => {
-  it('goes on where one thing hangs', async () => {
+  it('continues if one probe hangs', async () => {
     const kafka = await FakeKafka.start()
     stops.push(() => kafka.stop())
     const [host, port] = kafka.bootstrap.split(':')
@@ -50,14 +50,14 @@ describe('gathering', () => {
       bootstrap: [await silent(), { host: host ?? '', port: Number(port) }],
       admin: await silent()
     })
-    expect(bootstrap.map(({ answered }) => answered.error === null)).toEqual([false, true])
-    expect(bootstrap[0]?.answered.error).toMatchObject({ failure: 'request-timeout' })
+    expect(bootstrap.map(({ latency }) => latency.error === null)).toEqual([false, true])
+    expect(bootstrap[0]?.latency.error).toMatchObject({ failure: 'request-timeout' })
     expect(metadata?.value?.partitions).toEqual([{ name: 't-0', leaderId: 1, replicas: 1, inSync: 1 }])
     expect(brokers).toMatchObject([
       {
         id: 1,
         identity: { value: { ids: [1] } },
-        // A broker that does not speak these.
+        // The fake broker does not support these APIs.
         settings: { error: { failure: 'unsupported' } },
         logDirectories: { error: { failure: 'unsupported' } }
       }
@@ -66,15 +66,15 @@ describe('gathering', () => {
     expect(admin?.metrics.error).not.toBeNull()
   })
 
-  it('tells a port that speaks TLS from one that hangs up', async () => {
-    // Without a certificate no handshake succeeds; the alert that says so is TLS all the same.
+  it('distinguishes a TLS port from one that closes the connection', async () => {
+    // Without a certificate the handshake fails, but its alert still identifies TLS.
     const encrypted = await listening(tls.createServer().on('tlsClientError', () => {}))
     const rude = await listening(net.createServer(socket => socket.destroy()))
     const { bootstrap } = await gather({ ...OPTIONS, bootstrap: [encrypted, rude] })
     expect(bootstrap.map(({ isTls }) => isTls)).toEqual([true, false])
   })
 
-  it('reads health in both shapes, and knows what is no admin port', async () => {
+  it('parses both health formats, and recognizes a server that is not an admin port', async () => {
     const bootstrap = [await refusingPort()]
     const ask = async (body: object) => {
       const address = await serving(path =>
@@ -94,7 +94,7 @@ describe('gathering', () => {
     expect((await ask({ hello: 'world' }))?.health.error?.message).toContain('no checks')
   })
 
-  it('keeps what is wrong with a file', async () => {
+  it('records the error of an invalid file', async () => {
     const file = { path: 'b.yaml', bytes: Buffer.from('nonsense.setting: 1') }
     const { file: found } = await gather({ ...OPTIONS, bootstrap: [await refusingPort()], file })
     expect(found?.config.error?.message).toContain('nonsense.setting (b.yaml line 1) is not a setting')
@@ -102,14 +102,14 @@ describe('gathering', () => {
 })
 
 describe('an attempt', () => {
-  it('ends at its limit, whatever hangs', async () => {
+  it('times out if the probe hangs', async () => {
     const clock = new ManualClock()
     const pending = attempt('it', () => new Promise<never>(() => {}), { clock, limitMs: 100 })
     clock.advance(100)
     expect((await pending).error?.message).toBe('it: timed out after 100 ms')
   })
 
-  it('keeps results and errors, also those that are thrown at once', async () => {
+  it('records results and errors, including synchronous ones', async () => {
     const limit = { clock: new ManualClock(), limitMs: 100 }
     expect(await attempt('it', async () => 5, limit)).toEqual({ value: 5, error: null })
     const thrown = attempt(

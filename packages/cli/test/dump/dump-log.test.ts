@@ -34,7 +34,7 @@ async function dump(...args: string[]) {
   return { exitCode, items: lines.map(line => JSON.parse(line) as Record<string, unknown>) }
 }
 
-describe('a sound segment', () => {
+describe('a valid segment', () => {
   it('is printed batch by batch, with records when asked for', async () => {
     const path = write(LOG, batch(100, 2), batch(102, 1, 'zstd'))
     const { exitCode, items } = await dump(path, '--values')
@@ -51,7 +51,7 @@ describe('a sound segment', () => {
     expect(items.at(-2)).toMatchObject({ type: 'tail', preallocatedBytes: 200_000 })
   })
 
-  it('has one line for people with --quiet', async () => {
+  it('prints one line with --quiet', async () => {
     const path = write(LOG, batch(100, 2))
     const { exitCode, stdout } = await run(['dump-log', path, '--quiet'])
     expect([exitCode, stdout.toString()]).toEqual([
@@ -61,7 +61,7 @@ describe('a sound segment', () => {
   })
 })
 
-describe('damage', () => {
+describe('corruption', () => {
   const flipped = (): Buffer => {
     const bytes = batch(100, 2)
     bytes[70] = (bytes[70] as number) ^ 1
@@ -88,13 +88,13 @@ describe('damage', () => {
     expect(JSON.stringify(items.at(-1)?.['problems'])).toContain(words)
   })
 
-  it('after a flipped bit the batches behind it are still read', async () => {
+  it('the batches after a flipped bit are still read', async () => {
     const { items } = await dump(write(LOG, flipped(), batch(102, 1)))
     expect(items.at(-1)).toMatchObject({ batches: 2 })
   })
 })
 
-describe('what producers do not write', () => {
+describe('control batches and compacted batches', () => {
   /** A batch with other attributes, and one record with this key and value. */
   function special(attributes: number, key: Buffer, value: Buffer): Buffer {
     const builder = new RecordBatchBuilder()
@@ -120,30 +120,30 @@ describe('what producers do not write', () => {
     }
   })
 
-  it('a delete horizon is told as a time', async () => {
+  it('a delete horizon is printed as a time', async () => {
     const { items } = await dump(write(LOG, special(0x40, Buffer.from('k'), Buffer.from('v'))))
     expect(items[0]).toMatchObject({ deleteHorizon: '2023-11-14T22:13:20.000Z' })
   })
 
-  it('gaps between offsets are no damage: compaction leaves them', async () => {
+  it('offset gaps are not corruption, because compaction leaves them', async () => {
     expect((await dump(write(LOG, batch(105, 1), batch(109, 2)))).exitCode).toBe(0)
   })
 })
 
-describe('files that are set aside', () => {
+describe('quarantined and leftover files', () => {
   it.each(['.corrupt', '.deleted', '.swap', '.cleaned'])('a segment with %s is read like any other', async suffix => {
     const { exitCode, items } = await dump(write(LOG + suffix, batch(100, 2)))
     expect([exitCode, items.at(-1)?.['records']]).toEqual([0, 2])
   })
 
-  it('what a recovery cut off may begin in the middle of a batch', async () => {
+  it('a tail that recovery truncated may begin in the middle of a batch', async () => {
     const path = write(`${LOG}.640.torn`, batch(100, 2).subarray(30), batch(102, 1))
     const { exitCode, items } = await dump(path)
     expect(exitCode).toBe(0)
     expect(items).toMatchObject([{ type: 'skipped', position: 0 }, { type: 'batch', baseOffset: 102 }, { batches: 1 }])
   })
 
-  it('behind bytes that are no batch the next whole batch is found', async () => {
+  it('the next valid batch is found after invalid bytes', async () => {
     const { exitCode, items } = await dump(write(LOG, batch(100, 1), Buffer.alloc(70, 0xff), batch(101, 1)))
     expect(exitCode).toBe(1)
     const from = batch(100, 1).length
@@ -176,7 +176,7 @@ describe('checkpoints and markers', () => {
     ['leader-epoch-checkpoint', '1\n1\n3 0\n', 'byte 0'],
     ['log-start-offset', '0\n1\n42', 'byte 6'],
     ['.kafka_cleanshutdown', '{"version":', 'byte 0']
-  ])('%s with damage is printed as far as it goes, with its place', async (name, text, place) => {
+  ])('a corrupt %s is printed up to the corruption, with its position', async (name, text, place) => {
     const { exitCode, items } = await dump(write(name, Buffer.from(text)))
     expect(exitCode).toBe(1)
     expect(JSON.stringify(items.at(-1)?.['problems'])).toContain(place)
@@ -237,7 +237,7 @@ describe('the other files', () => {
     ])
   })
 
-  it('finds entries that do not rise', async () => {
+  it('reports entries that do not increase', async () => {
     expect((await dump(write('00000000000000000100.index', ints(5, 4096, 5, 8192)))).exitCode).toBe(1)
     expect((await dump(write('00000000000000000100.timeindex', ints(0, 9, 1, 0, 8, 2)))).exitCode).toBe(1)
   })
@@ -263,7 +263,7 @@ describe('the other files', () => {
     expect((await dump(write('00000000000000000100.snapshot', head, body))).exitCode).toBe(1)
   })
 
-  it('takes directories, and refuses what is none of these files', async () => {
+  it('accepts directories, and rejects unknown file types', async () => {
     write(LOG, batch(100, 1))
     expect((await dump(directory)).items.at(-1)).toMatchObject({ type: 'file', isSound: true })
     expect((await run(['dump-log', write('notes.txt')])).exitCode).toBe(2)

@@ -44,7 +44,7 @@ async function verify(...args: string[]) {
   return { exitCode, objects, stderr }
 }
 
-describe('a sound log', () => {
+describe('a valid log', () => {
   it('gives an object per file, one per partition and a summary, and exit code 0', async () => {
     const { exitCode, objects } = await verify(data)
     expect(exitCode).toBe(0)
@@ -53,7 +53,7 @@ describe('a sound log', () => {
     expect(objects.at(-1)).toMatchObject({ type: 'summary', partitions: 1, damaged: 0, isSound: true })
   })
 
-  it('as a broker leaves it has nothing that is worth a word', async () => {
+  it('written by a broker has no findings', async () => {
     const dataDir = join(data, 'of-a-broker')
     const broker = await startBroker({ dataDir, config: { 'offsets.topic.num.partitions': '1' } })
     await run(['produce', 'orders', '-b', broker.bootstrap], { stdin: Buffer.from('a\nb\n') })
@@ -71,15 +71,15 @@ describe('a sound log', () => {
     expect(stdout.toString()).toMatch(/^1 partitions, \d files, [\d.]+ \w+: sound\n$/)
   })
 
-  it('tells how far it is when asked', async () => {
+  it('prints progress with --progress', async () => {
     expect((await run(['verify-log', data, '--progress'])).exitCode).toBe(0)
   })
 })
 
-describe('damage', () => {
+describe('corruption', () => {
   beforeEach(() => flip(segment, 70))
 
-  it('has an exit code of its own, a place and a verdict', async () => {
+  it('is reported with its exit code, position and verdict', async () => {
     const { exitCode, objects } = await verify(partition)
     expect(exitCode).toBe(4)
     expect(objects.find(each => each['file'] === segment)).toMatchObject({
@@ -92,7 +92,7 @@ describe('damage', () => {
     expect(stdout.toString()).toContain('DAMAGED in 1 file')
   })
 
-  it('says from which offset on records can be read again: behind all that is damaged, or in the next segment', async () => {
+  it('reports the next readable offset, in the same or the next segment', async () => {
     const good = batch(9, 1)
     const bad = [batch(2, 3), batch(5, 1), batch(6, 3)].map(bytes => Buffer.from(bytes))
     for (const bytes of bad) bytes[70] = (bytes[70] as number) ^ 1
@@ -110,7 +110,7 @@ describe('damage', () => {
     expect(await nextOffsets()).toEqual([9, 9, 9])
   })
 
-  it('of other files does not count when one file is asked for', async () => {
+  it('in other files is ignored when one file is checked', async () => {
     writeFileSync(join(partition, 'leader-epoch-checkpoint'), withChecksumLine('0\n1\n0 0\n'))
     expect((await verify(join(partition, 'leader-epoch-checkpoint'))).exitCode).toBe(0)
     expect((await verify(segment)).exitCode).toBe(4)
@@ -127,7 +127,7 @@ describe('damage', () => {
 })
 
 describe('the command line', () => {
-  it('refuses paths that are not there or hold no log', async () => {
+  it('rejects paths that do not exist or contain no log', async () => {
     mkdirSync(join(data, 'empty'))
     writeFileSync(join(data, 'notes.txt'), '')
     for (const name of ['missing', 'empty', 'notes.txt']) {
@@ -135,7 +135,7 @@ describe('the command line', () => {
     }
   })
 
-  it('calls gaps damage with --no-gaps only', async () => {
+  it('reports gaps as corruption only with --no-gaps', async () => {
     appendFileSync(segment, batch(9, 1))
     writeFileSync(join(data, 'recovery-point-offset-checkpoint'), withChecksumLine('0\n1\norders 0 10\n'))
     expect((await verify(data)).exitCode).toBe(0)

@@ -15,7 +15,7 @@ describe('an assignment', () => {
     expect(readAssignment(Buffer.alloc(0))).toEqual([])
   })
 
-  it('is what was written, for any topics', () => {
+  it('round-trips for any topics', () => {
     const topics = fc.dictionary(fc.string({ minLength: 1 }), fc.uniqueArray(fc.nat(1000)))
     fc.assert(
       fc.property(topics, expected => {

@@ -56,7 +56,7 @@ describe('committed offsets', () => {
     ])
   })
 
-  it('are a request each where brokers answer for one group at a time', async () => {
+  it('take one request per group if the broker does not support batching', async () => {
     const { cluster, sent } = scripted(5)
     expect(await fetchCommitted(cluster, ['a', 'b'])).toEqual(BOTH)
     expect(sent.slice(1)).toEqual([
@@ -73,7 +73,7 @@ describe('committed offsets', () => {
 describe('committing', () => {
   const OFFSETS = [0, 1].map(partition => ({ topic: 't', partition, offset: 7 }))
 
-  it('returns what was refused', async () => {
+  it('returns the rejected partitions', async () => {
     const { cluster } = scripted(9, [0, Errors.TOPIC_AUTHORIZATION_FAILED.code])
     expect(await commitOffsets(cluster, 'a', OFFSETS)).toMatchObject([
       { partition: 1, error: { errorName: 'TOPIC_AUTHORIZATION_FAILED' } }

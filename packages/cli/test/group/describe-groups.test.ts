@@ -17,7 +17,7 @@ interface Script {
   readonly classic: Input<DescribeGroupsResponse>['groups']
 }
 
-/** A cluster of one broker that answers from a script. `asked` is what it was asked for. */
+/** A single-broker cluster with scripted responses, which records its requests. */
 function scripted({ findVersion, consumer, classic }: Script) {
   const asked: string[] = []
   const answers = new Map<number, (body: { groups?: string[]; coordinatorKeys?: string[] }) => unknown>([
@@ -79,7 +79,7 @@ const NOT_CONSUMER = {
 }
 
 describe('describing groups', () => {
-  it('asks for the consumer protocol first, and for the rest after that', async () => {
+  it('sends ConsumerGroupDescribe first, and DescribeGroups for the remaining groups', async () => {
     const { cluster, asked } = scripted({ findVersion: 4, consumer: [CONSUMER, NOT_CONSUMER], classic: [CLASSIC] })
     const described = await describeGroups(cluster, ['new', 'old'])
     expect(asked).toEqual(['FindCoordinator', 'ConsumerGroupDescribe', 'DescribeGroups'])
@@ -103,13 +103,13 @@ describe('describing groups', () => {
     })
   })
 
-  it('does without it where the broker does not speak it', async () => {
+  it('skips ConsumerGroupDescribe if the broker does not support it', async () => {
     const { cluster, asked } = scripted({ findVersion: 3, consumer: null, classic: [CLASSIC] })
     expect(await describeGroups(cluster, ['old'])).toMatchObject([{ group: { state: 'Stable' } }])
     expect(asked).toEqual(['FindCoordinator', 'DescribeGroups'])
   })
 
-  it('does without it where it is switched off', async () => {
+  it('falls back if the consumer protocol is disabled', async () => {
     const off = { ...NOT_CONSUMER, errorCode: Errors.UNSUPPORTED_VERSION.code }
     const { cluster } = scripted({ findVersion: 4, consumer: [off], classic: [CLASSIC] })
     expect(await describeGroups(cluster, ['old'])).toMatchObject([{ group: { state: 'Stable' } }])
@@ -118,13 +118,13 @@ describe('describing groups', () => {
   it.each([
     ['by state, before version 6', { errorCode: 0, groupState: 'Dead' }],
     ['by error, from version 6', { errorCode: Errors.GROUP_ID_NOT_FOUND.code, groupState: 'Dead' }]
-  ])('knows an unknown group %s', async (_, said) => {
+  ])('recognizes an unknown group %s', async (_, said) => {
     const { cluster } = scripted({ findVersion: 4, consumer: null, classic: [{ ...CLASSIC, ...said }] })
     const [described] = await describeGroups(cluster, ['old'])
     expect(described !== undefined && isUnknownGroup(described)).toBe(true)
   })
 
-  it('throws what may pass, so that it is tried again, and returns what does not', async () => {
+  it('throws retriable errors, and returns the others', async () => {
     const failing = (errorCode: number) =>
       describeGroups(scripted({ findVersion: 4, consumer: null, classic: [{ ...CLASSIC, errorCode }] }).cluster, [
         'old'

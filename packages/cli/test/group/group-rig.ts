@@ -8,7 +8,7 @@ import { type Outcome, type RunOptions, run } from '../fake-io.ts'
 
 const SESSION_TIMEOUT_MS = 30_000
 
-/** A broker in memory, the command line against it, and groups made by hand. */
+/** An in-memory broker, with helpers to run commands and to create groups through raw requests. */
 export class GroupRig {
   readonly broker: TestBroker
   readonly #cluster: ClusterClient
@@ -43,7 +43,7 @@ export class GroupRig {
     return JSON.parse(await this.text(...args, '--json')) as T
   }
 
-  /** A topic with so many records in each partition. */
+  /** Creates a topic with the given number of records in each partition. */
   async topic(name: string, recordsByPartition: readonly number[]): Promise<void> {
     await this.text('topic', 'create', name, '--partitions', String(recordsByPartition.length))
     for (const [partition, count] of recordsByPartition.entries()) {
@@ -62,7 +62,7 @@ export class GroupRig {
     for (const { error } of await commitOffsets(this.#cluster, groupId, commits)) throw error
   }
 
-  /** Joins a classic group alone and takes what is given. Returns how to leave. */
+  /** Joins a classic group as its only member, with the given assignment. Returns a function that leaves it. */
   async join(
     groupId: string,
     member: { readonly assignment: Buffer; readonly protocolType?: string; readonly instanceId?: string }
@@ -77,7 +77,7 @@ export class GroupRig {
       protocolType,
       protocols: [{ name: 'range', metadata: Buffer.alloc(0) }]
     }
-    // The first answer only names the member (KIP-394); static members are let in at once.
+    // The first response only assigns the member id (KIP-394). Static members join at once.
     const first = await coordinator.send(joinGroupApi, { ...request, memberId: '' })
     const joined =
       first.errorCode === 0 ? first : await coordinator.send(joinGroupApi, { ...request, memberId: first.memberId })

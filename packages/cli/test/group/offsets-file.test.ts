@@ -5,7 +5,7 @@ import { formatOffset, parseOffsets } from '../../src/options/offsets-file.ts'
 const PLACE = { path: 'f.csv', groupId: 'g, "1"' }
 
 describe('a file of offsets', () => {
-  it('has three columns, or four with the group, empty lines and titles', () => {
+  it('has three columns, or four with the group, and may have blank lines and a header', () => {
     const text = 'topic,partition,offset\r\norders, 0 ,5\r\n\n"g, ""1""",orders,1,6\nother,orders,0,9\n'
     expect(parseOffsets(text, PLACE)).toEqual({
       offsets: [
@@ -24,7 +24,7 @@ describe('a file of offsets', () => {
     'orders,0,5\r',
     'sep=;\r\norders;0;5',
     'offset,topic,remarks,partition\n5.0,orders,x,0.0\n'
-  ])('%j is one that a spreadsheet has saved', text => {
+  ])('%j from a spreadsheet is accepted', text => {
     expect(parseOffsets(text, PLACE)).toEqual({
       offsets: [{ topic: 'orders', partition: 0, offset: 5 }],
       otherCount: 0
@@ -40,7 +40,7 @@ describe('a file of offsets', () => {
     ['orders,0,', "line 1: offset is ''"],
     [',0,5', 'line 1: the topic is empty'],
     ['orders,0,5\norders,0,6', 'line 2: partition 0 of orders is already on line 1']
-  ])('%j is refused with its line', (text, message) => {
+  ])('%j is rejected with its line', (text, message) => {
     expect(() => parseOffsets(text, PLACE)).toThrow(`--from-file f.csv, ${message}`)
   })
 
@@ -55,7 +55,7 @@ describe('a file of offsets', () => {
     )
   })
 
-  it('never throws anything but what a user can act on', () => {
+  it('throws only UsageError', () => {
     fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom('a', '1', ',', '"', '\n', ' ') }), text => {
         try {

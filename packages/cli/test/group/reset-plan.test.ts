@@ -23,12 +23,12 @@ function plan(skipsMissing: boolean): ReturnType<typeof planReset> {
   return planReset(cluster, { target: { kind: 'latest' }, partitions, committed: [], fromFile: [], skipsMissing })
 }
 
-it('leaves out a partition that is gone, and says so', async () => {
+it('skips a missing partition with a warning', async () => {
   const { rows, warnings } = await plan(true)
   expect(rows.map(row => [row.topic, row.partition, row.new])).toEqual([['clicks', 0, 5]])
   expect(warnings).toEqual([expect.stringContaining('partition 1 of clicks: it no longer exists')])
 })
 
-it('refuses the whole plan when a partition that is gone was asked for', async () => {
+it('rejects the plan if a requested partition is missing', async () => {
   await expect(plan(false)).rejects.toThrow('clicks')
 })

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { parseTopics } from '../../src/options/topic-selection.ts'
 
 describe('--topic', () => {
-  it('names a topic or partitions, and adds up', () => {
+  it('selects a topic or partitions, and accumulates when repeated', () => {
     const selection = parseTopics(['a', 'b:2,0', 'b:1,2', 'c:1', 'c', 'd', 'd:1'])
     expect([...selection]).toEqual([
       ['a', null],
@@ -17,7 +17,7 @@ describe('--topic', () => {
     [':1', "--topic is ':1'"],
     ['a:', "--topic a:: partition is ''"],
     ['a:1,x', "--topic a:1,x: partition is 'x'; expected an integer in the range 0 … 2147483647"]
-  ])('%j is refused', (text, message) => {
+  ])('%j is rejected', (text, message) => {
     expect(() => parseTopics([text])).toThrow(message)
   })
 })

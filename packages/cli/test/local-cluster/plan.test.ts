@@ -6,7 +6,7 @@ async function plan(count: number, flags: Record<string, string> = {}): Promise<
   return planBrokers(count, await loadConfig({ flags }))
 }
 
-test('each broker has ports and a folder of its own, and knows all of them', async () => {
+test('each broker has its own ports and log directory, and all brokers as seeds', async () => {
   const [first, second, third] = await plan(3)
   const join = '127.0.0.1:9093,127.0.0.1:9193,127.0.0.1:9293'
   expect(first?.settings).toEqual({
@@ -22,7 +22,7 @@ test('each broker has ports and a folder of its own, and knows all of them', asy
   for (const { settings } of await plan(3)) await loadConfig({ flags: settings })
 })
 
-test('what was given for one is counted up for the others', async () => {
+test('the ports of the first broker are incremented for the others', async () => {
   const given = { listeners: 'PLAINTEXT://:7000', 'advertised.listeners': 'PLAINTEXT://me:7000', 'log.dirs': '/a,/b' }
   const [, second] = await plan(2, given)
   expect(second?.settings).toMatchObject({
@@ -33,13 +33,13 @@ test('what was given for one is counted up for the others', async () => {
   })
 })
 
-test('the port between brokers stays on this machine where clients have to say who they are', async () => {
+test('the inter-broker listener binds to loopback if clients must authenticate', async () => {
   const rules = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
   const [first] = await plan(3, { listeners: ':9092', ...rules })
   expect(first?.settings['cluster.listener']).toBe('127.0.0.1:9093')
 })
 
-test('refuses what cannot be counted up', async () => {
+test('rejects listeners from which no ports can be derived', async () => {
   await expect(plan(3, { listeners: 'PLAINTEXT://:0' })).rejects.toThrow('--brokers 3 requires a fixed listener port')
   const two = { listeners: 'PLAINTEXT://:1,SSL://:2' }
   await expect(plan(3, two)).rejects.toThrow('--brokers requires exactly one listener')

@@ -17,7 +17,7 @@ beforeAll(async () => {
 }, 60_000)
 afterAll(() => rig.stop())
 
-describe('a terminal of 80 columns has room for', () => {
+describe('a terminal of 80 columns fits', () => {
   it.each([
     ['topic list --internal'],
     [`topic describe ${LONG}`],
@@ -48,7 +48,7 @@ describe('a terminal of 80 columns has room for', () => {
   })
 })
 
-it('a pipe gets names as they are', async () => {
+it('piped output does not truncate names', async () => {
   for (const words of ['topic list', 'group list', 'group lag', 'cluster log-dirs']) {
     const { stdout } = await run(words.split(' '), { env })
     expect(stdout.toString()).toContain(LONG)
@@ -56,14 +56,14 @@ it('a pipe gets names as they are', async () => {
   }
 })
 
-describe('topics that the broker keeps for itself are', () => {
-  it.each(['topic list', 'cluster log-dirs'])('in %s only when they are asked for', async words => {
+describe('internal topics are', () => {
+  it.each(['topic list', 'cluster log-dirs'])('shown in %s only with --internal', async words => {
     const shown = async (...more: string[]) => String((await run([...words.split(' '), ...more], { env })).stdout)
     expect(await shown()).not.toContain('__consumer_offsets')
     expect(await shown('--internal')).toContain('__consumer_offsets')
   })
 
-  it('still in the JSON of log directories, with a mark', async () => {
+  it('included and flagged in the JSON of log directories', async () => {
     const { stdout } = await run(['cluster', 'log-dirs', '--json'], { env })
     const [directory] = JSON.parse(stdout.toString()) as { partitions: { topic: string; isInternal: boolean }[] }[]
     const internal = directory?.partitions.filter(({ isInternal }) => isInternal) ?? []

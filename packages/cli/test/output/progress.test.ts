@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { Progress } from '../../src/output/progress.ts'
 import { Sink } from '../../src/sink.ts'
 
-it('prints how far and how fast, twice a second, and stops', () => {
+it('prints the totals and the rate twice a second until stopped', () => {
   let nowMs = 0
   let due: (() => void) | null = null
   const clock = {

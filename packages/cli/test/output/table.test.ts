@@ -18,11 +18,11 @@ it('aligns columns and leaves no spaces at the ends of lines', () => {
   expect(lines).toEqual(['NAME            N', 'a               5', 'longer\\x07  12345'])
 })
 
-it('cuts names in the middle until numbers fit, the longest first, and says no less than it must', () => {
+it('truncates the longest names in the middle until the table fits, down to a minimum width', () => {
   const row = fc.record({ name: fc.string({ maxLength: 300 }), topic: fc.string({ maxLength: 40 }), lag: fc.nat() })
   const columns = [
-    { title: 'NAME', value: (each: { name: string }) => each.name, cuts: true },
-    { title: 'TOPIC', value: (each: { topic: string }) => each.topic, cuts: true },
+    { title: 'NAME', value: (each: { name: string }) => each.name, canTruncate: true },
+    { title: 'TOPIC', value: (each: { topic: string }) => each.topic, canTruncate: true },
     { title: 'LAG', value: (each: { lag: number }) => each.lag, align: 'right' }
   ] as const
   fc.assert(

@@ -6,9 +6,9 @@ import type { Io } from '../../src/io.ts'
 import { requireTerminal, watch } from '../../src/output/watch.ts'
 import { Sink } from '../../src/sink.ts'
 
-const AWAY = new WireError('closed', { host: 'h', port: 1 }, 'the broker went away')
+const UNREACHABLE = new WireError('closed', { host: 'h', port: 1 }, 'the broker went away')
 
-/** Runs `watch` over these frames, each after one more interval, then interrupts; what the terminal got, by frame. */
+/** Runs `watch` with one frame per interval, then interrupts it. Returns the terminal output of each frame. */
 async function watched(frames: readonly (readonly string[] | Error)[], size: object = {}): Promise<string[]> {
   const stream = Object.assign(new PassThrough(), { isTTY: true }, size)
   const clock = new ManualClock()
@@ -34,9 +34,9 @@ async function watched(frames: readonly (readonly string[] | Error)[], size: obj
       const frame = frames[asked++]
       if (frame === undefined) {
         interrupt()
-        throw AWAY
+        throw UNREACHABLE
       }
-      // The next look is due once this one is shown.
+      // The next refresh is scheduled once this frame is shown.
       setImmediate(() => clock.advance(1000))
       if (frame instanceof Error) throw frame
       return frame
@@ -63,17 +63,17 @@ describe('watch', () => {
     ])
   })
 
-  it('shows trouble that may pass above what was known, and goes on', async () => {
-    expect(await watched([['one'], AWAY, ['two']])).toEqual([
+  it('shows a retriable error above the last frame, and continues', async () => {
+    expect(await watched([['one'], UNREACHABLE, ['two']])).toEqual([
       '\u001b[2J\u001b[Hone\u001b[K\n',
       '\u001b[Hstreambus: the broker went away\u001b[K\none\u001b[K\n',
       '\u001b[Htwo\u001b[K\n'
     ])
   })
 
-  it('ends with trouble that does not pass, and with any at the beginning', async () => {
+  it('fails on a non-retriable error, and on any error of the first frame', async () => {
     await expect(watched([['one'], new Error('no')])).rejects.toThrow('no')
-    await expect(watched([AWAY])).rejects.toThrow('went away')
+    await expect(watched([UNREACHABLE])).rejects.toThrow('went away')
   })
 })
 
@@ -82,7 +82,7 @@ it.each([
   [{ isTTY: true }, undefined, null],
   [{ isTTY: true }, 'dumb', 'TERM is dumb'],
   [{}, 'xterm', 'requires a terminal on standard output']
-])('needs a terminal whose text can be replaced: %j, TERM=%s', (stream, term, problem) => {
+])('requires a terminal that supports redrawing: %j, TERM=%s', (stream, term, problem) => {
   const io = { stdout: new Sink(Object.assign(new PassThrough(), stream), term) } as Io
   const required = (): void => requireTerminal(io, false)
   if (problem === null) expect(required).not.toThrow()

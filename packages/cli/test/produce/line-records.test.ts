@@ -38,7 +38,7 @@ function readAll(input: string | Buffer, { separator, nullText, format = 'raw', 
 }
 
 describe('a line', () => {
-  it('is cut at the first separator only', () => {
+  it('is split at the first separator only', () => {
     expect(readAll('a\tb\tc\n\tx\ny\t\n', { separator: '\\t' }).records).toEqual([
       ['a', 'b\tc'],
       ['', 'x'],
@@ -51,18 +51,18 @@ describe('a line', () => {
     expect(readAll('a\tb\n').records).toEqual([['k', 'a\tb']])
   })
 
-  it('without a key is named, and an empty one has nothing to name', () => {
+  it('without a key is an error, unless it is empty', () => {
     expect(() => readAll('a:b\nc\n', { separator: ':' })).toThrow('line 2 has no key')
     expect(() => readAll('a\tb\n', { separator: 't' })).toThrow("backslash: -K '\\t'")
     expect(readAll('a:b\n\n \t\n', { separator: ':' })).toEqual({ records: [['a', 'b']], notices: [] })
   })
 
-  it('that is empty is a record with an empty value, and the last one is mentioned', () => {
+  it('that is empty becomes an empty value, with a warning if it is the last', () => {
     expect(readAll('a\n\nb\n')).toEqual({ records: ['a', '', 'b'].map(value => ['k', value]), notices: [] })
     expect(readAll('a\n\n').notices).toEqual([expect.stringContaining('the last line is empty')])
   })
 
-  it('has null where the text for it stands', () => {
+  it('has a null key or value where it equals the --null text', () => {
     const separator = ':'
     expect(readAll('a:NULL\nNULL:b\n', { separator, nullText: 'NULL' }).records).toEqual([
       ['a', null],
@@ -71,7 +71,7 @@ describe('a line', () => {
     expect(readAll('a:\n', { separator, nullText: '' }).records).toEqual([['a', null]])
   })
 
-  it('with columns in quotes is pointed to --format csv', () => {
+  it('with quoted columns gets a hint to use --format csv', () => {
     expect(() => readAll('a,b\n"Smith, John",c\n', { separator: ',' })).toThrow(/^line 2 .* --format csv/)
     expect(readAll('a,"b, c"\n', { separator: ',' }).notices).toEqual([expect.stringContaining('--format csv')])
     expect(readAll('"a"\t"b"\n', { separator: '\\t' }).notices).toEqual([expect.stringContaining('--format csv')])
@@ -91,13 +91,13 @@ describe('text', () => {
     ['in UTF-16', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
     ['in UTF-16, big-endian', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
     ['without an end of the last line', Buffer.from(TEXT.slice(0, -2))]
-  ])('of Windows %s is what it would be without', (_, input) => {
+  ])('from Windows %s yields the same records as plain text', (_, input) => {
     const { records, notices } = readAll(input, { separator: ';' })
     expect(records).toEqual(CLEAN)
     expect(notices).toEqual([expect.stringContaining('CRLF')])
   })
 
-  it('of Windows in its code page loses its line ends, too, and keeps its letters', () => {
+  it('in a Windows code page loses its CRs and keeps its other bytes', () => {
     const { records, notices } = readAll(Buffer.from('m\xfcller;1\r\nbob;2\r\n', 'latin1'), { format: 'csv' })
     expect(records.map(([, value]) => value)).toEqual(['1', '2'])
     expect(notices).toEqual([expect.stringContaining('CRLF'), expect.stringContaining('line 1 is not UTF-8')])
@@ -114,11 +114,11 @@ describe('text', () => {
     [Buffer.from('a\nm\xfcller\n', 'latin1'), 'line 2 is not UTF-8'],
     ['a\rb\r', 'line 1 contains carriage returns'],
     [Buffer.from('hello\n', 'utf16le'), 'line 1 looks like UTF-16 without a byte-order mark']
-  ])('%j is sent as it is, with a word', (input, notice) => {
+  ])('%j is sent unchanged, with a warning', (input, notice) => {
     expect(readAll(input).notices).toEqual([expect.stringContaining(notice)])
   })
 
-  it('is not what has control characters: those lines are bytes', () => {
+  it('with control characters is treated as binary', () => {
     const input = Buffer.from([0xff, 0x01, 0x0d, 0x0a, 0x02, 0x0d, 0x0a])
     expect(readAll(input).notices).toEqual([])
     expect(readAll(input).records[1]).toEqual(['k', '\x02\r'])
@@ -133,18 +133,18 @@ describe('CSV', () => {
     [',', 'Smith'],
     [';', 'Smith'],
     ['\t', 'Smith']
-  ])('is cut at %j, which its first row shows', separator => {
+  ])('is split at %j, as detected from its first row', separator => {
     expect(read(`a${separator}b\n"Smith${separator} John"${separator}"say ""hi"""\n`)).toEqual([
       ['a', 'b'],
       [`Smith${separator} John`, 'say "hi"']
     ])
   })
 
-  it('may have lines in a column, titles, empty rows, and a word on the separator', () => {
+  it('may have multi-line columns, a header, empty rows and a sep= line', () => {
     expect(read('sep=;\r\nKey;Value\r\na;"1\r\n2"\r\n\r\n')).toEqual([['a', '1\n2']])
   })
 
-  it('has its columns in the order of the titles', () => {
+  it('has its columns in the order of the header', () => {
     expect(read('value, key \nb,a\n')).toEqual([['a', 'b']])
   })
 
@@ -161,7 +161,7 @@ describe('CSV', () => {
     ['a,b,c\n', 'line 1 has 3 column(s); expected a value, or a key and a value'],
     ['a,b;c\n', 'choose one with -K'],
     ['a,b\nc,"d\ne\n', 'line 2: unterminated quote']
-  ])('%j is refused', (text, reason) => {
+  ])('%j is rejected', (text, reason) => {
     expect(() => read(text)).toThrow(reason)
   })
 })
@@ -176,7 +176,7 @@ describe('JSON', () => {
     ['{"value":"a","timestamp":"now"}', '"timestamp" is "now"'],
     ['[1]', 'is not an object'],
     ['{"value":"a"', 'line 1: is not JSON']
-  ])('%s is refused', (line, reason) => {
+  ])('%s is rejected', (line, reason) => {
     expect(() => readAll(line, { format: 'json' })).toThrow(reason)
   })
 
@@ -188,7 +188,7 @@ describe('JSON', () => {
     ['"timestamp":1767225600,"time":"1970-01-21T10:53:45.600Z"', 1_767_225_600],
     ['"timestamp":-1,"time":null', -1],
     ['"timestamp":null', null]
-  ])('%s is the time that is meant', (time, timestamp) => {
+  ])('the timestamp %s is parsed', (time, timestamp) => {
     expect(parseJsonRecord(`{"value":"a",${time}}`).timestamp).toBe(timestamp)
   })
 
@@ -196,7 +196,7 @@ describe('JSON', () => {
     expect(readAll('{"value":"a"}\r\n\n', { format: 'json' }).records).toEqual([['k', 'a']])
   })
 
-  it('that is sent as text is mentioned', () => {
+  it('that is sent as plain text gets a warning', () => {
     const line = '{"topic":"t","partition":0,"offset":0,"timestamp":1,"value":"v"}'
     expect(readAll(line).notices).toEqual([expect.stringContaining('--format json')])
   })

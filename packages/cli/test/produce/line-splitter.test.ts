@@ -12,18 +12,18 @@ function split(chunks: readonly Uint8Array[], lineBytesMax?: number): string[] {
   return lines
 }
 
-/** The same thing said simply. */
+/** A simple reference implementation. */
 function expected(chunks: readonly Uint8Array[]): string[] {
   const lines = Buffer.concat(chunks).toString('latin1').split('\n')
   if (lines.at(-1) === '') lines.pop()
   return lines
 }
 
-// Newlines must be frequent for the cases between them to be.
+// Frequent newlines produce the edge cases.
 const byte = fc.oneof({ weight: 1, arbitrary: fc.constant(10) }, { weight: 3, arbitrary: fc.nat(255) })
 const chunk = fc.array(byte, { maxLength: 12 }).map(bytes => Uint8Array.from(bytes))
 
-it('cuts any bytes in any chunks at newlines and nowhere else', () => {
+it('splits only at newlines, for any bytes and chunk sizes', () => {
   fc.assert(
     fc.property(fc.array(chunk, { maxLength: 12 }), chunks => {
       expect(split(chunks)).toEqual(expected(chunks))
@@ -31,7 +31,7 @@ it('cuts any bytes in any chunks at newlines and nowhere else', () => {
   )
 })
 
-it('gives back the file when every line gets its newline again', () => {
+it('joining the lines with newlines restores the input', () => {
   fc.assert(
     fc.property(fc.array(chunk), chunks => {
       const file = Buffer.concat([...chunks, Uint8Array.of(10)])
@@ -58,6 +58,6 @@ describe('the end of the file', () => {
   })
 })
 
-it('refuses a line that no broker takes instead of filling the memory', () => {
+it('rejects an oversized line instead of buffering it', () => {
   expect(() => split([Buffer.from('ab'), Buffer.from('cd')], 3)).toThrow('longer than 3 bytes')
 })

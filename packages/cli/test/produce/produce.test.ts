@@ -4,7 +4,7 @@ import { readRecords } from '@streambus/protocol/records'
 import { ManualClock } from '@streambus/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { run } from '../fake-io.ts'
-import { FakeKafka, type Fate } from '../fake-kafka.ts'
+import { FakeKafka, type ProduceOutcome } from '../fake-kafka.ts'
 
 let kafka: FakeKafka
 afterEach(() => kafka.stop())
@@ -19,7 +19,7 @@ const TEXT = Buffer.from(LINES.map(line => `${line}\n`).join(''))
 const SMALL = ['--batch-bytes', '1024']
 
 describe('with acks=all', () => {
-  const scripts: Record<string, Fate[]> = {
+  const scripts: Record<string, ProduceOutcome[]> = {
     'nothing goes wrong': [],
     'a request is lost': ['take', 'take', 'drop'],
     'an answer is lost': ['take', 'lose', 'take', 'lose'],
@@ -35,11 +35,11 @@ describe('with acks=all', () => {
   })
 })
 
-describe('a broker that refuses', () => {
-  const FULL: Fate[] = Array.from({ length: 2000 }, () => 'full')
+describe('a broker that rejects writes', () => {
+  const FULL: ProduceOutcome[] = Array.from({ length: 2000 }, () => 'full')
   const said = (stderr: string): string[] => stderr.trimEnd().split('\n')
 
-  it('is told of once, and soon; when it takes them again all is well', async () => {
+  it('is reported once, and the command succeeds when it recovers', async () => {
     kafka = await FakeKafka.start(FULL.slice(0, 3))
     const { exitCode, stderr } = await run(['produce', 't', '-b', kafka.bootstrap], { stdin: TEXT })
     expect(exitCode).toBe(0)
@@ -49,13 +49,13 @@ describe('a broker that refuses', () => {
     expect([last, others]).toEqual([expect.stringContaining('sent to t: 2,000 records'), []])
   })
 
-  it('is not told of when it takes the next attempt', async () => {
+  it('is not reported if the first retry succeeds', async () => {
     kafka = await FakeKafka.start(['refuse'])
     const { stderr } = await run(['produce', 't', '-b', kafka.bootstrap], { stdin: TEXT })
     expect(said(stderr)).toEqual([expect.stringContaining('sent to t')])
   })
 
-  it('is given up after --timeout, with what is not confirmed', async () => {
+  it('fails the command after --timeout, with the unacknowledged count', async () => {
     kafka = await FakeKafka.start(['take', ...FULL])
     const given = ['--timeout', '300', ...SMALL, '-b', kafka.bootstrap]
     const { exitCode, stderr } = await run(['produce', 't', ...given], { stdin: TEXT })
@@ -70,8 +70,8 @@ describe('a broker that refuses', () => {
 
   it.each([
     ['refuses', FULL, 'the broker rejects writes'],
-    ['is unreachable', Array.from({ length: 2000 }, (): Fate => 'drop'), 'the broker is unreachable']
-  ])('when it %s an interrupt ends it at once, with what is not confirmed', async (_, fates, what) => {
+    ['is unreachable', Array.from({ length: 2000 }, (): ProduceOutcome => 'drop'), 'the broker is unreachable']
+  ])('when it %s, an interrupt exits at once with the unacknowledged count', async (_, fates, what) => {
     kafka = await FakeKafka.start(fates)
     const { exitCode, stderr } = await run(['produce', 't', '-b', kafka.bootstrap], {
       stdin: TEXT,
@@ -84,7 +84,7 @@ describe('a broker that refuses', () => {
     ])
   })
 
-  it('does not hold up an interrupt with silence, either', async () => {
+  it('does not delay an interrupt by not responding', async () => {
     kafka = await FakeKafka.start(['silence'])
     const clock = new ManualClock()
     const ended = run(['produce', 't', '--json', '-b', kafka.bootstrap], {
@@ -92,7 +92,7 @@ describe('a broker that refuses', () => {
       clock,
       onInterrupt: interrupt => void setTimeout(interrupt, 200)
     })
-    // What the interrupt waits for, and before that what records wait for.
+    // Covers the interrupt's timeout and, before it, the time that records wait to be sent.
     const ticking = setInterval(() => clock.advance(100), 5)
     const { exitCode, stderr } = await ended.finally(() => clearInterval(ticking))
     expect(exitCode).toBe(130)
@@ -100,7 +100,7 @@ describe('a broker that refuses', () => {
   })
 })
 
-describe('what comes back', () => {
+describe('the consumed output', () => {
   it.each(['none', 'gzip', 'snappy', 'lz4', 'zstd'])('is byte for byte what was sent, with %s', async codec => {
     kafka = await FakeKafka.start()
     const file = Buffer.concat([randomBytes(300_000), Buffer.from('\n')])
@@ -110,7 +110,7 @@ describe('what comes back', () => {
     expect(sha256(stdout)).toBe(sha256(file))
   })
 
-  it('has the keys, headers and places asked for', async () => {
+  it('has the requested keys, headers and offsets', async () => {
     kafka = await FakeKafka.start()
     const sent = ['produce', 't', '-K', ':', '-H', 'a=b', '-b', kafka.bootstrap]
     await run(sent, { stdin: Buffer.from('k1:v1\nk2:v2\n') })
@@ -123,7 +123,7 @@ describe('what comes back', () => {
     )
   })
 
-  it('is one JSON object a line, with base64 for what is no text', async () => {
+  it('is one JSON object per line, with base64 for binary data', async () => {
     kafka = await FakeKafka.start()
     await run(['produce', 't', '-b', kafka.bootstrap], { stdin: Buffer.from([0xff, 0x0a, 0x61, 0x0a]) })
     const { stdout } = await run(['consume', 't', '--json', '-b', kafka.bootstrap])
@@ -146,7 +146,7 @@ it('sends a whole file as one record with --raw', async () => {
   expect(values()).toEqual([readFileSync(path, 'utf8')])
 })
 
-it('sends with acks=0 without waiting for answers', async () => {
+it('sends with acks=0 without waiting for responses', async () => {
   kafka = await FakeKafka.start()
   const { exitCode } = await run(['produce', 't', '--acks', '0', ...SMALL, '-b', kafka.bootstrap], { stdin: TEXT })
   expect(exitCode).toBe(0)
@@ -154,7 +154,7 @@ it('sends with acks=0 without waiting for answers', async () => {
   await expect.poll(() => values().length).toBe(LINES.length)
 })
 
-it('says so when the topic or the partition does not exist, or the offset lies outside', async () => {
+it('reports a missing topic or partition, and an out-of-range offset', async () => {
   kafka = await FakeKafka.start()
   const at = ['-b', kafka.bootstrap]
   expect(await run(['consume', 'nope', ...at])).toMatchObject({

@@ -1,4 +1,4 @@
-/** What `consume --json` prints, `produce --format json` makes the same records of. */
+/** `produce --format json` restores the records that `consume --json` prints. */
 
 import { PassThrough } from 'node:stream'
 import { BatchWriter, walkRecords } from '@streambus/client'

@@ -21,7 +21,7 @@ const make = (isRenewal = false) =>
   makeFiles({ directory: directory.path, hosts: ['127.0.0.1'], nowMs: Date.now(), isRenewal })
 const content = () => readdirSync(directory.path).map(name => [name, readFileSync(`${directory.path}/${name}`, 'utf8')])
 
-test('what is made lets its administrator in, and nobody else', async () => {
+test('the generated files authenticate only the administrator', async () => {
   await make()
   const config = await loadConfig({ flags: { listeners: '127.0.0.1:0', 'admin.listener': '127.0.0.1:0' } })
   const settings = secureSettings(config, files)
@@ -91,7 +91,7 @@ test.skipIf(process.platform === 'win32')(
   }
 )
 
-test('settings that were given stay', async () => {
+test('explicit settings are kept', async () => {
   const given = {
     listeners: 'PLAINTEXT://127.0.0.1:1,INSIDE://127.0.0.1:2',
     'listener.security.protocol.map': 'INSIDE:PLAINTEXT',
@@ -104,7 +104,7 @@ test('settings that were given stay', async () => {
   expect(settings['listeners']).toBe('SASL_SSL://127.0.0.1:1,INSIDE://127.0.0.1:2')
 })
 
-test('listeners that stay open are named', async () => {
+test('unauthenticated listeners are reported', async () => {
   const listeners = 'PLAINTEXT://127.0.0.1:1,INSIDE://127.0.0.1:2,SSL://127.0.0.1:3,SASL_SSL://127.0.0.1:5'
   const flags = {
     listeners,
@@ -142,7 +142,7 @@ test('a new certificate has the names of the old one, and those that are given',
     const before = names()
     expect((await init('--renew')).hosts).toEqual(first.hosts)
     expect(names()).toBe(before)
-    // Without --renew the old one stays, and so do its names.
+    // Without --renew, the old certificate and its names are kept.
     const ignored = await init('--host', 'new.example.com')
     expect(ignored.hosts).toEqual(first.hosts)
     expect(ignored.stderr).toMatch(/not cover new\.example\.com.*--renew/)

@@ -12,7 +12,7 @@ import { run } from '../fake-io.ts'
 const directory = tempDir('secured-start')
 afterAll(() => directory.remove())
 
-/** The configuration that the broker starts with, and what people read. */
+/** Returns the broker's configuration and the printed messages. */
 async function secured(flags: Record<string, string>, configFile?: string) {
   const stderr = new PassThrough()
   const io = { env: {}, clock: nodeClock, stderr: new Sink(stderr, undefined) } as unknown as Io
@@ -28,13 +28,13 @@ test('a broker that joins a secured cluster starts, whatever its listeners are c
     expect(config.cluster).toMatchObject({ seeds: ['broker-1:9093'], listener: { port: 9093 } })
     expect(config.values['cluster.ssl.ca.key.location']).toBe(`${directory.path}/.secure/ca.key`)
   }
-  // Kafka's way to say who the others are.
+  // Kafka's setting for naming the other nodes.
   const file = `${directory.path}/server.properties`
   writeFileSync(file, 'controller.quorum.voters=1@a:9093,2@b:9093\nlisteners=SASL_SSL://:9092\n')
   expect((await secured({}, file)).config.protocols).toEqual(['SASL_SSL'])
 })
 
-test('a name that clients are told and the certificate lacks is said, with the way out', async () => {
+test('an advertised host that the certificate lacks is reported with a remedy', async () => {
   await secured({ listeners: 'SASL_SSL://127.0.0.1:9092' })
   const told = { listeners: 'SASL_SSL://:9092', 'advertised.listeners': 'SASL_SSL://broker.example.com:9092' }
   const { said } = await secured(told)
@@ -45,13 +45,13 @@ test('a name that clients are told and the certificate lacks is said, with the w
     await run(['secure', 'init', '--dir', `${directory.path}/.secure`, '--renew', '--host', 'broker.example.com'])
   ).toMatchObject({ exitCode: 0 })
   expect((await secured(told)).said).toBe('')
-  // A certificate of somebody's own is not ours to judge.
+  // A certificate that the operator supplies is not checked.
   expect(
     (await secured({ ...told, 'advertised.listeners': 'SASL_SSL://b:1', 'ssl.keystore.location': '/b' })).said
   ).toBe('')
 })
 
-test('of wrong settings those are named that are wrong, and nothing that --secure brings', async () => {
+test('reports only the invalid settings, and none that --secure adds', async () => {
   const join = ['--join', 'broker-1', '--listeners', 'SASL_SSL://127.0.0.1:9092']
   const { exitCode, stderr } = await run(['start', '--secure', ...join, '--set', 'num.partitions=x'])
   expect(exitCode).toBe(2)

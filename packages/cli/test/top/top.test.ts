@@ -1,6 +1,6 @@
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { type Interval, parseExposition, quantile, rate } from '@streambus/admin/monitoring'
+import { parseExposition, quantile, rate, type ScrapeInterval } from '@streambus/admin/monitoring'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { readingOf } from '../../src/top/reading.ts'
@@ -9,12 +9,12 @@ import { run } from '../fake-io.ts'
 
 const BOUNDS = [0.001, 0.01, 0.1]
 
-function between(before: string, after: string, seconds = 2): Interval {
+function between(before: string, after: string, seconds = 2): ScrapeInterval {
   const at = (text: string, atMs: number) => ({ atMs, scrape: parseExposition(text) })
   return { before: at(before, 1_000), after: at(after, 1_000 + seconds * 1_000) }
 }
 
-/** Counts of a histogram's buckets, cumulated, the last one without a bound. */
+/** Cumulative bucket counts of a histogram. The last bucket is +Inf. */
 function histogram(name: string, counts: readonly number[]): string {
   let sum = 0
   const lines = counts.map((count, i) => `${name}_bucket{le="${BOUNDS[i] ?? '+Inf'}"} ${(sum += count)}`)
@@ -47,7 +47,7 @@ describe('the text format', () => {
 })
 
 describe('rates', () => {
-  test('are per second, over all lines or some of them, and begin anew with the process', () => {
+  test('are per second, can be filtered by label, and handle a counter reset', () => {
     const interval = between('c{a="1"} 10\nc{a="2"} 5', 'c{a="1"} 14\nc{a="2"} 5')
     expect(rate(interval, 'c')).toBe(2)
     expect(rate(interval, 'c', ({ a }) => a === '2')).toBe(0)
@@ -56,7 +56,7 @@ describe('rates', () => {
     expect(rate(between('', 'c 6'), 'c')).toBe(3)
   })
 
-  test('quantiles are those of what came between, within the bucket that they are in', () => {
+  test('quantiles cover the interval, and are interpolated within a bucket', () => {
     const interval = between(histogram('h', [100, 0, 0, 0]), histogram('h', [100, 10, 10, 0]))
     expect(quantile(interval, 'h', 0.25)).toBeCloseTo(0.0055)
     expect(quantile(interval, 'h', 0.75)).toBeCloseTo(0.055)
@@ -81,7 +81,7 @@ describe('rates', () => {
 })
 
 describe('the screen', () => {
-  test('shows what there is, the busiest first, and says what there is not', () => {
+  test('sorts lists by activity, and reports empty lists', () => {
     const before = 'streambus_messages_produced_total 0\nstreambus_request_duration_seconds_count{api="Produce"} 0'
     const groups = Array.from({ length: 10 }, (_, i) => `streambus_consumer_group_lag{group="g${i}"} ${i}`).join('\n')
     const after = `streambus_messages_produced_total 2468
@@ -116,7 +116,7 @@ ${groups}`
       (_, i) => `${metric}{${label}="${label}-${i}-${'x'.repeat(230)}-${i}"} ${value}`
     ).join('\n')
 
-  test('keeps numbers in view, whatever names are like', () => {
+  test('keeps the numbers visible for names of any length', () => {
     const metrics = [
       many('streambus_request_duration_seconds_count', 'api', 9, 4),
       many('streambus_topic_bytes_in_total', 'topic', 20, 4_000),
@@ -132,18 +132,18 @@ ${groups}`
     expect(Math.max(...lines.map(line => line.length))).toBeLessThanOrEqual(80)
     for (const line of lines.filter(each => each.startsWith('group-')))
       expect(line).toMatch(/^group-(\d+)-x+…x+-\1 +12,345 +- +-$/)
-    // Where nobody has to look at it, nothing is cut.
+    // Without a terminal size, nothing is truncated.
     expect(screenOf(reading, 'title').join('\n')).toContain('x'.repeat(230))
   })
 
-  test('shares a low terminal out by what there is', () => {
+  test('divides the rows of a short terminal among the lists', () => {
     const metrics = many('streambus_consumer_group_lag', 'group', 20, 1)
     const lines = screenOf(readingOf(between('', metrics)), 'title', { columns: 80, rows: 23 })
     expect(lines.filter(line => line.startsWith('group-'))).toHaveLength(7)
     expect(lines.at(-1)).toBe('… 13 more')
   })
 
-  test('of a broker that says nothing has no numbers that are made up', () => {
+  test('shows no numbers for missing metrics', () => {
     const text = screenOf(readingOf(between('', '')), 't').join('\n')
     expect(text).toContain('no requests')
     expect(text).not.toMatch(/NaN|undefined|null/)
@@ -153,7 +153,7 @@ ${groups}`
 describe('the command', () => {
   let server: http.Server
   let admin: string
-  /** What /metrics answers. */
+  /** The response body of /metrics. */
   let metrics: string
 
   beforeEach(async () => {
@@ -164,14 +164,14 @@ describe('the command', () => {
   })
   afterEach(() => server.close())
 
-  test('does not take the metrics of something else for those of a broker', async () => {
+  test('rejects metrics that do not come from a broker', async () => {
     metrics = 'prometheus_build_info{version="2.42.0"} 1\nprocess_cpu_seconds_total 5\n'
     const { exitCode, stdout, stderr } = await run(['top', '--once', '--admin', admin])
     expect([exitCode, stdout.toString()]).toEqual([3, ''])
     expect(stderr).toContain(`http://${admin}/metrics is not a broker's endpoint`)
   })
 
-  test('prints once, without escapes, on a terminal that knows none', async () => {
+  test('prints once, without escape sequences, on a dumb terminal', async () => {
     const terminal = { rows: 24, columns: 80 }
     const { exitCode, stdout } = await run(['top', '--interval', '100', '--admin', admin], {
       terminal,

@@ -1,5 +1,4 @@
 // The dialogs that change ACLs, SCRAM users and quotas.
-
 import type { Acl, QuotaEntity } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
@@ -83,7 +82,7 @@ export function deleteAcl(acl: Acl): Task {
   }
 }
 
-/** Null: a new user. */
+/** A null `user` adds a new user. */
 export function setPassword(user: string | null): Task {
   const secret = { type: 'password', required: true, autocomplete: 'new-password' }
   return {
@@ -112,7 +111,7 @@ export function deleteUser(user: string): Task {
   }
 }
 
-/** Null: the form asks for the entity. */
+/** If `quota` is null, the form has fields for the entity. */
 export function setQuotas(quota: AccessQuota | null): Task {
   return {
     title: quota === null ? 'Set quotas' : `Quotas of ${quota.holder}`,

@@ -1,13 +1,12 @@
 // The dialog of every administrative change: a form, the broker's preview, and the result.
-
 import { signal } from '@preact/signals'
 import type { Applied, ApplyRequest, Preview } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { ask, changeRefusedBy, Refused, refresh, refusedBy, token } from '../broker.ts'
-import { Refusal } from '../components.ts'
+import { changeErrorOf, ResponseError, refresh, requestErrorOf, requestJson, token } from '../broker.ts'
+import { ErrorNotice } from '../components.ts'
 import { html } from '../html.ts'
-import { go } from '../route.ts'
+import { navigate } from '../route.ts'
 import { Fields, FormProblem, type Task } from './fields.ts'
 import { EquivalentCommand, PreviewPanel } from './preview.ts'
 
@@ -16,7 +15,7 @@ type Step =
   | { readonly name: 'previewed' | 'applying'; readonly preview: Preview }
   | { readonly name: 'applied'; readonly preview: Preview; readonly message: string }
 
-/** Outside the pages, because a change may remove the row or the page that started it. */
+/** The open task is kept outside the pages, because a change may remove the row or the page that started it. */
 const current = signal<Task | null>(null)
 
 interface TaskButtonProps {
@@ -41,7 +40,7 @@ function Dialog({ task }: { readonly task: Task }): VNode {
   const form = useRef<HTMLFormElement>(null)
   const { step, problem, edit, preview, apply } = useSteps(task, () => new Fields(form.current as HTMLFormElement))
   useLayoutEffect(() => dialog.current?.showModal(), [])
-  // Also after the user has entered a token.
+  // Previews a task without a form at once, and previews again after the user has entered a token.
   useLayoutEffect(() => void ((task.form === undefined || problem?.status === 401) && preview()), [token.value])
   const close = (): void => dialog.current?.close()
   const onSubmit = (event: Event): void => {
@@ -58,7 +57,7 @@ function Dialog({ task }: { readonly task: Task }): VNode {
     <form id="task-form" ref=${form} hidden=${step.name === 'applied'} onSubmit=${onSubmit} onInput=${edit}>
       <fieldset class="fields" disabled=${isApplying}>${task.form}</fieldset>
     </form>
-    <${Refusal} problem=${problem} />
+    <${ErrorNotice} problem=${problem} />
     ${
       step.name === 'applied'
         ? html`<p class="notice good" role="status">${step.message}</p>
@@ -85,7 +84,7 @@ function focus(element: HTMLElement | null): void {
 
 interface Steps {
   readonly step: Step
-  readonly problem: Refused | null
+  readonly problem: ResponseError | null
   /** Discards the preview, also one that is still loading. */
   edit(): void
   preview(): Promise<void>
@@ -95,7 +94,7 @@ interface Steps {
 function useSteps(task: Task, fields: () => Fields): Steps {
   const [state, setState] = useState<Pick<Steps, 'step' | 'problem'>>({ step: { name: 'editing' }, problem: null })
   const latest = useRef(0)
-  const show = (step: Step, problem: Refused | null = null): number => {
+  const show = (step: Step, problem: ResponseError | null = null): number => {
     setState({ step, problem })
     return ++latest.current
   }
@@ -106,10 +105,10 @@ function useSteps(task: Task, fields: () => Fields): Steps {
       const own = show({ name: 'previewing' })
       try {
         task.password?.(fields())
-        const preview = await ask<Preview>('admin/preview', { body: { change: task.change(fields()) } })
+        const preview = await requestJson<Preview>('admin/preview', { body: { change: task.change(fields()) } })
         if (own === latest.current) show({ name: 'previewed', preview })
       } catch (error) {
-        const problem = error instanceof FormProblem ? new Refused(400, error.message) : refusedBy(error)
+        const problem = error instanceof FormProblem ? new ResponseError(400, error.message) : requestErrorOf(error)
         if (own === latest.current) show({ name: 'editing' }, problem)
       }
     },
@@ -118,11 +117,11 @@ function useSteps(task: Task, fields: () => Fields): Steps {
       const body: ApplyRequest = { change, fingerprint, ...(task.password && { password: task.password(fields()) }) }
       show({ name: 'applying', preview })
       try {
-        const { message } = await ask<Applied>('admin/apply', { body })
+        const { message } = await requestJson<Applied>('admin/apply', { body })
         show({ name: 'applied', preview, message })
-        if (task.next !== undefined) go(task.next(change))
+        if (task.next !== undefined) navigate(task.next(change))
       } catch (error) {
-        show({ name: 'editing' }, changeRefusedBy(error))
+        show({ name: 'editing' }, changeErrorOf(error))
       }
       refresh()
     }

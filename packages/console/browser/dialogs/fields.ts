@@ -1,5 +1,4 @@
 // The description of an administrative task, the form controls of its dialog, and the parsing of their values.
-
 import type { AdminChange } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { type Children, html } from '../html.ts'
@@ -9,13 +8,13 @@ export interface Task {
   /** The label of the button that applies the change. */
   readonly action: string
   readonly isDestructive?: boolean
-  /** Missing: there is nothing to fill in, and the preview loads at once. */
+  /** Without a form, the preview loads at once. */
   readonly form?: VNode
   /** May throw FormProblem. */
   readonly change: (fields: Fields) => AdminChange
   /** Sent only to apply the change. May throw FormProblem. */
   readonly password?: (fields: Fields) => string
-  /** The address to show behind the result. */
+  /** The URL of the page to open after the change is applied. */
   readonly next?: (change: AdminChange) => string
 }
 

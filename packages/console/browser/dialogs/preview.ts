@@ -1,11 +1,10 @@
 // Shows the preview of a change: its differences, warnings and equivalent command, and the button that applies it.
-
 import type { Difference, Preview, Volume } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { changeCommand } from '../change-command.ts'
 import { Command } from '../components.ts'
-import { bytes, counted, decimalBytes, meaningOf, whole } from '../format.ts'
+import { bytes, counted, decimalBytes, formatInteger, readableConfigValue } from '../format.ts'
 import { type Children, html } from '../html.ts'
 import type { Task } from './fields.ts'
 
@@ -37,7 +36,7 @@ export function PreviewPanel({ task, preview, isBusy, apply, children }: Preview
         <tbody>${differences.map(difference => html`<${Row} ...${difference} />`)}</tbody>
       </table>
     </div>
-    ${hidden > 0 ? html`<p class="soft">And ${whole(hidden)} more.</p>` : null}
+    ${hidden > 0 ? html`<p class="soft">And ${formatInteger(hidden)} more.</p>` : null}
     ${volume === undefined ? null : html`<p class="soft">${volumeText(volume)}</p>`}
     ${warnings.map(warning => html`<p class="notice">${warning}</p>`)}
     <${EquivalentCommand} preview=${preview} />
@@ -73,7 +72,7 @@ function Row({ name, before, after }: Difference): VNode {
     const number = value.replace(/ \(default\)$/, '')
     const meaning = /byte_rate$|throttled\.rate$/.test(name)
       ? `${decimalBytes(Number(number))}/s`
-      : meaningOf(name, number)
+      : readableConfigValue(name, number)
     return html`<span>${value}${meaning === null ? null : html` <small class="soft unit">${meaning}</small>`}</span>`
   }
   return html`<tr><th scope="row">${name}</th><td>${cell(before)}</td><td class="strong">${cell(after)}</td></tr>`

@@ -1,18 +1,17 @@
 // Reassignments in progress, and the dialogs that start, throttle and cancel them.
-
 import type { Reassignment, ReassignmentList } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { usePolled } from '../broker.ts'
-import { MissingBrokers, Refusal } from '../components.ts'
-import { bytes, counted, decimalBytes, whole } from '../format.ts'
+import { ErrorNotice, MissingBrokers } from '../components.ts'
+import { bytes, counted, decimalBytes, formatInteger } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf } from '../route.ts'
+import { pageUrl } from '../route.ts'
 import { TaskButton } from './dialog.ts'
 import { FormProblem, Input, type Task } from './fields.ts'
 
 const POLL_MS = 2_000
 
-/** Null: the form asks for the topics. */
+/** If `topic` is null, the form has a field for the topics. */
 export function reassign(topic: string | null): Task {
   return {
     title: topic === null ? 'Reassign partitions' : `Reassign the partitions of ${topic}`,
@@ -63,7 +62,7 @@ function setThrottle(throttle: number | null): Task {
 export function Reassignments({ topic }: { readonly topic: string | null }): VNode | null {
   const query = topic === null ? '' : `?${new URLSearchParams({ topic })}`
   const { data, problem } = usePolled<ReassignmentList>(`admin/reassignments${query}`, POLL_MS)
-  if (problem !== null) return html`<h2>Reassignments</h2><${Refusal} problem=${problem} />`
+  if (problem !== null) return html`<h2>Reassignments</h2><${ErrorNotice} problem=${problem} />`
   if (data === null || (topic !== null && data.total === 0)) return null
   const { reassignments, total, throttle, missingBrokers } = data
   return html`<section class="reassignments" aria-label="Reassignments">
@@ -78,7 +77,7 @@ export function Reassignments({ topic }: { readonly topic: string | null }): VNo
     </div>
     <${MissingBrokers} ids=${missingBrokers} />
     ${total === 0 ? html`<p class="empty">No reassignment is in progress.</p>` : html`<${Table} rows=${reassignments} />`}
-    ${total > reassignments.length ? html`<p class="soft">Showing ${whole(reassignments.length)} of ${counted(total, 'partition')}.</p>` : null}
+    ${total > reassignments.length ? html`<p class="soft">Showing ${formatInteger(reassignments.length)} of ${counted(total, 'partition')}.</p>` : null}
   </section>`
 }
 
@@ -95,7 +94,7 @@ function Table({ rows }: { readonly rows: readonly Reassignment[] }): VNode {
     <tbody>
       ${rows.map(({ topic, partition, from, to, progress }) => {
         return html`<tr key=${`${topic} ${partition}`}>
-          <th scope="row"><a href=${addressOf('topics', topic, 'partitions')}>${topic}-${partition}</a></th>
+          <th scope="row"><a href=${pageUrl('topics', topic, 'partitions')}>${topic}-${partition}</a></th>
           <td class="wide">${from.join(', ')}</td>
           <td>${to.join(', ')}</td>
           <td><${Progress} progress=${progress} /></td>

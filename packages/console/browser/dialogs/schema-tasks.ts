@@ -1,9 +1,8 @@
 // The dialogs that register and delete schemas, and set compatibility levels.
-
 import type { ChangeOf, SchemaReference } from '@streambus/admin/changes'
 import type { SchemaVersionFacts, SubjectPage } from '../../src/schemas.ts'
 import { html } from '../html.ts'
-import { addressOf } from '../route.ts'
+import { pageUrl } from '../route.ts'
 import { FormProblem, Input, Select, type Task } from './fields.ts'
 
 export const FORMATS = [
@@ -34,7 +33,7 @@ export function registerSchema(base: SchemaVersionFacts | null): Task {
       schema: fields.raw('schema').replaceAll('\r\n', '\n'),
       references: fields.pairs('references').map(referenceOf)
     }),
-    next: change => addressOf('schemas', (change as ChangeOf<'register-schema'>).subject)
+    next: change => pageUrl('schemas', (change as ChangeOf<'register-schema'>).subject)
   }
 }
 
@@ -44,7 +43,7 @@ function referenceOf([name, target]: readonly [string, string]): SchemaReference
   return { name, subject, version: Number(version) }
 }
 
-/** Null: the registry's default. */
+/** A null `page` sets the registry's default level. */
 export function setCompatibility(page: SubjectPage | null): Task {
   const options = [...LEVELS.map(level => [level, level]), ...(page === null ? [] : [['', 'Use the default']])]
   return {
@@ -68,7 +67,7 @@ export function deleteSchema({ name: subject, numbers, fresh }: SubjectPage): Ta
     change: fields => ({ kind: 'delete-schema', subject, version: fields.number('version') }),
     next: change =>
       (change as ChangeOf<'delete-schema'>).version === null || numbers.length === 1
-        ? addressOf('schemas')
-        : addressOf('schemas', subject)
+        ? pageUrl('schemas')
+        : pageUrl('schemas', subject)
   }
 }

@@ -1,10 +1,9 @@
 // The dialogs that create, configure, expand and delete a topic.
-
 import type { ChangeOf } from '@streambus/admin/changes'
 import type { TopicPage } from '../../src/topics.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf } from '../route.ts'
+import { pageUrl } from '../route.ts'
 import { Input, type Task } from './fields.ts'
 
 type Setting = TopicPage['settings'][number]
@@ -30,7 +29,7 @@ export function createTopic(): Task {
       replicationFactor: fields.number('replicas'),
       configs: fields.pairs('configs')
     }),
-    next: change => addressOf('topics', (change as ChangeOf<'create-topic'>).topic, 'partitions')
+    next: change => pageUrl('topics', (change as ChangeOf<'create-topic'>).topic, 'partitions')
   }
 }
 
@@ -84,6 +83,6 @@ export function deleteTopic(topic: string): Task {
     action: 'Delete topic',
     isDestructive: true,
     change: () => ({ kind: 'delete-topic', topic }),
-    next: () => addressOf('topics')
+    next: () => pageUrl('topics')
   }
 }

@@ -1,10 +1,9 @@
 // Previews and aborts a transaction.
-
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { AbortTarget, WaitingPlace } from '../../src/transactions.ts'
-import { ask, changeRefusedBy, type Refused } from '../broker.ts'
-import { Refusal } from '../components.ts'
+import type { AbortTarget, BlockedPartition } from '../../src/transactions.ts'
+import { changeErrorOf, type ResponseError, requestJson } from '../broker.ts'
+import { ErrorNotice } from '../components.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
 
@@ -13,20 +12,20 @@ const OFFSETS = '__consumer_offsets'
 
 interface AbortProps {
   readonly target: AbortTarget
-  readonly places: readonly WaitingPlace[]
+  readonly places: readonly BlockedPartition[]
 }
 
 export function Abort({ target, places }: AbortProps): VNode {
   const [step, setStep] = useState<'closed' | 'shown' | 'busy' | 'done'>('closed')
-  const [problem, setProblem] = useState<Refused | null>(null)
+  const [problem, setProblem] = useState<ResponseError | null>(null)
   const abort = async (): Promise<void> => {
     setStep('busy')
     setProblem(null)
     try {
-      await ask('abort', { body: target })
+      await requestJson('abort', { body: target })
       setStep('done')
     } catch (error) {
-      setProblem(changeRefusedBy(error))
+      setProblem(changeErrorOf(error))
       setStep('shown')
     }
   }
@@ -39,7 +38,7 @@ export function Abort({ target, places }: AbortProps): VNode {
       <${Consequences} target=${target} places=${places} />
       <button type="button" class="main" disabled=${step === 'busy'} onClick=${abort}>Abort the transaction</button>
     </div>
-    <${Refusal} problem=${problem} />
+    <${ErrorNotice} problem=${problem} />
   `
 }
 

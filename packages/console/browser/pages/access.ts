@@ -1,12 +1,11 @@
 // ACLs, SCRAM users and quotas, and a test of a request that names the deciding ACL.
-
 import type { Acl } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { AccessQuota, AccessUser, AccessPage as Page, Part, Verdict } from '../../src/access.ts'
+import type { AccessQuota, AccessUser, AccessPage as Page, SearchResult, Verdict } from '../../src/access.ts'
 import { usePolled } from '../broker.ts'
 import { aclTestCommand } from '../command.ts'
-import { Command, Filter, Pending, Refusal, Shown } from '../components.ts'
+import { Command, ErrorNotice, Filter, MatchCount, Pending } from '../components.ts'
 import {
   createAcls,
   deleteAcl,
@@ -17,15 +16,15 @@ import {
   setQuotas
 } from '../dialogs/access-tasks.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
-import { decimalBytes, whole } from '../format.ts'
+import { decimalBytes, formatInteger } from '../format.ts'
 import { type Children, html } from '../html.ts'
-import { amend, route } from '../route.ts'
+import { route, updateQuery } from '../route.ts'
 
 const LIVE_MS = 5_000
 const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
 /** The query parameters of an ACL test. */
-const QUESTION = ['who', 'do', 'on', 'name', 'from'] as const
+const TEST_PARAMETERS = ['who', 'do', 'on', 'name', 'from'] as const
 
 /** Decimal units, as in the CLI. */
 const LIMITS: Readonly<Record<string, (limit: number) => string>> = {
@@ -38,7 +37,7 @@ const LIMITS: Readonly<Record<string, (limit: number) => string>> = {
 export function AccessPage(): VNode {
   const find = route.value.query.get('find') ?? ''
   const { data, problem } = usePolled<Page>(`access?find=${encodeURIComponent(find)}`, LIVE_MS)
-  if (problem !== null) return html`<h1>Access</h1><${Refusal} problem=${problem} />`
+  if (problem !== null) return html`<h1>Access</h1><${ErrorNotice} problem=${problem} />`
   return html`
     <div class="head">
       <h1>Access</h1>
@@ -51,7 +50,7 @@ export function AccessPage(): VNode {
 function Parts({ page }: { readonly page: Page }): VNode {
   const { isOn, rules, users, quotas } = page
   return html`
-    ${isOn ? html`<${Question} page=${page} />` : html`<${Off} />`}
+    ${isOn ? html`<${AccessTest} page=${page} />` : html`<${NoAuthorizerNotice} />`}
     <${Section} title="ACLs" button=${isOn ? html`<${TaskButton} label="Add ACLs" task=${createAcls} />` : null}>
       ${isOn ? html`<${Defaults} page=${page} />` : null}
       <${Rules} rules=${rules} />
@@ -82,7 +81,7 @@ function Section({ title, button, children }: SectionProps): VNode {
   </section>`
 }
 
-function Off(): VNode {
+function NoAuthorizerNotice(): VNode {
   return html`<ul class="findings">
     <li class="warning">
       <h3>Authorization is disabled</h3>
@@ -97,22 +96,22 @@ function Off(): VNode {
 }
 
 /** Keeps the test in the page's address, so that its result can be linked. */
-function Question({ page: { operations, bootstrap } }: { readonly page: Page }): VNode {
+function AccessTest({ page: { operations, bootstrap } }: { readonly page: Page }): VNode {
   const { query } = route.value
   const [draft, setDraft] = useState<Readonly<Record<string, string>>>(() => ({
     do: 'read',
     on: 'topic',
-    ...Object.fromEntries(QUESTION.flatMap(name => (query.has(name) ? [[name, query.get(name) ?? '']] : [])))
+    ...Object.fromEntries(TEST_PARAMETERS.flatMap(name => (query.has(name) ? [[name, query.get(name) ?? '']] : [])))
   }))
-  const field = (name: (typeof QUESTION)[number]) => ({
+  const field = (name: (typeof TEST_PARAMETERS)[number]) => ({
     value: draft[name] ?? '',
     onInput: (event: Event) => setDraft({ ...draft, [name]: (event.currentTarget as HTMLInputElement).value })
   })
   const onSubmit = (event: Event): void => {
     event.preventDefault()
-    amend(draft['on'] === 'cluster' ? { ...draft, name: '' } : draft)
+    updateQuery(draft['on'] === 'cluster' ? { ...draft, name: '' } : draft)
   }
-  const asked = new URLSearchParams(QUESTION.map(name => [name, query.get(name) ?? '']))
+  const asked = new URLSearchParams(TEST_PARAMETERS.map(name => [name, query.get(name) ?? '']))
   return html`
     <h2>Test access</h2>
     <form class="tools" onSubmit=${onSubmit}>
@@ -127,13 +126,19 @@ function Question({ page: { operations, bootstrap } }: { readonly page: Page }):
       <input aria-label="Client address" placeholder="any host" ...${field('from')} />
       <button type="submit" class="quiet">Test</button>
     </form>
-    ${asked.get('who') === '' ? null : html`<${Answer} key=${`${asked}`} asked=${asked} bootstrap=${bootstrap} />`}
+    ${asked.get('who') === '' ? null : html`<${AccessTestResult} key=${`${asked}`} asked=${asked} bootstrap=${bootstrap} />`}
   `
 }
 
-function Answer({ asked, bootstrap }: { readonly asked: URLSearchParams; readonly bootstrap: string }): VNode {
+function AccessTestResult({
+  asked,
+  bootstrap
+}: {
+  readonly asked: URLSearchParams
+  readonly bootstrap: string
+}): VNode {
   const { data, problem } = usePolled<Verdict>(`verdict?${asked}`, LIVE_MS)
-  if (problem !== null) return html`<${Refusal} problem=${problem} />`
+  if (problem !== null) return html`<${ErrorNotice} problem=${problem} />`
   const command = aclTestCommand(asked, bootstrap)
   return html`
     <ul class="findings" role="status">
@@ -158,8 +163,8 @@ function Defaults({ page: { superUsers, allowsUnruled } }: { readonly page: Page
 }
 
 interface ListProps<Row> {
-  readonly part: Part<Row>
-  /** Plural. */
+  readonly part: SearchResult<Row>
+  /** The plural name of the rows, such as 'quotas'. */
   readonly noun: string
   readonly columns: readonly string[]
   readonly row: (row: Row) => VNode
@@ -179,7 +184,7 @@ function list<Row>({ part, noun, columns, row }: ListProps<Row>): VNode {
       </thead>
       <tbody>${rows.map(row)}</tbody>
     </table>
-    <${Shown} shown=${rows.length} found=${found} total=${total} />
+    <${MatchCount} shown=${rows.length} found=${found} total=${total} />
   `
 }
 
@@ -218,7 +223,9 @@ function Users({ users }: Pick<Page, 'users'>): VNode {
 function Quotas({ quotas }: Pick<Page, 'quotas'>): VNode {
   if (quotas.problem !== undefined) return html`<p class="empty">${quotas.problem}</p>`
   const row = (quota: AccessQuota): VNode => {
-    const texts = Object.entries(quota.limits).map(([key, limit]) => LIMITS[key]?.(limit) ?? `${key} ${whole(limit)}`)
+    const texts = Object.entries(quota.limits).map(
+      ([key, limit]) => LIMITS[key]?.(limit) ?? `${key} ${formatInteger(limit)}`
+    )
     return html`<tr key=${JSON.stringify(quota.entity)}>
       <th scope="row">${quota.holder}</th>
       <td>${texts.join(', ')}</td>

@@ -1,11 +1,10 @@
 // The brokers, the metadata quorum, the log directories, and this broker's listeners.
-
 import type { VNode } from 'preact'
 import type { ClusterPage as Page } from '../../src/cluster.ts'
 import { usePolled } from '../broker.ts'
 import { Fact, MissingBrokers, Pending } from '../components.ts'
 import { Reassignments } from '../dialogs/reassignments.ts'
-import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
+import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
 import { RemoteStorage } from './remote-storage.ts'
 
@@ -80,11 +79,11 @@ function Partitions({ page }: { readonly page: Page }): VNode {
   const { counts, offline, replicas, brokers, missingBrokers } = page
   const isPartial = brokers.some(({ id, isFenced }) => !isFenced && missingBrokers.includes(id))
   const problem = (name: string, count: number, isExact = !isPartial): VNode => {
-    const value = isExact ? whole(count) : count === 0 ? 'unknown' : `≥ ${whole(count)}`
+    const value = isExact ? formatInteger(count) : count === 0 ? 'unknown' : `≥ ${formatInteger(count)}`
     return html`<${Fact} name=${name} value=${value} isBad=${count > 0} />`
   }
   return html`<dl class="facts">
-    <${Fact} name="Total" value=${whole(counts.partitions)} />
+    <${Fact} name="Total" value=${formatInteger(counts.partitions)} />
     ${problem('Offline', offline, true)}
     ${problem('Under-replicated', replicas.underReplicated)}
     ${problem('Under min ISR', replicas.underMinIsr)}
@@ -98,9 +97,9 @@ function Quorum({ page: { quorum, term } }: { readonly page: Page }): VNode {
   return html`
     <dl class="facts">
       <${Fact} name="Voters reachable" value=${`${votersReachable} of ${voters}`} isBad=${!hasQuorum} />
-      <${Fact} name="This broker" value=${`${state} in term ${whole(term)}`} />
-      <${Fact} name="Applied entries" value=${`${whole(appliedIndex + 1)}${applied}`} />
-      <${Fact} name="Metadata log" value=${`${bytes(sizeBytes)} in ${whole(entries)} entries`} />
+      <${Fact} name="This broker" value=${`${state} in term ${formatInteger(term)}`} />
+      <${Fact} name="Applied entries" value=${`${formatInteger(appliedIndex + 1)}${applied}`} />
+      <${Fact} name="Metadata log" value=${`${bytes(sizeBytes)} in ${formatInteger(entries)} entries`} />
     </dl>
     ${voters === 1 ? html`<p class="soft">The quorum has one voter, so it tolerates no broker failure.</p>` : null}
   `
@@ -121,8 +120,8 @@ function Listeners({ listeners }: Pick<Page, 'listeners'>): VNode {
         return html`<tr key=${name}>
           <th scope="row">${name} ${isListening ? null : html`<span class="tag bad">closed</span>`}</th>
           <td>${address.replace(/:\d+$/, '')}<wbr />${/:\d+$/.exec(address)?.[0]}</td>
-          <td class="number strong">${whole(connections)}</td>
-          <td class="number wide">${whole(connectionsMax)}</td>
+          <td class="number strong">${formatInteger(connections)}</td>
+          <td class="number wide">${formatInteger(connectionsMax)}</td>
         </tr>`
       })}
     </tbody>

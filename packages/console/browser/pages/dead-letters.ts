@@ -1,15 +1,14 @@
 // The redrive page of a dead-letter topic: previews what becomes of the selected letters, then sends their jobs back.
-
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DeadLetterLine, DeadLetterReport, LetterCount } from '../../src/dead-letters/report.ts'
-import { Refused, refusedBy, request, token } from '../broker.ts'
-import { Refusal } from '../components.ts'
-import { counted, whole } from '../format.ts'
+import { ResponseError, request, requestErrorOf, token } from '../broker.ts'
+import { ErrorNotice } from '../components.ts'
+import { counted, formatInteger } from '../format.ts'
 import { html } from '../html.ts'
 import { linesOf } from '../record-stream.ts'
-import { addressOf, amend, recordAddress, route } from '../route.ts'
-import { Choice, queryOf } from './record-filter.ts'
+import { pageUrl, recordUrl, route, updateQuery } from '../route.ts'
+import { queryOf, RecordFilter } from './record-filter.ts'
 import { STARTS } from './redrive.ts'
 
 const FILTERS = ['group', 'source', 'until', 'unverified']
@@ -29,7 +28,7 @@ interface Run {
   readonly isDryRun: boolean
   readonly isRunning: boolean
   readonly report: DeadLetterReport | null
-  readonly problem: Refused | null
+  readonly problem: ResponseError | null
 }
 
 export function DeadLetters({ topic, partitions }: { readonly topic: string; readonly partitions: number }): VNode {
@@ -57,7 +56,8 @@ export function DeadLetters({ topic, partitions }: { readonly topic: string; rea
     start(null)
   }
   const input = (name: string, label: string): VNode => {
-    const onChange = (event: Event): void => amend({ [name]: (event.currentTarget as HTMLInputElement).value.trim() })
+    const onChange = (event: Event): void =>
+      updateQuery({ [name]: (event.currentTarget as HTMLInputElement).value.trim() })
     return html`<input aria-label=${label} placeholder=${label} value=${query.get(name) ?? ''} onChange=${onChange} />`
   }
   const isUnverifiedSent = query.get('unverified') === '1'
@@ -67,14 +67,14 @@ export function DeadLetters({ topic, partitions }: { readonly topic: string; rea
       before. Every group of a source topic receives a redriven job.
     </p>
     <fieldset disabled=${run?.isRunning === true}>
-      <${Choice} partitions=${partitions} starts=${STARTS} />
+      <${RecordFilter} partitions=${partitions} starts=${STARTS} />
       <form class="tools second" onSubmit=${onSubmit}>
         ${input('group', 'Share group')} ${input('source', 'Source topic')}
         <${Until} until=${query.get('until')} />
         <label>
           <input
             type="checkbox" checked=${isUnverifiedSent}
-            onChange=${() => amend({ unverified: isUnverifiedSent ? '' : '1' })}
+            onChange=${() => updateQuery({ unverified: isUnverifiedSent ? '' : '1' })}
           /> Include unverified jobs
         </label>
         <button type="submit" class="quiet">Preview</button>
@@ -92,11 +92,11 @@ function selectionOf(topic: string): string {
   return parameters.toString()
 }
 
-/** The link of a single letter sets an offset. */
+/** The input for the end offset, which the link to a single dead letter sets. */
 function Until({ until }: { readonly until: string | null }): VNode {
   const onChange = (event: Event): void => {
     const { value } = event.currentTarget as HTMLInputElement
-    amend({ until: value === '' ? '' : `offset:${value}` })
+    updateQuery({ until: value === '' ? '' : `offset:${value}` })
   }
   const label = 'Before offset'
   const value = until?.replace(/^offset:/, '') ?? ''
@@ -115,13 +115,13 @@ async function follow(
   try {
     const response = await request(`dead-letters?${selection}&dry=${run.isDryRun ? 1 : 0}`, { signal, body: { ends } })
     for await (const line of linesOf<DeadLetterLine>(response)) {
-      if ('problem' in line) throw new Refused(409, line.problem)
+      if ('problem' in line) throw new ResponseError(409, line.problem)
       run = { ...run, report: line }
       show(run)
     }
     show({ ...run, isRunning: false })
   } catch (error) {
-    show({ ...run, isRunning: false, problem: refusedBy(error) })
+    show({ ...run, isRunning: false, problem: requestErrorOf(error) })
   }
 }
 
@@ -145,7 +145,7 @@ function Result({ topic, run: { isDryRun, isRunning, report, problem }, send, st
       ${isDryRun && isAll && sent > 0 ? html`<button type="button" class="main" onClick=${() => send(ends)}>Send ${jobs}</button>` : null}
     </div>
     ${letters.length === 0 ? null : html`<${Counts} topic=${topic} letters=${letters} isDryRun=${isDryRun} />`}
-    <${Refusal} problem=${problem} />
+    <${ErrorNotice} problem=${problem} />
   `
 }
 
@@ -162,11 +162,11 @@ function Counts(props: Pick<ResultProps, 'topic'> & Pick<DeadLetterReport, 'lett
       ${props.letters.map(({ topic, outcome, reason, count, example }) => {
         const result = outcome === 'sent' && props.isDryRun ? 'to be sent' : OUTCOMES[outcome]
         return html`<tr>
-          <th scope="row">${topic === null ? '–' : html`<a href=${addressOf('topics', topic)}>${topic}</a>`}</th>
-          <td class="number strong">${whole(count)}</td>
+          <th scope="row">${topic === null ? '–' : html`<a href=${pageUrl('topics', topic)}>${topic}</a>`}</th>
+          <td class="number strong">${formatInteger(count)}</td>
           <td>
             ${reason === null ? `${result} ·` : html`<span class="tag warn">${result}</span> ${reason}`}${' '}
-            <a href=${recordAddress(props.topic, example.partition, example.offset)}>Show a letter</a>
+            <a href=${recordUrl(props.topic, example.partition, example.offset)}>Show a letter</a>
           </td>
         </tr>`
       })}

@@ -1,5 +1,4 @@
 // One consumer group: its lag and the cause, its partitions, its members and its membership events.
-
 import type { GroupEvent } from '@streambus/admin/lag'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
@@ -8,13 +7,13 @@ import type { GroupPage as Page } from '../../src/groups.ts'
 import type { Points } from '../../src/ring.ts'
 import { usePolled } from '../broker.ts'
 import { MissingBrokers } from '../components.ts'
-import { counted, duration, moment, orUnknown, short, whole } from '../format.ts'
+import { counted, duration, formatCompact, formatInteger, formatTime, orUnknown } from '../format.ts'
 import { Graph, NotStored, TimeRange } from '../graph.ts'
 import { html } from '../html.ts'
-import { addressOf, recordAddress } from '../route.ts'
-import { Spark, spanOf } from '../sparkline.ts'
-import { behindText, Why } from './groups.ts'
-import { MoveOffsets } from './reset-offsets.ts'
+import { pageUrl, recordUrl } from '../route.ts'
+import { Sparkline, spanOf } from '../sparkline.ts'
+import { LagStatusTag, timeLagText } from './groups.ts'
+import { ResetOffsets } from './reset-offsets.ts'
 
 const LIVE_MS = 2_000
 const EVENTS_SHOWN = 50
@@ -27,7 +26,7 @@ export function GroupPage({ id }: { readonly id: string }): VNode {
     <p class="trail"><a href="#/groups">Groups</a></p>
     <div class="head">
       <h1>${id}</h1>
-      <${Why} ...${data} />
+      <${LagStatusTag} ...${data} />
     </div>
     <${MissingBrokers} ids=${data.missingBrokers} />
     <${Summary} group=${data} />
@@ -37,7 +36,7 @@ export function GroupPage({ id }: { readonly id: string }): VNode {
     <${Uncommitted} places=${data.uncommitted} />
     <h2>Members</h2>
     <${Consumers} group=${data} />
-    <${MoveOffsets} group=${data} />
+    <${ResetOffsets} group=${data} />
     <h2>Timeline</h2>
     <${Timeline} events=${data.events} />
   `
@@ -47,21 +46,21 @@ export function GroupPage({ id }: { readonly id: string }): VNode {
 function NoGroup({ id, message }: { readonly id: string; readonly message: string }): VNode {
   const isQueue = usePolled<unknown>(`queue?id=${encodeURIComponent(id)}`, LIVE_MS).data !== null
   if (!isQueue) return html`<h1>${id}</h1><p>${message} <a href="#/groups">All groups</a></p>`
-  return html`<h1>${id}</h1><p>This is a share group. <a href=${addressOf('queues', id)}>Show its queue</a></p>`
+  return html`<h1>${id}</h1><p>This is a share group. <a href=${pageUrl('queues', id)}>Show its queue</a></p>`
 }
 
 function Summary({ group }: { readonly group: Page }): VNode {
   const { reason, day, lag, state, members, protocol } = group
   const span = spanOf([day])
   const record = reason?.record ?? null
-  const next = record && recordAddress(record.topic, record.partition, record.offset)
+  const next = record && recordUrl(record.topic, record.partition, record.offset)
   return html`<div class="summary">
     <div>
-      <p class="value">${behindText(group)}</p>
+      <p class="value">${timeLagText(group)}</p>
       <p class="soft">${lag === null ? 'lag' : `lag, ${counted(lag, 'record')}`}</p>
     </div>
     <div>
-      <${Spark} points=${day} span=${span} title=${`Time lag during the ${span.text}`} />
+      <${Sparkline} points=${day} span=${span} title=${`Time lag during the ${span.text}`} />
       <p class="soft">${span.text}</p>
     </div>
     <div class="words">
@@ -92,14 +91,14 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
       ${offsets.map(({ topic, partition, committed, committedMs, lag, lagSeconds, consumer, lost }) => {
         return html`<tr key=${`${topic} ${partition}`}>
           <th scope="row">${topic} <span class="soft">${partition}</span></th>
-          <td class="number strong">${behindText({ lag, lagSeconds })}</td>
+          <td class="number strong">${timeLagText({ lag, lagSeconds })}</td>
           <td class="number">
-            ${orUnknown(lag)}${lost ? html` <span class="tag bad">${whole(lost)} deleted unread</span>` : null}
+            ${orUnknown(lag)}${lost ? html` <span class="tag bad">${formatInteger(lost)} deleted unread</span>` : null}
           </td>
           <td class="number wide">
-            ${lag === 0 ? whole(committed) : html`<a href=${recordAddress(topic, partition, committed)}>${whole(committed)}</a>`}
+            ${lag === 0 ? formatInteger(committed) : html`<a href=${recordUrl(topic, partition, committed)}>${formatInteger(committed)}</a>`}
           </td>
-          <td class="number wide">${moment(committedMs, nowMs)}</td>
+          <td class="number wide">${formatTime(committedMs, nowMs)}</td>
           <td class="wide">${consumer ?? html`<span class="soft">unassigned</span>`}</td>
         </tr>`
       })}
@@ -129,7 +128,7 @@ function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
           <th scope="row" title=${id}>${client}</th>
           <td>${host}</td>
           <td>${partitions.length === 0 ? html`<span class="soft">none</span>` : null}
-            ${partitions.map(of => html`<span class="share"><a href=${addressOf('topics', of.topic)}>${of.topic}</a> ${of.partitions.join(', ')}</span>`)}
+            ${partitions.map(of => html`<span class="share"><a href=${pageUrl('topics', of.topic)}>${of.topic}</a> ${of.partitions.join(', ')}</span>`)}
           </td>
         </tr>`
       })}
@@ -142,7 +141,7 @@ function Timeline({ events }: { readonly events: Page['events'] }): VNode {
   if (newest === undefined) return html`<p class="empty">No events are recorded.</p>`
   return html`<ol class="timeline">
     ${events.slice(0, EVENTS_SHOWN).map(event => {
-      return html`<li key=${event.id}><time>${moment(event.timeMs, Date.now())}</time> <span>${textOf(event)}</span></li>`
+      return html`<li key=${event.id}><time>${formatTime(event.timeMs, Date.now())}</time> <span>${textOf(event)}</span></li>`
     })}
   </ol>`
 }
@@ -181,7 +180,7 @@ export function LagGraphs({ id }: { readonly id: string }): VNode {
 function graphsOf({ lagSeconds, lag }: Data): VNode {
   const graphs = [
     tile('Lag in seconds', lagSeconds, seconds => duration(seconds * 1000)),
-    tile('Lag in records', lag, short)
+    tile('Lag in records', lag, formatCompact)
   ].filter(graph => graph !== null)
   if (graphs.length === 0) return html`<p class="empty">Not enough samples yet. Lag is sampled once a minute.</p>`
   return html`<div class="tiles halves">${graphs}</div>`

@@ -2,13 +2,13 @@
 
 import type { VNode } from 'preact'
 import type { GroupList } from '../../src/groups.ts'
-import type { GroupLine } from '../../src/home.ts'
+import type { GroupRow } from '../../src/home.ts'
 import { usePolled } from '../broker.ts'
-import { Filter, MissingBrokers, Pending, Shown } from '../components.ts'
-import { duration, orUnknown, whole } from '../format.ts'
+import { Filter, MatchCount, MissingBrokers, Pending } from '../components.ts'
+import { duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, route } from '../route.ts'
-import { type Span, Spark, spanOf } from '../sparkline.ts'
+import { pageUrl, route } from '../route.ts'
+import { type Span, Sparkline, spanOf } from '../sparkline.ts'
 
 const LIVE_MS = 3_000
 
@@ -25,15 +25,15 @@ export function GroupsPage(): VNode {
         ? html`<${Pending} problem=${problem} />`
         : html`<${MissingBrokers} ids=${data.missingBrokers} />
             <${GroupTable} groups=${data.groups} total=${data.total} isPartial=${data.missingBrokers.length > 0} />
-            <${Shown} shown=${data.groups.length} found=${data.found} total=${data.total} />`
+            <${MatchCount} shown=${data.groups.length} found=${data.found} total=${data.total} />`
     }
     <p class="soft">Share groups are listed under <a href="#/queues">Queues</a>.</p>
   `
 }
 
 interface GroupTableProps {
-  readonly groups: readonly GroupLine[]
-  /** With those that a search has left out. */
+  readonly groups: readonly GroupRow[]
+  /** The number of groups before the search filter. */
   readonly total: number
   /** Some coordinators did not respond. */
   readonly isPartial: boolean
@@ -63,29 +63,31 @@ export function GroupTable({ groups, total, isPartial }: GroupTableProps): VNode
   </table>`
 }
 
-function Row({ group, span }: { readonly group: GroupLine; readonly span: Span }): VNode {
+function Row({ group, span }: { readonly group: GroupRow; readonly span: Span }): VNode {
   const { id, lag, members, day } = group
   const known = day.values.filter(value => value !== null)
   const highest = known.length === 0 ? null : Math.max(...known) * 1000
   return html`<tr>
-    <th scope="row"><a href=${addressOf('groups', id)}>${id}</a></th>
-    <td class="number strong">${behindText(group)}</td>
-    <td class="wide"><${Spark} points=${day} span=${span} title=${`Peak lag: ${orUnknown(highest, duration)}`} /></td>
+    <th scope="row"><a href=${pageUrl('groups', id)}>${id}</a></th>
+    <td class="number strong">${timeLagText(group)}</td>
+    <td class="wide">
+      <${Sparkline} points=${day} span=${span} title=${`Peak lag: ${orUnknown(highest, duration)}`} />
+    </td>
     <td class="number wide">${orUnknown(lag)}</td>
-    <td class="number wide">${whole(members)}</td>
-    <td><${Why} ...${group} /></td>
+    <td class="number wide">${formatInteger(members)}</td>
+    <td><${LagStatusTag} ...${group} /></td>
   </tr>`
 }
 
 /** Long lists have a reason only for their first groups. */
-export function Why({ reason, lag }: Pick<GroupLine, 'reason' | 'lag'>): VNode {
+export function LagStatusTag({ reason, lag }: Pick<GroupRow, 'reason' | 'lag'>): VNode {
   if (reason === null && lag === 0) return html`<span class="tag good">up to date</span>`
   if (reason === null) return html`<span class="tag calm">${lag === null ? 'lag unknown' : 'lagging'}</span>`
-  const isCalm = ['catching-up', 'steady', 'rebalancing', 'waiting'].includes(reason.kind)
-  return html`<span class=${`tag ${isCalm ? 'calm' : 'warn'}`} title=${reason.text}>${reason.label}</span>`
+  const isHarmless = ['catching-up', 'steady', 'rebalancing', 'waiting'].includes(reason.kind)
+  return html`<span class=${`tag ${isHarmless ? 'calm' : 'warn'}`} title=${reason.text}>${reason.label}</span>`
 }
 
-export function behindText({ lag, lagSeconds }: Pick<GroupLine, 'lag' | 'lagSeconds'>): string {
+export function timeLagText({ lag, lagSeconds }: Pick<GroupRow, 'lag' | 'lagSeconds'>): string {
   if (lag === 0) return '0 s'
   if (lagSeconds !== null && lagSeconds < 1) return '< 1 s'
   return lagSeconds === null ? 'unknown' : duration(lagSeconds * 1000)

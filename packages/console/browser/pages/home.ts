@@ -8,17 +8,17 @@ import type { Graphs } from '../../src/graphs.ts'
 import type { SeriesName } from '../../src/history.ts'
 import type { Home } from '../../src/home.ts'
 import type { Points } from '../../src/ring.ts'
-import { absence, usePolled } from '../broker.ts'
+import { unavailableReason, usePolled } from '../broker.ts'
 import { MissingBrokers, Pending } from '../components.ts'
-import { bytes, counted, duration, short, whole } from '../format.ts'
+import { bytes, counted, duration, formatCompact, formatInteger } from '../format.ts'
 import { Graph, NotStored, TimeRange } from '../graph.ts'
 import { type Children, html } from '../html.ts'
-import { addressOf, recordAddress } from '../route.ts'
-import { behindText, GroupTable } from './groups.ts'
+import { pageUrl, recordUrl } from '../route.ts'
+import { GroupTable, timeLagText } from './groups.ts'
 
 const LIVE_MS = 2_000
 const GRAPHS_MS = 10_000
-/** Powers of two, because sizes are counted in them. */
+/** Grid intervals are powers of two, because sizes are shown in binary units. */
 const BYTE_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 export function HomePage(): VNode {
@@ -62,14 +62,14 @@ function About({ home: { broker, counts } }: { readonly home: Home }): VNode {
 
 function Findings({ home }: { readonly home: Home }): VNode {
   const { findings } = home
-  const isAway = absence.value !== null
-  if (findings.length === 0 && !isAway) return html`<${Calm} home=${home} />`
+  const isUnavailable = unavailableReason.value !== null
+  if (findings.length === 0 && !isUnavailable) return html`<${NoFindings} home=${home} />`
   const count = `${counted(findings.length, 'problem')} ${findings.length === 1 ? 'needs' : 'need'} attention`
-  const title = isAway ? 'The broker is unavailable' : count
-  const isBad = isAway || findings.some(({ severity }) => severity === 'error')
+  const title = isUnavailable ? 'The broker is unavailable' : count
+  const isBad = isUnavailable || findings.some(({ severity }) => severity === 'error')
   return html`<section aria-live="polite">
     <h1 class=${isBad ? 'bad' : 'warn'}>${title}</h1>
-    ${isAway ? html`<p class="soft">Showing its last response.</p>` : null}
+    ${isUnavailable ? html`<p class="soft">Showing its last response.</p>` : null}
     <ul class="findings">
       ${findings.map(finding => html`<${Item} key=${finding.title} finding=${finding} />`)}
     </ul>
@@ -77,7 +77,7 @@ function Findings({ home }: { readonly home: Home }): VNode {
 }
 
 /** There are no findings, but groups may still lag. */
-function Calm({ home: { counts, groups } }: { readonly home: Home }): VNode {
+function NoFindings({ home: { counts, groups } }: { readonly home: Home }): VNode {
   if (counts.topics === 0) {
     return html`<section class="well" aria-live="polite">
       <h1>All is well</h1>
@@ -93,20 +93,20 @@ function Calm({ home: { counts, groups } }: { readonly home: Home }): VNode {
   }
   const { id, reason } = furthest
   return html`<section class="well" aria-live="polite">
-    <h1 class="calm">${counts.behind === 1 ? '1 group is lagging' : `${whole(counts.behind)} groups are lagging`}</h1>
+    <h1 class="calm">${counts.behind === 1 ? '1 group is lagging' : `${formatInteger(counts.behind)} groups are lagging`}</h1>
     <p>
-      All health checks pass. <a href=${addressOf('groups', id)}>${id}</a> has the highest lag,${' '}
-      ${behindText(furthest)}${reason === null ? '' : `: ${reason.label}`}.
+      All health checks pass. <a href=${pageUrl('groups', id)}>${id}</a> has the highest lag,${' '}
+      ${timeLagText(furthest)}${reason === null ? '' : `: ${reason.label}`}.
     </p>
   </section>`
 }
 
 function Item({ finding: { severity, title, text, next, page, record } }: { readonly finding: Finding }): VNode {
-  const look = record && recordAddress(record.topic, record.partition, record.offset)
+  const link = record && recordUrl(record.topic, record.partition, record.offset)
   return html`<li class=${severity}>
     <h3>${page === null ? title : html`<a href=${page}>${title}</a>`}</h3>
     <p>${text}</p>
-    ${next === '' ? null : html`<p class="next">${next}${look && html` <a href=${look}>Show the record</a>`}</p>`}
+    ${next === '' ? null : html`<p class="next">${next}${link && html` <a href=${link}>Show the record</a>`}</p>`}
   </li>`
 }
 
@@ -121,7 +121,7 @@ function Tiles({ home, rates, graphs }: TilesProps): readonly VNode[] {
   const of = (name: SeriesName): Points => graphs?.[name] ?? none
   const last = (name: SeriesName): number | null => of(name).values.findLast(value => value !== null) ?? null
   const seconds = (value: number): string => duration(value * 1000)
-  const rate = (value: number): string => `${short(value)}/s`
+  const rate = (value: number): string => `${formatCompact(value)}/s`
   // A directory whose filesystem did not respond has size 0.
   const disk = home.disks.filter(({ size }) => size > 0).toSorted((a, b) => a.free - b.free)[0]
   const used = home.disks.reduce((sum, each) => sum + each.used, 0)
@@ -177,7 +177,7 @@ function Tile({ title, value, text, lines, format, steps }: TileProps): VNode {
   </article>`
 }
 
-/** Per second, between the last two responses. */
+/** Rates per second, computed from the last two responses. */
 function useRates(home: Home | null): Totals | null {
   const last = useRef<Home | null>(null)
   const rates = useRef<Totals | null>(null)

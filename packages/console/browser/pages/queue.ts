@@ -1,13 +1,12 @@
 // One job queue: its jobs by state, its retries and dead letters, its partitions, workers and settings.
-
 import type { VNode } from 'preact'
 import type { QueuePage as Page } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
 import { subcommand } from '../command.ts'
 import { Command, Fact, MissingBrokers } from '../components.ts'
-import { meaningOf, orUnknown, whole } from '../format.ts'
+import { formatInteger, orUnknown, readableConfigValue } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, recordAddress } from '../route.ts'
+import { pageUrl, recordUrl } from '../route.ts'
 import { ageText, backlogText, JobCells, JobHeadings, Status } from './queues.ts'
 
 const LIVE_MS = 2_000
@@ -72,7 +71,7 @@ function DeadLetters({ deadLetterTopic: topic, settings }: Page): VNode | null {
   if (topic === null) {
     return html`<p>The queue has no dead-letter topic, so failed jobs are discarded. To keep them, set <code>errors.deadletterqueue.topic.name</code>.</p>`
   }
-  return html`<p>Inspect and redrive dead letters in topic <a href=${addressOf('topics', topic)}>${topic}</a>.</p>`
+  return html`<p>Inspect and redrive dead letters in topic <a href=${pageUrl('topics', topic)}>${topic}</a>.</p>`
 }
 
 function Partitions({ partitions, hiddenPartitions = 0 }: Page): VNode {
@@ -93,9 +92,9 @@ function Partitions({ partitions, hiddenPartitions = 0 }: Page): VNode {
         const first =
           start === null || backlog === 0
             ? orUnknown(start)
-            : html`<a href=${recordAddress(topic, partition, start)}>${whole(start)}</a>`
+            : html`<a href=${recordUrl(topic, partition, start)}>${formatInteger(start)}</a>`
         return html`<tr key=${`${topic} ${partition}`}>
-          <th scope="row"><a href=${addressOf('topics', topic)}>${topic}</a> <span class="soft">${partition}</span></th>
+          <th scope="row"><a href=${pageUrl('topics', topic)}>${topic}</a> <span class="soft">${partition}</span></th>
           <${JobCells} ...${each} />
           <td class="number wide">${first}</td>
         </tr>`
@@ -119,7 +118,7 @@ function Workers({ workers }: Page): VNode {
         ({ memberId, clientId, clientHost, topics }) => html`<tr key=${memberId}>
           <th scope="row" title=${memberId}>${clientId}</th>
           <td>${clientHost.replace(/^\//, '')}</td>
-          <td>${topics.map(topic => html`<span class="share"><a href=${addressOf('topics', topic)}>${topic}</a></span>`)}</td>
+          <td>${topics.map(topic => html`<span class="share"><a href=${pageUrl('topics', topic)}>${topic}</a></span>`)}</td>
         </tr>`
       )}
     </tbody>
@@ -127,7 +126,7 @@ function Workers({ workers }: Page): VNode {
 }
 
 function noteOf({ name, value, isOwn }: NonNullable<Page['settings']>[number]): string {
-  return [meaningOf(name, value), isOwn ? null : 'default'].filter(Boolean).join(', ')
+  return [readableConfigValue(name, value), isOwn ? null : 'default'].filter(Boolean).join(', ')
 }
 
 /** Overrides come first. */

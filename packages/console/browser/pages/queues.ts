@@ -1,13 +1,12 @@
 // All job queues (share groups), sorted by backlog.
-
 import type { VNode } from 'preact'
 import type { JobFacts, QueueList, QueueStatus } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
-import { Filter, MissingBrokers, Pending, Shown } from '../components.ts'
-import { orUnknown, whole } from '../format.ts'
+import { Filter, MatchCount, MissingBrokers, Pending } from '../components.ts'
+import { formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, route } from '../route.ts'
-import { behindText } from './groups.ts'
+import { pageUrl, route } from '../route.ts'
+import { timeLagText } from './groups.ts'
 
 const LIVE_MS = 3_000
 
@@ -24,7 +23,7 @@ export function QueuesPage(): VNode {
         ? html`<${Pending} problem=${problem} />`
         : html`<${MissingBrokers} ids=${data.missingBrokers} />
             <${QueueTable} ...${data} />
-            <${Shown} shown=${data.queues.length} found=${data.found} total=${data.total} />`
+            <${MatchCount} shown=${data.queues.length} found=${data.found} total=${data.total} />`
     }
   `
 }
@@ -47,9 +46,9 @@ function QueueTable({ queues, total, missingBrokers }: QueueList): VNode {
     <tbody>
       ${queues.map(
         queue => html`<tr key=${queue.id}>
-          <th scope="row"><a href=${addressOf('queues', queue.id)}>${queue.id}</a></th>
+          <th scope="row"><a href=${pageUrl('queues', queue.id)}>${queue.id}</a></th>
           <${JobCells} ...${queue} />
-          <td class="number wide">${whole(queue.workerCount)}</td>
+          <td class="number wide">${formatInteger(queue.workerCount)}</td>
           <td><${Status} ...${queue.status} /></td>
         </tr>`
       )}
@@ -83,9 +82,9 @@ export function Status({ tone, label, problem }: QueueStatus): VNode {
 }
 
 export function backlogText({ backlog, knownBacklog }: JobFacts): string {
-  return backlog === null && knownBacklog > 0 ? `≥ ${whole(knownBacklog)}` : orUnknown(backlog)
+  return backlog === null && knownBacklog > 0 ? `≥ ${formatInteger(knownBacklog)}` : orUnknown(backlog)
 }
 
 export function ageText({ backlog, oldestAgeSeconds }: JobFacts): string {
-  return oldestAgeSeconds === 0 ? '–' : behindText({ lag: backlog, lagSeconds: oldestAgeSeconds })
+  return oldestAgeSeconds === 0 ? '–' : timeLagText({ lag: backlog, lagSeconds: oldestAgeSeconds })
 }

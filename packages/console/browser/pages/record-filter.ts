@@ -1,10 +1,9 @@
 // The form that selects records by start position, partition and text.
-
 import type { VNode } from 'preact'
 import { html } from '../html.ts'
-import { amend, route } from '../route.ts'
+import { route, updateQuery } from '../route.ts'
 
-const PLACES = ['anywhere', 'key', 'value', 'headers']
+const SEARCH_FIELDS = ['anywhere', 'key', 'value', 'headers']
 const NAMES = ['partition', 'from', 'find', 'in', 'show']
 
 const KINDS = [
@@ -13,7 +12,7 @@ const KINDS = [
   ['markers', 'With markers']
 ] as const
 
-export interface ChoiceProps {
+export interface RecordFilterProps {
   /** Whether the form offers the isolation level. */
   readonly hasKinds?: boolean
   readonly partitions: number
@@ -29,21 +28,22 @@ export function queryOf(topic: string, address: URLSearchParams): URLSearchParam
 }
 
 /** Keeps the selection in the URL. */
-export function Choice({ partitions, starts, hasKinds = false }: ChoiceProps): VNode {
+export function RecordFilter({ partitions, starts, hasKinds = false }: RecordFilterProps): VNode {
   const { query } = route.value
   const [kind = '', value = ''] = (query.get('from') ?? '').split(':')
-  const set = (name: string) => (event: Event) => amend({ [name]: (event.currentTarget as HTMLInputElement).value })
+  const set = (name: string) => (event: Event) =>
+    updateQuery({ [name]: (event.currentTarget as HTMLInputElement).value })
   const onStart = (event: Event): void => {
-    const its = (event.currentTarget as HTMLSelectElement).value
+    const selected = (event.currentTarget as HTMLSelectElement).value
     const values: Record<string, string> = { time: `time:${Date.now() - 3_600_000}`, offset: 'offset:0' }
-    amend({ from: values[its] ?? its })
+    updateQuery({ from: values[selected] ?? selected })
   }
   const onTime = (event: Event): void => {
     const ms = new Date((event.currentTarget as HTMLInputElement).value).getTime()
-    if (!Number.isNaN(ms)) amend({ from: `time:${ms}` })
+    if (!Number.isNaN(ms)) updateQuery({ from: `time:${ms}` })
   }
   const onOffset = (event: Event): void =>
-    amend({ from: `offset:${(event.currentTarget as HTMLInputElement).value || '0'}` })
+    updateQuery({ from: `offset:${(event.currentTarget as HTMLInputElement).value || '0'}` })
   return html`<form class="tools" onSubmit=${(event: Event) => event.preventDefault()}>
     <select aria-label="Where to begin" value=${kind === 'newest' ? '' : kind} onChange=${onStart}>
       ${starts.map(([name, label]) => html`<option value=${name}>${label}</option>`)}
@@ -67,7 +67,7 @@ export function Choice({ partitions, starts, hasKinds = false }: ChoiceProps): V
       value=${query.get('find') ?? ''} onChange=${set('find')}
     />
     <select aria-label="Where to look" value=${query.get('in') ?? 'anywhere'} onChange=${set('in')}>
-      ${PLACES.map(place => html`<option value=${place}>${place === 'anywhere' ? place : `in the ${place}`}</option>`)}
+      ${SEARCH_FIELDS.map(place => html`<option value=${place}>${place === 'anywhere' ? place : `in the ${place}`}</option>`)}
     </select>
     ${
       hasKinds

@@ -1,13 +1,12 @@
 // The details of one record: value, key and headers.
-
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { Field, Line, ShownRecord } from '../../src/records/record-json.ts'
-import { Refused, refusedBy, request } from '../broker.ts'
-import { bytes, counted, instant } from '../format.ts'
+import type { Field, Line, RecordJson } from '../../src/records/record-json.ts'
+import { ResponseError, request, requestErrorOf } from '../broker.ts'
+import { bytes, counted, formatIsoTime } from '../format.ts'
 import { html } from '../html.ts'
 import { linesOf } from '../record-stream.ts'
-import { addressOf, recordAddress } from '../route.ts'
+import { pageUrl, recordUrl } from '../route.ts'
 
 const LINE_LENGTH = 300
 const KIND_TEXTS: Record<Field['kind'], string> = {
@@ -18,7 +17,7 @@ const KIND_TEXTS: Record<Field['kind'], string> = {
   binary: 'binary'
 }
 
-/** On one line. */
+/** Shows the start of a key or value on one line. */
 export function FieldText({ field }: { readonly field: Field | null }): VNode {
   if (field === null) return html`<span class="soft">null</span>`
   if (field.text === '') return html`<span class="soft">empty</span>`
@@ -27,21 +26,21 @@ export function FieldText({ field }: { readonly field: Field | null }): VNode {
 
 interface RecordProps {
   readonly topic: string
-  readonly record: ShownRecord
+  readonly record: RecordJson
 }
 
 export function RecordDetails({ topic, record: listed }: RecordProps): VNode {
-  const { record, problem } = useWhole(topic, listed)
+  const { record, problem } = useFullRecord(topic, listed)
   const { partition, offset, timeMs, key, value, headers } = record
   const query = new URLSearchParams({ partition: `${partition}`, offset: `${offset}` })
-  const edit = `${addressOf('topics', topic, 'write')}?${query}`
+  const edit = `${pageUrl('topics', topic, 'write')}?${query}`
   const isFolded = ({ name }: { readonly name: string }): boolean =>
     record.deadLetter !== undefined && name.startsWith('__dlq.errors.')
   const folded = headers.filter(isFolded)
   return html`
     <p class="soft">
-      Partition ${partition}, offset ${offset}${timeMs < 0 ? '' : `, ${instant(timeMs)}`}.${' '}
-      <a href=${recordAddress(topic, partition, offset)}>Link to this record</a>
+      Partition ${partition}, offset ${offset}${timeMs < 0 ? '' : `, ${formatIsoTime(timeMs)}`}.${' '}
+      <a href=${recordUrl(topic, partition, offset)}>Link to this record</a>
       ${isText(record) ? html` · <a href=${edit}>Edit and send</a>` : null}
     </p>
     ${problem === null ? null : html`<p role="alert">The full record cannot be loaded. ${problem}</p>`}
@@ -53,7 +52,7 @@ export function RecordDetails({ topic, record: listed }: RecordProps): VNode {
   `
 }
 
-function headerPart({ name, value }: ShownRecord['headers'][number]): VNode {
+function headerPart({ name, value }: RecordJson['headers'][number]): VNode {
   return html`<${Part} name=${`Header ${name}`} field=${value} />`
 }
 
@@ -63,17 +62,17 @@ function DeadLetter({ topic, record: { partition, offset, deadLetter: job } }: R
   const deliveries = job.deliveryCount === null ? '' : ` after ${counted(job.deliveryCount, 'attempt')}`
   return html`<p>
     <span class="tag warn">dead letter</span> From group <code>${job.group}</code>${deliveries}. ${job.message}${' '}
-    <a href=${recordAddress(job.topic, job.partition, job.offset)}>
+    <a href=${recordUrl(job.topic, job.partition, job.offset)}>
       Original: ${job.topic}, partition ${job.partition}, offset ${job.offset}
     </a>${' · '}
-    <a href=${`${addressOf('topics', topic, 'redrive')}?${new URLSearchParams(selection)}`}>Redrive this job</a>
+    <a href=${`${pageUrl('topics', topic, 'redrive')}?${new URLSearchParams(selection)}`}>Redrive this job</a>
   </p>`
 }
 
 function Part({ name, field }: { readonly name: string; readonly field: Field | null }): VNode {
   if (field === null) return html`<h4>${name} <small class="soft">null</small></h4>`
   const { kind, text, schema, isCut } = field
-  const fault = kind === 'json' && !isCut ? faultOf(text) : null
+  const fault = kind === 'json' && !isCut ? jsonErrorOf(text) : null
   const of = schema === undefined ? '' : `, schema ${schema}`
   const cut = isCut ? ', truncated' : ''
   return html`
@@ -84,19 +83,19 @@ function Part({ name, field }: { readonly name: string; readonly field: Field | 
 }
 
 /** The JSON syntax error; null: there is none. */
-function faultOf(json: string): string | null {
+function jsonErrorOf(json: string): string | null {
   try {
     JSON.parse(json)
     return null
   } catch (error) {
-    // The tag beside the message has this part.
+    // The label next to the message already shows this suffix.
     return (error as Error).message.replace(/ is not valid JSON$/, '')
   }
 }
 
 /** Changes only whitespace, because parsing would round large numbers. Invalid JSON is returned unchanged. */
 function indented(text: string): string {
-  if (faultOf(text) !== null) return text
+  if (jsonErrorOf(text) !== null) return text
   let depth = 0
   const line = (): string => `\n${'  '.repeat(depth)}`
   return text.replaceAll(/"(?:[^"\\]|\\.)*"|[[{]\s*[\]}]|[[{\]},:]|\s+/g, token => {
@@ -114,38 +113,38 @@ function indented(text: string): string {
   })
 }
 
-/** Other bytes would not survive being edited as text. */
-function isText({ fate, key, value, headers }: ShownRecord): boolean {
+/** Whether the record is plain text. Other bytes would not survive being edited as text. */
+function isText({ fate, key, value, headers }: RecordJson): boolean {
   if (fate === 'marker') return false
   const fields = [key, value, ...headers.map(header => header.value)]
   return fields.every(field => field === null || (/text|json/.test(field.kind) && !field.isCut && !field.schema))
 }
 
-/** Lists truncate long values. */
-function useWhole(topic: string, listed: ShownRecord): { record: ShownRecord; problem: string | null } {
-  const [whole, setWhole] = useState<ReturnType<typeof useWhole>>({ record: listed, problem: null })
+/** Fetches the full record if the list has truncated one of its fields. */
+function useFullRecord(topic: string, listed: RecordJson): { record: RecordJson; problem: string | null } {
+  const [whole, setWhole] = useState<ReturnType<typeof useFullRecord>>({ record: listed, problem: null })
   const isCut = [listed.key, listed.value, ...listed.headers.map(({ value }) => value)].some(field => field?.isCut)
   useEffect(() => {
     if (!isCut) return
     const { partition, offset } = listed
-    void fetchWhole(topic, partition, offset).then(
+    void fetchFullRecord(topic, partition, offset).then(
       found => setWhole({ record: found ?? listed, problem: found === null ? 'It has been deleted.' : null }),
-      (error: unknown) => setWhole({ record: listed, problem: refusedBy(error).message })
+      (error: unknown) => setWhole({ record: listed, problem: requestErrorOf(error).message })
     )
   }, [])
   return whole
 }
 
 /** With up to 1 MiB of each field; null if the record does not exist. Rejects as `request` does. */
-export async function fetchWhole(topic: string, partition: number, offset: number): Promise<ShownRecord | null> {
+export async function fetchFullRecord(topic: string, partition: number, offset: number): Promise<RecordJson | null> {
   const from = `offset:${offset}`
   const query = new URLSearchParams({ topic, partition: `${partition}`, from, limit: '1', whole: '1' })
   for await (const line of linesOf<Line>(await request(`records?${query}`))) {
-    if ('problem' in line) throw new Refused(409, line.problem)
+    if ('problem' in line) throw new ResponseError(409, line.problem)
     const found = line.records.find(each => each.offset === offset)
     if (found !== undefined) return found
     const [failure] = [...line.unavailable, ...line.undecodable]
-    if (failure !== undefined) throw new Refused(409, `Partition ${partition} cannot be read: ${failure.reason}.`)
+    if (failure !== undefined) throw new ResponseError(409, `Partition ${partition} cannot be read: ${failure.reason}.`)
   }
   return null
 }

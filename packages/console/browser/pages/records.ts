@@ -3,20 +3,20 @@
 import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Fate, PartitionProblem, ShownRecord } from '../../src/records/record-json.ts'
+import type { PartitionProblem, RecordJson, TransactionStatus } from '../../src/records/record-json.ts'
 import { consumeCommand } from '../command.ts'
-import { Command, Refusal } from '../components.ts'
-import { counted, moment, whole } from '../format.ts'
+import { Command, ErrorNotice } from '../components.ts'
+import { counted, formatInteger, formatTime } from '../format.ts'
 import { html } from '../html.ts'
 import { type Streaming, useRecords } from '../record-stream.ts'
 import { route } from '../route.ts'
 import { FieldText, RecordDetails } from './record.ts'
-import { Choice, queryOf } from './record-filter.ts'
+import { queryOf, RecordFilter } from './record-filter.ts'
 
-/** As the style sheets have it. */
+/** The phone breakpoint of the style sheets, below which tables have fewer columns. */
 const phone = matchMedia('(max-width: 700px)')
 
-export const isNarrow = signal(phone.matches)
+const isNarrow = signal(phone.matches)
 
 phone.addEventListener('change', () => void (isNarrow.value = phone.matches))
 
@@ -39,10 +39,10 @@ export function Records({ topic, partitions, bootstrap }: RecordsProps): VNode {
   const query = queryOf(topic, address)
   const stream = useRecords(query)
   return html`
-    <${Choice} partitions=${partitions} starts=${STARTS} hasKinds />
+    <${RecordFilter} partitions=${partitions} starts=${STARTS} hasKinds />
     <${Status} stream=${stream} />
     <${Problems} stream=${stream} />
-    <${Refusal} problem=${stream.problem} />
+    <${ErrorNotice} problem=${stream.problem} />
     <${RecordTable} topic=${topic} stream=${stream} />
     ${
       stream.rest !== null && !stream.isRunning && address.get('from') !== 'live'
@@ -58,9 +58,11 @@ function Status({ stream }: { readonly stream: Streaming }): VNode {
   const isLive = route.value.query.get('from') === 'live'
   const share = total === 0 ? 1 : done / total
   const found = counted(records.length, 'record')
-  const more = skipped > 0 ? `, and ${whole(skipped)} skipped because they arrived too fast` : ''
+  const more = skipped > 0 ? `, and ${formatInteger(skipped)} skipped because they arrived too fast` : ''
   const isSearch = (route.value.query.get('find') ?? '') !== ''
-  const scanned = isSearch ? `, ${Math.floor(share * 100)} % of ${whole(total)} scanned` : ` of ${whole(total)}`
+  const scanned = isSearch
+    ? `, ${Math.floor(share * 100)} % of ${formatInteger(total)} scanned`
+    : ` of ${formatInteger(total)}`
   return html`<div class="standing" role="status">
     ${
       isLive
@@ -121,20 +123,20 @@ function RecordTable({ topic, stream }: { readonly topic: string; readonly strea
 
 interface RowProps {
   readonly topic: string
-  readonly record: ShownRecord
+  readonly record: RecordJson
   readonly isOpen: boolean
   readonly toggle: () => void
 }
 
 /** Why read_committed consumers do not see a record. */
-const FATES: Record<Fate, readonly [label: string, kind: string, title: string]> = {
+const TRANSACTION_TAGS: Record<TransactionStatus, readonly [label: string, kind: string, title: string]> = {
   open: ['open', 'warn', 'Its transaction is open: read_committed consumers wait until it ends.'],
   aborted: ['aborted', 'bad', 'Its transaction was aborted: read_committed consumers never see it.'],
   marker: ['marker', 'calm', 'A control record that commits or aborts a transaction. Consumers do not receive it.']
 }
 
-function FateTag({ fate }: { readonly fate: Fate }): VNode {
-  const [label, kind, title] = FATES[fate]
+function TxnTag({ fate }: { readonly fate: TransactionStatus }): VNode {
+  const [label, kind, title] = TRANSACTION_TAGS[fate]
   return html`<span class=${`tag ${kind}`} title=${title}>${label}</span> `
 }
 
@@ -146,13 +148,13 @@ function Row({ topic, record, isOpen, toggle }: RowProps): VNode {
     <tr class=${isOpen ? 'open' : ''} onClick=${toggle}>
       <td>
         <button type="button" class="plain" aria-expanded=${isOpen}>
-          ${timeMs < 0 ? '–' : moment(timeMs, Date.now())}
+          ${timeMs < 0 ? '–' : formatTime(timeMs, Date.now())}
         </button>
       </td>
       <td class="number wide">${partition}</td>
-      <td class="number wide">${whole(offset)}</td>
+      <td class="number wide">${formatInteger(offset)}</td>
       <td class="key"><${FieldText} field=${key} /></td>
-      <td class="line">${fate === null ? null : html`<${FateTag} fate=${fate} />`}<${FieldText} field=${value} /></td>
+      <td class="line">${fate === null ? null : html`<${TxnTag} fate=${fate} />`}<${FieldText} field=${value} /></td>
     </tr>
     ${isOpen ? html`<tr><td colspan=${columns} class="details"><${RecordDetails} topic=${topic} record=${record} /></td></tr>` : null}
   `

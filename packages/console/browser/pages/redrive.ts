@@ -1,16 +1,15 @@
 // The redrive page: selects and counts the records of a topic, then copies them to another topic at a limited rate.
-
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { RecordPlace } from '../../src/records/record-json.ts'
+import type { RecordPosition } from '../../src/records/record-json.ts'
 import { token } from '../broker.ts'
-import { Refusal } from '../components.ts'
+import { ErrorNotice } from '../components.ts'
 import { counted } from '../format.ts'
 import { html } from '../html.ts'
 import { countRecords, forgetRun, newRun, type Run, type RunControl, savedRun, sendRecords } from '../redrive-run.ts'
-import { recordAddress, route } from '../route.ts'
-import { homeTopicOf } from '../written-record.ts'
-import { Choice, queryOf } from './record-filter.ts'
+import { recordUrl, route } from '../route.ts'
+import { sourceTopicOf } from '../written-record.ts'
+import { queryOf, RecordFilter } from './record-filter.ts'
 
 export const STARTS = [
   ['', 'All records'],
@@ -20,7 +19,7 @@ export const STARTS = [
 const RATES = [10, 100, 1000]
 
 export function Redrive({ topic, partitions }: { readonly topic: string; readonly partitions: number }): VNode {
-  const [to, setTo] = useState(homeTopicOf(topic))
+  const [to, setTo] = useState(sourceTopicOf(topic))
   const [rate, setRate] = useState('100')
   const [last, setRun] = useState<Run | null>(null)
   const current = useRef({ abort: new AbortController(), isStopping: false })
@@ -64,7 +63,7 @@ export function Redrive({ topic, partitions }: { readonly topic: string; readonl
   const isLocked = run !== null && isUnfinished(run)
   return html`
     <p>Copies committed records to a topic, unchanged except for a header with their origin.</p>
-    <fieldset disabled=${isLocked}><${Choice} partitions=${partitions} starts=${STARTS} /></fieldset>
+    <fieldset disabled=${isLocked}><${RecordFilter} partitions=${partitions} starts=${STARTS} /></fieldset>
     <form class="tools second" onSubmit=${onSubmit}>
       <label>
         to <input name="to" aria-label="Topic" required disabled=${isLocked} value=${to} onInput=${set(setTo)} />
@@ -83,7 +82,7 @@ function isUnfinished({ isStarted, phase }: Run): boolean {
 }
 
 interface Actions {
-  readonly send: (skip: RecordPlace | null) => void
+  readonly send: (skip: RecordPosition | null) => void
   readonly stop: () => void
   readonly discard: () => void
 }
@@ -101,7 +100,7 @@ function Progress({ run, topic, actions }: ProgressProps): VNode {
   const canSend = phase === 'counted' && !isStarted && remaining > 0
   const canResume = isUnfinished(run) && !isRunning
   const rejected = canResume ? (progress?.rejected ?? null) : null
-  const link = rejected && recordAddress(topic, rejected.partition, rejected.offset)
+  const link = rejected && recordUrl(topic, rejected.partition, rejected.offset)
   const button = (label: string, onClick: () => void, kind = ''): VNode =>
     html`<button type="button" class=${kind} onClick=${onClick}>${label}</button>${' '}`
   const send = (): void => actions.send(null)
@@ -115,7 +114,7 @@ function Progress({ run, topic, actions }: ProgressProps): VNode {
       ${rejected && button('Skip it and resume', () => actions.send(rejected))}
       ${canResume ? button('Discard', actions.discard) : null}
     </div>
-    <${Refusal} problem=${problem} />
+    <${ErrorNotice} problem=${problem} />
   `
 }
 

@@ -1,9 +1,8 @@
-// The Cluster page's section on the object store: the last cut, the upload lag and each broker's requests.
-
+// The Cluster page's section on the object store: the last backup, the upload lag and each broker's requests.
 import type { VNode } from 'preact'
 import type { RemoteBrokerFacts, RemoteFacts, UploadLagFacts } from '../../src/broker-facts.ts'
 import { Fact } from '../components.ts'
-import { bytes, counted, duration, orUnknown, whole } from '../format.ts'
+import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
 
 const OPERATIONS = ['put', 'get', 'list', 'delete']
@@ -60,7 +59,7 @@ function Broker({ id, broker }: { readonly id: number; readonly broker: RemoteBr
   const state = broker?.state ?? 'no response'
   const sum = (name: 'count' | 'failed', only?: string): string => {
     const requests = broker?.requests.filter(({ operation }) => only === undefined || operation === only)
-    return orUnknown(requests?.reduce((total, each) => total + each[name], 0) ?? null, whole)
+    return orUnknown(requests?.reduce((total, each) => total + each[name], 0) ?? null, formatInteger)
   }
   return html`<tr>
     <th scope="row">${id}</th>

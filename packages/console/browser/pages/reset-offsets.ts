@@ -1,12 +1,11 @@
 // Resets the offsets of a group after a preview.
-
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import type { Move, MoveRequest, PlanRequest, Target } from '../../src/changes/reset-types.ts'
+import type { OffsetReset, ResetPreviewRequest, ResetRequest, Target } from '../../src/changes/reset-types.ts'
 import type { GroupPage } from '../../src/groups.ts'
-import { ask, changeRefusedBy, Refused, refusedBy } from '../broker.ts'
-import { Refusal } from '../components.ts'
-import { counted, whole } from '../format.ts'
+import { changeErrorOf, ResponseError, requestErrorOf, requestJson } from '../broker.ts'
+import { ErrorNotice } from '../components.ts'
+import { counted, formatInteger } from '../format.ts'
 import { html } from '../html.ts'
 
 const TARGETS: readonly (readonly [Target['kind'], string])[] = [
@@ -17,21 +16,21 @@ const TARGETS: readonly (readonly [Target['kind'], string])[] = [
   ['offset', 'to an offset']
 ]
 
-interface Shown {
-  readonly moves: readonly Move[]
+interface ResetPreview {
+  readonly moves: readonly OffsetReset[]
   /** The reset has been applied. */
   readonly isDone: boolean
 }
 
 const ALL = ''
-const idOf = ({ topic, partition }: Pick<Move, 'topic' | 'partition'>): string => `${topic} ${partition}`
+const idOf = ({ topic, partition }: Pick<OffsetReset, 'topic' | 'partition'>): string => `${topic} ${partition}`
 
-export function MoveOffsets({ group }: { readonly group: GroupPage }): VNode | null {
-  // By name: the order of the partitions changes with their lag.
+export function ResetOffsets({ group }: { readonly group: GroupPage }): VNode | null {
+  // The selection is stored by name, because the order of the partitions changes with their lag.
   const [chosen, setChosen] = useState(() => group.offsets.map(idOf)[0] ?? ALL)
   const [kind, setKind] = useState<Target['kind']>('skip')
-  const [shown, setShown] = useState<Shown | null>(null)
-  const [problem, setProblem] = useState<Refused | null>(null)
+  const [shown, setShown] = useState<ResetPreview | null>(null)
+  const [problem, setProblem] = useState<ResponseError | null>(null)
   const latest = useRef(0)
   if (group.offsets.length === 0) return null
   /** Discards the responses to earlier requests. */
@@ -40,12 +39,12 @@ export function MoveOffsets({ group }: { readonly group: GroupPage }): VNode | n
     setProblem(null)
     return ++latest.current
   }
-  const send = (path: string, body: PlanRequest | MoveRequest, isDone: boolean): void => {
+  const send = (path: string, body: ResetPreviewRequest | ResetRequest, isDone: boolean): void => {
     const own = begin()
     const isWanted = (): boolean => own === latest.current
-    void ask<Move[]>(path, { body }).then(
+    void requestJson<OffsetReset[]>(path, { body }).then(
       moves => isWanted() && setShown({ moves, isDone }),
-      (error: unknown) => isWanted() && setProblem(isDone ? changeRefusedBy(error) : refusedBy(error))
+      (error: unknown) => isWanted() && setProblem(isDone ? changeErrorOf(error) : requestErrorOf(error))
     )
   }
   const onSubmit = (event: Event): void => {
@@ -53,7 +52,7 @@ export function MoveOffsets({ group }: { readonly group: GroupPage }): VNode | n
     const target = targetOf(kind, new FormData(event.currentTarget as HTMLFormElement))
     const partition = group.offsets.find(each => idOf(each) === chosen)
     if (partition === undefined && chosen !== ALL)
-      return setProblem(new Refused(404, `The group has no offset for ${chosen}.`))
+      return setProblem(new ResponseError(404, `The group has no offset for ${chosen}.`))
     const only = partition === undefined ? null : { topic: partition.topic, partition: partition.partition }
     send('plan-moves', { id: group.id, partition: only, target }, false)
   }
@@ -73,13 +72,13 @@ export function MoveOffsets({ group }: { readonly group: GroupPage }): VNode | n
       ${kind === 'offset' ? html`<input name="offset" type="number" min="0" aria-label="Offset" required />` : null}
       <button type="submit" class="quiet">Show what would change</button>
     </form>
-    <${Refusal} problem=${problem} />
+    <${ErrorNotice} problem=${problem} />
     ${
       shown === null
         ? null
-        : html`<${Moves}
+        : html`<${ResetList}
             shown=${shown} members=${group.members}
-            move=${(moves: readonly Move[]) => send('move-offsets', { id: group.id, moves }, true)}
+            move=${(moves: readonly OffsetReset[]) => send('move-offsets', { id: group.id, moves }, true)}
           />`
     }
   `
@@ -94,13 +93,13 @@ function targetOf(kind: Target['kind'], form: FormData): Target {
   return kind === 'offset' ? { kind, value: Number(text('offset')) } : { kind }
 }
 
-interface MovesProps {
-  readonly shown: Shown
+interface ResetListProps {
+  readonly shown: ResetPreview
   readonly members: number
-  readonly move: (moves: readonly Move[]) => void
+  readonly move: (moves: readonly OffsetReset[]) => void
 }
 
-function Moves({ shown: { moves, isDone }, members, move }: MovesProps): VNode {
+function ResetList({ shown: { moves, isDone }, members, move }: ResetListProps): VNode {
   const changed = moves.filter(({ from, to, problem }) => from !== to || problem !== null)
   const possible = changed.filter(({ problem }) => problem === null)
   const end =
@@ -113,7 +112,7 @@ function Moves({ shown: { moves, isDone }, members, move }: MovesProps): VNode {
       ${changed.map(({ topic, partition, from, to, problem }) => {
         const what = to > from ? `skips ${counted(to - from, 'record')}` : `reads ${counted(from - to, 'record')} again`
         return html`<li>
-          <b>${topic} ${partition}</b>: ${whole(from)}${from === to ? '' : ` → ${whole(to)}, ${what}`}
+          <b>${topic} ${partition}</b>: ${formatInteger(from)}${from === to ? '' : ` → ${formatInteger(to)}, ${what}`}
           ${problem === null ? null : html` <span class="tag bad">${problem}</span>`}
           ${isDone && problem === null ? html` <span class="tag good">reset</span>` : null}
         </li>`

@@ -5,9 +5,9 @@ import type { SchemaVersionFacts, SubjectPage } from '../../src/schemas.ts'
 import { usePolled } from '../broker.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
 import { deleteSchema, registerSchema, setCompatibility } from '../dialogs/schema-tasks.ts'
-import { counted, moment } from '../format.ts'
+import { counted, formatTime } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, amend, route } from '../route.ts'
+import { pageUrl, route, updateQuery } from '../route.ts'
 import { sideBySide } from '../side-by-side.ts'
 import { kindName } from './schemas.ts'
 
@@ -35,9 +35,9 @@ export function SchemaPage({ name }: { readonly name: string }): VNode {
         <${TaskButton} label="Delete" kind="quiet danger" task=${() => deleteSchema(data)} />
       </div>
     </div>
-    ${topic === null ? null : html`<p>Topic: <a href=${addressOf('topics', topic)}>${topic}</a></p>`}
+    ${topic === null ? null : html`<p>Topic: <a href=${pageUrl('topics', topic)}>${topic}</a></p>`}
     ${old === null ? null : html`<${Compatibility} page=${data} />`}
-    <${Texts} page=${data} />
+    <${SchemaDiff} page=${data} />
     <${Versions} title="References" versions=${fresh.references} />
     <${Versions} title="Referenced by" versions=${usedBy} />
   `
@@ -47,32 +47,32 @@ function Compatibility({ page: { old, fresh, backward, forward } }: { readonly p
   const [newer, older] = (old?.version ?? 0) > fresh.version ? [old, fresh] : [fresh, old]
   const [ofNewer, ofOlder] = newer === fresh ? [backward, forward] : [forward, backward]
   return html`<ul class="findings">
-    <${Reading} reader=${newer?.version} writer=${older?.version} reasons=${ofNewer} />
-    <${Reading} reader=${older?.version} writer=${newer?.version} reasons=${ofOlder} />
+    <${CompatibilityResult} reader=${newer?.version} writer=${older?.version} reasons=${ofNewer} />
+    <${CompatibilityResult} reader=${older?.version} writer=${newer?.version} reasons=${ofOlder} />
   </ul>`
 }
 
-interface ReadingProps {
+interface CompatibilityResultProps {
   readonly reader: number
   readonly writer: number
   readonly reasons: readonly string[]
 }
 
-function Reading({ reader, writer, reasons }: ReadingProps): VNode {
-  const isWell = reasons.length === 0
-  return html`<li class=${isWell ? 'fine' : 'warning'}>
-    <h3>Consumers with version ${reader} ${isWell ? 'can read' : 'may fail to read'} records of version ${writer}</h3>
+function CompatibilityResult({ reader, writer, reasons }: CompatibilityResultProps): VNode {
+  const canRead = reasons.length === 0
+  return html`<li class=${canRead ? 'fine' : 'warning'}>
+    <h3>Consumers with version ${reader} ${canRead ? 'can read' : 'may fail to read'} records of version ${writer}</h3>
     ${reasons.map(reason => html`<p key=${reason}>${reason}</p>`)}
   </li>`
 }
 
-function Texts({ page: { numbers, old, fresh } }: { readonly page: SubjectPage }): VNode {
+function SchemaDiff({ page: { numbers, old, fresh } }: { readonly page: SubjectPage }): VNode {
   const rows = sideBySide(old === null ? [] : linesOf(old), linesOf(fresh))
   return html`<table class="versions">
     <thead>
       <tr>
-        ${old === null ? null : html`<th scope="col"><${Choice} side="old" version=${old} numbers=${numbers} /></th>`}
-        <th scope="col"><${Choice} side="fresh" version=${fresh} numbers=${numbers} /></th>
+        ${old === null ? null : html`<th scope="col"><${VersionSelect} side="old" version=${old} numbers=${numbers} /></th>`}
+        <th scope="col"><${VersionSelect} side="fresh" version=${fresh} numbers=${numbers} /></th>
       </tr>
     </thead>
     <tbody>
@@ -87,20 +87,20 @@ function Texts({ page: { numbers, old, fresh } }: { readonly page: SubjectPage }
   </table>`
 }
 
-interface ChoiceProps {
+interface VersionSelectProps {
   readonly side: 'old' | 'fresh'
   readonly version: SchemaVersionFacts
   readonly numbers: readonly number[]
 }
 
-function Choice({ side, version: { version, id, timestampMs }, numbers }: ChoiceProps): VNode {
-  const onChange = (event: Event): void => amend({ [side]: (event.currentTarget as HTMLSelectElement).value })
+function VersionSelect({ side, version: { version, id, timestampMs }, numbers }: VersionSelectProps): VNode {
+  const onChange = (event: Event): void => updateQuery({ [side]: (event.currentTarget as HTMLSelectElement).value })
   const label = side === 'old' ? 'Version on the left' : 'Version on the right'
   return html`
     <select class="quiet" aria-label=${label} value=${version} onChange=${onChange}>
       ${numbers.map(number => html`<option key=${number} value=${number}>Version ${number}</option>`)}
     </select>
-    ${' '}id ${id}, ${moment(timestampMs, Date.now())}
+    ${' '}id ${id}, ${formatTime(timestampMs, Date.now())}
   `
 }
 
@@ -109,7 +109,7 @@ function Versions({ title, versions }: VersionsProps): VNode | null {
   return html`<h2>${title}</h2>
     <ul class="timeline">
       ${versions.map(({ subject, version, name }) => {
-        const address = `${addressOf('schemas', subject)}?fresh=${version}`
+        const address = `${pageUrl('schemas', subject)}?fresh=${version}`
         return html`<li key=${`${subject} ${version}`}>
           <a href=${address}>${subject}</a> version ${version}${name === undefined ? '' : `, as ${name}`}
         </li>`

@@ -1,14 +1,13 @@
 // The subjects of the schema registry.
-
 import type { VNode } from 'preact'
 import type { SubjectList } from '../../src/schemas.ts'
 import { usePolled } from '../broker.ts'
-import { Filter, Pending, Shown } from '../components.ts'
+import { Filter, MatchCount, Pending } from '../components.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
 import { FORMATS, registerSchema, setCompatibility } from '../dialogs/schema-tasks.ts'
-import { moment, whole } from '../format.ts'
+import { formatInteger, formatTime } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, route } from '../route.ts'
+import { pageUrl, route } from '../route.ts'
 
 const LIVE_MS = 5_000
 
@@ -25,7 +24,7 @@ export function SchemasPage(): VNode {
       </div>
     </div>
     ${data === null ? html`<${Pending} problem=${problem} />` : html`<${Table} ...${data} />`}
-    ${data === null ? null : html`<${Shown} shown=${data.subjects.length} found=${data.found} total=${data.total} />`}
+    ${data === null ? null : html`<${MatchCount} shown=${data.subjects.length} found=${data.found} total=${data.total} />`}
   `
 }
 
@@ -50,12 +49,12 @@ function Table({ subjects, total, problem }: SubjectList): VNode {
     <tbody>
       ${subjects.map(({ name, type, versions, id, level, changedMs }) => {
         return html`<tr key=${name}>
-          <th scope="row"><a href=${addressOf('schemas', name)}>${name}</a></th>
+          <th scope="row"><a href=${pageUrl('schemas', name)}>${name}</a></th>
           <td>${kindName(type)}</td>
-          <td class="number strong">${whole(versions)}</td>
+          <td class="number strong">${formatInteger(versions)}</td>
           <td class="number wide">${id}</td>
           <td class="wide"><code>${level}</code></td>
-          <td class="number wide">${moment(changedMs, Date.now())}</td>
+          <td class="number wide">${formatTime(changedMs, Date.now())}</td>
         </tr>`
       })}
     </tbody>
@@ -71,6 +70,6 @@ export function TopicSchemas({ topic }: { readonly topic: string }): VNode | nul
   const { data } = usePolled<SubjectList>(`subjects?topic=${encodeURIComponent(topic)}`, LIVE_MS)
   if (data === null || data.subjects.length === 0) return null
   return html`<p>
-    Schemas:${data.subjects.map(({ name }) => html` <a key=${name} href=${addressOf('schemas', name)}>${name}</a>`)}
+    Schemas:${data.subjects.map(({ name }) => html` <a key=${name} href=${pageUrl('schemas', name)}>${name}</a>`)}
   </p>`
 }

@@ -7,15 +7,15 @@ import { MissingBrokers } from '../components.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
 import { Reassignments, reassign } from '../dialogs/reassignments.ts'
 import { addPartitions, deleteTopic, editOverrides, editSetting } from '../dialogs/topic-tasks.ts'
-import { bytes, counted, meaningOf, moment, orUnknown, partialSum } from '../format.ts'
+import { bytes, counted, formatTime, orUnknown, partialSum, readableConfigValue } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, route } from '../route.ts'
+import { pageUrl, route } from '../route.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { Records } from './records.ts'
 import { Redrive } from './redrive.ts'
 import { lagText } from './remote-storage.ts'
 import { TopicSchemas } from './schemas.ts'
-import { Readers } from './topics.ts'
+import { ConsumerGroups } from './topics.ts'
 import { WriteRecord } from './write-record.ts'
 
 const LIVE_MS = 3_000
@@ -36,7 +36,7 @@ export function TopicPage({ name, tab }: { readonly name: string; readonly tab: 
     <p class="trail"><a href="#/topics">Topics</a></p>
     <div class="head">
       <h1>${name}</h1>
-      <span class="soft">${counted(topic.partitions, 'partition')}, ${extentText(topic)}</span>
+      <span class="soft">${counted(topic.partitions, 'partition')}, ${sizeText(topic)}</span>
       <div class="actions">
         <${TaskButton} label="Configure" task=${() => editOverrides(topic)} />
         <${TaskButton} label="Add partitions" task=${() => addPartitions(topic)} />
@@ -45,19 +45,19 @@ export function TopicPage({ name, tab }: { readonly name: string; readonly tab: 
       </div>
     </div>
     <${MissingBrokers} ids=${topic.missingBrokers} />
-    <p>Consumer groups: <${Readers} groups=${topic.groups} isPartial=${topic.missingBrokers.length > 0} /></p>
+    <p>Consumer groups: <${ConsumerGroups} groups=${topic.groups} isPartial=${topic.missingBrokers.length > 0} /></p>
     <${TopicSchemas} topic=${name} />
     <nav class="tabs" aria-label="Topic views">
-      ${TABS.map(([its, label]) => {
-        const address = its === '' ? addressOf('topics', name) : addressOf('topics', name, its)
-        return html`<a href=${address} aria-current=${its === tab ? 'page' : undefined}>${label}</a>`
+      ${TABS.map(([segment, label]) => {
+        const address = segment === '' ? pageUrl('topics', name) : pageUrl('topics', name, segment)
+        return html`<a href=${address} aria-current=${segment === tab ? 'page' : undefined}>${label}</a>`
       })}
     </nav>
     <${Content} topic=${topic} tab=${tab} />
   `
 }
 
-function extentText(topic: Page): string {
+function sizeText(topic: Page): string {
   if (topic.offline === topic.partitions) return 'size unknown'
   const local = partialSum(bytes(topic.size), topic)
   const remote = topic.logs.reduce((sum, { log }) => sum + (log?.remote?.sizeBytes ?? 0), 0)
@@ -83,7 +83,7 @@ function Content({ topic, tab }: { readonly topic: Page; readonly tab: string })
 function RedriveTab({ topic: { name, partitions, settings } }: { readonly topic: Page }): VNode {
   const optIn = settings.find(setting => setting.name === 'errors.deadletterqueue.group.enable')
   const mode = route.value.query.get('mode') ?? (optIn?.value?.toLowerCase() === 'true' ? 'jobs' : 'copy')
-  const other = `${addressOf('topics', name, 'redrive')}?mode=${mode === 'jobs' ? 'copy' : 'jobs'}`
+  const other = `${pageUrl('topics', name, 'redrive')}?mode=${mode === 'jobs' ? 'copy' : 'jobs'}`
   const label = mode === 'jobs' ? 'Copy records to a topic instead' : 'Redrive the dead letters of share groups instead'
   return html`
     <p class="soft"><a href=${other}>${label}</a></p>
@@ -108,17 +108,19 @@ function Logs({ logs }: Pick<Page, 'logs'>): VNode {
     </thead>
     <tbody>
       ${logs.map(({ partition, leader, replicas, isr, log }) => {
-        const isWhole = isr.length === replicas.length
+        const hasFullIsr = isr.length === replicas.length
         return html`<tr key=${partition}>
-          <th scope="row">${partition} <${Absence} leader=${leader} log=${log} /></th>
+          <th scope="row">${partition} <${UnavailableTag} leader=${leader} log=${log} /></th>
           <td class="number strong">${orUnknown(log?.size ?? null, bytes)}</td>
           <td class="number">${orUnknown(log?.start ?? null)}</td>
           <td class="number">${orUnknown(log?.end ?? null)}</td>
-          <td class="number wide">${log === null || log.lastAppendMs === 0 ? '–' : moment(log.lastAppendMs, nowMs)}</td>
+          <td class="number wide">
+            ${log === null || log.lastAppendMs === 0 ? '–' : formatTime(log.lastAppendMs, nowMs)}
+          </td>
           <td class="number wide">${leader === -1 ? 'none' : leader}</td>
           <td class="number wide">${replicas.join(', ')}</td>
           <td class="number wide">
-            ${isr.join(', ')}${isWhole ? null : html` <span class="tag warn">under-replicated</span>`}
+            ${isr.join(', ')}${hasFullIsr ? null : html` <span class="tag warn">under-replicated</span>`}
           </td>
         </tr>`
       })}
@@ -152,7 +154,7 @@ function RemoteLogs({ logs }: Pick<Page, 'logs'>): VNode | null {
   </table>`
 }
 
-function Absence({ leader, log }: Pick<Page['logs'][number], 'leader' | 'log'>): VNode | null {
+function UnavailableTag({ leader, log }: Pick<Page['logs'][number], 'leader' | 'log'>): VNode | null {
   if (log !== null) return null
   return html`<span class="tag bad">${leader === -1 ? 'offline' : 'unavailable'}</span>`
 }
@@ -174,7 +176,7 @@ function Settings({ name, settings }: Pick<Page, 'name' | 'settings'>): VNode {
 
 function inheritedText(inherited: Setting['inherited']): string {
   if (inherited === null) return '–'
-  return meaningOf(inherited.name, inherited.value) ?? (inherited.value || '–')
+  return readableConfigValue(inherited.name, inherited.value) ?? (inherited.value || '–')
 }
 
 function SettingTable({ topic, settings }: { readonly topic: string; readonly settings: readonly Setting[] }): VNode {
@@ -190,7 +192,7 @@ function SettingTable({ topic, settings }: { readonly topic: string; readonly se
     <tbody>
       ${settings.map(setting => {
         const { name, value, isOwn, inherited, text } = setting
-        const meaning = meaningOf(name, value)
+        const meaning = readableConfigValue(name, value)
         return html`<tr key=${name}>
           <th scope="row"><code>${name}</code></th>
           <td>

@@ -1,15 +1,14 @@
 // All topics with their produce rate, size and consumer groups.
-
 import type { VNode } from 'preact'
 import type { TopicList, TopicOrder, TopicRow } from '../../src/topics.ts'
 import { usePolled } from '../broker.ts'
-import { Filter, MissingBrokers, Pending, Shown } from '../components.ts'
+import { Filter, MatchCount, MissingBrokers, Pending } from '../components.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
 import { createTopic } from '../dialogs/topic-tasks.ts'
-import { bytes, partialSum, short, whole } from '../format.ts'
+import { bytes, formatCompact, formatInteger, partialSum } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, amend, route } from '../route.ts'
-import { behindText } from './groups.ts'
+import { pageUrl, route, updateQuery } from '../route.ts'
+import { timeLagText } from './groups.ts'
 
 const LIVE_MS = 3_000
 const GROUPS_SHOWN = 3
@@ -27,7 +26,7 @@ export function TopicsPage(): VNode {
     </div>
     <${MissingBrokers} ids=${data?.missingBrokers ?? []} />
     ${data === null ? html`<${Pending} problem=${problem} />` : html`<${TopicTable} list=${data} sort=${sort} />`}
-    ${data === null ? null : html`<${Shown} shown=${data.topics.length} found=${data.found} total=${data.total} />`}
+    ${data === null ? null : html`<${MatchCount} shown=${data.topics.length} found=${data.found} total=${data.total} />`}
   `
 }
 
@@ -41,7 +40,7 @@ function TopicTable({ list, sort }: { readonly list: TopicList; readonly sort: s
   const column = (order: TopicOrder, label: string, kind = ''): VNode => {
     const direction = order === 'name' ? 'ascending' : 'descending'
     return html`<th scope="col" class=${kind} aria-sort=${sort === order ? direction : undefined}>
-      <button type="button" onClick=${() => amend({ sort: order === 'name' ? '' : order })}>${label}</button>
+      <button type="button" onClick=${() => updateQuery({ sort: order === 'name' ? '' : order })}>${label}</button>
     </th>`
   }
   return html`<table>
@@ -72,21 +71,21 @@ function Row({ topic, share, isPartial }: RowProps): VNode {
   const { name, isInternal, rate, growth, size, records, partitions, offline, groups } = topic
   return html`<tr>
     <th scope="row">
-      <a href=${addressOf('topics', name)}>${name}</a>
+      <a href=${pageUrl('topics', name)}>${name}</a>
       ${isInternal ? html` <span class="tag calm">internal</span>` : null}
       ${offline > 0 ? html` <span class="tag bad">${offline} unavailable</span>` : null}
     </th>
     <td class="number">
-      ${offline > 0 ? 'unknown' : rate === null ? '…' : `${short(rate)}/s`}
+      ${offline > 0 ? 'unknown' : rate === null ? '…' : `${formatCompact(rate)}/s`}
       ${growth === null ? null : html` <small class="soft wide growth">${growth === 0 ? '' : `${bytes(growth)}/s`}</small>`}
     </td>
     <td class="number strong">
       ${partialSum(bytes(size), topic)}
       ${share === null ? null : html`<${Share} share=${share} />`}
     </td>
-    <td class="number wide">${partialSum(whole(records), topic)}</td>
-    <td class="number wide">${whole(partitions)}</td>
-    <td class="wide"><${Readers} groups=${groups} isPartial=${isPartial} /></td>
+    <td class="number wide">${partialSum(formatInteger(records), topic)}</td>
+    <td class="number wide">${formatInteger(partitions)}</td>
+    <td class="wide"><${ConsumerGroups} groups=${groups} isPartial=${isPartial} /></td>
   </tr>`
 }
 
@@ -99,12 +98,12 @@ function Share({ share }: { readonly share: number }): VNode {
   </span>`
 }
 
-export function Readers({ groups, isPartial }: Pick<TopicRow, 'groups'> & Pick<RowProps, 'isPartial'>): VNode {
+export function ConsumerGroups({ groups, isPartial }: Pick<TopicRow, 'groups'> & Pick<RowProps, 'isPartial'>): VNode {
   if (groups.length === 0) return html`<span class="soft">${isPartial ? 'unknown' : 'none'}</span>`
   const rest = groups.length - GROUPS_SHOWN
   return html`<span class="readers">
     ${groups.slice(0, GROUPS_SHOWN).map(group => {
-      return html`<a href=${addressOf('groups', group.id)}>${group.id} <small class="soft">${behindText(group)}</small></a>`
+      return html`<a href=${pageUrl('groups', group.id)}>${group.id} <small class="soft">${timeLagText(group)}</small></a>`
     })}
     ${rest > 0 ? html`<span class="soft">and ${rest} more</span>` : null}
   </span>`

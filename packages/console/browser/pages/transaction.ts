@@ -1,12 +1,11 @@
 // One transactional id: its open transaction, the partitions that it blocks, and the abort.
-
 import type { VNode } from 'preact'
-import type { TransactionPage as Page, WaitingPlace } from '../../src/transactions.ts'
+import type { BlockedPartition, TransactionPage as Page } from '../../src/transactions.ts'
 import { usePolled } from '../broker.ts'
 import { MissingBrokers } from '../components.ts'
-import { duration, moment, orUnknown } from '../format.ts'
+import { duration, formatTime, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, recordAddress } from '../route.ts'
+import { pageUrl, recordUrl } from '../route.ts'
 import { Abort } from './abort.ts'
 import { State } from './transactions.ts'
 
@@ -19,7 +18,7 @@ export function TransactionPage({ id }: { readonly id: string }): VNode {
   if (data === null) return html`<h1>${id}</h1><p class="soft">Loading…</p>`
   const { state, openMs, timeoutMs, updatedMs, producerId, producerEpoch, places } = data
   const seen = { kind: 'known', id, producerId, producerEpoch }
-  const last = `Last update: ${moment(updatedMs, Date.now())}.`
+  const last = `Last update: ${formatTime(updatedMs, Date.now())}.`
   const about =
     openMs === null
       ? `No transaction is open. ${last}`
@@ -33,7 +32,7 @@ export function TransactionPage({ id }: { readonly id: string }): VNode {
     <${MissingBrokers} ids=${data.missingBrokers} />
     <p>${about}</p>
     <p class="soft">Producer ${producerId}, epoch ${producerEpoch}.</p>
-    ${openMs === null ? null : html`<${Places} places=${places} />`}
+    ${openMs === null ? null : html`<${BlockedPartitions} places=${places} />`}
     ${
       state === 'Ongoing'
         ? html`<h2>Abort</h2>
@@ -43,7 +42,7 @@ export function TransactionPage({ id }: { readonly id: string }): VNode {
   `
 }
 
-function Places({ places }: { readonly places: readonly WaitingPlace[] }): VNode {
+function BlockedPartitions({ places }: { readonly places: readonly BlockedPartition[] }): VNode {
   return html`
     <h2>Partitions</h2>
     <table>
@@ -56,10 +55,10 @@ function Places({ places }: { readonly places: readonly WaitingPlace[] }): VNode
       </thead>
       <tbody>
         ${places.map(({ topic, partition, undecided, waiting }) => {
-          const at = undecided === null || waiting === 0 ? null : recordAddress(topic, partition, undecided)
+          const at = undecided === null || waiting === 0 ? null : recordUrl(topic, partition, undecided)
           return html`<tr key=${`${topic} ${partition}`}>
             <th scope="row">
-              <a href=${addressOf('topics', topic)}>${topic}</a> <span class="soft">${partition}</span>
+              <a href=${pageUrl('topics', topic)}>${topic}</a> <span class="soft">${partition}</span>
             </th>
             <td class="number">
               ${at === null ? orUnknown(undecided) : html`<a href=${at}>${orUnknown(undecided)}</a>`}

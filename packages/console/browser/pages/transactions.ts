@@ -1,12 +1,11 @@
 // Hanging transactions, then all transactional ids, the longest open first.
-
 import type { VNode } from 'preact'
 import type { TransactionList, TransactionRow } from '../../src/transactions.ts'
 import { usePolled } from '../broker.ts'
-import { Filter, MissingBrokers, Pending, Shown } from '../components.ts'
-import { counted, duration, moment, orUnknown, whole } from '../format.ts'
+import { Filter, MatchCount, MissingBrokers, Pending } from '../components.ts'
+import { counted, duration, formatInteger, formatTime, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
-import { addressOf, recordAddress, route } from '../route.ts'
+import { pageUrl, recordUrl, route } from '../route.ts'
 import { Abort } from './abort.ts'
 
 const LIVE_MS = 2_000
@@ -44,7 +43,7 @@ function Lists({
     <${MissingBrokers} ids=${missingBrokers} />
     ${hanging.length === 0 ? null : html`<${Hanging} hanging=${hanging} />`}
     <${Table} transactions=${transactions} total=${total} missingBrokers=${missingBrokers} />
-    <${Shown} shown=${transactions.length} found=${found} total=${total} />
+    <${MatchCount} shown=${transactions.length} found=${found} total=${total} />
   `
 }
 
@@ -58,13 +57,13 @@ function Hanging({ hanging }: Pick<TransactionList, 'hanging'>): VNode {
     <ul class="findings">
       ${hanging.map(({ lastTimestampMs, waiting, ...seen }) => {
         const { topic, partition, producerId, firstOffset } = seen
-        const first = recordAddress(topic, partition, firstOffset)
+        const first = recordUrl(topic, partition, firstOffset)
         const places = [{ topic, partition, undecided: firstOffset, waiting }]
         return html`<li class="warning" key=${`${topic} ${partition} ${producerId}`}>
           <h3>${topic}-${partition}</h3>
           <p>
-            Open since <a href=${first}>offset ${whole(firstOffset)}</a>, last written to at${' '}
-            ${moment(lastTimestampMs, Date.now())}. Blocked records: ${orUnknown(waiting)}.
+            Open since <a href=${first}>offset ${formatInteger(firstOffset)}</a>, last written to at${' '}
+            ${formatTime(lastTimestampMs, Date.now())}. Blocked records: ${orUnknown(waiting)}.
           </p>
           <${Abort} target=${{ kind: 'hanging', ...seen }} places=${places} />
         </li>`
@@ -95,12 +94,12 @@ function Table({ transactions, total, missingBrokers }: TransactionList): VNode 
     <tbody>
       ${transactions.map(({ id, openMs, timeoutMs, partitions, updatedMs, state }) => {
         return html`<tr key=${id}>
-          <th scope="row"><a href=${addressOf('transactions', id)}>${id}</a></th>
+          <th scope="row"><a href=${pageUrl('transactions', id)}>${id}</a></th>
           <td><${State} state=${state} /></td>
           <td class="number strong">${openMs === null ? '–' : duration(openMs)}</td>
           <td class="number wide">${duration(timeoutMs)}</td>
-          <td class="number wide">${openMs === null ? '–' : whole(partitions)}</td>
-          <td class="number wide">${moment(updatedMs, Date.now())}</td>
+          <td class="number wide">${openMs === null ? '–' : formatInteger(partitions)}</td>
+          <td class="number wide">${formatTime(updatedMs, Date.now())}</td>
         </tr>`
       })}
     </tbody>

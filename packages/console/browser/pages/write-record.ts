@@ -1,15 +1,14 @@
 // The form that produces one record: a new one, or an edited copy.
-
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { ShownRecord } from '../../src/records/record-json.ts'
-import { ask, changeRefusedBy, type Refused, refusedBy, token } from '../broker.ts'
+import type { RecordJson } from '../../src/records/record-json.ts'
+import { changeErrorOf, type ResponseError, requestErrorOf, requestJson, token } from '../broker.ts'
 import { produceCommand } from '../command.ts'
-import { Command, Refusal } from '../components.ts'
+import { Command, ErrorNotice } from '../components.ts'
 import { html } from '../html.ts'
-import { recordAddress, route } from '../route.ts'
-import { homeTopicOf, producedOf, textsOf } from '../written-record.ts'
-import { fetchWhole } from './record.ts'
+import { recordUrl, route } from '../route.ts'
+import { producedOf, sourceTopicOf, textsOf } from '../written-record.ts'
+import { fetchFullRecord } from './record.ts'
 
 interface WriteProps {
   readonly topic: string
@@ -28,23 +27,23 @@ export function WriteRecord({ topic, bootstrap }: WriteProps): VNode {
   const { query } = route.value
   const isEdit = query.has('offset')
   // Undefined until the broker responds: filling in the form later would overwrite the user's input.
-  const [record, setRecord] = useState<ShownRecord | null | undefined>(isEdit ? undefined : null)
-  const [problem, setProblem] = useState<Refused | null>(null)
+  const [record, setRecord] = useState<RecordJson | null | undefined>(isEdit ? undefined : null)
+  const [problem, setProblem] = useState<ResponseError | null>(null)
   useEffect(() => {
     if (!isEdit) return
     setProblem(null)
-    const found = fetchWhole(topic, Number(query.get('partition')), Number(query.get('offset')))
-    void found.then(setRecord, (error: unknown) => setProblem(refusedBy(error)))
+    const found = fetchFullRecord(topic, Number(query.get('partition')), Number(query.get('offset')))
+    void found.then(setRecord, (error: unknown) => setProblem(requestErrorOf(error)))
   }, [token.value])
-  if (problem !== null) return html`<${Refusal} problem=${problem} />`
+  if (problem !== null) return html`<${ErrorNotice} problem=${problem} />`
   if (record === undefined) return html`<p class="soft">Loading…</p>`
   if (isEdit && record === null) return html`<p class="empty">This record does not exist, or has been deleted.</p>`
-  return html`<${Form} record=${record} topic=${isEdit ? homeTopicOf(topic) : topic} bootstrap=${bootstrap} />`
+  return html`<${Form} record=${record} topic=${isEdit ? sourceTopicOf(topic) : topic} bootstrap=${bootstrap} />`
 }
 
-function Form({ record, topic, bootstrap }: WriteProps & { readonly record: ShownRecord | null }): VNode {
+function Form({ record, topic, bootstrap }: WriteProps & { readonly record: RecordJson | null }): VNode {
   const [written, setWritten] = useState<Written | null>(null)
-  const [problem, setProblem] = useState<Refused | null>(null)
+  const [problem, setProblem] = useState<ResponseError | null>(null)
   // A second click must not write a second record.
   const [isBusy, setBusy] = useState(false)
   const onSubmit = async (event: Event): Promise<void> => {
@@ -60,10 +59,10 @@ function Form({ record, topic, bootstrap }: WriteProps & { readonly record: Show
     const typed = { key: text('key'), value: text('value'), headers: text('headers') }
     const body = { topic: text('topic').trim(), partition: null, ...producedOf(typed, record) }
     try {
-      const place = await ask<Pick<Written, 'partition' | 'offset'>>('records', { body })
+      const place = await requestJson<Pick<Written, 'partition' | 'offset'>>('records', { body })
       setWritten({ topic: body.topic, ...place, command: produceCommand(body, bootstrap) })
     } catch (error) {
-      setProblem(changeRefusedBy(error))
+      setProblem(changeErrorOf(error))
     }
     setBusy(false)
   }
@@ -85,7 +84,7 @@ function Form({ record, topic, bootstrap }: WriteProps & { readonly record: Show
       <button type="submit" class="main" disabled=${isBusy}>Write the record</button>
       <${WrittenText} written=${written} />
     </form>
-    <${Refusal} problem=${problem} />
+    <${ErrorNotice} problem=${problem} />
     ${written?.command ? html`<${Command} key=${written.command} text=${written.command} />` : null}
   `
 }
@@ -94,6 +93,6 @@ function WrittenText({ written }: { readonly written: Written | null }): VNode {
   if (written === null) return html`<span role="status" />`
   const { topic, partition, offset } = written
   return html`<span role="status">
-    Written: <a href=${recordAddress(topic, partition, offset)}>partition ${partition}, offset ${offset}</a>
+    Written: <a href=${recordUrl(topic, partition, offset)}>partition ${partition}, offset ${offset}</a>
   </span>`
 }

@@ -1,5 +1,4 @@
 // The routes below /console/api/admin/: preview a change, apply it unless the preview is stale, list reassignments.
-
 import { createHash } from 'node:crypto'
 import {
   type AdminChange,
@@ -12,7 +11,7 @@ import {
   type Preview,
   parseChange
 } from '@streambus/admin/changes'
-import { type ConsoleAnswer, type ConsoleRequest, forTrusted, json, refused } from '../http.ts'
+import { type ConsoleAnswer, type ConsoleRequest, errorResponse, forTrusted, json } from '../http.ts'
 
 const ROUTES = '/console/api/admin/'
 const DIFFERENCES_MAX = 200
@@ -33,7 +32,7 @@ export interface AdminRequest extends ConsoleRequest {
 
 /** `tasks` is null during startup and shutdown. */
 export async function handleAdminRequest(request: AdminRequest, tasks: AdminTasks | null): Promise<ConsoleAnswer> {
-  if (tasks === null) return refused(ROUTES, 503, 'The broker is starting or shutting down.')
+  if (tasks === null) return errorResponse(ROUTES, 503, 'The broker is starting or shutting down.')
   const { method, path, query } = request
   try {
     switch (`${method} ${path.slice(ROUTES.length)}`) {
@@ -44,11 +43,11 @@ export async function handleAdminRequest(request: AdminRequest, tasks: AdminTask
       case 'POST apply':
         return await forTrusted(async () => json(path, await apply(request, tasks)))(request)
       default:
-        return refused(ROUTES, 404, 'The console has no such route.')
+        return errorResponse(ROUTES, 404, 'The console has no such route.')
     }
   } catch (error) {
     if (!(error instanceof ChangeRejected)) throw error
-    return refused(path, error.status, error.message)
+    return errorResponse(path, error.status, error.message)
   }
 }
 

@@ -1,11 +1,10 @@
 // Resets the committed offsets of a group: first a preview, then exactly the previewed change.
-
 import { type OffsetTarget, resolveOffsetTarget } from '@streambus/admin/changes'
 import type { BrokerFacts } from '../broker-facts.ts'
-import { isWhole, objectOf } from '../http.ts'
+import { isNonNegativeInteger, parseJsonObject } from '../http.ts'
 import { type LogSource, recordStoreOf } from '../records/log-source.ts'
 import type { PartitionOffsets, RecordStore } from '../records/record-store.ts'
-import type { Move, MoveRequest, PlanRequest, Target } from './reset-types.ts'
+import type { OffsetReset, ResetPreviewRequest, ResetRequest, Target } from './reset-types.ts'
 
 interface GroupOffset {
   readonly topic: string
@@ -13,10 +12,13 @@ interface GroupOffset {
   readonly offset: number
 }
 
-export interface MoveSources {
+export interface ResetSources {
   readonly facts: BrokerFacts
   readonly logs: RecordStore | LogSource
-  /** From the group's coordinator. Null: there is no such group. A string is an error. Default: from `facts`. */
+  /**
+   * Reads a group's offsets from its coordinator: null for an unknown group, or an error message. Default: from
+   * `facts`.
+   */
   readonly committedOffsets?: (groupId: string) => Promise<readonly GroupOffset[] | string | null>
   /** Commits each offset that is still `from`, in a group without members. An error message, or null, for each. */
   readonly commitOffsets: (
@@ -26,9 +28,12 @@ export interface MoveSources {
 }
 
 /** Null: there is no such group. A string is an error message. */
-export type Moves = readonly Move[] | string | null
+export type ResetResult = readonly OffsetReset[] | string | null
 
-export async function planMoves(sources: MoveSources, { id, partition: only, target }: PlanRequest): Promise<Moves> {
+export async function previewReset(
+  sources: ResetSources,
+  { id, partition: only, target }: ResetPreviewRequest
+): Promise<ResetResult> {
   const committed = await committedOffsets(sources, id)
   if (committed === null || typeof committed === 'string') return committed
   const wanted = committed
@@ -41,18 +46,18 @@ export async function planMoves(sources: MoveSources, { id, partition: only, tar
     async ([topic, offsets]) => {
       const partitions = offsets.map(({ partition }) => partition)
       const logs = await store.offsets(topic, partitions, { timeMs }).catch((error: Error) => error)
-      return offsets.map((each, at) => moveOf(each, target, logs instanceof Error ? logs : (logs[at] ?? '')))
+      return offsets.map((each, at) => resetOf(each, target, logs instanceof Error ? logs : (logs[at] ?? '')))
     }
   )
   return (await Promise.all(planned)).flat()
 }
 
 /** An offset that has changed since the preview is not reset. */
-export async function moveOffsets(sources: MoveSources, { id, moves }: MoveRequest): Promise<Moves> {
+export async function resetOffsets(sources: ResetSources, { id, moves }: ResetRequest): Promise<ResetResult> {
   const committed = await committedOffsets(sources, id)
   if (committed === null || typeof committed === 'string') return committed
   const current = new Map(committed.map(({ topic, partition, offset }) => [`${partition} ${topic}`, offset]))
-  const problemOf = ({ topic, partition, from }: MoveRequest['moves'][number]): string | null => {
+  const problemOf = ({ topic, partition, from }: ResetRequest['moves'][number]): string | null => {
     const offset = current.get(`${partition} ${topic}`)
     if (offset === undefined) return 'The group no longer has an offset for this partition.'
     return offset === from ? null : `The committed offset is now ${offset}: preview the reset again.`
@@ -68,7 +73,7 @@ export async function moveOffsets(sources: MoveSources, { id, moves }: MoveReque
   return checked.map(move => ({ ...move, problem: results.get(move) ?? move.problem }))
 }
 
-async function committedOffsets(sources: MoveSources, id: string): Promise<readonly GroupOffset[] | string | null> {
+async function committedOffsets(sources: ResetSources, id: string): Promise<readonly GroupOffset[] | string | null> {
   if (sources.committedOffsets !== undefined) return sources.committedOffsets(id)
   const partitions = (await sources.facts.group(id))?.lag.partitions
   return (
@@ -76,11 +81,11 @@ async function committedOffsets(sources: MoveSources, id: string): Promise<reado
   )
 }
 
-function moveOf(
+function resetOf(
   { topic, partition, offset }: GroupOffset,
   target: Target,
   log: PartitionOffsets | string | Error
-): Move {
+): OffsetReset {
   const move = { topic, partition, from: offset }
   if (log instanceof Error) return { ...move, to: offset, problem: log.message }
   if (typeof log === 'string') return { ...move, to: offset, problem: `The partition is unavailable: ${log}.` }
@@ -97,27 +102,29 @@ function offsetTargetOf(target: Target): OffsetTarget {
 }
 
 /** Null: the body is invalid. */
-export function readPlanRequest(text: string): PlanRequest | null {
-  const { id, partition = null, target } = objectOf<PlanRequest>(text)
+export function readPreviewRequest(text: string): ResetPreviewRequest | null {
+  const { id, partition = null, target } = parseJsonObject<ResetPreviewRequest>(text)
   if (typeof id !== 'string' || !isTarget(target)) return null
   return partition === null || isPartition(partition) ? { id, partition, target } : null
 }
 
 /** Null: the body is invalid. */
-export function readMoveRequest(text: string): MoveRequest | null {
-  const { id, moves } = objectOf<MoveRequest>(text)
+export function readResetRequest(text: string): ResetRequest | null {
+  const { id, moves } = parseJsonObject<ResetRequest>(text)
   if (typeof id !== 'string' || !Array.isArray(moves)) return null
-  const all = moves as readonly (Partial<Move> | null)[]
-  const areValid = all.every(move => isPartition(move) && isWhole(move?.from) && isWhole(move?.to))
+  const all = moves as readonly (Partial<OffsetReset> | null)[]
+  const areValid = all.every(
+    move => isPartition(move) && isNonNegativeInteger(move?.from) && isNonNegativeInteger(move?.to)
+  )
   return areValid ? { id, moves } : null
 }
 
-function isPartition(value: Partial<Pick<Move, 'topic' | 'partition'>> | null): boolean {
-  return typeof value?.topic === 'string' && isWhole(value.partition)
+function isPartition(value: Partial<Pick<OffsetReset, 'topic' | 'partition'>> | null): boolean {
+  return typeof value?.topic === 'string' && isNonNegativeInteger(value.partition)
 }
 
 function isTarget(target: Partial<Target> | undefined): target is Target {
   const { kind, value } = (target ?? {}) as { readonly kind?: string; readonly value?: unknown }
   if (kind === 'oldest' || kind === 'newest' || kind === 'skip') return true
-  return (kind === 'offset' || kind === 'time') && isWhole(value)
+  return (kind === 'offset' || kind === 'time') && isNonNegativeInteger(value)
 }

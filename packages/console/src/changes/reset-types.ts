@@ -8,7 +8,7 @@ export type Target =
   | { readonly kind: 'time'; readonly value: number }
 
 /** Requests a preview. */
-export interface PlanRequest {
+export interface ResetPreviewRequest {
   readonly id: string
   /** Null: all partitions with a committed offset. */
   readonly partition: { readonly topic: string; readonly partition: number } | null
@@ -16,12 +16,12 @@ export interface PlanRequest {
 }
 
 /** Applies a preview. */
-export interface MoveRequest {
+export interface ResetRequest {
   readonly id: string
-  readonly moves: readonly Omit<Move, 'problem'>[]
+  readonly moves: readonly Omit<OffsetReset, 'problem'>[]
 }
 
-export interface Move {
+export interface OffsetReset {
   readonly topic: string
   readonly partition: number
   readonly from: number

@@ -1,31 +1,39 @@
 // The routes that reset offsets and abort transactions. Each change is audited with its caller.
-import { type Caller, type ConsoleAnswer, forTrusted, type Handler, type Journal, json, refused } from '../http.ts'
+import {
+  type Caller,
+  type ChangeAudit,
+  type ConsoleAnswer,
+  errorResponse,
+  forTrusted,
+  type Handler,
+  json
+} from '../http.ts'
 import { type AbortTarget, readAbortTarget } from '../transactions.ts'
 import {
-  type MoveSources,
-  type Moves,
-  moveOffsets,
-  planMoves,
-  readMoveRequest,
-  readPlanRequest
+  previewReset,
+  type ResetResult,
+  type ResetSources,
+  readPreviewRequest,
+  readResetRequest,
+  resetOffsets
 } from './reset-offsets.ts'
-import type { Move, MoveRequest } from './reset-types.ts'
+import type { OffsetReset, ResetRequest } from './reset-types.ts'
 
-export interface ChangeSources extends MoveSources, Journal {
+export interface ChangeSources extends ResetSources, ChangeAudit {
   /** Resolves with an error message, or with null once the transaction is aborted. */
   readonly abortTransaction: (target: AbortTarget) => Promise<string | null>
 }
 
 const DATA = '/console/api/'
 
-/** By method and name. */
+/** The handlers, keyed by HTTP method and route name. */
 export function changeHandlers(sources: ChangeSources): readonly (readonly [string, Handler])[] {
   return [
-    offsets('plan-moves', readPlanRequest, request => planMoves(sources, request)),
-    offsets('move-offsets', readMoveRequest, async (request, caller) => {
-      const moves = await moveOffsets(sources, request)
+    offsets('plan-moves', readPreviewRequest, request => previewReset(sources, request)),
+    offsets('move-offsets', readResetRequest, async (request, caller) => {
+      const moves = await resetOffsets(sources, request)
       if (moves === null || typeof moves === 'string') return moves
-      for (const move of moves) if (move.problem === null) auditMove(sources, caller, request, move)
+      for (const move of moves) if (move.problem === null) auditReset(sources, caller, request, move)
       return moves
     }),
     ['POST abort', forTrusted(({ body, caller }) => abort(sources, caller, readAbortTarget(body)))]
@@ -35,20 +43,20 @@ export function changeHandlers(sources: ChangeSources): readonly (readonly [stri
 function offsets<T>(
   name: string,
   read: (body: string) => T | null,
-  run: (request: T, caller: Caller) => Promise<Moves>
+  run: (request: T, caller: Caller) => Promise<ResetResult>
 ): [string, Handler] {
   const route = `${DATA}${name}`
   const handler: Handler = async ({ body, caller }) => {
     const request = read(body)
-    if (request === null) return refused(route, 400, 'The request body is not a valid offset reset.')
+    if (request === null) return errorResponse(route, 400, 'The request body is not a valid offset reset.')
     const moves = await run(request, caller)
-    if (typeof moves === 'string') return refused(route, 503, moves)
-    return moves === null ? refused(route, 404, 'There is no such group.') : json(route, moves)
+    if (typeof moves === 'string') return errorResponse(route, 503, moves)
+    return moves === null ? errorResponse(route, 404, 'There is no such group.') : json(route, moves)
   }
   return [`POST ${name}`, forTrusted(handler)]
 }
 
-function auditMove({ changed }: Journal, caller: Caller, { id }: MoveRequest, move: Move): void {
+function auditReset({ changed }: ChangeAudit, caller: Caller, { id }: ResetRequest, move: OffsetReset): void {
   const { topic, partition, from, to } = move
   changed('offset moved', caller, { group: id, topic, partition, from, to })
 }
@@ -59,9 +67,9 @@ async function abort(
   target: AbortTarget | null
 ): Promise<ConsoleAnswer> {
   const route = `${DATA}abort`
-  if (target === null) return refused(route, 400, 'The request body does not identify a transaction.')
+  if (target === null) return errorResponse(route, 400, 'The request body does not identify a transaction.')
   const problem = await abortTransaction(target)
-  if (problem !== null) return refused(route, 409, problem)
+  if (problem !== null) return errorResponse(route, 409, problem)
   const { producerId: producer_id } = target
   const place = target.kind === 'known' ? { transactional_id: target.id } : partitionOf(target)
   changed('transaction aborted', caller, { ...place, producer_id })

@@ -1,5 +1,5 @@
 // The route that previews and runs a redrive of dead letters.
-import { type ConsoleAnswer, type ConsoleRequest, objectOf, refused } from '../http.ts'
+import { type ConsoleAnswer, type ConsoleRequest, errorResponse, parseJsonObject } from '../http.ts'
 import { recordStoreOf } from '../records/log-source.ts'
 import { positionOf, readQuery } from '../records/query.ts'
 import type { RecordStore } from '../records/record-store.ts'
@@ -22,11 +22,11 @@ export class DeadLettersApi {
 
   redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleAnswer {
     const host = this.#host
-    const request = readRequest(query, objectOf<DeadLetterReport>(body).ends ?? null)
-    if (typeof request === 'string') return refused(ROUTE, 400, request)
+    const request = readRequest(query, parseJsonObject<DeadLetterReport>(body).ends ?? null)
+    if (typeof request === 'string') return errorResponse(ROUTE, 400, request)
     const from = request.query.topic
     const denial = host.topicRefusal?.('READ', from) ?? null
-    if (denial !== null) return refused(ROUTE, 403, denial)
+    if (denial !== null) return errorResponse(ROUTE, 403, denial)
     const audit = ({ letters }: DeadLetterReport): void => {
       for (const { topic: to, outcome, count: records } of request.isDryRun ? [] : letters)
         if (outcome === 'sent' && to !== null) host.changed('records sent again', caller, { from, to, records })
@@ -43,7 +43,7 @@ export class DeadLettersApi {
       newProducerId: () => logs.newProducerId(),
       append: request => logs.append(request),
       describe: async (topic, operations) => {
-        // First, so that a denied caller does not learn whether the topic exists.
+        // Authorize first, so that a denied caller does not learn whether the topic exists.
         for (const operation of operations) {
           const denial = this.#host.topicRefusal?.(operation, topic) ?? null
           if (denial !== null) throw new Error(denial)

@@ -1,21 +1,20 @@
 // Sends the jobs of a dead-letter topic (KIP-1191) back to the partitions that they came from.
-
 import type { RecordView } from '@streambus/protocol/records'
 import { bytesOf } from '../records/copy-writer.ts'
 import { matcher, type Position, partitionsOf, type RecordQuery } from '../records/query.ts'
-import type { RecordPlace } from '../records/record-json.ts'
+import type { RecordPosition } from '../records/record-json.ts'
 import type { Range } from '../records/redrive-cursor.ts'
 import { rangesOf, sizeOf } from '../records/redrive-ranges.ts'
-import { type ScanHost, turnsOf } from '../time-slice.ts'
+import { type TimeSliceHost, timeSlicer } from '../time-slice.ts'
 import { type DeadLetterStore, type TopicIdentity, visitNext } from './dead-letter-store.ts'
 import type { DeadLetterReport, LetterCount, LetterOutcome } from './report.ts'
 import { type Letter, readLetter, SourcePartition } from './source-partition.ts'
 
 const REPORT_MS = 250
-/** Letters in memory. Each step first reads what is new in its source partitions. */
+/** The maximum dead letters in memory per step. Each step first reads the new records of its source partitions. */
 const STEP_LETTERS_MAX = 2_000
 const STEP_BYTES_MAX = 4 * 1024 * 1024
-/** The ids of redriven jobs in memory. */
+/** The maximum number of redriven job ids in memory. */
 const JOBS_MAX = 500_000
 const SOURCE_TOPICS_MAX = 100
 /** Beyond this many rows, a report counts further reasons together. */
@@ -28,7 +27,7 @@ export interface DeadLetterRedrive {
   readonly query: Pick<RecordQuery, 'topic' | 'partition' | 'start' | 'find' | 'place'>
   /** The first letter that is not selected. Null: the selection ends with the topic. */
   readonly until: Position | null
-  /** From the report of a dry run. Null: no limit. */
+  /** The end offsets from a dry run's report, which limit the redrive; null for no limit. */
   readonly ends: DeadLetterReport['ends'] | null
   /** Null: letters of any group. */
   readonly group: string | null
@@ -46,7 +45,7 @@ export interface DeadLetterRedrive {
 export async function* redriveDeadLetters(
   request: DeadLetterRedrive,
   store: DeadLetterStore,
-  host: ScanHost,
+  host: TimeSliceHost,
   onEnd: (report: DeadLetterReport) => void = () => {}
 ): AsyncGenerator<DeadLetterReport, void> {
   const ranges = await selectedRanges(request, store)
@@ -54,12 +53,12 @@ export async function* redriveDeadLetters(
   if (producerId === null && !request.isDryRun)
     throw new Error('A redrive needs a producer id, and the metadata quorum is unavailable.')
   const run = new Run(request, store, { ranges, producerId })
-  const rest = turnsOf(host)
+  const yieldIfDue = timeSlicer(host)
   let reportedMs = host.monotonicMs()
   try {
     yield run.report(false)
     for await (const _ of run.steps()) {
-      await rest()
+      await yieldIfDue()
       if (host.monotonicMs() - reportedMs < REPORT_MS) continue
       yield run.report(false)
       reportedMs = host.monotonicMs()
@@ -180,7 +179,12 @@ class Run {
     return found
   }
 
-  #count(topic: string | null, { partition, offset }: RecordPlace, outcome: LetterOutcome, why: string | null): void {
+  #count(
+    topic: string | null,
+    { partition, offset }: RecordPosition,
+    outcome: LetterOutcome,
+    why: string | null
+  ): void {
     const keyOf = (reason: string | null): string => `${topic} ${outcome} ${reason}`
     const reason = why === null || this.#counts.size < ROWS_MAX || this.#counts.has(keyOf(why)) ? why : OTHER_REASONS
     const { count = 0, example = { partition, offset } } = this.#counts.get(keyOf(reason)) ?? {}

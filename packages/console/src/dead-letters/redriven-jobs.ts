@@ -24,7 +24,7 @@ export class RedrivenJobs {
   readonly #found = new Set<JobId>()
   /** The jobs of this run that the scan has not reached yet. */
   readonly #unseen = new Set<JobId>()
-  /** The jobs of this run that it has. */
+  /** The jobs of this run that the scan has reached. */
   readonly #seen = new Set<JobId>()
   #scanned: { from: number; until: number } | null = null
 

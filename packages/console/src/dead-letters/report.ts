@@ -1,5 +1,5 @@
 // The result of a dead-letter redrive, as the console's route and the CLI report it.
-import type { RecordPlace } from '../records/record-json.ts'
+import type { RecordPosition } from '../records/record-json.ts'
 
 /**
  * `sent`: in a dry run, would be sent. `redriven`: the source topic has the job again already. `unverified`: the source
@@ -17,12 +17,12 @@ export interface LetterCount {
   readonly reason: string | null
   readonly count: number
   /** One of these letters, in the dead-letter topic. */
-  readonly example: RecordPlace
+  readonly example: RecordPosition
 }
 
 export interface DeadLetterReport {
   readonly letters: readonly LetterCount[]
-  /** Offsets of the dead-letter topic that have been read, and that are selected. */
+  /** `done` of the `total` selected offsets of the dead-letter topic have been read. */
   readonly done: number
   readonly total: number
   /** The end of each selected range. A redrive with these `ends` reads no letter that its dry run has not seen. */

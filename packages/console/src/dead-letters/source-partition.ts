@@ -1,5 +1,4 @@
-// Sends the jobs of dead letters back to one source partition, unless it has them again already.
-
+// Sends the jobs of dead letters back to one source partition, except those that were redriven before.
 import {
   DELAY_HEADER,
   type DeadLetterOrigin,
@@ -9,7 +8,7 @@ import {
   withoutDeadLetterHeaders
 } from '@streambus/protocol/records'
 import { bytesOf, type Copy, CopyWriter, detached } from '../records/copy-writer.ts'
-import type { RecordPlace } from '../records/record-json.ts'
+import type { RecordPosition } from '../records/record-json.ts'
 import type { NewRecord, PartitionOffsets } from '../records/record-store.ts'
 import { throwIfUnavailable } from '../records/redrive-target.ts'
 import { type DeadLetterStore, visitNext } from './dead-letter-store.ts'
@@ -19,7 +18,7 @@ import type { LetterOutcome } from './report.ts'
 const TOPIC_NAME = /^[\w.-]{1,249}$/
 const TOPIC_ID = /^[\w-]{1,36}$/
 
-export interface Letter extends RecordPlace {
+export interface Letter extends RecordPosition {
   readonly origin: DeadLetterOrigin
   /** Null: the letter only names its job, as it does without errors.deadletterqueue.copy.record.enable. */
   readonly job: NewRecord | null
@@ -35,8 +34,8 @@ export function readLetter(record: RecordView, topic: string, partition: number)
   return { partition, offset, origin, job: isCopy ? detached(record) : null }
 }
 
-/** The job has waited for its delay once. `original` replaces an earlier origin, so that headers do not pile up. */
-export function redrivenJob({ key, value, headers }: NewRecord, original: string): NewRecord {
+/** Drops the delay header, since the job has already waited. `original` replaces any earlier origin header. */
+function redrivenJob({ key, value, headers }: NewRecord, original: string): NewRecord {
   const kept = withoutDeadLetterHeaders(headers).filter(each => each.key !== DELAY_HEADER && each.key !== ORIGIN_HEADER)
   return { key, value, headers: [...kept, { key: ORIGIN_HEADER, value: Buffer.from(original) }] }
 }
@@ -73,12 +72,12 @@ export class SourcePartition {
     this.#writer = producerId === null ? null : new CopyWriter(store, name.topic, { producerId, sequences: [] })
   }
 
-  /** The job ids in memory. */
+  /** The number of job ids in memory. */
   get size(): number {
     return this.#redriven.size
   }
 
-  /** Settles every letter. Yields between reads. */
+  /** Reports an outcome for every dead letter. Yields between reads. */
   async *redrive(letters: readonly Letter[]): AsyncGenerator<void, void> {
     for (const letter of letters) this.#unsettled.add(letter)
     try {
@@ -125,7 +124,7 @@ export class SourcePartition {
     return isInLog && !this.#redriven.isRecreated(origin)
   }
 
-  /** Settles a letter whose job is not to be sent. */
+  /** Whether the job must be sent. If not, reports the dead letter's outcome. */
   #isWanted(letter: Letter, log: PartitionOffsets): boolean {
     const { origin, job } = letter
     if (this.#redriven.has(this.#redriven.idOf(origin))) this.#settle(letter, 'redriven', null)

@@ -1,5 +1,4 @@
 // Visits the records in the batches of one read, with the state of their transactions.
-
 import {
   CorruptCompressedData,
   DecompressedTooLarge,
@@ -14,8 +13,8 @@ import {
   readProducerId,
   walkBatches
 } from '@streambus/protocol/records'
-import { canMatch, type Kind } from './query.ts'
-import type { Fate } from './record-json.ts'
+import { canMatch, type Visibility } from './query.ts'
+import type { TransactionStatus } from './record-json.ts'
 import type { Batches, UncommittedTransaction } from './record-store.ts'
 
 const DECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
@@ -26,9 +25,9 @@ export interface Visit {
   readonly untilOffset: number
   /** Batches without this text are skipped. */
   readonly find: string
-  readonly kind: Kind
+  readonly kind: Visibility
   /** The record's bytes are valid only during the call. False: stop after this record. */
-  readonly onRecord: (record: RecordView, fate: Fate | null) => boolean
+  readonly onRecord: (record: RecordView, fate: TransactionStatus | null) => boolean
   /** The scan continues with the next batch unless this throws. */
   readonly onUndecodable: (problem: string) => void
 }
@@ -45,7 +44,7 @@ export function visitBatches(read: Batches, visit: Visit): number | string {
     const batch = buffer.subarray(at, at + sizeBytes)
     if (readBaseOffset(batch, 0) >= untilOffset) return false
     if (!canMatch(batch, readCodec(batch, 0) !== 'none', find)) return true
-    const fate = fateOf(batch, read.uncommitted)
+    const fate = transactionStatusOf(batch, read.uncommitted)
     if (!isShown(fate, kind)) return true
     decode(batch, visit.onUndecodable, record => {
       if (record.offset < firstOffset) return true
@@ -59,7 +58,7 @@ export function visitBatches(read: Batches, visit: Visit): number | string {
 }
 
 /** A batch belongs to one transaction at most. */
-function fateOf(batch: Buffer, uncommitted: readonly UncommittedTransaction[]): Fate | null {
+function transactionStatusOf(batch: Buffer, uncommitted: readonly UncommittedTransaction[]): TransactionStatus | null {
   if (isControl(batch, 0)) return 'marker'
   if (!isTransactional(batch, 0)) return null
   const producerId = readProducerId(batch, 0)
@@ -74,7 +73,7 @@ function fateOf(batch: Buffer, uncommitted: readonly UncommittedTransaction[]): 
   return found.abortedAt === null ? 'open' : 'aborted'
 }
 
-function isShown(fate: Fate | null, kind: Kind): boolean {
+function isShown(fate: TransactionStatus | null, kind: Visibility): boolean {
   if (fate === null) return true
   return fate === 'marker' ? kind === 'markers' : kind !== 'committed'
 }

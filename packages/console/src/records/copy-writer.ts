@@ -1,12 +1,12 @@
 // Writes copies of records to a topic as one idempotent producer, in order within each partition.
-import type { RecordPlace } from './record-json.ts'
+import type { RecordPosition } from './record-json.ts'
 import type { AppendRequest, AppendResult, NewRecord, RecordStore } from './record-store.ts'
 import type { Checkpoint } from './redrive-cursor.ts'
 
 /** A batch ends once it has this size. */
 const BATCH_BYTES = 128 * 1024
 
-export interface Copy extends RecordPlace {
+export interface Copy extends RecordPosition {
   readonly target: number
   readonly record: NewRecord
   readonly bytes: number
@@ -42,7 +42,7 @@ export class CopyWriter {
   /** Writes the partitions concurrently, and each one in order up to its first failure. */
   async write(copies: readonly Copy[]): Promise<WriteFailure[]> {
     const groups = [...Map.groupBy(copies, copy => copy.target).values()]
-    // Settled, because the count must include every write before an error is reported.
+    // Waits for all writes, because the count must include every one of them before an error is reported.
     const results = await Promise.allSettled(groups.map(group => this.#writeBatches(batchesOf(group))))
     return results.flatMap(result => {
       if (result.status === 'rejected') throw result.reason

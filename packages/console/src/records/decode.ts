@@ -1,13 +1,12 @@
 // Detects the most likely encoding of a key, value or header, and renders it as text.
-
 import { isUtf8 } from 'node:buffer'
 import type { Field } from './record-json.ts'
 
 /** Decoders for binary formats. */
-export interface Readers {
-  /** MessagePack. Throws. */
+export interface Decoders {
+  /** Decodes MessagePack. Throws for invalid input. */
   readonly unpack: (bytes: Uint8Array) => unknown
-  /** With a schema of the registry: JSON, or null. */
+  /** Decodes data with a registered schema into JSON; null if that is not possible. */
   readonly withSchema: (id: number, bytes: Uint8Array) => string | null
   /** Why the registry cannot be read. */
   readonly schemaProblem?: string | undefined
@@ -24,10 +23,10 @@ const MSGPACK_CONTAINER = /^(8|9|dc|dd|de|df)/
 const DECODED_BYTES_MAX = 64 * 1024
 
 /** Text is truncated to `bytesMax`. */
-export function decodeField(bytes: Buffer | null, bytesMax: number, readers: Readers): Field | null {
+export function decodeField(bytes: Buffer | null, bytesMax: number, readers: Decoders): Field | null {
   if (bytes === null) return null
   const isCut = bytes.length > bytesMax
-  const shown = isCut ? bytes.subarray(0, wholeCharacters(bytes, bytesMax)) : bytes
+  const shown = isCut ? bytes.subarray(0, characterBoundary(bytes, bytesMax)) : bytes
   const size = { bytes: bytes.length, isCut }
   const text = asText(shown)
   if (text !== null) return { kind: isJson(text) ? 'json' : 'text', text, ...size }
@@ -78,7 +77,7 @@ function asNumber(bytes: Buffer): string | null {
 }
 
 /** Only maps and lists: nearly any byte is a number in MessagePack. */
-function asMsgpack(bytes: Buffer, unpack: Readers['unpack']): string | null {
+function asMsgpack(bytes: Buffer, unpack: Decoders['unpack']): string | null {
   if (!MSGPACK_CONTAINER.test(bytes.subarray(0, 1).toString('hex'))) return null
   try {
     return JSON.stringify(unpack(bytes), plain)
@@ -100,7 +99,7 @@ function dump(bytes: Buffer): string {
 }
 
 /** At most `bytesMax`, without splitting a UTF-8 character. */
-function wholeCharacters(bytes: Buffer, bytesMax: number): number {
+function characterBoundary(bytes: Buffer, bytesMax: number): number {
   let end = bytesMax
   while (end > bytesMax - 4 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
   return end

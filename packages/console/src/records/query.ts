@@ -1,12 +1,12 @@
 // Parses the query parameters that select records, and matches records against the search text.
 import type { RecordView } from '@streambus/protocol/records'
 
-export const PLACES = ['anywhere', 'key', 'value', 'headers'] as const
-export type Place = (typeof PLACES)[number]
+export const SEARCH_FIELDS = ['anywhere', 'key', 'value', 'headers'] as const
+export type SearchField = (typeof SEARCH_FIELDS)[number]
 
 /** `all`: read_uncommitted. `committed`: read_committed. `markers`: all records and the transaction markers. */
-export const KINDS = ['all', 'committed', 'markers'] as const
-export type Kind = (typeof KINDS)[number]
+const VISIBILITIES = ['all', 'committed', 'markers'] as const
+export type Visibility = (typeof VISIBILITIES)[number]
 
 export type Position =
   | { readonly kind: 'oldest' | 'end' }
@@ -22,13 +22,13 @@ export type Start =
 
 export interface RecordQuery {
   readonly topic: string
-  /** Null: all. */
+  /** Null selects all partitions. */
   readonly partition: number | null
   readonly start: Start
-  /** Case-sensitive. Empty: every record. */
+  /** The case-sensitive search text. Empty matches every record. */
   readonly find: string
-  readonly place: Place
-  readonly kind: Kind
+  readonly place: SearchField
+  readonly kind: Visibility
   /** The response ends after this many records. */
   readonly limit: number
   /** Live tail: continue with new records. */
@@ -40,13 +40,13 @@ const LIMIT_MAX = 1_000
 /** A string is an error message. */
 export function readQuery(parameters: URLSearchParams): RecordQuery | string {
   const text = (name: string): string => parameters.get(name) ?? ''
-  const partition = text('partition') === '' ? null : wholeOf(text('partition'))
+  const partition = text('partition') === '' ? null : parseInteger(text('partition'))
   if (partition === undefined) return 'The partition must be a non-negative integer.'
-  const limit = Math.min(LIMIT_MAX, wholeOf(text('limit')) ?? 100)
+  const limit = Math.min(LIMIT_MAX, parseInteger(text('limit')) ?? 100)
   const start = startOf(text('from'))
   if (typeof start === 'string') return start
-  const place = PLACES.find(each => each === text('in')) ?? 'anywhere'
-  const kind = KINDS.find(each => each === text('show')) ?? 'all'
+  const place = SEARCH_FIELDS.find(each => each === text('in')) ?? 'anywhere'
+  const kind = VISIBILITIES.find(each => each === text('show')) ?? 'all'
   const isLive = text('live') === '1'
   return { topic: text('topic'), partition, start, find: text('find'), place, kind, limit, isLive }
 }
@@ -61,7 +61,7 @@ export function partitionsOf(
   return partition === null ? Array.from({ length: count }, (_, index) => index) : [partition]
 }
 
-/** The inverse of `from=` for a position. */
+/** Formats a position as the value of the query parameter `from`. */
 export function positionText(position: Position): string {
   if (position.kind === 'offset') return `offset:${position.offset}`
   return position.kind === 'time' ? `time:${position.timeMs}` : position.kind
@@ -81,7 +81,7 @@ function startOf(text: string): Start | string {
 export function positionOf(text: string): Position | string {
   const [kind = '', value = ''] = text.split(':')
   if (kind === 'oldest' || kind === 'end') return { kind }
-  const number = wholeOf(value)
+  const number = parseInteger(value)
   if (number === undefined)
     return kind === 'time' ? 'The time is invalid.' : 'The offset must be a non-negative integer.'
   return kind === 'time' ? { kind, timeMs: number } : { kind: 'offset', offset: number }
@@ -93,14 +93,14 @@ function offsetsOf(text: string): ReadonlyMap<number, number> {
   return offsets
 }
 
-function wholeOf(text: string): number | undefined {
+function parseInteger(text: string): number | undefined {
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined
 }
 
 export type Match = (record: RecordView) => boolean
 
 /** Searches the raw bytes, because a string has the same bytes in JSON, MessagePack and Avro. */
-export function matcher(find: string, place: Place): Match {
+export function matcher(find: string, place: SearchField): Match {
   if (find === '') return () => true
   const wanted = Buffer.from(find)
   const inKey: Match = ({ key }) => key?.includes(wanted) === true

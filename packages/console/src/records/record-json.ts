@@ -14,7 +14,7 @@ export interface Field {
 }
 
 /** `open` and `aborted`: the state of the record's transaction. `marker`: a control record that ends a transaction. */
-export type Fate = 'open' | 'aborted' | 'marker'
+export type TransactionStatus = 'open' | 'aborted' | 'marker'
 
 export interface PartitionProblem {
   readonly partition: number
@@ -22,7 +22,7 @@ export interface PartitionProblem {
   readonly reason: string
 }
 
-export interface Found<T> {
+export interface ScanResult<T> {
   readonly records: readonly T[]
   /** Offsets scanned, and offsets to scan, in the partitions whose offsets are known. */
   readonly done: number
@@ -39,12 +39,12 @@ export interface Found<T> {
   readonly undecodable: readonly PartitionProblem[]
 }
 
-export interface ShownRecord {
+export interface RecordJson {
   readonly partition: number
   readonly offset: number
   readonly timeMs: number
-  /** Null: all consumers see it. */
-  readonly fate: Fate | null
+  /** Null for a committed or non-transactional record. */
+  readonly fate: TransactionStatus | null
   readonly key: Field | null
   readonly value: Field | null
   readonly headers: readonly { readonly name: string; readonly value: Field | null }[]
@@ -60,24 +60,24 @@ export interface ShownRecord {
 }
 
 /** A line of the response; the last one may be an error. */
-export type Line = Found<ShownRecord> | { readonly problem: string }
+export type Line = ScanResult<RecordJson> | { readonly problem: string }
 
-export interface Produced {
+export interface ProduceBody {
   readonly topic: string
-  /** Null: by the key; without a key, partition 0. */
+  /** Null selects the partition by the key, or partition 0 for a record without a key. */
   readonly partition: number | null
   readonly key: string | null
   readonly value: string | null
   readonly headers: readonly { readonly name: string; readonly value: string | null }[]
 }
 
-export interface RecordPlace {
+export interface RecordPosition {
   readonly partition: number
   readonly offset: number
 }
 
 /** The progress of a redrive. */
-export interface Redriven {
+export interface RedriveProgress {
   /** Records written since the request's cursor. In a dry run: records that this response has counted. */
   readonly sent: number
   /** Records that the whole redrive has written. */
@@ -89,7 +89,7 @@ export interface Redriven {
   /** Source records that the user has chosen to skip. */
   readonly skipped: number
   /** The source record that the target has rejected; it stops the redrive. */
-  readonly rejected: RecordPlace | null
+  readonly rejected: RecordPosition | null
   /** Source offsets scanned, and offsets to scan. */
   readonly done: number
   readonly total: number
@@ -98,12 +98,12 @@ export interface Redriven {
   readonly isAll: boolean
 }
 
-export type RedriveLine = Redriven | { readonly problem: string }
+export type RedriveLine = RedriveProgress | { readonly problem: string }
 
 /** The body of a redrive request. */
 export interface RedriveBody {
   readonly cursor?: string
-  readonly skip?: RecordPlace
+  readonly skip?: RecordPosition
   /** The response ends at the first checkpoint after this time. */
   readonly durationMs?: number
 }

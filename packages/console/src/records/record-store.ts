@@ -1,6 +1,5 @@
 // What the console needs of the cluster to read and write records. An unavailable partition is a result, not an
 // exception: its reason is a string that continues "Partition 3 cannot be read: ". A denial by the ACLs is thrown.
-
 export interface NewRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
@@ -79,7 +78,7 @@ export interface RecordStore {
   read(request: ReadRequest): Promise<Batches | string>
   /** Null: the metadata quorum is unavailable. */
   newProducerId(): Promise<number | null>
-  /** With acks=all. */
+  /** Appends the records with acks=all. */
   append(request: AppendRequest): Promise<AppendResult>
   /** One result for each partition, in order. Null: the partition does not know the producer. */
   producerPositions(

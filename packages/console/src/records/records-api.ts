@@ -1,22 +1,29 @@
 // The record routes: browse, search and live tail as a stream, produce, and redrive.
-
 import { partitionForKey, type RecordView, readDeadLetterOrigin } from '@streambus/protocol/records'
 import { Unpackr } from 'msgpackr/unpack'
 import type { BrokerFacts } from '../broker-facts.ts'
 import {
   type Caller,
+  type ChangeAudit,
   type ConsoleAnswer,
   type ConsoleRequest,
-  isWhole,
-  type Journal,
+  errorResponse,
+  isNonNegativeInteger,
   json,
-  objectOf,
-  refused
+  parseJsonObject
 } from '../http.ts'
-import { decodeField, type Readers } from './decode.ts'
+import { type Decoders, decodeField } from './decode.ts'
 import { type LogSource, recordStoreOf } from './log-source.ts'
 import { readQuery } from './query.ts'
-import type { Fate, Field, Found, Produced, RedriveBody, Redriven, ShownRecord } from './record-json.ts'
+import type {
+  Field,
+  ProduceBody,
+  RecordJson,
+  RedriveBody,
+  RedriveProgress,
+  ScanResult,
+  TransactionStatus
+} from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
 import { type OnFinished, type RedriveRequest, redrive } from './redrive.ts'
 import { CURSOR_PREFIX, readCursor } from './redrive-cursor.ts'
@@ -38,12 +45,12 @@ interface SchemaDecoder {
   jsonOf(id: number, bytes: Uint8Array): string | null
 }
 
-export interface RecordsSources extends ScanSources, Journal {
+export interface RecordsSources extends ScanSources, ChangeAudit {
   readonly facts: BrokerFacts
   readonly logs: RecordStore | LogSource
   /** Why the caller's ACLs deny the operation; null if they allow it. Default: there are no ACLs. */
   readonly topicRefusal?: (operation: 'READ' | 'WRITE', topic: string) => string | null
-  /** For the audit log. */
+  /** Records in the audit log that the caller has read the topic. */
   readonly recordsRead?: (caller: Caller, topic: string) => void
   /** Decodes data that was written with a schema; null: there are no schemas. */
   readonly schemas: () => Promise<SchemaDecoder | null>
@@ -60,28 +67,28 @@ export class RecordsApi {
 
   /** A POST has `from` in its body, because the cursor of many partitions is too long for a URL. */
   async search({ query: parameters, body, signal, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
-    const { from } = objectOf<{ from: unknown }>(body)
+    const { from } = parseJsonObject<{ from: unknown }>(body)
     const query = readQuery(typeof from === 'string' ? withFrom(parameters, from) : parameters)
-    if (typeof query === 'string') return refused(ROUTE, 400, query)
+    if (typeof query === 'string') return errorResponse(ROUTE, 400, query)
     const forbidden = this.#forbidden('READ', query.topic)
     if (forbidden !== null) return forbidden
     this.#host.recordsRead?.(caller, query.topic)
     const bytesMax = parameters.get('whole') === '1' ? WHOLE_BYTES : LISTED_BYTES
     const schemas = await this.#host.schemas()
-    const readers: Readers = {
+    const readers: Decoders = {
       unpack: bytes => unpackr.unpack(bytes) as unknown,
       withSchema: (id, bytes) => schemas?.jsonOf(id, bytes) ?? null,
       schemaProblem: schemas?.problem
     }
     const field = (bytes: Buffer | null): Field | null => decodeField(bytes, bytesMax, readers)
-    const keep = (record: RecordView, partition: number, fate: Fate | null): ShownRecord =>
+    const keep = (record: RecordView, partition: number, fate: TransactionStatus | null): RecordJson =>
       fate === 'marker' ? marker(record, partition) : { ...shown(record, partition, field), fate }
     return this.#stream(() => scan(query, this.#store, this.#host, keep), signal)
   }
 
   redrive({ query, body, signal, caller }: ConsoleRequest): ConsoleAnswer {
-    const request = readRedrive(query, objectOf<RedriveBody>(body))
-    if (typeof request === 'string') return refused(ROUTE, 400, request)
+    const request = readRedrive(query, parseJsonObject<RedriveBody>(body))
+    if (typeof request === 'string') return errorResponse(ROUTE, 400, request)
     const { topic } = request.query
     const forbidden = this.#forbidden('READ', topic) ?? this.#forbidden('WRITE', request.to)
     if (forbidden !== null) return forbidden
@@ -95,12 +102,12 @@ export class RecordsApi {
 
   async produce({ body, caller }: ConsoleRequest): Promise<ConsoleAnswer> {
     const produced = readProduced(body)
-    if (produced === null) return refused(ROUTE, 400, 'The request body is not a valid record.')
+    if (produced === null) return errorResponse(ROUTE, 400, 'The request body is not a valid record.')
     const { topic } = produced
     const forbidden = this.#forbidden('WRITE', topic)
     if (forbidden !== null) return forbidden
     const count = this.#store.partitionCount(topic)
-    if (count === null) return refused(ROUTE, 404, `The topic ${topic} does not exist.`)
+    if (count === null) return errorResponse(ROUTE, 404, `The topic ${topic} does not exist.`)
     const bytesOf = (text: string | null): Buffer | null => (text === null ? null : Buffer.from(text))
     const key = bytesOf(produced.key)
     const headers = produced.headers.map(({ name, value }) => ({ key: name, value: bytesOf(value) }))
@@ -115,20 +122,24 @@ export class RecordsApi {
         return json(ROUTE, { partition, offset: result.baseOffset })
       }
       const write = `The write to partition ${partition} of ${topic}`
-      if (result.kind !== 'unconfirmed') return refused(ROUTE, 409, `${write} failed: ${result.reason}.`)
+      if (result.kind !== 'unconfirmed') return errorResponse(ROUTE, 409, `${write} failed: ${result.reason}.`)
       this.#host.changed('record write not confirmed', caller, { topic, partition })
-      return refused(ROUTE, 409, `${write} is not confirmed: ${result.reason}. Look for the record before you retry.`)
+      return errorResponse(
+        ROUTE,
+        409,
+        `${write} is not confirmed: ${result.reason}. Look for the record before you retry.`
+      )
     } catch (error) {
-      return refused(ROUTE, 409, (error as Error).message)
+      return errorResponse(ROUTE, 409, (error as Error).message)
     }
   }
 
   #forbidden(operation: 'READ' | 'WRITE', topic: string): ConsoleAnswer | null {
     const reason = this.#host.topicRefusal?.(operation, topic) ?? null
-    return reason === null ? null : refused(ROUTE, 403, reason)
+    return reason === null ? null : errorResponse(ROUTE, 403, reason)
   }
 
-  #stream(begin: () => AsyncIterable<Found<ShownRecord> | Redriven>, signal: AbortSignal): ConsoleAnswer {
+  #stream(begin: () => AsyncIterable<ScanResult<RecordJson> | RedriveProgress>, signal: AbortSignal): ConsoleAnswer {
     return streamLines(begin, { host: this.#host, signal, route: ROUTE })
   }
 }
@@ -165,8 +176,9 @@ function readRedrive(parameters: URLSearchParams, body: Partial<RedriveBody>): R
   if (!(perSecond >= 1 && perSecond <= 1_000)) return 'The rate must be 1 to 1,000 records per second.'
   const resume = typeof cursor === 'string' ? readCursor(cursor) : null
   if (cursor !== undefined && resume === null) return 'The cursor is invalid.'
-  if (skip !== null && !(isWhole(skip.partition) && isWhole(skip.offset))) return 'The record to skip is invalid.'
-  if (!isWhole(durationMs)) return 'The duration must be a non-negative integer.'
+  if (skip !== null && !(isNonNegativeInteger(skip.partition) && isNonNegativeInteger(skip.offset)))
+    return 'The record to skip is invalid.'
+  if (!isNonNegativeInteger(durationMs)) return 'The duration must be a non-negative integer.'
   const to = parameters.get('to') ?? ''
   return { query, to, perSecond, isDryRun: parameters.get('dry') !== '0', resume, skip, durationMs }
 }
@@ -181,7 +193,7 @@ function shown(
   record: RecordView,
   partition: number,
   field: (bytes: Buffer | null) => Field | null
-): Omit<ShownRecord, 'fate'> {
+): Omit<RecordJson, 'fate'> {
   const { headers } = record
   const isShort = headers.every(({ key, value }) => !key.startsWith('__dlq.') || (value?.length ?? 0) <= LISTED_BYTES)
   const deadLetter = isShort ? readDeadLetterOrigin(headers) : null
@@ -197,19 +209,19 @@ function shown(
 }
 
 /** The key of a control record is an int16 version and an int16 type: 0 is an abort, 1 a commit. */
-function marker({ key, offset, timestamp, valueBytes }: RecordView, partition: number): ShownRecord {
+function marker({ key, offset, timestamp, valueBytes }: RecordView, partition: number): RecordJson {
   const type = key !== null && key.length >= 4 ? key.readInt16BE(2) : -1
   const text = ['A transaction was aborted', 'A transaction was committed'][type] ?? `A marker of type ${type}`
   const value: Field = { kind: 'text', text, bytes: Math.max(0, valueBytes), isCut: false }
   return { partition, offset, timeMs: timestamp, fate: 'marker', key: null, value, headers: [] }
 }
 
-function readProduced(text: string): Produced | null {
-  const { topic, partition = null, key = null, value = null, headers = [] } = objectOf<Produced>(text)
+function readProduced(text: string): ProduceBody | null {
+  const { topic, partition = null, key = null, value = null, headers = [] } = parseJsonObject<ProduceBody>(text)
   const isText = (each: unknown): boolean => each === null || typeof each === 'string'
   const isValid =
     typeof topic === 'string' &&
-    (partition === null || isWhole(partition)) &&
+    (partition === null || isNonNegativeInteger(partition)) &&
     isText(key) &&
     isText(value) &&
     Array.isArray(headers) &&

@@ -1,6 +1,6 @@
 // The checkpoint of a redrive, and its text form. Brokers keep no state of a redrive but their producer state.
-import { isWhole } from '../http.ts'
-import type { RecordPlace } from './record-json.ts'
+import { isNonNegativeInteger } from '../http.ts'
+import type { RecordPosition } from './record-json.ts'
 
 export const CURSOR_PREFIX = 'redrive:'
 
@@ -18,7 +18,7 @@ export interface Checkpoint {
   readonly ranges: readonly Range[]
   /** The next sequence of each target partition that has records of this redrive. */
   readonly sequences: readonly (readonly [partition: number, next: number])[]
-  /** Wall time. Every write that `sequences` lacks is later. */
+  /** The checkpoint's time in epoch milliseconds. Any write that `sequences` does not cover happened later. */
   readonly atMs: number
   /** The size of all ranges at the start. */
   readonly total: number
@@ -45,7 +45,7 @@ export function readCursor(text: string): Checkpoint | null {
     text.startsWith(CURSOR_PREFIX) &&
     typeof selection === 'string' &&
     Array.isArray(found?.topicIds) &&
-    [producerId, targetCount, atMs, total, sent, expired].every(isWhole) &&
+    [producerId, targetCount, atMs, total, sent, expired].every(isNonNegativeInteger) &&
     targetCount !== 0 &&
     isTable(ranges, 3) &&
     ranges.every(([partition = 0], at) => partition > (ranges[at - 1]?.[0] ?? -1)) &&
@@ -56,10 +56,13 @@ export function readCursor(text: string): Checkpoint | null {
 }
 
 /** The order in which a redrive sends records. */
-export function isAfter(a: RecordPlace, b: RecordPlace): boolean {
+export function isAfter(a: RecordPosition, b: RecordPosition): boolean {
   return a.partition === b.partition ? a.offset > b.offset : a.partition > b.partition
 }
 
 export function isTable(value: unknown, columns: number): value is readonly (readonly number[])[] {
-  return Array.isArray(value) && value.every(row => Array.isArray(row) && row.length === columns && row.every(isWhole))
+  return (
+    Array.isArray(value) &&
+    value.every(row => Array.isArray(row) && row.length === columns && row.every(isNonNegativeInteger))
+  )
 }

@@ -1,10 +1,9 @@
 // Writes the copies of a redrive exactly once. A redrive is one idempotent producer that sends in source order, and
 // each copy names its origin. So the producer's last record in a target partition shows how far it has come there.
-
 import { ORIGIN_HEADER } from '@streambus/protocol/records'
 import { visitBatches } from './batches.ts'
 import { type Copy, CopyWriter } from './copy-writer.ts'
-import type { RecordPlace } from './record-json.ts'
+import type { RecordPosition } from './record-json.ts'
 import type { ProducerPosition, RecordStore } from './record-store.ts'
 import { type Checkpoint, isAfter } from './redrive-cursor.ts'
 
@@ -13,7 +12,7 @@ export class RedriveTarget extends CopyWriter {
   readonly #topic: string
   readonly #producerId: number
   /** For partitions that are ahead of the checkpoint: their last copy, and their sequence in the checkpoint. */
-  readonly #ahead = new Map<number, { readonly last: RecordPlace; readonly sequence: number }>()
+  readonly #ahead = new Map<number, { readonly last: RecordPosition; readonly sequence: number }>()
 
   constructor(store: RecordStore, topic: string, { producerId, sequences }: Checkpoint) {
     super(store, topic, { producerId, sequences })
@@ -49,7 +48,7 @@ export class RedriveTarget extends CopyWriter {
   }
 
   /** The sequences for a checkpoint at `next`. A partition that is still ahead keeps its old one, to be found again. */
-  sequencesAt(next: RecordPlace): { readonly sequences: Checkpoint['sequences']; readonly isCurrent: boolean } {
+  sequencesAt(next: RecordPosition): { readonly sequences: Checkpoint['sequences']; readonly isCurrent: boolean } {
     for (const [partition, { last }] of this.#ahead) if (isAfter(next, last)) this.#ahead.delete(partition)
     const sequences = Array.from(
       this.sequences,
@@ -58,7 +57,7 @@ export class RedriveTarget extends CopyWriter {
     return { sequences, isCurrent: this.#ahead.size === 0 }
   }
 
-  async #originAt(partition: number, offset: number): Promise<RecordPlace> {
+  async #originAt(partition: number, offset: number): Promise<RecordPosition> {
     const read = await this.#store.readBack(this.#topic, partition, offset)
     if (typeof read === 'string') throw new Error(unavailableText(this.#topic, [{ partition, reason: read }]))
     let origin = ''

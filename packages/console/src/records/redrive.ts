@@ -1,22 +1,21 @@
 // Copies the selected records of one topic to another, unchanged, at a limited rate, and exactly once.
-
 import { ORIGIN_HEADER, partitionForKey, type RecordView } from '@streambus/protocol/records'
-import { turnsOf } from '../time-slice.ts'
+import { timeSlicer } from '../time-slice.ts'
 import { visitBatches } from './batches.ts'
 import { bytesOf, type Copy, detached, type WriteFailure } from './copy-writer.ts'
 import { matcher, partitionsOf, type RecordQuery } from './query.ts'
-import type { RecordPlace, Redriven } from './record-json.ts'
+import type { RecordPosition, RedriveProgress } from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
 import { type Checkpoint, cursorText, type Range } from './redrive-cursor.ts'
 import { rangesOf, sizeOf } from './redrive-ranges.ts'
 import { RedriveTarget, unavailableText } from './redrive-target.ts'
 import type { ScanSources } from './scan.ts'
 
-/** One step writes the records of this much time. */
+/** Each step writes as many records as the rate limit allows in this time. */
 const STEP_MS = 100
 /** The interval of progress lines while nothing is written. */
 const REPORT_MS = 250
-/** Copies in memory: a compressed batch can hold many more. */
+/** The maximum number of copied records in memory. A compressed batch can hold many more. */
 const COPIES_MAX = 5_000
 const COPY_BYTES_MAX = 4 * 1024 * 1024
 /** How often one response yields to another request that runs the same redrive. */
@@ -27,11 +26,11 @@ export interface RedriveRequest {
   readonly query: RecordQuery
   readonly to: string
   readonly perSecond: number
-  /** Only counts. The cursor of its first line sends the counted records. */
+  /** A dry run only counts. Resuming from the cursor of its first line sends the counted records. */
   readonly isDryRun: boolean
   /** Null: a new redrive. */
   readonly resume: Checkpoint | null
-  readonly skip: RecordPlace | null
+  readonly skip: RecordPosition | null
   /** The response ends at the first checkpoint after this time. */
   readonly durationMs: number
 }
@@ -45,7 +44,7 @@ export async function* redrive(
   store: RecordStore,
   host: ScanSources,
   onFinished: OnFinished = () => {}
-): AsyncGenerator<Redriven, void> {
+): AsyncGenerator<RedriveProgress, void> {
   const start =
     request.resume === null ? await plan(request, store, host) : checked(request, request.resume, store, host)
   const { skip } = request
@@ -69,7 +68,7 @@ class RedriveRun {
   #target: RedriveTarget
   #writtenEarlier = 0
   #counted = 0
-  #rejected: RecordPlace | null = null
+  #rejected: RecordPosition | null = null
   #conflicts = 0
   #steppedMs: number
   unconfirmed = 0
@@ -89,7 +88,7 @@ class RedriveRun {
     return this.#writtenEarlier + this.#target.written
   }
 
-  async *lines(): AsyncGenerator<Redriven, void> {
+  async *lines(): AsyncGenerator<RedriveProgress, void> {
     const host = this.#host
     await this.#target.recover(this.#checkpoint.targetCount)
     yield this.#line()
@@ -112,7 +111,7 @@ class RedriveRun {
   /** Yields at each checkpoint whether records were written since the previous one. */
   async *#steps(): AsyncGenerator<boolean, void> {
     const { isDryRun, perSecond } = this.#request
-    const rest = turnsOf(this.#host)
+    const yieldIfDue = timeSlicer(this.#host)
     const stepRecords = isDryRun ? COPIES_MAX : Math.max(1, Math.round((perSecond * STEP_MS) / 1000))
     for (let range = this.#checkpoint.ranges[0]; range !== undefined; range = this.#checkpoint.ranges[0]) {
       const { copies, nextOffset } = await this.#read(range)
@@ -125,7 +124,7 @@ class RedriveRun {
         this.#advance(copies[at]?.offset ?? nextOffset)
         yield !isDryRun && step.length > 0
       } while (at < copies.length)
-      await rest()
+      await yieldIfDue()
     }
   }
 
@@ -166,7 +165,7 @@ class RedriveRun {
   /** False: another request has written meanwhile, so the source must be read again from the checkpoint. */
   async #write(copies: readonly Copy[]): Promise<boolean> {
     const host = this.#host
-    // Before the write, so that a series of short responses keeps the rate too.
+    // Pause before the write, so that a series of short requests also keeps the rate limit.
     await host.pause(
       Math.max(0, (copies.length / this.#request.perSecond) * 1000 - (host.monotonicMs() - this.#steppedMs))
     )
@@ -210,7 +209,7 @@ class RedriveRun {
     this.#checkpoint = { ...this.#checkpoint, sequences, atMs }
   }
 
-  #line(): Redriven {
+  #line(): RedriveProgress {
     const { ranges, total, expired, skipped } = this.#checkpoint
     const { sentTotal } = this.#target
     const { isDryRun } = this.#request
@@ -274,7 +273,7 @@ function selectionOf({ query: { topic, place, find }, to }: RedriveRequest): str
   return JSON.stringify([topic, to, place, find])
 }
 
-function isSkipped({ skipped }: Checkpoint, place: RecordPlace): boolean {
+function isSkipped({ skipped }: Checkpoint, place: RecordPosition): boolean {
   return skipped.some(([partition, offset]) => partition === place.partition && offset === place.offset)
 }
 

@@ -1,9 +1,9 @@
 // Scans from the newest records backwards, merging the partitions by timestamp.
-import type { Found } from './record-json.ts'
-import { type Keep, READS_MAX, type Scanner, type Span } from './scanner.ts'
+import type { ScanResult } from './record-json.ts'
+import { READS_MAX, type RecordMapper, type Scanner, type Span } from './scanner.ts'
 
 /** Offsets of a partition that one round of a search covers. */
-const SEARCHED = 50_000
+const SEARCH_WINDOW_OFFSETS = 50_000
 /** Records in memory at a time, over all partitions. */
 const CANDIDATES_MAX = 5_000
 
@@ -35,22 +35,23 @@ export async function* scanBack<T>(
   scanner: Scanner,
   partitions: readonly number[],
   before: ReadonlyMap<number, number>,
-  keep: Keep<T>
-): AsyncGenerator<Found<T>, void> {
+  keep: RecordMapper<T>
+): AsyncGenerator<ScanResult<T>, void> {
   const { find, limit } = scanner.query
   const all = Array.from(await scanner.offsets(partitions), ([partition, offsets]): Progress => {
     const end = scanner.endOf(offsets)
     const to = Math.max(offsets.logStartOffset, Math.min(end, before.get(partition) ?? end))
     return { partition, from: offsets.logStartOffset, to, upper: to }
   })
-  const report = (records: readonly T[]): Found<T> => scanner.report({ records, skipped: 0, ...totals(all, before) })
+  const report = (records: readonly T[]): ScanResult<T> =>
+    scanner.report({ records, skipped: 0, ...totals(all, before) })
   const isOpen = ({ partition, upper, from }: Progress): boolean => upper > from && scanner.isAvailable(partition)
   const isUnread = ({ partition, next, end }: Span): boolean => next < end && scanner.isAvailable(partition)
   const perPartition = Math.min(limit, Math.max(1, Math.floor(CANDIDATES_MAX / Math.max(1, all.length))))
   let left = limit
   do {
     const windows = all.filter(isOpen).map((progress): Window<T> => {
-      const low = Math.max(progress.from, progress.upper - (find === '' ? perPartition : SEARCHED))
+      const low = Math.max(progress.from, progress.upper - (find === '' ? perPartition : SEARCH_WINDOW_OFFSETS))
       return { progress, partition: progress.partition, next: low, end: progress.upper, low, candidates: [] }
     })
     while (left > 0 && windows.some(isUnread)) {
@@ -94,7 +95,7 @@ function takeNewest<T>(windows: readonly Window<T>[], count: number): readonly T
 function totals(
   all: readonly Progress[],
   before: ReadonlyMap<number, number>
-): Pick<Found<never>, 'done' | 'total' | 'cursor' | 'isAll'> {
+): Pick<ScanResult<never>, 'done' | 'total' | 'cursor' | 'isAll'> {
   const offsets = new Map([...before, ...all.map(({ partition, upper }) => [partition, upper] as const)])
   return {
     done: all.reduce((sum, { to, upper }) => sum + to - upper, 0),

@@ -1,20 +1,20 @@
 // Streams the records that a query selects, with its progress. It reads only as fast as the client consumes.
-import type { ScanHost } from '../time-slice.ts'
+import type { TimeSliceHost } from '../time-slice.ts'
 import { type Position, partitionsOf, positionText, type RecordQuery } from './query.ts'
-import type { Found } from './record-json.ts'
+import type { ScanResult } from './record-json.ts'
 import type { RecordStore } from './record-store.ts'
 import { scanBack } from './scan-back.ts'
-import { type Keep, offsetAt, READS_MAX, Scanner, type Span, timeOf } from './scanner.ts'
+import { offsetAt, READS_MAX, type RecordMapper, Scanner, type Span, timeOf } from './scanner.ts'
 
 const LIVE_POLL_MS = 200
 /** One unresponsive leader delays the other partitions by this much at most; the next poll retries it. */
 const LIVE_TIMEOUT_MS = 2_000
-/** Per partition and poll. */
+/** The maximum number of records that a live tail shows per partition and poll. */
 const LIVE_RECORDS_MAX = 200
 /** Below the idle timeouts of proxies; nginx's is 60 s. */
 const LIVE_HEARTBEAT_MS = 15_000
 
-export interface ScanSources extends ScanHost {
+export interface ScanSources extends TimeSliceHost {
   readonly wallMs: () => number
 }
 
@@ -27,8 +27,8 @@ export function scan<T>(
   query: RecordQuery,
   store: RecordStore,
   host: ScanSources,
-  keep: Keep<T>
-): AsyncGenerator<Found<T>, void> {
+  keep: RecordMapper<T>
+): AsyncGenerator<ScanResult<T>, void> {
   const partitions = partitionsOf(query, store.partitionCount(query.topic))
   const scanner = new Scanner(query, store, host)
   const { start } = query
@@ -38,7 +38,7 @@ export function scan<T>(
 
 class ForwardScan<T> {
   readonly #scanner: Scanner
-  readonly #keep: Keep<T>
+  readonly #keep: RecordMapper<T>
   readonly #spans = new Map<number, Progress>()
   /** The next offsets from the request's cursor. */
   readonly #cursor: ReadonlyMap<number, number>
@@ -46,7 +46,7 @@ class ForwardScan<T> {
   #others: Position
   #records: T[] = []
 
-  constructor(scanner: Scanner, keep: Keep<T>) {
+  constructor(scanner: Scanner, keep: RecordMapper<T>) {
     const { start } = scanner.query
     this.#scanner = scanner
     this.#keep = keep
@@ -55,7 +55,11 @@ class ForwardScan<T> {
     else this.#others = start.kind === 'newest' ? { kind: 'end' } : start
   }
 
-  async *run(partitions: readonly number[], store: RecordStore, host: ScanSources): AsyncGenerator<Found<T>, void> {
+  async *run(
+    partitions: readonly number[],
+    store: RecordStore,
+    host: ScanSources
+  ): AsyncGenerator<ScanResult<T>, void> {
     const scanner = this.#scanner
     const { query } = scanner
     const startedMs = host.wallMs()
@@ -72,9 +76,9 @@ class ForwardScan<T> {
       const before = JSON.stringify(scanner.unavailable)
       await this.#refresh(partitionsOf(query, store.partitionCount(query.topic)), LIVE_TIMEOUT_MS)
       const skipped = query.find === '' ? this.#skipBacklog() : 0
-      const hasNews = this.#behind().length > 0 || JSON.stringify(scanner.unavailable) !== before
+      const hasChanges = this.#behind().length > 0 || JSON.stringify(scanner.unavailable) !== before
       yield* this.#readRound(always, always, LIVE_TIMEOUT_MS)
-      if (hasNews || skipped > 0 || scanner.msSinceReport >= LIVE_HEARTBEAT_MS) yield this.#report(skipped)
+      if (hasChanges || skipped > 0 || scanner.msSinceReport >= LIVE_HEARTBEAT_MS) yield this.#report(skipped)
     }
   }
 
@@ -104,7 +108,7 @@ class ForwardScan<T> {
     afterMatch: () => boolean,
     wantsMore: () => boolean,
     timeoutMs?: number
-  ): AsyncGenerator<Found<T>, void> {
+  ): AsyncGenerator<ScanResult<T>, void> {
     const behind = this.#behind()
     for (let at = 0; at < behind.length && wantsMore(); at += READS_MAX) {
       await this.#scanner.read(
@@ -134,7 +138,7 @@ class ForwardScan<T> {
     return skipped
   }
 
-  #report(skipped: number): Found<T> {
+  #report(skipped: number): ScanResult<T> {
     const spans = [...this.#spans.values()]
     const offsets = new Map([...this.#cursor, ...spans.map(({ partition, next }) => [partition, next] as const)])
     const others = this.#others.kind === 'end' ? '' : `;${positionText(this.#others)}`

@@ -1,20 +1,19 @@
 // What forward and backward scans share: concurrent reads, time slicing, and the problems of their partitions.
-
 import type { RecordView } from '@streambus/protocol/records'
-import { type ScanHost, turnsOf } from '../time-slice.ts'
+import { type TimeSliceHost, timeSlicer } from '../time-slice.ts'
 import { visitBatches } from './batches.ts'
 import { type Match, matcher, type Position, type RecordQuery } from './query.ts'
-import type { Fate, Found, PartitionProblem } from './record-json.ts'
+import type { PartitionProblem, ScanResult, TransactionStatus } from './record-json.ts'
 import type { PartitionOffsets, RecordStore } from './record-store.ts'
 
 /** Copies what is needed of a record, whose bytes are valid only during the call. */
-export type Keep<T> = (record: RecordView, partition: number, fate: Fate | null) => T
+export type RecordMapper<T> = (record: RecordView, partition: number, fate: TransactionStatus | null) => T
 
 /** Partitions that are read concurrently. */
 export const READS_MAX = 8
 /** The interval of progress lines. */
 const REPORT_MS = 250
-/** In one line. */
+/** The maximum number of undecodable batches that one response line reports. */
 const UNDECODABLE_MAX = 20
 
 /** The part of a partition that is still to be read. */
@@ -27,19 +26,19 @@ export interface Span {
 export class Scanner {
   readonly query: RecordQuery
   readonly #store: RecordStore
-  readonly #host: ScanHost
+  readonly #host: TimeSliceHost
   readonly #matches: Match
-  readonly #rest: ReturnType<typeof turnsOf>
+  readonly #yieldIfDue: ReturnType<typeof timeSlicer>
   readonly #unavailable = new Map<number, string>()
   #undecodable: PartitionProblem[] = []
   #reportedMs: number
 
-  constructor(query: RecordQuery, store: RecordStore, host: ScanHost) {
+  constructor(query: RecordQuery, store: RecordStore, host: TimeSliceHost) {
     this.query = query
     this.#store = store
     this.#host = host
     this.#matches = matcher(query.find, query.place)
-    this.#rest = turnsOf(host)
+    this.#yieldIfDue = timeSlicer(host)
     this.#reportedMs = host.monotonicMs()
   }
 
@@ -85,7 +84,7 @@ export class Scanner {
   /** Reads once from each span and advances it. When `onMatch` returns false, the other spans stay where they are. */
   async read<S extends Span>(
     spans: readonly S[],
-    onMatch: (span: S, record: RecordView, fate: Fate | null) => boolean,
+    onMatch: (span: S, record: RecordView, fate: TransactionStatus | null) => boolean,
     timeoutMs?: number
   ): Promise<void> {
     const { topic, find, kind } = this.query
@@ -98,7 +97,7 @@ export class Scanner {
       if (!wantsMore) return
       const span = spans[at] as S
       const { partition } = span
-      const onRecord = (record: RecordView, fate: Fate | null): boolean => {
+      const onRecord = (record: RecordView, fate: TransactionStatus | null): boolean => {
         if (this.#matches(record)) wantsMore = onMatch(span, record, fate)
         return wantsMore
       }
@@ -109,12 +108,12 @@ export class Scanner {
       const next = typeof read === 'string' ? read : visitBatches(read, visit)
       if (typeof next === 'string') this.#unavailable.set(partition, next)
       else span.next = next
-      await this.#rest()
+      await this.#yieldIfDue()
     }
   }
 
   /** Completes a line with the problems since the previous one. */
-  report<T>(line: Omit<Found<T>, 'unavailable' | 'undecodable'>): Found<T> {
+  report<T>(line: Omit<ScanResult<T>, 'unavailable' | 'undecodable'>): ScanResult<T> {
     const { unavailable } = this
     const undecodable = this.#undecodable
     this.#undecodable = []

@@ -1,5 +1,4 @@
 // Previews and applies changes as the console's pages do, and runs the commands that they print.
-
 import { spawnSync } from 'node:child_process'
 import { PassThrough, Readable } from 'node:stream'
 import type { AdminChange, Preview } from '@streambus/admin/changes'

@@ -1,5 +1,4 @@
 // Every admin task in Chromium, on five brokers, through the broker that holds none of the data.
-
 import type { Locator } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type ConsoleCluster, type ConsoleTab, HAS_CHROMIUM, startConsoleCluster } from '../cluster-fixture.ts'

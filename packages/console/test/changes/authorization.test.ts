@@ -1,5 +1,4 @@
-// Who may change what in the console, and what the audit log records.
-
+// Tests the authorization and auditing of changes in the console.
 import type { AdminChange } from '@streambus/admin/changes'
 import { readWhole } from '@streambus/base'
 import { MemoryDisk, startBroker, type TestBroker } from '@streambus/testkit'

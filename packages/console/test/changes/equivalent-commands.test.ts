@@ -1,5 +1,4 @@
 // Applies each change in the console of one broker and runs its printed command against another: both must agree.
-
 import { spawnSync } from 'node:child_process'
 import type { AdminChange } from '@streambus/admin/changes'
 import { startBroker, type TestBroker } from '@streambus/testkit'

@@ -1,5 +1,4 @@
 // What the broker puts into a preview, what it rejects, and that a stale preview is never applied.
-
 import type { AdminChange } from '@streambus/admin/changes'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -1,5 +1,4 @@
 // The record routes do not reveal or change what a DENY on a subject, group or transactional id protects.
-
 import { Producer, withClient } from '@streambus/client'
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'

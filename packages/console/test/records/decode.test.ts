@@ -1,4 +1,4 @@
-// What bytes look like to a person.
+// Tests how keys, values and headers are decoded for display.
 import fc from 'fast-check'
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
@@ -54,7 +54,7 @@ test.each([
   expect(decode(bytes)).toMatchObject({ kind, text, isCut: false })
 })
 
-test('names the schema that the bytes name', () => {
+test('reports the schema id in the bytes', () => {
   expect(decode(AVRO)?.schema).toBe(7)
 })
 
@@ -67,7 +67,7 @@ test('null is null', () => {
   expect(decodeField(null, 10, READERS)).toBeNull()
 })
 
-test('any bytes are something, and long text is cut between characters', () => {
+test('decodes any bytes, and truncates long text at a character boundary', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), bytes => {
       expect(decode(bytes)).toMatchObject({ bytes: bytes.length })

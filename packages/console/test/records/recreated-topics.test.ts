@@ -1,8 +1,7 @@
 // A redrive does not continue on a topic that was deleted and created again with the same name.
-
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Redriven } from '../../src/records/record-json.ts'
+import type { RedriveProgress } from '../../src/records/record-json.ts'
 import { cli } from '../changes/admin-client.ts'
 
 let broker: TestBroker
@@ -15,11 +14,11 @@ afterAll(() => broker.stop())
 
 test.each(['source', 'target'] as const)('the %s', async role => {
   const topics = { source: `${role}.dlq`, target: role }
-  const redrive = async (body: object): Promise<Redriven> => {
+  const redrive = async (body: object): Promise<RedriveProgress> => {
     const url = `${broker.adminUrl}/console/api/redrive?topic=${topics.source}&to=${topics.target}&rate=10&dry=0`
     const headers = { 'Content-Type': 'application/json' }
     const text = await (await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) })).text()
-    return JSON.parse(text.trim().split('\n').at(-1) ?? '') as Redriven
+    return JSON.parse(text.trim().split('\n').at(-1) ?? '') as RedriveProgress
   }
   await cli(broker, ['topic', 'create', topics.source, topics.target, '--partitions', '1'])
   await cli(broker, ['produce', topics.source], 'a\nb\nc\n')

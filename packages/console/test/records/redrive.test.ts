@@ -1,10 +1,9 @@
 // A redrive copies each record once and reports exactly that, whatever fails and from whichever cursor it resumes.
-
 import { ORIGIN_HEADER, RecordBatchBuilder } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type RecordQuery, readQuery } from '../../src/records/query.ts'
-import type { Redriven } from '../../src/records/record-json.ts'
+import type { RedriveProgress } from '../../src/records/record-json.ts'
 import type { NewRecord, RecordStore } from '../../src/records/record-store.ts'
 import { type RedriveRequest, redrive } from '../../src/records/redrive.ts'
 import { readCursor } from '../../src/records/redrive-cursor.ts'
@@ -78,7 +77,7 @@ class World {
     const now = (): number => this.nowMs
     const host = { monotonicMs: now, wallMs: now, pause: async (ms: number) => void (this.nowMs += ms) }
     const audit = (written: number): void => void (this.audited += written)
-    const lines: Redriven[] = []
+    const lines: RedriveProgress[] = []
     let problem: string | null = null
     try {
       for await (const line of redrive({ ...defaults, ...options, query, resume }, this.#store, host, audit))
@@ -86,7 +85,7 @@ class World {
     } catch (error) {
       problem = (error as Error).message
     }
-    return { lines, last: lines.at(-1) as Redriven, problem }
+    return { lines, last: lines.at(-1) as RedriveProgress, problem }
   }
 
   async plan(options: Options = {}): Promise<string> {

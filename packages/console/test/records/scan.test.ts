@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type RecordQuery, readQuery } from '../../src/records/query.ts'
-import type { Found } from '../../src/records/record-json.ts'
+import type { ScanResult } from '../../src/records/record-json.ts'
 import { scan } from '../../src/records/scan.ts'
 import { memoryLogs, type TestRecord, withOutages } from './memory-logs.ts'
 
@@ -22,7 +22,7 @@ async function all(source: ReturnType<typeof memoryLogs>, query: Record<string, 
   let from = query['from'] ?? ''
   for (let responses = 0; responses < 200; responses++) {
     const selected = readQuery(new URLSearchParams({ topic: 'orders', ...query, from })) as RecordQuery
-    let last: Found<string> | null = null
+    let last: ScanResult<string> | null = null
     for await (const part of scan(selected, source, host, (each, index) => `${index}@${each.offset}`)) {
       found.push(...part.records)
       last = part
@@ -74,7 +74,7 @@ test('the newest are those with the latest times, over all partitions', async ()
   )
 })
 
-test('a time, an offset and a place to look in', async () => {
+test('selects by time, offset and search field', async () => {
   const data = [
     [
       { timeMs: 10, key: 'ab', value: 'x' },

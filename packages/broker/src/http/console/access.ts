@@ -1,5 +1,4 @@
 // Gives the console the ACLs, SCRAM users and quotas, and the authorizer's decision on a hypothetical request.
-
 import {
   Authorizer,
   CLUSTER_NAME,
@@ -40,23 +39,23 @@ export function consoleAccess(
     },
     *quotas() {
       for (const { entity, values: limits } of quotas.all()) {
-        yield { holder: holderOf(entity), entity, limits: Object.fromEntries(limits) }
+        yield { holder: entityText(entity), entity, limits: Object.fromEntries(limits) }
       }
     },
-    decide(question) {
-      const operation = OPERATIONS.find(word => lower(word) === question.operation)
-      const type = TYPES.find(word => lower(word) === question.type)
+    decide(request) {
+      const operation = OPERATIONS.find(word => lower(word) === request.operation)
+      const type = TYPES.find(word => lower(word) === request.type)
       if (authorizer === null || operation === undefined || type === undefined) return null
-      const principal = principalOf(question.principal)
-      const resource = { type, name: type === 'CLUSTER' ? CLUSTER_NAME : question.name }
-      const decision = authorizer.decide({ principal, host: question.host || UNLISTED_HOST }, operation, resource)
+      const principal = principalOf(request.principal)
+      const resource = { type, name: type === 'CLUSTER' ? CLUSTER_NAME : request.name }
+      const decision = authorizer.decide({ principal, host: request.host || UNLISTED_HOST }, operation, resource)
       const text = verdictText({ principal, operation, resource, decision })
       return { isAllowed: decision.isAllowed, text }
     }
   }
 }
 
-function holderOf({ user, clientId }: QuotaEntity): string {
+function entityText({ user, clientId }: QuotaEntity): string {
   const parts = [
     ['user', user],
     ['client id', clientId]

@@ -1,5 +1,4 @@
 // Serves the console's preview and apply routes with the planners of the admin package. Loaded by the first request.
-
 import { inProcessRegistry, inProcessSender } from '@streambus/admin'
 import { type AdminChange, ChangeRejected } from '@streambus/admin/changes'
 import { adminTasks, type ReplicaSizeSource, type TopicRules } from '@streambus/admin/previews'

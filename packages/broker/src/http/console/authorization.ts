@@ -1,5 +1,4 @@
 // Restricts the data sources of the console to what the ACLs allow one caller, with the operations of the Kafka APIs.
-
 import { CLUSTER_NAME, lower, type Operation, type ResourceType, type RuleSet } from '@streambus/admin/acl'
 import type { ConsoleSources } from '@streambus/console'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
@@ -10,8 +9,8 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts
 import type { HttpAccess } from '../../security/acl/http-access.ts'
 import { consoleQueues } from './queues.ts'
 
-/** A sentence for the user, or null when the operation is allowed. */
-type Refusal = (operation: Operation, type: ResourceType, name: string) => string | null
+/** Returns the denial message for the user, or null if the operation is allowed. */
+type DenialCheck = (operation: Operation, type: ResourceType, name: string) => string | null
 type Catalogue = NonNullable<Awaited<ReturnType<ConsoleSources['catalogue']>>>
 
 const CONTEXT = /^:\.[^:]*:/
@@ -43,7 +42,7 @@ export function restrictedSources(
   access: HttpAccess
 ): ConsoleSources {
   const { view, cluster } = options
-  const refusal: Refusal = (operation, type, name) => {
+  const denial: DenialCheck = (operation, type, name) => {
     if (access.isAllowed(operation, type, name)) return null
     return `The ACLs do not allow you to ${lower(operation)} ${type === 'CLUSTER' ? 'the cluster' : `${lower(type)} ${name}`}.`
   }
@@ -53,9 +52,9 @@ export function restrictedSources(
     cluster: visibleCluster(cluster, access),
     queues: consoleQueues(visibleCluster(cluster, access)),
     topicRefusal: (operation, topic) =>
-      refusal(operation, 'TOPIC', topic) ?? contentsRefusal(options, access, operation, topic),
+      denial(operation, 'TOPIC', topic) ?? contentsDenial(options, access, operation, topic),
     schemas: () => restrictedDecoder(sources, access),
-    clusterRefusal: () => refusal('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
+    clusterRefusal: () => denial('DESCRIBE', 'CLUSTER', CLUSTER_NAME),
     // Not counted as a denial: the Access page polls, and shows its other parts.
     quotasRefusal: () =>
       access.wouldAllow('DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME)
@@ -68,23 +67,23 @@ export function restrictedSources(
       return catalogue && restrictedCatalogue(catalogue, access)
     },
     async commitOffsets(groupId, offsets) {
-      const refusals = offsets.map(({ topic }) => refusal('READ', 'GROUP', groupId) ?? refusal('READ', 'TOPIC', topic))
-      const allowed = offsets.filter((_, at) => refusals[at] === null)
+      const denials = offsets.map(({ topic }) => denial('READ', 'GROUP', groupId) ?? denial('READ', 'TOPIC', topic))
+      const allowed = offsets.filter((_, at) => denials[at] === null)
       const results = (allowed.length === 0 ? [] : await sources.commitOffsets(groupId, allowed)).values()
-      return refusals.map(each => each ?? results.next().value ?? null)
+      return denials.map(each => each ?? results.next().value ?? null)
     },
     async abortTransaction(target) {
-      const refused =
+      const denied =
         target.kind === 'known'
-          ? refusal('WRITE', 'TRANSACTIONAL_ID', target.id)
-          : (refusal('ALTER', 'CLUSTER', CLUSTER_NAME) ?? refusal('WRITE', 'TOPIC', target.topic))
-      return refused ?? sources.abortTransaction(target)
+          ? denial('WRITE', 'TRANSACTIONAL_ID', target.id)
+          : (denial('ALTER', 'CLUSTER', CLUSTER_NAME) ?? denial('WRITE', 'TOPIC', target.topic))
+      return denied ?? sources.abortTransaction(target)
     }
   }
 }
 
 /** Where a role stands in for an ALLOW on an internal topic, it must not bypass a DENY on what the topic stores. */
-function contentsRefusal(
+function contentsDenial(
   { settings, running }: RestrictionOptions,
   access: HttpAccess,
   operation: 'READ' | 'WRITE',

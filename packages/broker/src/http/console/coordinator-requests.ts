@@ -1,5 +1,4 @@
 // Sends the console's offset resets and transaction aborts to the responsible coordinator or partition leader.
-
 import type { AbortTarget, ConsoleSources } from '@streambus/console'
 import type { Commands } from '../../controller/controller.ts'
 import type { Coordinators } from '../../coordinator/coordinators.ts'
@@ -30,7 +29,7 @@ type NewOffsets = Parameters<ConsoleSources['commitOffsets']>[1]
 type GroupOffsets = Awaited<ReturnType<NonNullable<ConsoleSources['committedOffsets']>>>
 
 /** Sends a request to the broker that `locate` returns, across a failover. */
-export async function onBroker<T>(
+async function onBroker<T>(
   { router, broker }: CoordinatorParts['data'],
   locate: () => Outcome<number>,
   send: (call: PeerCall) => Promise<T>

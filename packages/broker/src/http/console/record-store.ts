@@ -1,5 +1,4 @@
 // The console's RecordStore: reads and writes records anywhere in the cluster, with the ACLs of one caller.
-
 import type { Clock } from '@streambus/base'
 import type { NewRecord, RecordStore } from '@streambus/console'
 import { RecordBatchBuilder } from '@streambus/protocol/records'

@@ -1,5 +1,4 @@
 // Applies the ACLs to HTTP requests: the console, the admin API and the schema registry.
-
 import {
   type Authorizer,
   CLUSTER_NAME,
@@ -26,7 +25,7 @@ const REGISTRY_OPERATIONS = [
   'DESCRIBE_CONFIGS',
   'ALTER_CONFIGS'
 ] as const
-/** No subject name has it, so a prefix followed by it stands for the names that match no longer pattern. */
+/** No subject name contains NUL, so a prefix followed by NUL represents the names that match no longer prefix. */
 const NO_NAME = '\0'
 const UNKNOWN: Decision = { isAllowed: false, reason: 'no-match', rule: null }
 
@@ -36,7 +35,7 @@ type Grant = [name: string, operations: readonly string[]]
 export interface RegistryRights {
   readonly cluster: readonly string[]
   readonly literals: readonly Grant[]
-  /** The longest first; the last one is the empty prefix. */
+  /** Sorted by descending prefix length, so the last entry is the empty prefix. */
   readonly prefixes: readonly Grant[]
 }
 

@@ -1,13 +1,12 @@
 // Caches the authorization decisions of one connection until an ACL changes.
-
 import type { Authorizer, Decision, Operation, ResourceType } from '@streambus/admin/acl'
 import type { Access } from '../access.ts'
 import type { Session } from '../session.ts'
 
-/** What is remembered of a connection. Its client chooses the names, so there has to be an end. */
+/** Bounds the cached decisions per connection, because the client chooses the resource names. */
 const DECISIONS_MAX = 10_000
 
-/** One question of a request about what it wants to do, and its answer. */
+/** One authorization check and its decision. */
 export interface Judgement {
   readonly session: Session
   readonly operation: Operation
@@ -17,15 +16,15 @@ export interface Judgement {
 }
 
 export interface AccessProbe {
-  decided(judgement: Judgement): void
+  decided(result: Judgement): void
 }
 
-/** Asks the authorizer, and the authorizer only once. */
+/** Calls the authorizer once per operation and resource, and caches the decision. */
 export class SessionAccess implements Access {
   readonly #authorizer: Authorizer
   readonly #session: Session
   readonly #probe: AccessProbe
-  readonly #known = new Map<ResourceType, Map<Operation, Map<string, Judgement>>>()
+  readonly #cached = new Map<ResourceType, Map<Operation, Map<string, Judgement>>>()
   #count = 0
   #version: number
   #principal: string
@@ -43,52 +42,52 @@ export class SessionAccess implements Access {
   }
 
   isAllowed(operation: Operation, type: ResourceType, name: string): boolean {
-    const judgement = this.#judge(operation, type, name)
-    this.#probe.decided(judgement)
-    return judgement.decision.isAllowed
+    const result = this.#authorize(operation, type, name)
+    this.#probe.decided(result)
+    return result.decision.isAllowed
   }
 
   wouldAllow(operation: Operation, type: ResourceType, name: string): boolean {
-    return this.#judge(operation, type, name).decision.isAllowed
+    return this.#authorize(operation, type, name).decision.isAllowed
   }
 
   allowsSomewhere(operation: Operation, type: ResourceType): boolean {
     return this.#authorizer.allowsSomewhere(this.#session, operation, type)
   }
 
-  #judge(operation: Operation, type: ResourceType, name: string): Judgement {
-    if (this.#version !== this.#authorizer.version || this.#principal !== this.#session.principal) this.#forget()
+  #authorize(operation: Operation, type: ResourceType, name: string): Judgement {
+    if (this.#version !== this.#authorizer.version || this.#principal !== this.#session.principal) this.#clearCache()
     const names = this.#namesOf(operation, type)
-    const known = names.get(name)
-    if (known !== undefined) return known
+    const cached = names.get(name)
+    if (cached !== undefined) return cached
     if (this.#count >= DECISIONS_MAX) {
-      this.#forget()
-      return this.#judge(operation, type, name)
+      this.#clearCache()
+      return this.#authorize(operation, type, name)
     }
     const decision = this.#authorizer.decide(this.#session, operation, { type, name })
-    const judgement = { session: this.#session, operation, type, name, decision }
-    names.set(name, judgement)
+    const result = { session: this.#session, operation, type, name, decision }
+    names.set(name, result)
     this.#count++
-    return judgement
+    return result
   }
 
   #namesOf(operation: Operation, type: ResourceType): Map<string, Judgement> {
-    let operations = this.#known.get(type)
-    if (operations === undefined) this.#known.set(type, (operations = new Map()))
+    let operations = this.#cached.get(type)
+    if (operations === undefined) this.#cached.set(type, (operations = new Map()))
     let names = operations.get(operation)
     if (names === undefined) operations.set(operation, (names = new Map()))
     return names
   }
 
-  #forget(): void {
-    this.#known.clear()
+  #clearCache(): void {
+    this.#cached.clear()
     this.#count = 0
     this.#version = this.#authorizer.version
     this.#principal = this.#session.principal
   }
 }
 
-/** The rights of each connection, made at its first request. */
+/** Returns a function that creates each session's decision cache at its first request. */
 export function accessBy(authorizer: Authorizer, probe: AccessProbe): (session: Session) => Access {
   const sessions = new WeakMap<Session, SessionAccess>()
   return session => {

@@ -1,5 +1,4 @@
 // Connects the web console to the running broker.
-
 import type { Clock } from '@streambus/base'
 import type { ConsoleAnswer, ConsoleApi, ConsoleSources, Totals } from '@streambus/console'
 import type { History } from '@streambus/console/history'
@@ -28,10 +27,10 @@ import type { DataAccess } from './data-access.ts'
 import type { SchemaService } from './schemas.ts'
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024
-/** Health checks write to the disk: pages that ask more often get what was found last. */
+/** Health checks write to the disk, so their result is cached for this long. */
 const CHECKS_MS = 10_000
 
-/** What the pages show and change, beside the view. */
+/** The parts of the running broker that the console uses in addition to the read-only view. */
 export interface RunningParts extends AdminParts {
   readonly data: DataAccess
   readonly controller: Commands
@@ -51,13 +50,13 @@ export interface WebConsoleOptions extends ConsoleAdminOptions {
   readonly running: () => RunningParts | null
 }
 
-/** Its pages are loaded by the first browser. */
+/** Loads the console package at the first request from a browser. */
 export class WebConsole {
-  /** For the admin port, beside its own routes. */
+  /** The console's routes, which the admin port mounts. */
   readonly mounted: MountedApi
   readonly #options: WebConsoleOptions
   #api: Promise<ConsoleApi> | null = null
-  /** One for each caller, because it remembers the topic rates that it has shown. */
+  /** Each caller has its own ConsoleApi, because it keeps the previous sample for computing topic rates. */
   readonly #restricted = new WeakMap<HttpAccess, ConsoleApi>()
   #catalogue: ConfigCatalogue | null = null
   #checks: { readonly atMs: number; readonly found: Promise<readonly CheckReport[]> } | null = null

@@ -1,5 +1,4 @@
 // The ACLs are checked for each operation, not once per request, so that a new DENY ends a live tail or a redrive.
-
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { committedOffsets } from '../../../src/http/console/coordinator-requests.ts'

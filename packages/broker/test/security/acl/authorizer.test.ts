@@ -1,5 +1,4 @@
-// Rights by access rules, held against a plain list of the rules.
-
+// Compares the authorizer with a reference model that scans a list of ACLs.
 import {
   type AclRule,
   Authorizer,
@@ -27,14 +26,14 @@ const anyRule: fc.Arbitrary<AclRule> = fc.record({
   permission: fc.constantFrom('ALLOW', 'ALLOW', 'DENY')
 })
 
-interface Question {
+interface AuthorizationRequest {
   readonly subject: Subject
   readonly operation: Operation
   readonly type: ResourceType
   readonly name: string
 }
 
-function isAbout(rule: AclRule, { type, name }: Question): boolean {
+function matchesResource(rule: AclRule, { type, name }: AuthorizationRequest): boolean {
   if (rule.resourceType !== type) return false
   if (rule.patternType === 'PREFIXED') return name.startsWith(rule.resourceName)
   return rule.resourceName === '*' || rule.resourceName === name
@@ -45,11 +44,11 @@ function implied(operation: Operation): string[] {
   return operation === 'DESCRIBE_CONFIGS' ? ['ALTER_CONFIGS'] : []
 }
 
-/** Kafka's rules in their plainest form. */
-function oracle(rules: readonly AclRule[], question: Question, allowsUnruled: boolean): boolean {
+/** The simplest implementation of Kafka's ACL semantics. */
+function oracle(rules: readonly AclRule[], question: AuthorizationRequest, allowsUnruled: boolean): boolean {
   const { subject, operation } = question
   if (subject.principal === 'User:root') return true
-  const about = rules.filter(rule => isAbout(rule, question))
+  const about = rules.filter(rule => matchesResource(rule, question))
   if (about.length === 0) return allowsUnruled
   const own = about.filter(
     rule => ['User:*', subject.principal].includes(rule.principal) && ['*', subject.host].includes(rule.host)
@@ -59,7 +58,7 @@ function oracle(rules: readonly AclRule[], question: Question, allowsUnruled: bo
   return own.some(rule => rule.permission === 'ALLOW' && says(rule, implied(operation)))
 }
 
-function* questions(): Generator<Question> {
+function* requests(): Generator<AuthorizationRequest> {
   for (const principal of PRINCIPALS)
     for (const host of HOSTS)
       for (const operation of OPERATIONS)
@@ -67,7 +66,7 @@ function* questions(): Generator<Question> {
           for (const name of NAMES) yield { subject: { principal, host }, operation, type, name }
 }
 
-test('decides as a plain list of the rules does, for everybody, everything and all resources', () => {
+test('matches the reference model for all principals, operations and resources', () => {
   fc.assert(
     fc.property(fc.array(anyRule, { maxLength: 12 }), fc.array(fc.nat(20)), fc.boolean(), (added, removed, isOpen) => {
       const rules = new RuleSet()
@@ -78,17 +77,17 @@ test('decides as a plain list of the rules does, for everybody, everything and a
       }
       const left = [...rules.all()]
       const authorizer = new Authorizer({ rules, superUsers: new Set(['User:root']), allowsUnruled: isOpen })
-      for (const question of questions()) {
+      for (const question of requests()) {
         const { subject, operation, type, name } = question
         const { isAllowed, reason, rule } = authorizer.decide(subject, operation, { type, name })
         expect({ question, isAllowed }).toEqual({ question, isAllowed: oracle(left, question, isOpen) })
-        if (reason === 'rule') expect(isAbout(rule as AclRule, question)).toBe(true)
+        if (reason === 'rule') expect(matchesResource(rule as AclRule, question)).toBe(true)
       }
     })
   )
 })
 
-test('keeps each rule once, and forgets it as often as it was deleted', () => {
+test('stores each ACL once, and removes deleted ACLs', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(anyRule, fc.boolean()), { maxLength: 30 }), steps => {
       const rules = new RuleSet()
@@ -106,16 +105,16 @@ test('keeps each rule once, and forgets it as often as it was deleted', () => {
   )
 })
 
-test('knows whether there can be a resource to which somebody may do something', () => {
+test('reports whether an operation is allowed on any resource of a type', () => {
   fc.assert(
     fc.property(fc.array(anyRule, { maxLength: 8 }), fc.boolean(), (added, isOpen) => {
       const rules = new RuleSet()
       for (const rule of added) rules.add(rule)
       const authorizer = new Authorizer({ rules, superUsers: new Set(['User:root']), allowsUnruled: isOpen })
-      // Operations that no other includes: Kafka looks at those only, too.
+      // Only operations that no other operation implies, as in Kafka.
       for (const principal of PRINCIPALS) {
         const subject = { principal, host: '10.0.0.1' }
-        // One name that no rule names, and one behind each name that a rule can begin with.
+        // One name that no ACL matches, and one extension of each possible prefix.
         const names = [...NAMES, ...NAMES.map(name => `${name}~`), '~', '*~']
         const isPossible = names.some(name => authorizer.decide(subject, 'WRITE', { type: 'TOPIC', name }).isAllowed)
         expect(authorizer.allowsSomewhere(subject, 'WRITE', 'TOPIC')).toBe(isPossible)
@@ -124,7 +123,7 @@ test('knows whether there can be a resource to which somebody may do something',
   )
 })
 
-test('takes the addresses of Java and of Node for the same', () => {
+test('treats the Java and Node spellings of an IP address as equal', () => {
   const rules = new RuleSet()
   const rule = {
     resourceType: 'TOPIC',

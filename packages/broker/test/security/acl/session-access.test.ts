@@ -32,7 +32,7 @@ function open() {
   return { rules, asked, accessOf, session }
 }
 
-test('what was decided holds until a rule changes, or the client is somebody else', () => {
+test('a decision is cached until an ACL or the principal changes', () => {
   const { rules, accessOf, session } = open()
   const mayRead = (): boolean => accessOf(session).isAllowed('READ', 'TOPIC', 't')
   expect(mayRead()).toBe(false)
@@ -46,7 +46,7 @@ test('what was decided holds until a rule changes, or the client is somebody els
   expect(mayRead()).toBe(false)
 })
 
-test('reports what a client wants to do, each time, and not what it is shown', () => {
+test('reports every isAllowed check, and no wouldAllow check', () => {
   const { asked, accessOf, session } = open()
   const access = accessOf(session)
   access.wouldAllow('DESCRIBE', 'TOPIC', 'x')
@@ -55,7 +55,7 @@ test('reports what a client wants to do, each time, and not what it is shown', (
   expect(asked).toEqual(['User:ann READ t false', 'User:ann READ t false'])
 })
 
-test('forgets decisions before a client can fill the memory with names', () => {
+test('bounds the cache when a client sends many resource names', () => {
   const { rules, accessOf, session } = open()
   rules.add(READ_T)
   const access = accessOf(session)

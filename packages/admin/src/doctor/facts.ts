@@ -1,12 +1,11 @@
 // The facts that `doctor` collects, and the time-limited probe that collects each of them.
-
 import type { Clock } from '@streambus/base'
 import type { Address } from '@streambus/wire-client'
-import type { Interval } from '../monitoring/metrics.ts'
+import type { ScrapeInterval } from '../monitoring/metrics.ts'
 
 // The input of the checks, as observed from the operator's machine.
 
-export interface Gathered {
+export interface DoctorFacts {
   /** Every address of --bootstrap. */
   readonly bootstrap: readonly KafkaPort[]
   /** Null if no bootstrap address responds. */
@@ -17,7 +16,7 @@ export interface Gathered {
   readonly admin: AdminFacts | null
   /** Why there is no admin port, worded to follow 'the admin port'. */
   readonly adminMissing?: string | null
-  /** Null: no --config. */
+  /** The broker's configuration file; null without --config. */
   readonly file: FileFacts | null
 }
 
@@ -25,14 +24,14 @@ export interface Gathered {
 export interface KafkaPort {
   readonly address: Address
   /** Milliseconds from connecting to the response. */
-  readonly answered: Attempt<number>
+  readonly latency: Attempt<number>
   /** The port did not respond to Kafka requests, but completes a TLS handshake. */
   readonly isTls: boolean
 }
 
 export interface ClusterFacts {
   readonly clusterId: string | null
-  readonly brokers: readonly { readonly id: number; readonly address: Address; readonly isAway?: boolean }[]
+  readonly brokers: readonly { readonly id: number; readonly address: Address; readonly isFenced?: boolean }[]
   readonly partitions: readonly PartitionFacts[]
   /** Non-internal topics with setting overrides. */
   readonly topics: Attempt<readonly TopicFacts[]>
@@ -46,9 +45,9 @@ export interface TopicFacts {
 }
 
 export interface PartitionFacts {
-  /** 'topic-0' */
+  /** The topic and partition, such as 'orders-0'. */
   readonly name: string
-  /** −1: none. */
+  /** The leader's broker id; −1 if there is no leader. */
   readonly leaderId: number
   readonly replicas: number
   readonly inSync: number
@@ -57,7 +56,7 @@ export interface PartitionFacts {
 export interface BrokerFacts extends KafkaPort {
   readonly id: number
   /** The broker is fenced. Default: false. */
-  readonly isAway?: boolean
+  readonly isFenced?: boolean
   /** The cluster and broker ids reported at this address; null if it is unreachable. */
   readonly identity: Attempt<{ readonly clusterId: string | null; readonly ids: readonly number[] }> | null
   /** Effective values by name, without sensitive or unset ones; an error if a different broker responds. */
@@ -71,7 +70,7 @@ export interface LogDirectoryFacts {
   readonly path: string
   /** Kafka's error name; null if there is no error. */
   readonly error: string | null
-  /** −1: not known. */
+  /** The size of the filesystem; −1 if unknown. */
   readonly totalBytes: number
   readonly usableBytes: number
 }
@@ -79,10 +78,10 @@ export interface LogDirectoryFacts {
 export interface AdminFacts {
   readonly address: Address
   readonly health: Attempt<HealthFacts>
-  /** Missing or empty: the broker does not list them. */
+  /** The broker's open ports; missing or empty if the broker does not list them. */
   readonly ports?: Attempt<readonly PortFacts[]>
   /** Two scrapes, one after the other. */
-  readonly metrics: Attempt<Interval>
+  readonly metrics: Attempt<ScrapeInterval>
   /** The groups of the whole cluster. The value is null for an older release, whose metrics are checked instead. */
   readonly groups?: Attempt<GroupFacts | null>
   /** The value is null if the cluster has no object store, or for an older release. */
@@ -90,14 +89,14 @@ export interface AdminFacts {
 }
 
 export interface RemoteFacts {
-  /** Null: the ACLs hide it. */
+  /** The object store's URL; null if the ACLs hide it. */
   readonly url: string | null
   readonly brokers: readonly { readonly id: number; readonly state: string; readonly problem: string | null }[]
   readonly missingBrokers: readonly number[]
 }
 
 export interface GroupFacts {
-  /** Null values are unknown. */
+  /** In a group's fields, null means unknown. */
   readonly groups: readonly { readonly group: string; readonly lag: number | null; readonly status: string | null }[]
   /** Time until retention may delete unread records, at least for the groups at risk. */
   readonly headrooms: readonly { readonly group: string; readonly topic: string; readonly seconds: number }[]

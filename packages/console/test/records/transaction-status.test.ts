@@ -1,5 +1,4 @@
-// Records of transactions, as a real broker has them: marked, or left out as for readers of committed records.
-
+// Tests that transactional records are labeled, or omitted for read_committed, on a real broker.
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
@@ -28,7 +27,7 @@ beforeAll(async () => {
 
 afterAll(() => broker.stop())
 
-/** Markers are written a little later than their end is decided. */
+/** Markers are written shortly after EndTxn returns. */
 async function endOffset(): Promise<number | undefined> {
   const answer = await fetch(`${broker.adminUrl}/console/api/topic?name=orders`)
   const { logs } = (await answer.json()) as { logs: readonly { log: { end: number } }[] }
@@ -60,7 +59,7 @@ test.each([
   expect((await shown(`from=newest${query}`)).toSorted()).toEqual(wanted)
 })
 
-test('only what readers have seen is sent again', async () => {
+test('only committed records are redriven', async () => {
   const answer = await fetch(`${broker.adminUrl}/console/api/redrive?topic=orders&to=copies&dry=1`, {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },

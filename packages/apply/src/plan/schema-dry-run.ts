@@ -1,5 +1,4 @@
 // Validates schema changes by running them against an in-memory copy of the registry, which has no validateOnly.
-
 import {
   findInRegistry,
   inProcessRegistry,
@@ -24,7 +23,7 @@ interface Original {
   readonly added: readonly SubjectVersion[]
 }
 
-export async function rehearse(steps: readonly SchemaStep[], original: Original): Promise<Problem[]> {
+export async function dryRunSteps(steps: readonly SchemaStep[], original: Original): Promise<Problem[]> {
   const copy = await copyOf(original)
   const problems: Problem[] = []
   for (const { at, run } of steps) await run(copy).catch(({ message }: Error) => problems.push({ at, message }))

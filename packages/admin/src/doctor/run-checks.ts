@@ -1,0 +1,43 @@
+// Runs all checks of `doctor` on the gathered facts, in the order of the report, and counts the results.
+import { checkClients } from './check-clients.ts'
+import { checkClock } from './check-clock.ts'
+import { checkConfig, checkTopics } from './check-config.ts'
+import { checkGroups } from './check-groups.ts'
+import { checkLimits } from './check-limits.ts'
+import { checkAdvertised } from './check-listeners.ts'
+import { checkAdminIdentity, checkBootstrap, checkHealth, checkOpenPorts, checkScope } from './check-ports.ts'
+import { checkRequests, checkRuntime } from './check-runtime.ts'
+import { checkDisks, checkPartitions, checkRemote } from './check-storage.ts'
+import type { DoctorFacts } from './facts.ts'
+import type { Finding, State } from './finding.ts'
+
+const CHECKS: readonly ((gathered: DoctorFacts) => Finding[])[] = [
+  ({ bootstrap }) => checkBootstrap(bootstrap),
+  ({ admin, adminMissing }) => checkHealth(admin, adminMissing),
+  checkAdminIdentity,
+  checkOpenPorts,
+  checkAdvertised,
+  checkPartitions,
+  checkDisks,
+  checkRemote,
+  checkLimits,
+  checkRuntime,
+  checkRequests,
+  checkClock,
+  checkConfig,
+  checkTopics,
+  checkGroups,
+  checkClients,
+  checkScope
+]
+
+export function runChecks(gathered: DoctorFacts): Finding[] {
+  return CHECKS.flatMap(check => check(gathered))
+}
+
+export type Tally = Readonly<Record<State, number>>
+
+export function tally(findings: readonly Finding[]): Tally {
+  const count = (state: State): number => findings.filter(finding => finding.state === state).length
+  return { failed: count('failed'), warning: count('warning'), ok: count('ok'), skipped: count('skipped') }
+}
