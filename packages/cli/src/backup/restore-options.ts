@@ -1,17 +1,13 @@
 // The options of `streambus restore`, and which of them fit each kind of backup.
-import { UsageError } from '../usage-error.ts'
-import type { LogDirsOption } from './log-directories.ts'
 
-export interface RestoreOptions extends LogDirsOption {
+import type { ClusterRestoreOptions } from '@streambus/backup'
+import { UsageError } from '../usage-error.ts'
+
+export interface RestoreOptions extends ClusterRestoreOptions {
   readonly progress?: boolean
-  readonly brokers?: number
-  readonly nodeId?: number
-  readonly restoreId?: string
-  readonly dropUser?: string
   readonly at?: string
   readonly list?: boolean
   readonly verify?: boolean
-  readonly skipDamaged?: boolean
   readonly remoteStorageUrl?: string
 }
 

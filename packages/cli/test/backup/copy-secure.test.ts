@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { copySecure } from '@streambus/backup'
 import { freePort, startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { copySecure } from '../../src/backup/copy-secure.ts'
 import { run } from '../fake-io.ts'
 
 test.skipIf(process.platform === 'win32')(

@@ -8,8 +8,8 @@ const SCRIPT = `
   const loaded = []
   registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) })
   const results = []
-  for (const file of ['commands/backup.ts', 'commands/restore.ts', 'backup/bucket/restore-bucket.ts']) {
-    await import('../../src/' + file)
+  for (const file of ['../../src/commands/backup.ts', '../../src/commands/restore.ts', '@streambus/backup/bucket']) {
+    await import(file)
     results.push(loaded.some(url => url.includes('/tiered-storage/')))
   }
   console.log(JSON.stringify(results))`

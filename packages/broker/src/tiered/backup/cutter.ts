@@ -1,5 +1,6 @@
 // Takes the cuts of one controller term. What an attempt has uploaded is kept for the next one.
 
+import { nameOf } from '@streambus/backup/cut'
 import { slicedResult } from '@streambus/base/scheduling'
 import {
   type Cut,
@@ -19,7 +20,7 @@ import { PackRecycler, type PackUse } from './pack-recycler.ts'
 import type { PackedRange, PackRange } from './pack-writer.ts'
 import { type LogState, PartitionBackup } from './partition-backup.ts'
 import { PIN_MS } from './pin.ts'
-import { type EndedPartition, type Ends, type LedPartition, nameOf, readEnds } from './read-ends.ts'
+import { type EndedPartition, type Ends, type LedPartition, readEnds } from './read-ends.ts'
 import { type SegmentRuns, segmentRunsOf } from './segment-runs.ts'
 
 /** An attempt starts no round after this time, so that its pins outlast its reads. */
@@ -144,7 +145,7 @@ export class Cutter {
       }
     })
     await slicedResult(clock, this.#plan(ends.partitions), SLICE_MS)
-    const byLeader = Map.groupBy(ends.partitions, ({ leader }) => leader)
+    const byLeader = Map.groupBy(ends.partitions, ({ leaderId }) => leaderId)
     await allSettled(Array.from(byLeader.values(), led => this.#pack(led, attemptId, beganMs + PACKING_MS)))
     const cut = await slicedResult(clock, this.#cutOf(ends), SLICE_MS)
     const name = { sequence: catalog.nextSequence, term: term.number, atMs: cut.atMs }
@@ -182,7 +183,7 @@ export class Cutter {
       const behind = led.filter(partition => this.#backupOf(partition).missing.length > 0 && !problems.has(partition))
       if (behind.length === 0) break
       if (clock.monotonicMs() >= untilMs || !isCurrent())
-        throw new CatchingUp(`broker ${led[0]?.leader} is still uploading the records of ${behind.length} partitions`)
+        throw new CatchingUp(`broker ${led[0]?.leaderId} is still uploading the records of ${behind.length} partitions`)
       await this.#packRound(behind, attemptId, problems)
     }
     for (const [partition, problem] of problems) throw new Error(`${nameOf(partition)} was not uploaded: ${problem}`)
@@ -190,7 +191,7 @@ export class Cutter {
 
   async #packRound(behind: readonly LedPartition[], attemptId: string, problems: Map<LedPartition, string>) {
     const { term, catalog } = this.#options
-    const { leader } = behind[0] as LedPartition
+    const { leaderId } = behind[0] as LedPartition
     // Lasting extents share their packs, because a merge leaves dead bytes, for which a pack is rewritten.
     const wanted = behind
       .flatMap(partition => this.#rangesOf(partition))
@@ -203,8 +204,8 @@ export class Cutter {
     for (const key of keys) this.#uploading.add(key)
     try {
       const ranges = wanted.map(({ range }) => range)
-      await term.call(leader, 'startPacking', { attemptId, storeId: term.storeId, keys }, ranges)
-      for (const result of await this.#awaitRound(leader, keys[0] as string)) {
+      await term.call(leaderId, 'startPacking', { attemptId, storeId: term.storeId, keys }, ranges)
+      for (const result of await this.#awaitRound(leaderId, keys[0] as string)) {
         const own = wanted[result.range] as Wanted
         const problem = problems.get(own.partition) ?? this.#apply(own, result)
         if (problem !== null) problems.set(own.partition, problem)

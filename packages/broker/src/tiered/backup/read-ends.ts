@@ -1,25 +1,20 @@
-// Reads the ends of all partitions and the metadata as a consistent cut. ARCHITECTURE.md, "Backups", has the rules.
+// Runs the cut protocol on the active controller, with inter-broker RPCs: reads all end offsets and the metadata.
+
+import { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
+import { atMost } from '@streambus/base/scheduling'
 import type { PendingCommit } from '../../coordinator/transaction/marker-writer.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
-import { orNullAfter } from './deadline.ts'
 
-const SCHEMAS_TOPIC = '_schemas'
-const INTERNAL_TOPICS: readonly string[] = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC]
 /** A broker that is slower would make the hold long. */
 const PING_MS = 1_000
 const PARTITIONS_PER_RPC = 2_000
 
 /** A partition as the metadata had it at one moment. */
-export interface LedPartition {
-  readonly topic: TopicImage
-  readonly index: number
-  readonly leader: number
-  readonly leaderEpoch: number
+export interface LedPartition extends PartitionLeader<TopicImage> {
   readonly uncleanEpoch: number
   readonly remote: RemoteLog | undefined
 }
@@ -44,22 +39,15 @@ export interface ReadEndsOptions {
   readonly onMetadata: () => void
 }
 
-interface Held {
-  /** By partition name. */
-  readonly pendingCommits: ReadonlyMap<string, readonly PendingCommit[]>
-  readonly isOver: () => boolean
-}
-
-export function nameOf({ topic, index }: LedPartition): string {
-  return `${topic.name}-${index}`
-}
+/** The commits whose markers are not replicated yet, by partition name. */
+type PendingCommits = ReadonlyMap<string, readonly PendingCommit[]>
 
 /** Rejects if holding commits would be in vain, because a partition has no leader or a leader does not respond. */
 export async function checkLeaders({ image, clock, call }: ControllerTerm): Promise<void> {
-  const leaders = new Set(partitionsOf(image).map(({ leader }) => leader))
+  const leaders = new Set(partitionsOf(image).map(({ leaderId }) => leaderId))
   await allSettled(
     Array.from(leaders, async leader => {
-      if ((await orNullAfter(clock, PING_MS, call(leader, 'pinEnds', '', []))) === null)
+      if ((await atMost(clock, PING_MS, call(leader, 'pinEnds', '', []))) === undefined)
         throw new Error(`broker ${leader} does not respond within ${PING_MS} ms`)
     })
   )
@@ -69,50 +57,80 @@ export async function checkLeaders({ image, clock, call }: ControllerTerm): Prom
 export async function readEnds(options: ReadEndsOptions): Promise<Ends> {
   const { term } = options
   const atMs = Math.floor(term.clock.wallMs())
-  const before = partitionsOf(term.image)
-  const coordinators = before.filter(({ topic }) => topic.name === TRANSACTIONS_TOPIC)
-  const ends = await whileHeld(options, coordinators, held => readInOrder(options, before, held))
-  await term.confirm()
-  requireUnchanged(term.image, before, [...coordinators, ...ends.partitions])
-  return { atMs, ...ends }
+  const { metadata, ends } = await takeCut(cutRequests(options), partitionsOf(term.image))
+  return { atMs, ...metadata, partitions: ends }
 }
 
-/** Group offsets refer to records and records to schemas, so each is read before what it refers to. */
-async function readInOrder(options: ReadEndsOptions, before: readonly LedPartition[], held: Held) {
-  const { image } = options.term
-  const pin = async (partitions: readonly LedPartition[], isRead: (name: string) => boolean) => {
-    const ended = await pinEnds(
-      options,
-      partitions.filter(({ topic }) => isRead(topic.name)),
-      held
-    )
-    // A late step would replace the pins of the next attempt.
-    if (held.isOver()) throw new Error('the hold has ended')
-    return ended
+function cutRequests(
+  options: ReadEndsOptions
+): CutRequests<LedPartition, EndedPartition, Pick<Ends, 'records' | 'brokerIds'>> {
+  const { term, attemptId } = options
+  const { image, clock, call } = term
+  const expired = new Error(`the leaders did not report their end offsets within ${CUT_HOLD.holdMsMax} ms`)
+  let pendingCommits: PendingCommits = new Map()
+  let isReleased = false
+  const release = async (brokerIds: readonly number[]): Promise<void> => {
+    isReleased = true
+    const wereHeld = await Promise.all(brokerIds.map(id => call(id, 'releaseForCut', attemptId)))
+    if (wereHeld.includes(false)) throw expired
   }
-  const offsets = await pin(before, name => name === OFFSETS_TOPIC)
-  const records = [...image.records()]
-  const brokerIds = [...image.brokers.keys()].toSorted((a, b) => a - b)
-  const current = partitionsOf(image)
-  options.onMetadata()
-  const data = await pin(current, name => !INTERNAL_TOPICS.includes(name))
-  const schemas = await pin(current, name => name === SCHEMAS_TOPIC)
-  return { records, brokerIds, partitions: [...offsets, ...data, ...schemas] }
+  return {
+    label: 'cut',
+    async hold(coordinators) {
+      const pending = await Promise.all(
+        Array.from(coordinators, ([id, expected]) => holdCommits(options, id, expected))
+      )
+      pendingCommits = Map.groupBy(pending.flat(), ({ topic, index }) => `${topic}-${index}`)
+    },
+    release,
+    abandon: brokerIds => void release(brokerIds).catch(() => {}),
+    withDeadline: async requests => (await atMost(clock, CUT_HOLD.holdMsMax, requests)) ?? Promise.reject(expired),
+    async readEnds(partitions) {
+      // A step that runs after the deadline would replace the pins of the next attempt.
+      if (isReleased) throw expired
+      return pinEnds(options, partitions, pendingCommits)
+    },
+    async readMetadata() {
+      if (isReleased) throw expired
+      const records = [...image.records()]
+      const brokerIds = [...image.brokers.keys()].toSorted((a, b) => a - b)
+      const partitions = partitionsOf(image)
+      options.onMetadata()
+      return { metadata: { records, brokerIds }, partitions }
+    },
+    async currentTopics() {
+      await term.confirm()
+      return Array.from(image.topics(), ({ name, id, partitions }) => ({ name, topicId: id, partitions }))
+    }
+  }
+}
+
+async function holdCommits(
+  { term, attemptId }: ReadEndsOptions,
+  brokerId: number,
+  expected: readonly LedPartition[]
+): Promise<readonly PendingCommit[]> {
+  const { shards, pendingCommits } = await term.call(brokerId, 'holdForCut', attemptId)
+  requireLoaded(expected, shards)
+  // A deposed coordinator's pending commits may have been completed, and followed by other transactions.
+  if (shards.length > expected.length)
+    throw new Error(`broker ${brokerId} still has a transaction coordinator that has moved`)
+  return pendingCommits
 }
 
 async function pinEnds(
   options: ReadEndsOptions,
   partitions: readonly LedPartition[],
-  held: Held
+  pendingCommits: PendingCommits
 ): Promise<EndedPartition[]> {
   const { term, attemptId, backupOf } = options
   const queryOf = (partition: LedPartition): EndQuery => {
     const { topic, index, leaderEpoch } = partition
-    const committingProducerIds = held.pendingCommits.get(nameOf(partition))?.map(each => each.producerId) ?? []
+    const committingProducerIds = pendingCommits.get(nameOf(partition))?.map(each => each.producerId) ?? []
     return { topicId: topic.id, index, leaderEpoch, committingProducerIds, ...backupOf(partition) }
   }
   const requests: Promise<EndedPartition[]>[] = []
-  for (const [leader, led] of Map.groupBy(partitions, partition => partition.leader)) {
+  for (const [leader, led] of Map.groupBy(partitions, partition => partition.leaderId)) {
     for (let from = 0; from < led.length; from += PARTITIONS_PER_RPC) {
       const page = led.slice(from, from + PARTITIONS_PER_RPC)
       const ends = term.call(leader, 'pinEnds', attemptId, page.map(queryOf))
@@ -122,67 +140,15 @@ async function pinEnds(
   return (await Promise.all(requests)).flat()
 }
 
-/** Runs `read` while no coordinator begins a commit's markers. Earlier commits have all but the pending ones. */
-async function whileHeld<T>(
-  { term: { call, clock }, attemptId }: ReadEndsOptions,
-  shards: readonly LedPartition[],
-  read: (held: Held) => Promise<T>
-): Promise<T> {
-  const byLeader = [...Map.groupBy(shards, ({ leader }) => leader)]
-  const hold = async ([leader, led]: (typeof byLeader)[number]): Promise<readonly PendingCommit[]> => {
-    const { shards: loaded, pendingCommits } = await call(leader, 'holdForCut', attemptId)
-    const held = new Map(loaded.map(({ partitionIndex, leaderEpoch }) => [partitionIndex, leaderEpoch]))
-    const missing = led.find(({ index, leaderEpoch }) => held.get(index) !== leaderEpoch)
-    if (missing !== undefined) throw new Error(`the coordinator of ${nameOf(missing)} is not loaded`)
-    // A deposed coordinator's pending commits may have been completed, and followed by other transactions.
-    if (held.size > led.length) throw new Error(`broker ${leader} still has a transaction coordinator that has moved`)
-    return pendingCommits
-  }
-  let isOver = false
-  const release = (): Promise<boolean[]> => {
-    isOver = true
-    return Promise.all(byLeader.map(([leader]) => call(leader, 'releaseForCut', attemptId)))
-  }
-  const expired = new Error(`the leaders did not report their end offsets within ${CUT_HOLD.holdMsMax} ms`)
-  try {
-    const reading = Promise.all(byLeader.map(hold)).then(pending => {
-      const pendingCommits = Map.groupBy(pending.flat(), ({ topic, index }) => `${topic}-${index}`)
-      return isOver ? null : read({ pendingCommits, isOver: () => isOver })
-    })
-    const result = await orNullAfter(clock, CUT_HOLD.holdMsMax, reading)
-    if (result === null || (await release()).includes(false)) throw expired
-    return result
-  } catch (error) {
-    // A hold that cannot be released expires.
-    if (!isOver) release().catch(() => {})
-    throw error
-  }
-}
-
-/** A deposed leader may have reported an old end offset, and a new coordinator was not held. */
-function requireUnchanged(image: MetadataImage, before: readonly LedPartition[], used: readonly LedPartition[]): void {
-  const lastOf = new Map(before.map(partition => [partition.topic.name, partition]))
-  for (const { name, id, partitions } of image.topics()) {
-    const last = lastOf.get(name)
-    // The group offsets that were read may be those of a deleted topic with this name.
-    const isReplaced = last !== undefined && last.topic.id !== id
-    const hasGrown = INTERNAL_TOPICS.includes(name) && last?.index !== partitions.length - 1
-    if (isReplaced || hasGrown) throw new Error(`topic ${name} was created during the cut`)
-  }
-  for (const partition of used) {
-    if (image.topicById(partition.topic.id)?.partitions[partition.index]?.leaderEpoch !== partition.leaderEpoch)
-      throw new Error(`${nameOf(partition)} changed its leader, or was deleted, during the cut`)
-  }
-}
-
 /** Throws if a partition has no leader. */
 function partitionsOf(image: MetadataImage): LedPartition[] {
   const all = Array.from(image.topics()).flatMap(topic =>
     topic.partitions.map(({ leader, leaderEpoch, uncleanEpoch = -1 }, index) => {
-      return { topic, index, leader, leaderEpoch, uncleanEpoch, remote: image.remote.logOf(topic.id, index) }
+      const remote = image.remote.logOf(topic.id, index)
+      return { topic, topicId: topic.id, index, leaderId: leader, leaderEpoch, uncleanEpoch, remote }
     })
   )
-  const [first, ...others] = all.filter(({ leader }) => leader < 0)
+  const [first, ...others] = all.filter(({ leaderId }) => leaderId < 0)
   if (first === undefined) return all
   const subject = others.length === 0 ? `${nameOf(first)} has` : `${nameOf(first)} and ${others.length} more have`
   throw new Error(`${subject} no leader: start a broker that has a replica, or delete the topic`)

@@ -1,0 +1,78 @@
+// Fits the remote logs in the copy of one broker to its local logs, and to what the object store still has.
+import fs from 'node:fs'
+import path from 'node:path'
+import { openStore } from '@streambus/tiered-storage/open'
+import { BackupUsageError } from '../errors.ts'
+import type { CopiedMetadata, OnBytes, PartitionRemoteLog } from '../host.ts'
+import { nameOfLog } from '../restore/saved-cluster.ts'
+import { requireOwner } from './choose-cut.ts'
+import { damagedSegments, type OriginStores, readLastEpoch, segmentsByOrigin } from './remote-segments.ts'
+import { withStore } from './store-access.ts'
+
+export interface AdoptOptions {
+  /** The log directories of the copy. */
+  readonly directories: readonly string[]
+  /** The original broker's store. Undefined: all segments have an origin. */
+  readonly url: string | undefined
+  readonly metadata: CopiedMetadata
+  readonly onBytes: OnBytes
+}
+
+export interface Adopted {
+  /** Every segment has an origin. */
+  readonly logs: readonly PartitionRemoteLog[]
+  /** Partitions that begin later than in the backup, because the store no longer has their oldest segments. */
+  readonly shortened: readonly { readonly partition: string; readonly startOffset: number }[]
+}
+
+/** Resolves with the canonical URL. Rejects with BackupUsageError unless the store belongs to this cluster. */
+export function requireStoreOf(url: string, clusterId: string): Promise<string> {
+  return withStore(url, async store => {
+    const owner = await requireOwner(store)
+    if (owner.clusterId === clusterId) return store.url
+    throw new BackupUsageError(`${store.url} belongs to cluster ${owner.clusterId}, and the backup to ${clusterId}`)
+  })
+}
+
+/** Only reads the stores. Rejects with StoreError. */
+export async function adoptRemoteLogs(all: readonly PartitionRemoteLog[], options: AdoptOptions): Promise<Adopted> {
+  const { directories, url, metadata, onBytes } = options
+  const segmentCheck = { openStore, urlsOf: metadata.urlsOf, isDeep: false, onBytes }
+  const logs: PartitionRemoteLog[] = []
+  for (const each of url === undefined ? all : metadata.withOrigin(all, url)) {
+    const directory = directories.map(path => `${path}/${nameOfLog(each)}`).find(path => fs.existsSync(path))
+    if (directory !== undefined) logs.push(await truncated(each, activeSegmentOffset(directory), segmentCheck))
+  }
+  const starts = new Map<PartitionRemoteLog, number>()
+  for (const [origin, segments] of segmentsByOrigin(logs)) {
+    for (const { partition, segment } of await damagedSegments(origin, segments, segmentCheck))
+      starts.set(partition, Math.max(starts.get(partition) ?? partition.log.startOffset, segment.endOffset))
+  }
+  return {
+    logs: logs.map(each => ({ ...each, log: { ...each.log, startOffset: starts.get(each) ?? each.log.startOffset } })),
+    shortened: Array.from(starts, ([partition, startOffset]) => ({ partition: nameOfLog(partition), startOffset }))
+  }
+}
+
+/** The metadata is copied last, so it may list segments with records from after the backup. */
+async function truncated(
+  partition: PartitionRemoteLog,
+  offset: number,
+  stores: OriginStores
+): Promise<PartitionRemoteLog> {
+  const { log } = partition
+  const endOffset = Math.max(Math.min(log.endOffset, offset), log.startOffset)
+  const segments = log.segments.filter(({ baseOffset }) => endOffset > Math.max(baseOffset, log.startOffset))
+  const last = segments.at(-1)
+  if (last !== undefined && last.endOffset > endOffset) {
+    // After an unclean election, a leader discards its log if this epoch differs from its own.
+    const segment = { ...last, endOffset }
+    segments[segments.length - 1] = { ...segment, lastEpoch: await readLastEpoch({ partition, segment }, stores) }
+  }
+  return { ...partition, log: { ...log, endOffset, segments } }
+}
+
+function activeSegmentOffset(directory: string): number {
+  const names = fs.readdirSync(directory).filter(name => /^\d{20}\.log$/.test(name))
+  return Number.parseInt(names.sort().at(-1) ?? '0', 10)
+}

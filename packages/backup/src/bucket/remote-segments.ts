@@ -1,0 +1,125 @@
+// Checks that the remote segments of a restored cluster are in the stores that their origins name.
+import { check } from '@streambus/client'
+import {
+  type OpenStore,
+  parseSegmentIndex,
+  SEGMENTS_PREFIX,
+  StoreError,
+  segmentKey,
+  verifySegmentObject
+} from '@streambus/tiered-storage'
+import { openStore } from '@streambus/tiered-storage/open'
+import type { PartitionRemoteLog, UrlsOfOrigin } from '../host.ts'
+import { nameOfLog, type RemoteCheck } from '../restore/saved-cluster.ts'
+import { damageOf, forEachParallel } from './store-access.ts'
+
+export interface LocatedSegment {
+  readonly partition: PartitionRemoteLog
+  readonly segment: PartitionRemoteLog['log']['segments'][number]
+}
+
+export interface SegmentDamage extends LocatedSegment {
+  readonly problem: string
+}
+
+export interface OriginStores {
+  readonly openStore: OpenStore
+  readonly urlsOf: UrlsOfOrigin
+}
+
+export type SegmentCheck = OriginStores & Omit<RemoteCheck, 'plan'>
+
+/** Resolves with a message for each damaged segment, and for each origin that denies access or no longer exists. */
+export async function checkRemoteLogs(logs: readonly PartitionRemoteLog[], check: SegmentCheck): Promise<string[]> {
+  const messages: string[][] = []
+  for (const [origin, segments] of segmentsByOrigin(logs)) {
+    const found = await damagedSegments(origin, segments, check).then(
+      damage => damage.map(describe),
+      (error: unknown) => {
+        // The other partitions can be restored without an earlier cluster's store.
+        if (!(error instanceof StoreError) || error.kind === 'unavailable') throw error
+        return [`${segments.length} remote segments in ${origin} cannot be read: ${error.message}`]
+      }
+    )
+    messages.push(found)
+  }
+  return messages.flat()
+}
+
+/** Every segment must have an origin. */
+export function segmentsByOrigin(logs: readonly PartitionRemoteLog[]): ReadonlyMap<string, LocatedSegment[]> {
+  const all = logs.flatMap(partition => partition.log.segments.map(segment => ({ partition, segment })))
+  return Map.groupBy(all, ({ segment }) => segment.origin as string)
+}
+
+/** The segments that are intact in none of the origin's stores. Rejects with StoreError if one cannot be read. */
+export async function damagedSegments(
+  origin: string,
+  segments: readonly LocatedSegment[],
+  check: SegmentCheck
+): Promise<SegmentDamage[]> {
+  const [first = '', ...others] = check.urlsOf(origin)
+  let damage = await damagedIn(first, segments, check)
+  for (const url of others) if (damage.length > 0) damage = await damagedIn(url, damage, check)
+  return damage
+}
+
+/** The leader epoch just below `endOffset`, from the object's index; `lastEpoch` if no store has an intact index. */
+export async function readLastEpoch({ partition, segment }: LocatedSegment, stores: OriginStores): Promise<number> {
+  for (const url of stores.urlsOf(segment.origin as string)) {
+    const store = await stores.openStore(url)
+    try {
+      const range = { start: segment.sizeBytes, length: segment.indexBytes }
+      const { epochs } = parseSegmentIndex(await store.get(segmentKey(partition, segment), range), partition, segment)
+      return epochs.findLast(({ startOffset }) => startOffset < segment.endOffset)?.epoch ?? segment.lastEpoch
+    } catch (error) {
+      damageOf(error)
+    } finally {
+      store.close()
+    }
+  }
+  return segment.lastEpoch
+}
+
+/** In the order of `segments`. */
+async function damagedIn(
+  origin: string,
+  segments: readonly LocatedSegment[],
+  { openStore, isDeep, onBytes }: SegmentCheck
+): Promise<SegmentDamage[]> {
+  const store = await openStore(origin)
+  try {
+    const sizes = new Map<string, number>()
+    for await (const { key, sizeBytes } of store.list(SEGMENTS_PREFIX)) {
+      sizes.set(key, sizeBytes)
+      onBytes(0)
+    }
+    const problemOf = async ({ partition, segment }: LocatedSegment): Promise<string | null> => {
+      const key = segmentKey(partition, segment)
+      const [found, expected] = [sizes.get(key), segment.sizeBytes + segment.indexBytes]
+      if (found === undefined) return `${key} is missing in ${origin}`
+      if (found !== expected) return `${key} in ${origin} has ${found} bytes, not ${expected}`
+      if (!isDeep) return null
+      try {
+        verifySegmentObject(await store.get(key), partition, segment)
+        return null
+      } catch (error) {
+        return `${key} in ${origin}: ${damageOf(error).message}`
+      } finally {
+        onBytes(expected)
+      }
+    }
+    const problems = new Map<LocatedSegment, string | null>()
+    await forEachParallel(segments, async each => void problems.set(each, await problemOf(each)))
+    return segments.flatMap(each => {
+      const problem = problems.get(each) ?? null
+      return problem === null ? [] : [{ ...each, problem }]
+    })
+  } finally {
+    store.close()
+  }
+}
+
+function describe({ partition, segment, problem }: SegmentDamage): string {
+  return `${nameOfLog(partition)}, offsets ${segment.baseOffset} to ${segment.endOffset - 1}: ${problem}`
+}

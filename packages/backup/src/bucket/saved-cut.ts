@@ -1,0 +1,116 @@
+// Reads a cut of the continuous backup as the source of a restore. It never writes to a store.
+
+import { open } from 'node:fs/promises'
+import type { Clock } from '@streambus/base'
+import { sleep } from '@streambus/base/scheduling'
+import { check } from '@streambus/client'
+import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
+import {
+  type Cut,
+  decodeCut,
+  type Extent,
+  type ObjectStore,
+  type OpenStore,
+  StoreError
+} from '@streambus/tiered-storage'
+import { openStore } from '@streambus/tiered-storage/open'
+import { CorruptBackupError } from '../errors.ts'
+import { nameOfLog, type ReadLog, type SavedCluster, type SavedLog } from '../restore/saved-cluster.ts'
+import { alternativesTo, type CutChoice, chooseCut, cutName, requireCuts } from './choose-cut.ts'
+import { readExtents } from './extent-reader.ts'
+import { checkRemoteLogs } from './remote-segments.ts'
+import { damageOf } from './store-access.ts'
+
+/** Writing downloaded logs yields this often, for the requests in flight, the progress line and Ctrl-C. */
+const SLICE_MS = 20
+
+export interface SavedCutOptions extends CutChoice {
+  readonly store: ObjectStore
+  /** Opens the stores that hold remote segments. Each is closed after its check. */
+  readonly openStore?: OpenStore
+  readonly clock: Clock
+}
+
+/** Rejects with BackupUsageError, CorruptBackupError, StoreError. */
+export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> {
+  const { store, openStore: openOrigin = openStore } = options
+  const cuts = await requireCuts(store)
+  const chosen = chooseCut(cuts, options)
+  const [name, alternatives] = [cutName(chosen), alternativesTo(chosen, cuts)]
+  const cut = await store
+    .get(chosen.key)
+    .then(decodeCut)
+    .catch((error: unknown) => {
+      throw new CorruptBackupError(
+        `${name} in ${store.url} cannot be read: ${damageOf(error).message}; ${alternatives}`
+      )
+    })
+  if (cut.atMs !== chosen.atMs)
+    throw new CorruptBackupError(`${name} in ${store.url} holds another cut; ${alternatives}`)
+  const extents = extentsByLog(cut)
+  return {
+    location: store.url,
+    // The URL becomes part of the metadata, which must be the same on all brokers.
+    id: JSON.stringify([store.url, cut.storeId, chosen.key]),
+    createdAt: new Date(cut.atMs).toISOString(),
+    brokerIds: cut.brokerIds,
+    metadata: cut.metadata,
+    logs: [...extents.keys()],
+    open: logs => logReader(options, logs, log => extents.get(log) ?? []),
+    cut: {
+      name,
+      alternatives,
+      checkRemote: ({ plan, ...check }) =>
+        checkRemoteLogs(plan.remoteLogs, { ...check, openStore: openOrigin, urlsOf: plan.urlsOf })
+    }
+  }
+}
+
+function extentsByLog({ topics }: Cut): ReadonlyMap<SavedLog, readonly Extent[]> {
+  const logs = new Map<SavedLog, readonly Extent[]>()
+  for (const { name: topic, partitions, ...common } of topics) {
+    for (const [index, { extents, ...offsets }] of partitions.entries()) {
+      const bytes = extents.reduce((sum, { length }) => sum + length, 0)
+      logs.set({ topic, index, ...common, ...offsets, bytes }, extents)
+    }
+  }
+  return logs
+}
+
+function logReader(
+  { store, clock }: SavedCutOptions,
+  logs: readonly SavedLog[],
+  extentsOf: (log: SavedLog) => readonly Extent[]
+): ReadLog {
+  const results = readExtents(store, logs.flatMap(extentsOf))
+  let yieldedMs = clock.monotonicMs()
+  const yieldIfDue = async (): Promise<void> => {
+    if (clock.monotonicMs() - yieldedMs < SLICE_MS) return
+    await sleep(clock, 0)
+    yieldedMs = clock.monotonicMs()
+  }
+  return async (log, { onBatches, onDamage }) => {
+    for (const extent of extentsOf(log)) {
+      const result = (await results.next()).value as Buffer | StoreError
+      if (Buffer.isBuffer(result) && hasOffsetsOf(extent, result)) onBatches(result)
+      else {
+        const problem = Buffer.isBuffer(result) ? `${extent.key} holds other batches` : result.message
+        onDamage(
+          new CorruptBackupError(
+            `${nameOfLog(log)}, offsets ${extent.baseOffset} to ${extent.endOffset - 1}: ${problem}`
+          )
+        )
+      }
+      await yieldIfDue()
+    }
+    await yieldIfDue()
+  }
+}
+
+/** Compaction may have left a gap at the start of an extent. */
+function hasOffsetsOf({ baseOffset, endOffset }: Extent, batches: Buffer): boolean {
+  let lastAt = -1
+  const wholeBytes = walkBatches(batches, at => void (lastAt = at))
+  if (lastAt < 0 || wholeBytes !== batches.length) return false
+  return readBaseOffset(batches, 0) >= baseOffset && readLastOffset(batches, lastAt) + 1 === endOffset
+}

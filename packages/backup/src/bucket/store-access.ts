@@ -1,0 +1,37 @@
+// Opens the object store of a restore, runs its requests in parallel, and classifies the store's errors.
+import { type ObjectStore, StoreError } from '@streambus/tiered-storage'
+import { openStore } from '@streambus/tiered-storage/open'
+import { BackupUsageError, CorruptBackupError, StoreUnreachableError } from '../errors.ts'
+import { allOf } from '../network/copier.ts'
+
+const PARALLEL_REQUESTS = 8
+
+export async function withStore<T>(url: string, run: (store: ObjectStore) => Promise<T>): Promise<T> {
+  const store = await openStore(url).catch(rethrow)
+  try {
+    return await run(store).catch(rethrow)
+  } finally {
+    store.close()
+  }
+}
+
+function rethrow(cause: unknown): never {
+  if (!(cause instanceof StoreError)) throw cause
+  if (cause.kind === 'unavailable') throw new StoreUnreachableError(cause.message, { cause })
+  if (cause.kind === 'misconfigured') throw new BackupUsageError(cause.message, { cause })
+  throw cause.kind === 'corrupt' ? new CorruptBackupError(cause.message, { cause }) : cause
+}
+
+/** Starts no further item after a failure, and rejects when the running ones have settled. */
+export async function forEachParallel<T>(items: readonly T[], run: (item: T) => Promise<void>): Promise<void> {
+  let next = 0
+  await allOf(Array.from({ length: PARALLEL_REQUESTS }), async (_, hasFailed) => {
+    while (next < items.length && !hasFailed()) await run(items[next++] as T)
+  })
+}
+
+/** Returns the error of a missing or corrupt object. Throws any other, since it says nothing about the backup. */
+export function damageOf(error: unknown): StoreError {
+  if (error instanceof StoreError && (error.kind === 'not-found' || error.kind === 'corrupt')) return error
+  throw error
+}

@@ -1,0 +1,56 @@
+// Backs up one broker by copying the files of its log directories, whether the broker is running or not.
+import path from 'node:path'
+import { makeDirectory, PRIVATE } from '../files.ts'
+import type { CopiedMetadata, TaskHost } from '../host.ts'
+import { clusterOf } from '../log-directories.ts'
+import { type BrokerManifest, writeManifest } from '../manifest.ts'
+import { makePrivate, requireOutside, requireRoom } from '../target-directory.ts'
+import { damageIn, LogsCopy } from './copy-logs.ts'
+import { tieredPartitionsIn } from './tiered-copy.ts'
+import { cutTransactions } from './transaction-cut.ts'
+
+export interface BrokerBackupOptions extends TaskHost {
+  readonly target: string
+  readonly shouldVerify: boolean
+  readonly metadata: CopiedMetadata
+}
+
+export interface BrokerBackup {
+  readonly manifest: BrokerManifest
+  /** One message for each corruption that the copy shares with its source. */
+  readonly damage: readonly string[]
+}
+
+export async function backupBroker(
+  directories: readonly string[],
+  options: BrokerBackupOptions
+): Promise<BrokerBackup> {
+  const { target, clock, metadata } = options
+  requireOutside(target, directories)
+  requireRoom(target, directories)
+  const copies = directories.map((from, index) => ({ from, to: `${target}/log-dir-${index}` }))
+  const targets = copies.map(({ to }) => to)
+  if (!makePrivate(target)) for (const each of targets) makeDirectory(each, PRIVATE)
+  const createdAt = new Date(clock.wallMs()).toISOString()
+  return options.withProgress(async onBytes => {
+    const copy = new LogsCopy(copies, onBytes)
+    await copy.refresh()
+    const cut = await cutTransactions(copy, clock)
+    const copied = await copy.finish()
+    // Verify first, because opening a log repairs it.
+    const damage = options.shouldVerify ? await damageIn(targets, onBytes) : []
+    cut?.settle(() => onBytes(0))
+    const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
+    const tieredPartitions = await tieredPartitionsIn(targets, `${target}/scratch`, metadata)
+    const clusterId = clusterOf(directories[0] as string) ?? ''
+    const manifest = {
+      createdAt,
+      clusterId,
+      ...copied,
+      logDirs,
+      ...(tieredPartitions.length > 0 && { tieredPartitions })
+    }
+    writeManifest(target, manifest)
+    return { manifest, damage }
+  })
+}

@@ -1,0 +1,200 @@
+// Copies log directories, even while their broker runs, so that another broker can start on the copy.
+import fs from 'node:fs'
+import path from 'node:path'
+import { setTimeout as pause, setImmediate } from 'node:timers/promises'
+import { nodeDisk } from '@streambus/base/node'
+import { METADATA_DIRECTORY, METADATA_LOG, parsePartitionDirectoryName } from '@streambus/storage-log'
+import { classifyFileName, type Finding, verifyLogDirectory } from '@streambus/storage-log/verify'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../cut-protocol.ts'
+import { copyWhole, makeDirectory, modeOf, syncPath, writeFile } from '../files.ts'
+import type { OnBytes } from '../host.ts'
+import { copySecure } from '../log-directories.ts'
+import { type Change, PartitionMirror } from './partition-mirror.ts'
+
+const SNAPSHOTS = 'snapshots'
+const VOTE = 'vote'
+/** A new snapshot deletes the old ones, which rarely interrupts a copy. */
+const ATTEMPTS_MAX = 100
+const PAUSE_MS = 20
+
+export interface CopiedDirectory {
+  readonly from: string
+  readonly to: string
+}
+
+export interface Copied {
+  readonly partitions: number
+  readonly bytes: number
+}
+
+export interface CopiedPartition {
+  readonly topic: string
+  readonly mirror: PartitionMirror
+}
+
+interface SmallFile {
+  readonly path: string
+  readonly content: Buffer
+  readonly mode: number
+}
+
+/**
+ * Each is copied before what it refers to: transactions and group offsets refer to records, records to schemas, and all
+ * to the metadata, which format 1 kept in a log that looked like a partition.
+ */
+const RANKS: ReadonlyMap<string, number> = new Map([
+  [TRANSACTIONS_TOPIC, -2],
+  [OFFSETS_TOPIC, -1],
+  [SCHEMAS_TOPIC, 1],
+  [METADATA_DIRECTORY, 2]
+])
+
+/** Each target directory must be empty or not there. Files and directories keep their modes. */
+export class LogsCopy {
+  readonly directories: readonly CopiedDirectory[]
+  readonly #onBytes: OnBytes
+  readonly #partitions = new Map<string, CopiedPartition>()
+  #small: readonly SmallFile[] = []
+
+  constructor(directories: readonly CopiedDirectory[], onBytes: OnBytes) {
+    this.directories = directories
+    this.#onBytes = onBytes
+  }
+
+  get partitions(): readonly CopiedPartition[] {
+    return [...this.#partitions.values()]
+  }
+
+  /**
+   * Brings all partitions up to date, or those of one topic. Everything that was acknowledged before the call is then
+   * in the copy, and of each partition nothing behind a gap. Returns the partitions that have changed.
+   */
+  async refresh(onlyTopic?: string): Promise<ReadonlyMap<CopiedPartition, Change>> {
+    // Before the records: a checkpoint that promises less than there is does no harm.
+    if (onlyTopic === undefined) this.#small = this.directories.flatMap(smallFilesOf)
+    const changes = new Map<CopiedPartition, Change>()
+    // A partition that moves between log directories looks deleted, and the next round finds it in its new place.
+    while (await this.#refreshOnce(onlyTopic, changes));
+    return changes
+  }
+
+  /** The metadata comes last: without it no broker starts on half a copy. Durable when it resolves. */
+  async finish(): Promise<Copied> {
+    const mirrors = this.partitions.map(({ mirror }) => mirror)
+    for (const mirror of mirrors) mirror.sync()
+    let bytes = 0
+    for (const { from, to } of this.directories) {
+      if (fs.existsSync(`${from}/${METADATA_DIRECTORY}`))
+        makeDirectory(`${to}/${METADATA_DIRECTORY}`, modeOf(`${from}/${METADATA_DIRECTORY}`))
+      const log = new PartitionMirror(`${from}/${METADATA_LOG}`, `${to}/${METADATA_LOG}`)
+      if ((await log.refresh(this.#onBytes)) !== 'deleted') {
+        log.sync()
+        mirrors.push(log)
+      }
+      bytes += copySecure(from, to) + (await copyMetadataState(from, to))
+    }
+    for (const { path, content, mode } of this.#small) writeFile(path, content, mode)
+    for (const { to } of this.directories) syncPath(to)
+    return { partitions: mirrors.length, bytes: mirrors.reduce((sum, mirror) => sum + mirror.bytes, bytes) }
+  }
+
+  /** Adds to `changes`. True: a partition has disappeared. */
+  async #refreshOnce(onlyTopic: string | undefined, changes: Map<CopiedPartition, Change>): Promise<boolean> {
+    // Twice, because one scan misses a partition that moves to a log directory that it has already listed.
+    this.#findPartitions()
+    if (this.directories.length > 1) this.#findPartitions()
+    const countBefore = this.#partitions.size
+    const chosen = this.partitions.filter(({ topic }) => topic === (onlyTopic ?? topic))
+    for (const partition of chosen.sort((a, b) => (RANKS.get(a.topic) ?? 0) - (RANKS.get(b.topic) ?? 0))) {
+      const change = await partition.mirror.refresh(this.#onBytes)
+      if (change === 'deleted') this.#partitions.delete(partition.mirror.from)
+      if (change !== 'none' && !(change === 'grown' && changes.has(partition))) changes.set(partition, change)
+    }
+    return this.directories.length > 1 && this.#partitions.size < countBefore
+  }
+
+  #findPartitions(): void {
+    for (const { from, to } of this.directories) {
+      makeDirectory(to, modeOf(from))
+      for (const entry of fs.readdirSync(from, { withFileTypes: true })) {
+        const parsed = entry.isDirectory() ? parsePartitionDirectoryName(entry.name) : null
+        const source = `${from}/${entry.name}`
+        if (parsed === null || this.#partitions.has(source)) continue
+        const mirror = new PartitionMirror(source, `${to}/${entry.name}`)
+        this.#partitions.set(source, { topic: parsed.topic, mirror })
+      }
+    }
+  }
+}
+
+/** Checkpoints and meta.properties. Locks and the clean-shutdown marker start with a dot and are not copied. */
+function smallFilesOf({ from, to }: CopiedDirectory): SmallFile[] {
+  return fs
+    .readdirSync(from, { withFileTypes: true })
+    .filter(entry => entry.isFile() && !entry.name.startsWith('.'))
+    .filter(({ name }) => classifyFileName(name)?.suffixes.length === 0)
+    .map(({ name }) => ({
+      path: `${to}/${name}`,
+      content: fs.readFileSync(`${from}/${name}`),
+      mode: modeOf(`${from}/${name}`)
+    }))
+}
+
+/**
+ * After the log: a snapshot that is newer than its copy replaces it, but one that is older could end before the copy
+ * begins. Durable when it resolves. Returns the bytes; 0 where there is no metadata.
+ */
+export async function copyMetadataState(from: string, to: string): Promise<number> {
+  const [source, target] = [from, to].map(directory => `${directory}/${METADATA_DIRECTORY}`) as [string, string]
+  if (!fs.existsSync(source)) return 0
+  let bytes = 0
+  // A new broker has no snapshot yet.
+  if (fs.existsSync(`${source}/${SNAPSHOTS}`)) {
+    makeDirectory(`${target}/${SNAPSHOTS}`, modeOf(`${source}/${SNAPSHOTS}`))
+    bytes += await copySnapshots(`${source}/${SNAPSHOTS}`, `${target}/${SNAPSHOTS}`)
+  }
+  // Copied last, because its term must not be older than any other copied term.
+  if (fs.existsSync(`${source}/${VOTE}`)) bytes += copyWhole(`${source}/${VOTE}`, `${target}/${VOTE}`)
+  for (const directory of [target, to]) syncPath(directory)
+  return bytes
+}
+
+async function copySnapshots(source: string, target: string): Promise<number> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    try {
+      let bytes = 0
+      for (const name of fs.readdirSync(source)) {
+        if (!name.endsWith('.tmp')) bytes += copyWhole(`${source}/${name}`, `${target}/${name}`)
+      }
+      syncPath(target)
+      return bytes
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+      for (const name of fs.readdirSync(target)) fs.rmSync(`${target}/${name}`)
+      await pause(PAUSE_MS)
+    }
+  }
+  throw new Error(`the snapshots in ${source} are replaced faster than they can be copied; retry`)
+}
+
+/** One message per corruption found; empty if the copy is valid. */
+export async function damageIn(directories: readonly string[], onBytes: OnBytes): Promise<string[]> {
+  const damage: string[] = []
+  const finding = ({ severity, path, message }: Finding): void => {
+    if (severity === 'damage') damage.push(`${path}: ${message}`)
+  }
+  const progress = async (bytes: number): Promise<void> => {
+    onBytes(bytes)
+    await setImmediate()
+  }
+  for (const directory of directories) {
+    await verifyLogDirectory({
+      disk: nodeDisk,
+      directory,
+      noGaps: false,
+      isLive: false,
+      report: { finding, file() {}, progress }
+    })
+  }
+  return damage
+}

@@ -1,0 +1,181 @@
+// The copy of one partition's directory, which can be brought up to date while its broker writes.
+import fs from 'node:fs'
+import { open } from 'node:fs/promises'
+import path from 'node:path'
+import { HEADER_BYTES, readSizeInBytes } from '@streambus/protocol/records'
+import { makeDirectory, modeOf, syncPath } from '../files.ts'
+import type { OnBytes } from '../host.ts'
+import { closeAll, type OpenFile, openPartition } from './partition-files.ts'
+
+const PIECE_BYTES = 1024 * 1024
+/** If this many bytes at the end of a segment's copy match the original, the segment has only grown. */
+const COMPARED_BYTES = 256
+
+/** `replaced`: compaction or retention has replaced or removed a segment that was copied before. */
+export type Change = 'none' | 'grown' | 'replaced' | 'deleted'
+
+export interface MirroredBatch {
+  readonly path: string
+  readonly position: number
+  /** Valid until the next one is read. */
+  readonly bytes: Buffer
+}
+
+interface CopiedFile {
+  readonly ino: number
+  readonly mtimeMs: number
+  sizeBytes: number
+  /** For a segment: the position at which `newBatches` resumes. */
+  scanned: number
+}
+
+const isSegment = (name: string): boolean => name.endsWith('.log')
+
+export class PartitionMirror {
+  readonly from: string
+  readonly to: string
+  readonly #files = new Map<string, CopiedFile>()
+
+  constructor(from: string, to: string) {
+    this.from = from
+    this.to = to
+  }
+
+  get bytes(): number {
+    return [...this.#files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+  }
+
+  /** Makes the copy what the partition is now. Durable only after `sync`. */
+  async refresh(onBytes: OnBytes): Promise<Change> {
+    const mode = fs.statSync(this.from, { throwIfNoEntry: false })?.mode
+    const files = mode === undefined ? null : await openPartition(this.from)
+    if (mode === undefined || files === null) {
+      fs.rmSync(this.to, { recursive: true, force: true })
+      return 'deleted'
+    }
+    try {
+      makeDirectory(this.to, mode & 0o777)
+      const changes = new Set<Change>()
+      const names = new Set(files.map(({ name }) => name))
+      for (const name of this.#files.keys()) if (!names.has(name)) changes.add(this.#remove(name))
+      for (const file of files) changes.add(await this.#update(file, onBytes))
+      return changes.has('replaced') ? 'replaced' : changes.has('grown') ? 'grown' : 'none'
+    } finally {
+      closeAll(files)
+    }
+  }
+
+  /** The whole batches of the copy that no earlier call has returned, in offset order. */
+  *newBatches(): Generator<MirroredBatch, void> {
+    for (const [name, copied] of this.#segments()) {
+      if (copied.scanned === copied.sizeBytes) continue
+      for (const batch of batchesOf(`${this.to}/${name}`, copied)) {
+        copied.scanned = batch.position + batch.bytes.length
+        yield batch
+      }
+    }
+  }
+
+  /** `newBatches` leaves out what the copy has now. Only the last segment is read, for its last batch boundary. */
+  skipBatches(): void {
+    for (const [, copied] of this.#segments().slice(0, -1)) copied.scanned = copied.sizeBytes
+    for (const _ of this.newBatches()) continue
+  }
+
+  sync(): void {
+    for (const name of fs.readdirSync(this.to)) syncPath(`${this.to}/${name}`)
+    syncPath(this.to)
+  }
+
+  #segments(): [string, CopiedFile][] {
+    return [...this.#files].filter(([name]) => isSegment(name)).sort(([a], [b]) => (a < b ? -1 : 1))
+  }
+
+  #remove(name: string): Change {
+    fs.rmSync(`${this.to}/${name}`)
+    this.#files.delete(name)
+    return isSegment(name) ? 'replaced' : 'none'
+  }
+
+  async #update(file: OpenFile, onBytes: OnBytes): Promise<Change> {
+    const { name, descriptor, sizeBytes } = file
+    const path = `${this.to}/${name}`
+    const { ino, mtimeMs, mode } = fs.fstatSync(descriptor)
+    const known = this.#files.get(name)
+    const isSameFile = known?.ino === ino
+    if (isSameFile && known.sizeBytes === sizeBytes && known.mtimeMs === mtimeMs) return 'none'
+    const hasGrown = isSameFile && isSegment(name) && continuesCopy(file, path, known.sizeBytes)
+    const change = known === undefined || hasGrown ? 'none' : this.#remove(name)
+    const from = hasGrown ? known.sizeBytes : 0
+    const end = await copyRange(file, { path, from, mode: (mode & 0o777) | 0o600, onBytes })
+    this.#files.set(name, { ino, mtimeMs, sizeBytes: end, scanned: hasGrown ? known.scanned : 0 })
+    return change === 'none' && isSegment(name) && end > from ? 'grown' : change
+  }
+}
+
+/** A follower truncates segments in place, and inode numbers are reused. */
+function continuesCopy({ descriptor, sizeBytes }: OpenFile, copy: string, copyBytes: number): boolean {
+  if (sizeBytes < copyBytes) return false
+  const length = Math.min(COMPARED_BYTES, copyBytes)
+  const tailOf = (file: number): Buffer => {
+    const tail = Buffer.alloc(length)
+    fs.readSync(file, tail, 0, length, copyBytes - length)
+    return tail
+  }
+  const own = fs.openSync(copy, 'r')
+  try {
+    return tailOf(own).equals(tailOf(descriptor))
+  } finally {
+    fs.closeSync(own)
+  }
+}
+
+/** Appends the file from byte `from` on. Returns the size of the copy. */
+async function copyRange(
+  { descriptor, sizeBytes }: OpenFile,
+  { path, from, mode, onBytes }: { path: string; from: number; mode: number; onBytes: OnBytes }
+): Promise<number> {
+  const target = await open(path, 'a', mode)
+  const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, sizeBytes - from))
+  let position = from
+  try {
+    if (modeOf(path) !== mode) await target.chmod(mode)
+    while (position < sizeBytes) {
+      const length = fs.readSync(descriptor, piece, 0, Math.min(piece.length, sizeBytes - position), position)
+      if (length === 0) break
+      await target.writeFile(piece.subarray(0, length))
+      position += length
+      onBytes(length)
+    }
+    // Or gigabytes of dirty pages would slow down the fsyncs of a broker on the same machine.
+    if (position - from > PIECE_BYTES) await target.sync()
+  } finally {
+    await target.close()
+  }
+  return position
+}
+
+/** Stops at a truncated or corrupt batch. */
+function* batchesOf(path: string, { scanned, sizeBytes }: CopiedFile): Generator<MirroredBatch, void> {
+  const descriptor = fs.openSync(path, 'r')
+  try {
+    let chunk = Buffer.alloc(0)
+    let chunkAt = scanned
+    const read = (position: number, length: number): Buffer => {
+      if (position + length > chunkAt + chunk.length) {
+        chunk = Buffer.alloc(Math.min(Math.max(length, PIECE_BYTES), sizeBytes - position))
+        chunkAt = position
+        fs.readSync(descriptor, chunk, 0, chunk.length, position)
+      }
+      return chunk.subarray(position - chunkAt, position - chunkAt + length)
+    }
+    for (let position = scanned; position + HEADER_BYTES <= sizeBytes; ) {
+      const length = readSizeInBytes(read(position, HEADER_BYTES), 0)
+      if (length < HEADER_BYTES || position + length > sizeBytes) return
+      yield { path, position, bytes: read(position, length) }
+      position += length
+    }
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}

@@ -1,0 +1,87 @@
+// Restores the backup of one broker's log directories, as a new single-broker cluster.
+import fs from 'node:fs'
+import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { BackupUsageError } from '../errors.ts'
+import { modeOf, PRIVATE, restrictTree } from '../files.ts'
+import type { CopiedMetadata, PartitionRemoteLog, TaskHost } from '../host.ts'
+import { namedDirectories } from '../log-directories.ts'
+import type { BrokerManifest } from '../manifest.ts'
+import { emptyOnFailure, requireEmpty, requireRoom } from '../target-directory.ts'
+import { type Copied, type CopiedDirectory, damageIn, LogsCopy } from './copy-logs.ts'
+import { keptRemoteLogs, requireStoreChoice } from './tiered-copy.ts'
+
+export interface BrokerRestoreOptions<Cluster> extends TaskHost {
+  /** Comma-separated target directories. Default: the original paths. */
+  readonly logDirs?: string | undefined
+  readonly remoteStorageUrl?: string | undefined
+  readonly metadata: CopiedMetadata
+  /** Rewrites the copied metadata as that of a separate cluster. Without `remoteLogs`, it disables tiering. */
+  detach(directories: readonly string[], remoteLogs?: readonly PartitionRemoteLog[]): Promise<Cluster | null>
+}
+
+export interface RestoredBroker<Cluster> {
+  readonly targets: readonly string[]
+  readonly copied: Copied
+  /** One message for each corruption in the copy. */
+  readonly damage: readonly string[]
+  readonly cluster: Cluster | null
+  /** Null if only the local segments were restored, and tiering is disabled. */
+  readonly remote: Awaited<ReturnType<typeof keptRemoteLogs>>
+}
+
+/** After a failure, the target directories are empty again. */
+export async function restoreBroker<Cluster>(
+  source: string,
+  manifest: BrokerManifest,
+  options: BrokerRestoreOptions<Cluster>
+): Promise<RestoredBroker<Cluster>> {
+  const targets = targetsOf(manifest, options.logDirs)
+  const copies = manifest.logDirs.map(({ name }, index) => ({
+    from: `${source}/${name}`,
+    to: targets[index] as string
+  }))
+  requireRoom(
+    targets[0] as string,
+    copies.map(({ from }) => from)
+  )
+  const url = await requireStoreChoice(manifest, options.remoteStorageUrl)
+  const restoring = options.withProgress(async onBytes => {
+    const copy = new LogsCopy(copies, onBytes)
+    await copy.refresh()
+    const copied = await copy.finish()
+    const damage = await damageIn(targets, onBytes)
+    const remote = await keptRemoteLogs({ directories: targets, url, metadata: options.metadata, onBytes })
+    const cluster = await options.detach(targets, remote?.logs).catch((error: unknown) => {
+      // The metadata is unreadable. The broker prints the remedy on startup.
+      damage.push(`metadata: ${(error as Error).message}`)
+      return null
+    })
+    for (const each of copies) keepMetadataModes(each)
+    return { targets, copied, damage, cluster, remote }
+  })
+  return emptyOnFailure(targets, restoring)
+}
+
+/** The metadata, which contains credentials, and meta.properties were rewritten with this process's umask. */
+function keepMetadataModes({ from, to }: CopiedDirectory): void {
+  for (const name of [METADATA_DIRECTORY, 'meta.properties', 'meta.properties.copy'].filter(each =>
+    fs.existsSync(`${from}/${each}`)
+  )) {
+    const mode = modeOf(`${from}/${name}`)
+    fs.chmodSync(`${to}/${name}`, mode | (name === METADATA_DIRECTORY ? PRIVATE : 0o600))
+    if (name === METADATA_DIRECTORY) restrictTree(`${to}/${name}`, mode)
+  }
+}
+
+/** One empty target per log directory in the backup. Throws BackupUsageError. */
+function targetsOf({ logDirs }: BrokerManifest, given: string | undefined): readonly string[] {
+  const targets = given === undefined ? logDirs.map(each => each.path) : namedDirectories(given)
+  if (targets.length !== logDirs.length || new Set(targets).size !== targets.length) {
+    const places = logDirs.map(each => each.path).join(', ')
+    throw new BackupUsageError(
+      `--log-dirs: the backup has ${logDirs.length} log directories (${places}); specify the same number`
+    )
+  }
+  requireEmpty(targets)
+  return targets
+}

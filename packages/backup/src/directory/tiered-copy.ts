@@ -1,0 +1,55 @@
+// Tiered partitions in the backup of one broker's files, which holds only their local segments.
+import fs from 'node:fs'
+import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { type Adopted, type AdoptOptions, adoptRemoteLogs } from '../bucket/adopt-remote-logs.ts'
+import { BackupUsageError } from '../errors.ts'
+import type { CopiedMetadata } from '../host.ts'
+import type { BrokerManifest } from '../manifest.ts'
+import { nameOfLog } from '../restore/saved-cluster.ts'
+
+/** The value of --remote-storage-url that restores only the local segments. */
+export const NO_STORE = 'none'
+
+/** The partitions with remote segments. Reads a scratch copy, because opening the metadata log may change its files. */
+export async function tieredPartitionsIn(
+  directories: readonly string[],
+  scratch: string,
+  metadata: CopiedMetadata
+): Promise<string[]> {
+  const home = directories.find(directory => fs.existsSync(`${directory}/${METADATA_DIRECTORY}`))
+  if (home === undefined) return []
+  try {
+    for (const name of fs.readdirSync(home).filter(each => each === METADATA_DIRECTORY || each.startsWith('meta.')))
+      fs.cpSync(`${home}/${name}`, `${scratch}/${name}`, { recursive: true })
+    const remote = await readRemote([scratch], metadata)
+    const names = (remote?.logs ?? []).filter(({ log }) => log.segments.length > 0).map(nameOfLog)
+    return names.filter(name => directories.some(directory => fs.existsSync(`${directory}/${name}`)))
+  } finally {
+    fs.rmSync(scratch, { recursive: true, force: true })
+  }
+}
+
+/** Resolves with the canonical --remote-storage-url. Rejects with BackupUsageError if it is missing or wrong. */
+export async function requireStoreChoice(manifest: BrokerManifest, given?: string): Promise<string | undefined> {
+  const { tieredPartitions = [], clusterId } = manifest
+  if (given === NO_STORE || (given === undefined && tieredPartitions.length === 0)) return given
+  if (given !== undefined) return (await import('../bucket/adopt-remote-logs.ts')).requireStoreOf(given, clusterId)
+  const remedy = `pass the broker's remote.storage.url as --remote-storage-url, or ${NO_STORE} to restore without them`
+  throw new BackupUsageError(
+    `the older records of ${tieredPartitions.length} tiered partitions are not in the backup: ${remedy}`
+  )
+}
+
+/** The remote logs that the restored broker keeps. Null: none, and tiering is disabled. */
+export async function keptRemoteLogs(options: AdoptOptions): Promise<(Adopted & { hadStore: boolean }) | null> {
+  if (options.url === NO_STORE) return null
+  const { logs = [], hadStore = false } = (await readRemote(options.directories, options.metadata)) ?? {}
+  if (logs.length === 0) return { logs, shortened: [], hadStore }
+  const { adoptRemoteLogs } = await import('../bucket/adopt-remote-logs.ts')
+  return { ...(await adoptRemoteLogs(logs, options)), hadStore }
+}
+
+/** Null if the metadata is unreadable, which the checks of the backup and of the restore report. */
+function readRemote(directories: readonly string[], metadata: CopiedMetadata) {
+  return metadata.readRemote(directories).catch(() => null)
+}

@@ -1,0 +1,173 @@
+// Keeps transactions whole in the copy of a running broker's files. ARCHITECTURE.md, "Backups", says why this works.
+import fs from 'node:fs'
+import path from 'node:path'
+import type { Clock } from '@streambus/base'
+import { lockHolder, nodeDisk } from '@streambus/base/node'
+import { sleep } from '@streambus/base/scheduling'
+import {
+  buildEndMarker,
+  forEachRecord,
+  isControl,
+  RecordBatchBuilder,
+  readBaseOffset,
+  readLastOffset,
+  readLeaderEpoch,
+  readMaxTimestamp,
+  readProducerEpoch,
+  readProducerId,
+  readRecordCount,
+  stampOffsetAndEpoch
+} from '@streambus/protocol/records'
+import { encodeTransactionRecord } from '@streambus/protocol/transaction-records'
+import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@streambus/storage-log'
+import { TRANSACTIONS_TOPIC } from '../cut-protocol.ts'
+import { modeOf, restrictTree } from '../files.ts'
+import { appendOwn, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
+import { type CopiedPartition, LogsCopy } from './copy-logs.ts'
+import type { Change, MirroredBatch } from './partition-mirror.ts'
+import { TransactionStates } from './transaction-states.ts'
+
+const ATTEMPTS_MAX = 20
+const MARKERS_MS_MAX = 3_000
+const POLL_MS = 5
+/** By which the wall clock may fall behind the monotonic one without having been set back: rounding. */
+const CLOCK_SLACK_MS = 2
+const COMMIT = 1
+
+/** The abort marker that replaces a commit marker in the copy. */
+type Replacement = MirroredBatch
+
+export interface TransactionCut {
+  /** Aborts what is open in the finished copy, and forgets all transactional ids. Durable when it returns. */
+  settle(onStep: () => void): void
+}
+
+/**
+ * For a copy that was just refreshed. Null: no coordinator has written since then, so the copy is as consistent as the
+ * files after a crash. Otherwise transactions that committed after one moment are aborted in the copy.
+ */
+export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<TransactionCut | null> {
+  const states = new TransactionStates(copy)
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    if ((await copy.refresh(TRANSACTIONS_TOPIC)).size === 0) return null
+    const replacements = await attemptCut(copy, states, clock)
+    if (replacements === null) continue
+    for (const replacement of replacements) replaceMarker(replacement)
+    return { settle: onStep => settle(copy, { states, clock, onStep }) }
+  }
+  const reasons = 'commits do not complete, or compaction replaces their segments faster than they are copied'
+  throw new Error(
+    `the backup cannot be made transactionally consistent: ${reasons}. Use \`streambus backup --cluster\``
+  )
+}
+
+/** Null: it has failed. Either way its last step is a refresh of the whole copy. */
+async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Clock): Promise<Replacement[] | null> {
+  const data = (): CopiedPartition[] => copy.partitions.filter(({ topic }) => topic !== TRANSACTIONS_TOPIC)
+  const holders = (): string => copy.directories.map(({ from }) => lockHolder(`${from}/.lock`)).join()
+  const isDrained = async (): Promise<boolean> => {
+    const untilMs = clock.monotonicMs() + MARKERS_MS_MAX
+    for (let isDone: (() => boolean) | undefined; clock.monotonicMs() < untilMs; await sleep(clock, POLL_MS)) {
+      await copy.refresh(TRANSACTIONS_TOPIC)
+      states.read()
+      isDone ??= states.pendingCommits()
+      if (isDone()) return true
+    }
+    return false
+  }
+  const holdersBefore = holders()
+  // Twice, so that little is left to copy after the cut.
+  for (let round = 0; round < 2; round++) {
+    await copy.refresh()
+    for (const { mirror } of data()) mirror.skipBatches()
+  }
+  // A commit is acknowledged before its markers are written.
+  const hasEarlier = await isDrained()
+  const [cutMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
+  await sleep(clock, POLL_MS)
+  const hasAll = hasEarlier && (await isDrained())
+  const changes = await copy.refresh()
+  states.read()
+  const isSetBack = clock.wallMs() - cutMs < clock.monotonicMs() - monotonicMs - CLOCK_SLACK_MS
+  // After a restart the coordinator writes markers again, with another timestamp.
+  if (!hasAll || isSetBack || holders() !== holdersBefore) return null
+  const found = data().map(partition => lateCommitsIn(partition, changes.get(partition), cutMs))
+  return found.every(each => each !== null) ? found.flat() : null
+}
+
+/** Null: compaction may have removed records in favour of those of a late commit. */
+function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, cutMs: number): Replacement[] | null {
+  const replacements: Replacement[] = []
+  let isCompacted = change === 'replaced'
+  let nextOffset: number | undefined
+  for (const { bytes, ...place } of mirror.newBatches()) {
+    const baseOffset = readBaseOffset(bytes, 0)
+    isCompacted ||= baseOffset !== (nextOffset ?? baseOffset)
+    nextOffset = readLastOffset(bytes, 0) + 1
+    isCompacted ||= readRecordCount(bytes, 0) !== nextOffset - baseOffset
+    const abort = isControl(bytes, 0) && readMaxTimestamp(bytes, 0) > cutMs ? abortFor(bytes) : null
+    if (abort === null) continue
+    // Compaction rewrites a marker to give it a delete horizon.
+    isCompacted ||= abort.length !== bytes.length
+    replacements.push({ ...place, bytes: abort })
+  }
+  return isCompacted && replacements.length > 0 ? null : replacements
+}
+
+/** Null: it is no commit marker. Key: int16 version, int16 type; value: int16 version, int32 coordinator epoch. */
+function abortFor(marker: Buffer): Buffer | null {
+  let abort: Buffer | null = null
+  forEachRecord(marker, {}, ({ key, value, timestamp }) => {
+    if (key?.readInt16BE(2) !== COMMIT || value === null) return
+    const producer = { producerId: readProducerId(marker, 0), producerEpoch: readProducerEpoch(marker, 0) }
+    abort = buildEndMarker({ ...producer, isCommit: false, coordinatorEpoch: value.readInt32BE(2), timestamp })
+    stampOffsetAndEpoch(abort, 0, readBaseOffset(marker, 0), readLeaderEpoch(marker, 0))
+  })
+  return abort
+}
+
+function replaceMarker({ path, position, bytes }: Replacement): void {
+  const descriptor = fs.openSync(path, 'r+')
+  try {
+    fs.writeSync(descriptor, bytes, 0, bytes.length, position)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+  // It lacks this abort. The log rebuilds it.
+  fs.rmSync(path.replace(/\.log$/, '.txnindex'), { force: true })
+}
+
+function settle(copy: LogsCopy, of: { states: TransactionStates; clock: Clock; onStep: () => void }): void {
+  const { states, clock, onStep } = of
+  const timestamp = clock.wallMs()
+  const recoveryPoints = new Map<string, number>(
+    copy.directories.flatMap(({ to }) =>
+      readOffsetCheckpoint(nodeDisk, `${to}/${RECOVERY_POINT_CHECKPOINT}`).entries.map(
+        ({ topic, partition, offset }) => [`${to}/${topic}-${partition}`, offset] as const
+      )
+    )
+  )
+  for (const partition of copy.partitions) {
+    const { to: directory } = partition.mirror
+    const fileMode = fs.readdirSync(directory).reduce((mode, name) => mode & modeOf(`${directory}/${name}`), 0o777)
+    try {
+      const log = openOfflineLog({
+        disk: nodeDisk,
+        clock,
+        directory,
+        recoveryPoint: recoveryPoints.get(directory) ?? 0
+      })
+      endOpenTransactions(log, timestamp)
+      for (const transactionalId of states.idsIn(partition)) {
+        const tombstone = { ...encodeTransactionRecord({ transactionalId, value: null }), headers: [], timestamp }
+        appendOwn(log, new RecordBatchBuilder().append(tombstone).build())
+      }
+      log.closeClean()
+    } catch (error) {
+      // It is reported as damaged, and a broker keeps it offline.
+      if (!(error instanceof LogCorrupt)) throw error
+    }
+    restrictTree(directory, fileMode)
+    onStep()
+  }
+}

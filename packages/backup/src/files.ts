@@ -1,0 +1,54 @@
+// File operations of backup and restore: fsync, and modes that keep secrets from other users.
+import fs from 'node:fs'
+import path from 'node:path'
+import { nodeDisk } from '@streambus/base/node'
+
+export const PRIVATE = 0o700
+
+/** Fsyncs a file or a directory. */
+export function syncPath(target: string): void {
+  if (fs.statSync(target).isDirectory()) return nodeDisk.syncDirectory(target)
+  // Windows cannot fsync a read-only handle.
+  const descriptor = fs.openSync(target, process.platform === 'win32' ? 'r+' : 'r')
+  try {
+    fs.fsyncSync(descriptor)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}
+
+export function modeOf(target: string): number {
+  return fs.statSync(target).mode & 0o777
+}
+
+/** With exactly this mode, and a durable name. One that exists, such as a mount point, stays as it is. */
+export function makeDirectory(target: string, mode: number): void {
+  if (fs.existsSync(target)) return
+  fs.mkdirSync(path.dirname(target), { recursive: true })
+  fs.mkdirSync(target, { mode })
+  // Its owner has to fill it, even if the original was made read-only.
+  fs.chmodSync(target, mode | PRIVATE)
+  syncPath(path.dirname(target))
+}
+
+/** With exactly this mode, whatever the umask is. Durable except for its name. Returns the bytes. */
+export function writeFile(target: string, content: Uint8Array, mode: number): number {
+  fs.writeFileSync(target, content, { mode, flush: true })
+  fs.chmodSync(target, mode | 0o600)
+  return content.length
+}
+
+/** A file that is replaced as a whole, never changed. Returns the bytes. */
+export function copyWhole(source: string, target: string): number {
+  return writeFile(target, fs.readFileSync(source), modeOf(source))
+}
+
+/** Removes the permissions that `mode` lacks from a whole tree, for files created with this process's umask. */
+export function restrictTree(directory: string, mode: number): void {
+  for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
+    if (entry.name === 'lost+found') continue
+    const target = `${directory}/${entry.name}`
+    fs.chmodSync(target, modeOf(target) & (mode | PRIVATE))
+    if (entry.isDirectory()) restrictTree(target, mode)
+  }
+}

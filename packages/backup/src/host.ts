@@ -1,0 +1,78 @@
+// What the caller of a backup or a restore provides: progress reporting, and the broker's code for cluster metadata.
+import type { Clock, Disk, Prng } from '@streambus/base'
+
+/** Reports how many more bytes were processed. Throws to cancel the task. */
+export type OnBytes = (bytes: number) => void
+
+export interface TaskHost {
+  readonly clock: Clock
+  /** Runs the long part of a task, which starts after the arguments are checked. */
+  readonly withProgress: <T>(run: (onBytes: OnBytes) => Promise<T>) => Promise<T>
+}
+
+/** The broker's metadata/remote-table.ts documents the fields of remote segments and remote logs. */
+interface RemoteSegment {
+  readonly baseOffset: number
+  readonly endOffset: number
+  readonly sequence: number
+  readonly nonce: number
+  readonly sizeBytes: number
+  readonly indexBytes: number
+  readonly maxTimestampMs: number
+  readonly lastEpoch: number
+  /** The stores of earlier clusters that hold the segment until the restored cluster has copied it. */
+  readonly origin?: string
+}
+
+export interface PartitionRemoteLog {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  readonly log: {
+    readonly startOffset: number
+    readonly endOffset: number
+    readonly sequence: number
+    readonly leaderEpoch: number
+    readonly sizeBytes: number
+    readonly segments: readonly RemoteSegment[]
+  }
+}
+
+/** Returns the store URLs in a remote segment's `origin`. */
+export type UrlsOfOrigin = (origin: string) => readonly string[]
+
+/** Reads the metadata in a copy of one broker's log directories. */
+export interface CopiedMetadata {
+  /** `hadStore`: the broker used an object store. Null if the data is from a release without clusters. */
+  readRemote(directories: readonly string[]): Promise<{ hadStore: boolean; logs: readonly PartitionRemoteLog[] } | null>
+  /** Adds the store `url` to the origin of every segment. */
+  withOrigin(logs: readonly PartitionRemoteLog[], url: string): readonly PartitionRemoteLog[]
+  readonly urlsOf: UrlsOfOrigin
+}
+
+/** The metadata of the new cluster that a restore creates. */
+export interface RestorePlan {
+  /** The value of the clean shutdown marker in each restored log directory. */
+  readonly cleanMarker: number
+  /** Every segment has an origin. */
+  readonly remoteLogs: readonly PartitionRemoteLog[]
+  readonly urlsOf: UrlsOfOrigin
+  /** The SCRAM users of the old cluster. */
+  readonly users: ReadonlySet<string>
+  replicasOf(topicId: string, index: number): readonly number[]
+  /** Writes and fsyncs one broker's metadata log and meta.properties files. */
+  writeMetadata(
+    nodeId: number,
+    directories: readonly string[],
+    io: { disk: Disk; clock: Clock; prng: Prng }
+  ): Promise<void>
+}
+
+/** The broker's `RestoreRequest` documents the fields. */
+export type RestorePlanner<Plan extends RestorePlan> = (request: {
+  readonly records: Uint8Array
+  readonly brokerIds: readonly number[]
+  readonly seed: string
+  readonly origin: string | undefined
+  readonly droppedUser: string | undefined
+}) => Plan

@@ -1,0 +1,41 @@
+// Backups of one broker or of a cluster, and their restores. This entry point does not load tiered storage.
+
+export { type BrokerBackup, backupBroker } from './directory/backup-broker.ts'
+export { damageIn } from './directory/copy-logs.ts'
+export { type RestoredBroker, restoreBroker } from './directory/restore-broker.ts'
+export {
+  BackupUsageError,
+  CorruptBackupError,
+  type DiskSpace,
+  DiskSpaceError,
+  StoreUnreachableError,
+  TargetNotEmptyError
+} from './errors.ts'
+export {
+  type CopiedMetadata,
+  type PartitionRemoteLog,
+  type RestorePlan,
+  type RestorePlanner,
+  type TaskHost
+} from './host.ts'
+export {
+  clusterOf,
+  copySecure,
+  namedDirectories,
+  nodeOf,
+  requireLocalLogDirs,
+  SECURE_DIRECTORY
+} from './log-directories.ts'
+export { type BrokerManifest, readManifest } from './manifest.ts'
+export { backupCluster } from './network/backup-cluster.ts'
+export {
+  type ClusterRestoreOptions,
+  type RestoredCluster,
+  restoreCluster,
+  startDirectories,
+  startsTogether,
+  verifyCluster
+} from './restore/restore-cluster.ts'
+export { type SavedCluster } from './restore/saved-cluster.ts'
+export { savedDirectory } from './restore/saved-directory.ts'
+export { hasEnoughSpace, withBackupDirectory } from './target-directory.ts'

@@ -1,0 +1,67 @@
+// Finds a broker's log directories, reads their identity, and copies the files that `start --secure` keeps in them.
+import fs from 'node:fs'
+import path from 'node:path'
+import { check } from '@streambus/client'
+import { describeLogDirsApi } from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
+import { BackupUsageError } from './errors.ts'
+import { copyWhole, makeDirectory, PRIVATE, syncPath } from './files.ts'
+
+/** Holds the keys and passwords of `start --secure`, under the same name in a log directory and in a backup. */
+export const SECURE_DIRECTORY = '.secure'
+
+/** The value of --log-dirs, as `streambus start` takes it. */
+export function namedDirectories(text: string): readonly string[] {
+  const names = text.split(',').map(name => name.trim())
+  return names.filter(name => name !== '').map(name => path.resolve(name))
+}
+
+/** The log directories of a running broker. Rejects with BackupUsageError unless they are on this machine. */
+export async function requireLocalLogDirs(cluster: ClusterClient): Promise<readonly string[]> {
+  const { clusterId } = await cluster.metadata([])
+  const response = await (await cluster.any()).send(describeLogDirsApi, { topics: null })
+  check('log directories', response)
+  for (const result of response.results) check(`log directory ${result.logDir}`, result)
+  return response.results.map(({ logDir }) => {
+    if (clusterOf(logDir) === clusterId) return path.resolve(logDir)
+    throw new BackupUsageError(
+      `the broker's log directory ${logDir} does not exist here: run this command on the broker's machine (or in its container), or pass --log-dirs`
+    )
+  })
+}
+
+/** The cluster id of a log directory; null if it is not a log directory. */
+export function clusterOf(directory: string): string | null {
+  return propertyOf(directory, 'cluster.id')
+}
+
+/** The id of the broker. */
+export function nodeOf(directory: string): string | null {
+  return propertyOf(directory, 'node.id')
+}
+
+function propertyOf(directory: string, name: string): string | null {
+  try {
+    const lines = fs.readFileSync(`${directory}/meta.properties`, 'utf8').split('\n')
+    return lines.find(line => line.startsWith(`${name}=`))?.slice(name.length + 1) ?? null
+  } catch {
+    return null
+  }
+}
+
+/** With the same modes, from the first of `places` that has it. Returns the bytes; 0 where there is none. */
+export function copySecure(from: string, to: string, places: readonly string[] = placesOf(from)): number {
+  const source = places.map(directory => path.join(directory, SECURE_DIRECTORY)).find(each => fs.existsSync(each))
+  if (source === undefined) return 0
+  const target = path.join(to, SECURE_DIRECTORY)
+  makeDirectory(target, PRIVATE)
+  let bytes = 0
+  for (const name of fs.readdirSync(source)) bytes += copyWhole(`${source}/${name}`, `${target}/${name}`)
+  syncPath(target)
+  return bytes
+}
+
+/** With `start --brokers`, log directories are named by broker id and share their parent's secure directory. */
+function placesOf(logDirectory: string): readonly string[] {
+  return /^\d+$/.test(path.basename(logDirectory)) ? [logDirectory, path.dirname(logDirectory)] : [logDirectory]
+}

@@ -1,0 +1,99 @@
+// Copies a running cluster up to a consistent cut (see cut-protocol.ts), and retries while it makes progress.
+import type { Clock } from '@streambus/base'
+import { sleep } from '@streambus/base/scheduling'
+import { DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
+import { type CutRequests, requireLoaded, TRANSACTIONS_TOPIC, TryAgain, takeCut } from '../cut-protocol.ts'
+import { allOf, Copier, type CopierOptions, type Target } from './copier.ts'
+import type { ClusterMetadata, LedPartition } from './source.ts'
+
+/** An attempt that has copied for so long was probably making progress, whatever ended it. */
+const PROGRESS_MS = 60_000
+/** The limit on such attempts: producers can keep a backup busy that never gets its cut. */
+const LONG_ATTEMPTS_MAX = 5
+
+export interface CutOptions extends CopierOptions {
+  readonly clock: Clock
+  /** For how long attempts may fail without progress. */
+  readonly patienceMs: number
+  readonly onRetry: (error: TryAgain) => void
+}
+
+export interface CopiedCut {
+  readonly metadata: ClusterMetadata
+  /** Wall time: everything that was acknowledged before is in the cut. */
+  readonly atMs: number
+  /** Every partition but those of `__transaction_state`. Each ends at its copy's `nextOffset`. */
+  readonly targets: readonly Target[]
+}
+
+/** Rejects with the last TryAgain when its patience is over. */
+export async function copyCut(options: CutOptions): Promise<CopiedCut> {
+  const { clock, patienceMs, onRetry } = options
+  let bytes = 0
+  const onBytes = (more: number): void => {
+    bytes += more
+    options.onBytes(more)
+  }
+  const copier = new Copier({ ...options, onBytes })
+  let sinceMs: number | null = null
+  let leastBacklog = Infinity
+  let longAttempts = 0
+  for (let attempt = 0; ; attempt++) {
+    const began = { atMs: clock.monotonicMs(), bytes }
+    try {
+      return await attemptCut(options, copier)
+    } catch (error) {
+      if (!(error instanceof TryAgain)) throw error
+      const nowMs = clock.monotonicMs()
+      const { backlog } = copier
+      const isLong = nowMs - began.atMs > PROGRESS_MS && bytes > began.bytes
+      if (sinceMs === null || backlog < leastBacklog || (isLong && ++longAttempts <= LONG_ATTEMPTS_MAX)) sinceMs = nowMs
+      leastBacklog = Math.min(leastBacklog, backlog)
+      if (nowMs - sinceMs >= patienceMs) throw error
+      onRetry(error)
+      await sleep(clock, pauseMs(DEFAULT_RETRY, attempt))
+      onBytes(0)
+    }
+  }
+}
+
+async function attemptCut({ source, clock }: CutOptions, copier: Copier): Promise<CopiedCut> {
+  // Twice, so that little is left to read while commits are held.
+  await copier.catchUp(dataOf(await source.metadata(false)))
+  const before = await source.metadata(false)
+  await copier.catchUp(dataOf(before))
+  const atMs = clock.wallMs()
+  let pending: readonly Target[] = []
+  const release = async (ids: readonly number[]): Promise<void> => void (await allOf(ids, id => source.release(id)))
+  const requests: CutRequests<LedPartition, Target, ClusterMetadata> = {
+    label: 'backup',
+    async hold(coordinators) {
+      await allOf([...coordinators], async ([id, expected]) => requireLoaded(expected, await source.hold(id)))
+    },
+    release,
+    abandon: ids => release(ids).catch(() => {}),
+    async readEnds(partitions, step) {
+      if (step !== 'data') return copier.catchUp(partitions)
+      pending = await copier.targets(partitions.filter(({ topic }) => !topic.isCompacted))
+      // Copy compacted topics now: after the hold, compaction could replace their records with ones beyond the cut.
+      return [...(await copier.catchUp(partitions.filter(({ topic }) => topic.isCompacted))), ...pending]
+    },
+    readMetadata: () => source.metadata(true).then(metadata => ({ metadata, partitions: partitionsOf(metadata) })),
+    currentTopics: async () => (await source.metadata(false)).topics
+  }
+  const { metadata, ends: targets } = await takeCut(requests, partitionsOf(before))
+  await copier.finish(pending)
+  copier.keepOnly(targets)
+  return { metadata, atMs, targets }
+}
+
+function partitionsOf({ topics }: ClusterMetadata): LedPartition[] {
+  return topics.flatMap(topic =>
+    topic.partitions.map((leader, index) => ({ topic, topicId: topic.topicId, index, ...leader }))
+  )
+}
+
+/** No transaction is open after a restore, so the coordinators' state is not copied. */
+function dataOf(metadata: ClusterMetadata): LedPartition[] {
+  return partitionsOf(metadata).filter(({ topic }) => topic.name !== TRANSACTIONS_TOPIC)
+}

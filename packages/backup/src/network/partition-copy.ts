@@ -1,0 +1,126 @@
+// The record batches of one partition in a cluster backup: a file that grows as the backup fetches.
+import path from 'node:path'
+import { crc32 } from 'node:zlib'
+import type { Disk } from '@streambus/base'
+import {
+  computeCrc,
+  LAST_OFFSET_DELTA_AT,
+  readBaseOffset,
+  readCrc,
+  readLastOffset,
+  readLeaderEpoch,
+  readRecordCount,
+  recomputeCrc,
+  stampOffsetAndEpoch,
+  walkBatches
+} from '@streambus/protocol/records'
+import { TryAgain } from '../cut-protocol.ts'
+
+/** The cluster has served a batch whose checksum is wrong. */
+export class DamagedBatch extends TryAgain {}
+
+export interface Appended {
+  readonly bytes: number
+  /** Compaction has removed records, perhaps because of records that the copy does not have yet. */
+  readonly hasGap: boolean
+}
+
+export interface AppendLimits {
+  /** Batches from this offset on are left out. */
+  readonly untilOffset: number
+  /** The copy is older than `delete.retention.ms`: a gap may hide a tombstone or marker for a record that it has. */
+  readonly isOld: boolean
+}
+
+export class PartitionCopy {
+  readonly #disk: Disk
+  readonly #path: string
+  readonly #name: string
+  /** Records below it are deleted, even if the file has them. */
+  startOffset = 0
+  nextOffset = 0
+  /** Leader epoch of the last batch; −1: there is none. */
+  lastEpoch = -1
+  bytes = 0
+  /** CRC-32 of the file. */
+  checksum = 0
+  /** It may lack a tombstone or marker that it needs, and has to be read again. */
+  isInDoubt = false
+  #recordCount = 0
+  /** The previous pass. If this one finds as many records up to its end, compaction has removed none of them. */
+  #previous: { readonly nextOffset: number; readonly recordCount: number } | null = null
+
+  constructor(disk: Disk, { path, name }: { readonly path: string; readonly name: string }) {
+    this.#disk = disk
+    this.#path = path
+    this.#name = name
+  }
+
+  /** Discards everything; the next batch is the one that contains `offset`. */
+  restartAt(offset: number): void {
+    this.#previous = this.isInDoubt ? { nextOffset: this.nextOffset, recordCount: this.#recordCount } : null
+    if (this.bytes > 0) this.#disk.unlink(this.#path)
+    this.startOffset = this.nextOffset = offset
+    this.bytes = this.checksum = this.#recordCount = 0
+    this.lastEpoch = -1
+    this.isInDoubt = false
+  }
+
+  /** Throws DamagedBatch, and has then appended nothing. */
+  append(batches: Buffer, { untilOffset, isOld }: AppendLimits): Appended {
+    walkBatches(batches, (at, sizeBytes) => {
+      if (computeCrc(batches, at, at + sizeBytes) === readCrc(batches, at)) return
+      throw new DamagedBatch(`${this.#name}: CRC mismatch in the batch at offset ${readBaseOffset(batches, at)}`)
+    })
+    let hasGap = false
+    let end = 0
+    walkBatches(batches, (at, sizeBytes) => {
+      if (this.nextOffset >= untilOffset) return false
+      const batch = batches.subarray(at, at + sizeBytes)
+      if (this.bytes + end > 0 && readBaseOffset(batch, 0) < this.nextOffset) this.#trim(batch)
+      const isThinned = readRecordCount(batch, 0) <= readLastOffset(batch, 0) - readBaseOffset(batch, 0)
+      if (isThinned || readBaseOffset(batch, 0) > this.nextOffset) {
+        hasGap = true
+        this.isInDoubt ||= isOld && this.bytes > 0
+      }
+      this.#count(batch)
+      end = at + sizeBytes
+      return true
+    })
+    if (end > 0) this.#write(batches.subarray(0, end))
+    return { bytes: end, hasGap }
+  }
+
+  /** Replicas fill gaps with empty batches, so after a failover a batch may begin below the end of the copy. */
+  #trim(batch: Buffer): void {
+    const lastOffset = readLastOffset(batch, 0)
+    if (readRecordCount(batch, 0) > 0 || lastOffset < this.nextOffset) {
+      // The copy has an empty batch where this leader still has records. Only the first batch of a response overlaps.
+      this.restartAt(this.startOffset)
+      throw new TryAgain(`${this.#name}: its replicas are compacted differently`)
+    }
+    stampOffsetAndEpoch(batch, 0, this.nextOffset, readLeaderEpoch(batch, 0))
+    batch.writeInt32BE(lastOffset - this.nextOffset, LAST_OFFSET_DELTA_AT)
+    recomputeCrc(batch, 0, batch.length)
+  }
+
+  #count(batch: Buffer): void {
+    this.nextOffset = readLastOffset(batch, 0) + 1
+    this.lastEpoch = readLeaderEpoch(batch, 0)
+    this.#recordCount += readRecordCount(batch, 0)
+    const previous = this.#previous
+    if (previous?.nextOffset === this.nextOffset && previous.recordCount === this.#recordCount) this.isInDoubt = false
+  }
+
+  /** No file stays open: a cluster may have more partitions than this process has descriptors. */
+  #write(bytes: Buffer): void {
+    const file = this.#disk.open(this.#path, { create: this.bytes === 0 })
+    try {
+      file.write([bytes], this.bytes)
+    } finally {
+      file.close()
+    }
+    this.bytes += bytes.length
+    this.checksum = crc32(bytes, this.checksum)
+  }
+}

@@ -1,0 +1,55 @@
+// Writes a cluster backup: the batches of all partitions up to a cut, the metadata, and what the manifest says of them.
+import path from 'node:path'
+import { crc32 } from 'node:zlib'
+import { replaceWhole, syncedFile } from '@streambus/base'
+import type { ClusterManifest, SavedPartition } from '../manifest.ts'
+import { fileNameOf } from './copier.ts'
+import { type CutOptions, copyCut } from './cut.ts'
+import { PartitionCopy } from './partition-copy.ts'
+
+export const METADATA_FILE = 'metadata.msgpack'
+const PARTITIONS = 'partitions'
+
+export function partitionPath(backup: string, topicId: string, index: number): string {
+  return `${backup}/${PARTITIONS}/${fileNameOf(topicId, index)}`
+}
+
+/** `options.directory` is the backup. Its files are durable when this resolves; the caller writes the manifest. */
+export async function saveCluster(options: CutOptions): Promise<ClusterManifest> {
+  const { disk, directory: backup, onBytes } = options
+  const directory = `${backup}/${PARTITIONS}`
+  disk.makeDirectory(directory)
+  const { metadata, atMs, targets } = await copyCut({ ...options, directory })
+  const copies = new Map<string, PartitionCopy>()
+  for (const { partition, copy } of targets) {
+    const path = partitionPath(backup, partition.topic.topicId, partition.index)
+    copies.set(path, copy)
+    if (copy.bytes > 0) await syncedFile(disk, path)
+    onBytes(0)
+  }
+  disk.syncDirectory(directory)
+  replaceWhole(disk, `${backup}/${METADATA_FILE}`, metadata.records)
+  const topics = metadata.topics.map(({ name, topicId, segmentBytes, partitions }) => ({
+    name,
+    topicId,
+    segmentBytes,
+    partitions: partitions.map(({ leaderEpoch }, index) =>
+      savedOf(copies.get(partitionPath(backup, topicId, index)), leaderEpoch)
+    )
+  }))
+  const all = topics.flatMap(({ partitions }) => partitions)
+  return {
+    createdAt: new Date(atMs).toISOString(),
+    clusterId: metadata.clusterId,
+    partitions: all.length,
+    bytes: all.reduce((sum, { bytes }) => sum + bytes, metadata.records.length),
+    brokerIds: metadata.brokerIds,
+    metadataChecksum: crc32(metadata.records),
+    topics
+  }
+}
+
+function savedOf(copy: PartitionCopy | undefined, leaderEpoch: number): SavedPartition {
+  const { startOffset = 0, nextOffset: endOffset = 0, bytes = 0, checksum = 0 } = copy ?? {}
+  return { startOffset, endOffset, leaderEpoch, bytes, checksum }
+}

@@ -1,0 +1,169 @@
+// Reads a running cluster for a backup, over its client listeners.
+
+import { randomUUID } from 'node:crypto'
+import { check } from '@streambus/client'
+import {
+  type ApiSchema,
+  Errors,
+  exportMetadataApi,
+  fetchApi,
+  holdCommitsApi,
+  type Input,
+  listOffsetsApi,
+  offsetForLeaderEpochApi
+} from '@streambus/protocol'
+import { type ClusterClient, isRetriable, WireError } from '@streambus/wire-client'
+import { type CoordinatorShard, nameOf, TryAgain } from '../cut-protocol.ts'
+import type { BackupSource, Bounds, ClusterMetadata, Fetched, FetchPosition, LedPartition } from './source.ts'
+
+const LATEST = -1
+const EARLIEST = -2
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
+const PARTITION_BYTES_MAX = 4 * 1024 * 1024
+const DOWNLOAD_WAIT_MS = 5_000
+const EMPTY = Buffer.alloc(0)
+
+export class WireSource implements BackupSource {
+  readonly #cluster: ClusterClient
+  readonly #holdId = randomUUID()
+  /** The brokers to ask for metadata; the first is asked until it fails. */
+  #brokerIds: number[] = []
+
+  constructor(cluster: ClusterClient) {
+    this.#cluster = cluster
+  }
+
+  metadata(includeRecords: boolean): Promise<ClusterMetadata> {
+    return retriable(async () => {
+      if (this.#brokerIds.length === 0)
+        this.#brokerIds = (await this.#cluster.metadata([])).brokers.map(({ nodeId }) => nodeId)
+      try {
+        const response = await this.#send(this.#brokerIds[0] ?? -1, exportMetadataApi, { includeRecords })
+        check('cluster metadata', response)
+        return { ...response, records: Buffer.from(response.records) }
+      } catch (error) {
+        this.#brokerIds.shift()
+        throw error
+      }
+    })
+  }
+
+  hold(brokerId: number): Promise<readonly CoordinatorShard[]> {
+    return this.#holdCommits(brokerId, false)
+  }
+
+  async release(brokerId: number): Promise<void> {
+    await this.#holdCommits(brokerId, true)
+  }
+
+  bounds(leaderId: number, partitions: readonly LedPartition[]): Promise<readonly Bounds[]> {
+    return retriable(async () => {
+      // In this order, so that the start is not beyond the end.
+      const starts = await this.#listOffsets(leaderId, partitions, EARLIEST)
+      const ends = await this.#listOffsets(leaderId, partitions, LATEST)
+      const epochStarts = await this.#epochStarts(leaderId, partitions)
+      return partitions.map((partition, at) => {
+        const highWatermark = ends[at] as number
+        // A new leader's high watermark may be lower than its predecessor's, until its followers have fetched.
+        if (highWatermark < (epochStarts[at] as number))
+          throw new TryAgain(`${nameOf(partition)} has a new leader and too few in-sync replicas`)
+        return { logStartOffset: starts[at] as number, highWatermark }
+      })
+    })
+  }
+
+  async fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly Fetched[]> {
+    const results = await this.#fetch(leaderId, positions, 0)
+    // A leader returns no records of a remote segment until it has downloaded them.
+    const isDownloading =
+      results.every(({ batches }) => batches?.length === 0) &&
+      results.some(({ highWatermark }, at) => highWatermark > (positions[at] as FetchPosition).offset)
+    return isDownloading ? this.#fetch(leaderId, positions, DOWNLOAD_WAIT_MS) : results
+  }
+
+  #fetch(leaderId: number, positions: readonly FetchPosition[], maxWaitMs: number): Promise<readonly Fetched[]> {
+    return retriable(async () => {
+      const topics = positions.map(({ partition: { topic, index, leaderEpoch }, offset, lastEpoch }) => {
+        const at = { fetchOffset: offset, lastFetchedEpoch: lastEpoch, currentLeaderEpoch: leaderEpoch }
+        const partitions = [{ partition: index, ...at, partitionMaxBytes: PARTITION_BYTES_MAX }]
+        return { topic: topic.name, topicId: topic.topicId, partitions }
+      })
+      const request = { maxWaitMs, minBytes: 1, maxBytes: RESPONSE_BYTES_MAX, topics, forgottenTopicsData: [] }
+      const response = await this.#send(leaderId, fetchApi, request)
+      check(`a fetch from broker ${leaderId}`, response)
+      const results = response.responses.flatMap(({ partitions }) => partitions)
+      return positions.map(({ partition }, at) => {
+        const result = resultOf(partition, results[at], Errors.OFFSET_OUT_OF_RANGE.code)
+        const { errorCode, divergingEpoch, records, logStartOffset, highWatermark } = result
+        const isLost = errorCode !== 0 || divergingEpoch.epoch >= 0
+        return { logStartOffset, highWatermark, batches: isLost ? null : (records ?? EMPTY) }
+      })
+    })
+  }
+
+  #holdCommits(brokerId: number, release: boolean): Promise<readonly CoordinatorShard[]> {
+    return retriable(async () => {
+      const response = await this.#send(brokerId, holdCommitsApi, { holdId: this.#holdId, release })
+      check(`the transactions of broker ${brokerId}`, response)
+      return response.shards
+    })
+  }
+
+  async #listOffsets(leaderId: number, partitions: readonly LedPartition[], timestamp: number): Promise<number[]> {
+    const topics = partitions.map(({ topic, index, leaderEpoch }) => ({
+      name: topic.name,
+      partitions: [{ partitionIndex: index, currentLeaderEpoch: leaderEpoch, timestamp }]
+    }))
+    const response = await this.#send(leaderId, listOffsetsApi, { replicaId: -1, topics })
+    const results = response.topics.flatMap(topic => topic.partitions)
+    return partitions.map((partition, at) => resultOf(partition, results[at]).offset)
+  }
+
+  /** Where each log ended when its leader was elected; −1 when the leader does not know. */
+  async #epochStarts(leaderId: number, partitions: readonly LedPartition[]): Promise<number[]> {
+    const topics = partitions.map(({ topic, index, leaderEpoch }) => ({
+      topic: topic.name,
+      partitions: [{ partition: index, currentLeaderEpoch: leaderEpoch, leaderEpoch: leaderEpoch - 1 }]
+    }))
+    const response = await this.#send(leaderId, offsetForLeaderEpochApi, { replicaId: -1, topics })
+    const results = response.topics.flatMap(topic => topic.partitions)
+    return partitions.map((partition, at) => resultOf(partition, results[at]).endOffset)
+  }
+
+  async #send<Req, Res>(brokerId: number, api: ApiSchema<Req, Res>, body: Input<Req>): Promise<Res> {
+    try {
+      return await (await this.#cluster.node(brokerId)).send(api, body)
+    } catch (error) {
+      // It may come back with another address. The error of this request is the one to report.
+      await this.#cluster.metadata([]).catch(() => {})
+      throw error
+    }
+  }
+}
+
+function resultOf<T extends { readonly errorCode: number }>(
+  partition: LedPartition,
+  result: T | undefined,
+  expectedCode = 0
+): T {
+  if (result === undefined) throw new TryAgain(`the response lacks ${nameOf(partition)}`)
+  if (result.errorCode !== expectedCode) check(`partition ${nameOf(partition)}`, result)
+  return result
+}
+
+/**
+ * Whether the error suggests a wrong `advertised.listeners`. A broker that crashes before the client has connected to
+ * it, or before its ApiVersions response, causes the same errors, so the backup retries them.
+ */
+export function isAddressError(error: unknown): error is WireError {
+  return error instanceof WireError && (error.failure === 'advertised-unreachable' || error.failure === 'not-kafka')
+}
+
+async function retriable<T>(run: () => Promise<T>): Promise<T> {
+  try {
+    return await run()
+  } catch (error) {
+    const mayPass = isRetriable(error) || isAddressError(error) || (error instanceof WireError && error.isContact)
+    throw mayPass ? new TryAgain((error as Error).message, { cause: error }) : error
+  }
+}

@@ -1,0 +1,93 @@
+// Turns a saved cluster into the log directories of the brokers of a new cluster.
+import path from 'node:path'
+import type { Clock, Disk, Prng } from '@streambus/base'
+import { LogDirectory, writeTopicId } from '@streambus/storage-log'
+import { CorruptBackupError } from '../errors.ts'
+import type { OnBytes, RestorePlan, RestorePlanner } from '../host.ts'
+import { restorePartition } from './restore-partition.ts'
+import { nameOfLog, type SavedCluster } from './saved-cluster.ts'
+
+type Checkpoint = Parameters<LogDirectory['saveCheckpoints']>[0] extends Iterable<infer Row> ? Row : never
+
+export interface PlanOptions<Plan extends RestorePlan> {
+  readonly planner: RestorePlanner<Plan>
+  readonly brokerIds: readonly number[]
+  readonly restoreId: string
+  readonly droppedUser?: string | undefined
+}
+
+export interface RestoreBrokersOptions {
+  readonly saved: SavedCluster
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly plan: RestorePlan
+  /** The empty log directories of each broker that is restored here. */
+  readonly logDirs: ReadonlyMap<number, readonly string[]>
+  readonly onBytes: OnBytes
+  /** See RestorePartitionOptions. */
+  readonly onSkipped?: ((damage: CorruptBackupError) => void) | undefined
+}
+
+/** The same arguments give the same plan on every machine. Throws CorruptBackupError. */
+export function planOf<Plan extends RestorePlan>(saved: SavedCluster, options: PlanOptions<Plan>): Plan {
+  const { planner, brokerIds, restoreId, droppedUser } = options
+  const seed = JSON.stringify([restoreId, saved.id, ...(droppedUser === undefined ? [] : [droppedUser])])
+  const origin = saved.cut === undefined ? undefined : saved.location
+  const plan = planner({ records: saved.metadata, brokerIds, seed, origin, droppedUser })
+  requireContinuous(saved, plan)
+  return plan
+}
+
+/** A gap would hide lost records, and a local log that ends too early would reuse the offsets of remote ones. */
+function requireContinuous({ logs, cut }: SavedCluster, { remoteLogs }: RestorePlan): void {
+  const locals = new Map(logs.map(log => [nameOfLog(log), log]))
+  for (const { log: remote, ...partition } of remoteLogs) {
+    const name = nameOfLog(partition)
+    const { startOffset = 0, endOffset = 0 } = locals.get(name) ?? {}
+    if (remote.segments.length === 0 || (startOffset <= remote.endOffset && remote.endOffset <= endOffset)) continue
+    const problem = `its remote log ends at offset ${remote.endOffset}, outside ${startOffset} to ${endOffset}`
+    throw new CorruptBackupError(`${name} is incomplete in ${cut?.name}: ${problem}; ${cut?.alternatives}`)
+  }
+}
+
+/** Durable when it resolves. The metadata comes last: no broker starts on directories without it. */
+export async function restoreBrokers(options: RestoreBrokersOptions): Promise<void> {
+  const { disk, plan, logDirs } = options
+  const opened = new Map<string, LogDirectory>()
+  try {
+    for (const path of [...logDirs.values()].flat()) opened.set(path, LogDirectory.open(disk, path))
+    const checkpoints = await restorePartitions(options, opened)
+    for (const [nodeId, directories] of logDirs) {
+      for (const path of directories) opened.get(path)?.saveCheckpoints(checkpoints.get(path) ?? [])
+      await plan.writeMetadata(nodeId, directories, options)
+      for (const path of directories) opened.get(path)?.markClean(plan.cleanMarker)
+    }
+  } finally {
+    for (const directory of opened.values()) directory.release()
+  }
+}
+
+async function restorePartitions(
+  options: RestoreBrokersOptions,
+  opened: ReadonlyMap<string, LogDirectory>
+): Promise<ReadonlyMap<string, readonly Checkpoint[]>> {
+  const { disk, saved, plan, logDirs, onBytes } = options
+  const checkpoints = new Map([...opened.keys()].map(path => [path, [] as Checkpoint[]]))
+  const countIn = (path: string): number => checkpoints.get(path)?.length ?? 0
+  const cutMs = Date.parse(saved.createdAt)
+  const logs = saved.logs.filter(({ topicId, index }) => plan.replicasOf(topicId, index).some(id => logDirs.has(id)))
+  const read = saved.open(logs)
+  for (const log of logs) {
+    const { topic, topicId, index, startOffset } = log
+    const replicas = plan.replicasOf(topicId, index)
+    const homes = replicas.flatMap(id => logDirs.get(id)?.toSorted((a, b) => countIn(a) - countIn(b))[0] ?? [])
+    const directories = homes.map(home => (opened.get(home) as LogDirectory).partitionPath(topic, index))
+    const end = await restorePartition({ ...options, saved: log, read, directories, cutMs })
+    for (const directory of directories) writeTopicId(disk, directory, topicId)
+    const row = { topic, partition: index, recoveryPoint: end, logStartOffset: startOffset }
+    for (const home of homes) checkpoints.get(home)?.push(replicas.length > 1 ? { ...row, highWatermark: end } : row)
+    onBytes(0)
+  }
+  return checkpoints
+}

@@ -1,0 +1,125 @@
+// Verifies a cluster backup or a cut, or restores it into the log directories of a new cluster's brokers.
+
+import { randomUUID } from 'node:crypto'
+import { nodeDisk, nodePrng } from '@streambus/base/node'
+import { BackupUsageError, CorruptBackupError } from '../errors.ts'
+import { makeDirectory, PRIVATE, restrictTree } from '../files.ts'
+import type { RestorePlan, RestorePlanner, TaskHost } from '../host.ts'
+import { copySecure, namedDirectories } from '../log-directories.ts'
+import { emptyOnFailure, requireEmpty, requireRoom } from '../target-directory.ts'
+import { planOf, restoreBrokers } from './restore-brokers.ts'
+import type { SavedCluster } from './saved-cluster.ts'
+import { verifyLogs } from './verify-logs.ts'
+
+/** The options of `streambus restore` that define the new cluster. */
+export interface ClusterRestoreOptions {
+  readonly logDirs?: string
+  readonly brokers?: number
+  readonly nodeId?: number
+  readonly restoreId?: string
+  readonly dropUser?: string
+  readonly skipDamaged?: boolean
+}
+
+interface ClusterRestoreHost<Plan extends RestorePlan> extends TaskHost {
+  readonly planner: RestorePlanner<Plan>
+}
+
+interface Layout {
+  /** All brokers of the new cluster. */
+  readonly brokerIds: readonly number[]
+  /** As given with --log-dirs. */
+  readonly roots: readonly string[]
+  /** Log directories of the brokers that are restored on this machine. */
+  readonly logDirs: ReadonlyMap<number, readonly string[]>
+}
+
+export interface RestoredCluster<Plan> {
+  readonly saved: SavedCluster
+  readonly plan: Plan
+  readonly layout: Layout
+  readonly bytes: number
+  /** Remote segments that the restored cluster cannot read. Its other records are complete. */
+  readonly damage: readonly string[]
+  /** What --skip-damaged has left out. */
+  readonly skipped: readonly string[]
+}
+
+/** Reads and checks all that a restore needs. Rejects with CorruptBackupError if the metadata is unusable. */
+export async function verifyCluster(
+  saved: SavedCluster,
+  { planner, withProgress }: ClusterRestoreHost<RestorePlan>
+): Promise<{ readonly plan: RestorePlan; readonly damage: readonly string[] }> {
+  const plan = planOf(saved, { planner, brokerIds: saved.brokerIds, restoreId: '' })
+  const damage = await withProgress(async onBytes => [
+    ...(await verifyLogs(saved, onBytes)),
+    ...((await saved.cut?.checkRemote({ plan, isDeep: true, onBytes })) ?? [])
+  ])
+  return { plan, damage }
+}
+
+/** After a failure, the target directories are empty again. */
+export async function restoreCluster<Plan extends RestorePlan>(
+  saved: SavedCluster,
+  options: ClusterRestoreOptions,
+  { clock, planner, withProgress }: ClusterRestoreHost<Plan>
+): Promise<RestoredCluster<Plan>> {
+  const { restoreId = randomUUID(), dropUser: droppedUser } = options
+  const { location, cut } = saved
+  const layout = layoutOf(saved, options)
+  const { brokerIds, roots, logDirs } = layout
+  requireEmpty(roots)
+  const plan = planOf(saved, { planner, brokerIds, restoreId, droppedUser })
+  if (droppedUser !== undefined && !plan.users.has(droppedUser))
+    throw new BackupUsageError(`--drop-user: the backup has no user ${droppedUser}`)
+  const bytes = saved.logs
+    .map(log => log.bytes * plan.replicasOf(log.topicId, log.index).filter(id => logDirs.has(id)).length)
+    .reduce((sum, each) => sum + each, 0)
+  for (const root of roots) requireRoom(root, [], bytes / roots.length)
+  const skipped: string[] = []
+  const onSkipped = options.skipDamaged === true ? ({ message }: Error) => void skipped.push(message) : undefined
+  const restoring = withProgress(async onBytes => {
+    const found = (await cut?.checkRemote({ plan, isDeep: false, onBytes })) ?? []
+    for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, PRIVATE)
+    if (cut === undefined)
+      for (const directories of startDirectories(layout)) copySecure(location, directories[0] as string, [location])
+    await restoreBrokers({ saved, disk: nodeDisk, clock, prng: nodePrng, plan, logDirs, onBytes, onSkipped })
+    for (const root of roots) restrictTree(root, 0)
+    return found
+  })
+  const damage = await emptyOnFailure(roots, restoring).catch((error: unknown) => {
+    if (cut === undefined || !(error instanceof CorruptBackupError)) throw error
+    const remedy = `${cut.alternatives}. Those may need the same pack; --skip-damaged restores the intact records`
+    throw new CorruptBackupError(`${cut.name} cannot be restored: ${error.message}; ${remedy}`, { cause: error })
+  })
+  return { saved, plan, layout, bytes, damage, skipped }
+}
+
+/** Several brokers get a directory each, named by the id, as `start --brokers` expects. Throws BackupUsageError. */
+function layoutOf(saved: SavedCluster, options: ClusterRestoreOptions): Layout {
+  const { brokers, nodeId, restoreId } = options
+  const roots = namedDirectories(options.logDirs ?? '')
+  if (roots.length === 0 || new Set(roots).size < roots.length)
+    throw new BackupUsageError('--log-dirs: the restore of a cluster requires target directories, without duplicates')
+  const brokerIds = brokers === undefined ? saved.brokerIds : Array.from({ length: brokers }, (_, at) => at + 1)
+  if ((nodeId === undefined) !== (restoreId === undefined)) {
+    const why = 'the same for all brokers of one restore, and different for each restore'
+    throw new BackupUsageError(`--node-id and --restore-id require each other; the restore id must be ${why}`)
+  }
+  if (nodeId !== undefined && !brokerIds.includes(nodeId))
+    throw new BackupUsageError(`--node-id ${nodeId}: the restored cluster has brokers ${brokerIds.join(', ')}`)
+  const here = nodeId === undefined ? brokerIds : [nodeId]
+  const directoriesOf = (id: number): readonly string[] =>
+    here.length > 1 ? roots.map(root => `${root}/${id}`) : roots
+  return { brokerIds, roots, logDirs: new Map(here.map(id => [id, directoriesOf(id)])) }
+}
+
+/** `start --brokers N` runs the ids 1 to N. */
+export function startsTogether({ brokerIds, logDirs }: Layout): boolean {
+  return logDirs.size > 1 && brokerIds.every((id, at) => id === at + 1)
+}
+
+/** The --log-dirs of each start command. `start --secure` looks for its files in the first one. */
+export function startDirectories(layout: Layout): readonly (readonly string[])[] {
+  return startsTogether(layout) ? [layout.roots] : [...layout.logDirs.values()]
+}

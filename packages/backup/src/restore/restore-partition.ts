@@ -1,0 +1,79 @@
+// Builds the replicas of one partition from its saved batches, and checks them on the way.
+import type { Clock, Disk } from '@streambus/base'
+import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
+import { AppendRefused, fillerFor, Log } from '@streambus/storage-log'
+import { CorruptBackupError } from '../errors.ts'
+import type { OnBytes } from '../host.ts'
+import { endOpenTransactions, openOfflineLog } from '../offline-log.ts'
+import { nameOfLog, type ReadLog, type SavedLog } from './saved-cluster.ts'
+
+export interface RestorePartitionOptions {
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly saved: SavedLog
+  readonly read: ReadLog
+  /** One for each replica. */
+  readonly directories: readonly string[]
+  /** Timestamp of the markers; the same for all replicas. */
+  readonly cutMs: number
+  readonly onBytes: OnBytes
+  /** Gets each part that cannot be read, whose offsets become a gap. Default: such a part is an error. */
+  readonly onSkipped?: ((damage: CorruptBackupError) => void) | undefined
+}
+
+/** Resolves with the log end offset, when the logs are durable and closed. Rejects with CorruptBackupError. */
+export async function restorePartition(options: RestorePartitionOptions): Promise<number> {
+  const { disk, clock, saved, read, directories, cutMs, onBytes, onSkipped } = options
+  const { startOffset, endOffset, leaderEpoch, segmentBytes } = saved
+  const name = nameOfLog(saved)
+  const logs: Log[] = []
+  try {
+    for (const directory of directories) logs.push(openOfflineLog({ disk, clock, directory, segmentBytes }))
+    let isBegun = false
+    const begin = (offset: number): void => {
+      if (offset > 0) for (const log of logs) log.restartAt(offset)
+      isBegun = true
+    }
+    const onBatches = (all: Buffer): void => {
+      onBytes(all.length)
+      const batches = isBegun ? all : withoutDeleted(all, startOffset)
+      if (batches.length === 0) return
+      if (!isBegun) begin(Math.min(startOffset, readBaseOffset(batches, 0)))
+      for (const log of logs) log.appendFollowed(batches, leaderEpoch, () => {})
+    }
+    let hasSkipped = false
+    await read(saved, {
+      onBatches,
+      onDamage(error) {
+        if (onSkipped === undefined) throw error
+        hasSkipped = true
+        onSkipped(error)
+      }
+    })
+    if (!isBegun) begin(startOffset)
+    for (const log of logs) {
+      if (hasSkipped && log.logEndOffset < endOffset)
+        log.appendFollowed(fillerFor(endOffset - 1, endOffset, leaderEpoch), leaderEpoch, () => {})
+      if (log.logEndOffset !== endOffset) throw new CorruptBackupError(`${name} does not end at offset ${endOffset}`)
+      log.deleteRecordsBefore(startOffset)
+      endOpenTransactions(log, cutMs, saved.unmarkedProducerIds)
+      log.closeClean()
+    }
+    return logs[0]?.logEndOffset ?? endOffset
+  } catch (error) {
+    for (const log of logs) log.closeUnclean()
+    const isCorrupt = error instanceof AppendRefused && error.errorName === 'CORRUPT_MESSAGE'
+    throw isCorrupt ? new CorruptBackupError(`${name} has a corrupt batch`, { cause: error }) : error
+  }
+}
+
+/** Retention and DeleteRecords may have moved the log start after these were copied. */
+function withoutDeleted(batches: Buffer, startOffset: number): Buffer {
+  let from = 0
+  walkBatches(batches, (at, sizeBytes) => {
+    if (readLastOffset(batches, at) >= startOffset) return false
+    from = at + sizeBytes
+    return true
+  })
+  return batches.subarray(from)
+}

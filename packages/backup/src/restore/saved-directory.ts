@@ -1,0 +1,77 @@
+// Reads a cluster backup from its directory, and checks its files on the way.
+
+import { open } from 'node:fs/promises'
+import path from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { crc32 } from 'node:zlib'
+import { type Disk, readWhole } from '@streambus/base'
+import { HEADER_BYTES, readSizeInBytes, walkBatches } from '@streambus/protocol/records'
+import { CorruptBackupError } from '../errors.ts'
+import type { ClusterManifest, SavedPartition } from '../manifest.ts'
+import { METADATA_FILE, partitionPath } from '../network/save.ts'
+import type { ReadLog, SavedCluster, SavedLog } from './saved-cluster.ts'
+
+const READ_BYTES = 4 * 1024 * 1024
+
+/** Throws CorruptBackupError. */
+export function savedDirectory(disk: Disk, backup: string, manifest: ClusterManifest): SavedCluster {
+  const { createdAt, brokerIds, topics } = manifest
+  const files = new Map<SavedLog, SavedPartition>()
+  for (const { name: topic, partitions, ...common } of topics)
+    for (const [index, saved] of partitions.entries()) files.set({ topic, index, ...common, ...saved }, saved)
+  const read: ReadLog = async (log, { onBatches, onDamage }) => {
+    try {
+      await readFile(disk, partitionPath(backup, log.topicId, log.index), files.get(log) as SavedPartition, onBatches)
+    } catch (error) {
+      if (!(error instanceof CorruptBackupError)) throw error
+      onDamage(error)
+    }
+  }
+  const metadata = readMetadata(disk, `${backup}/${METADATA_FILE}`, manifest.metadataChecksum)
+  return { location: backup, id: createdAt, createdAt, brokerIds, metadata, logs: [...files.keys()], open: () => read }
+}
+
+function readMetadata(disk: Disk, path: string, checksum: number): Buffer {
+  if (!disk.exists(path)) throw new CorruptBackupError(`${path} is missing`)
+  const records = readWhole(disk, path)
+  if (crc32(records) !== checksum) throw new CorruptBackupError(`${path} has a checksum mismatch`)
+  return records
+}
+
+async function readFile(
+  disk: Disk,
+  path: string,
+  saved: SavedPartition,
+  visit: (batches: Buffer) => void
+): Promise<void> {
+  const found = disk.sizeOf(path)
+  if ((found ?? 0) !== saved.bytes)
+    throw new CorruptBackupError(
+      found === null ? `${path} is missing` : `${path} has ${found} bytes, not ${saved.bytes}`
+    )
+  if (saved.bytes === 0) return
+  const file = disk.open(path, { readOnly: true })
+  try {
+    let checksum = 0
+    for (let position = 0, wanted = READ_BYTES; position < saved.bytes; ) {
+      const buffer = Buffer.allocUnsafe(Math.min(wanted, saved.bytes - position))
+      const read = buffer.subarray(0, file.read(buffer, position))
+      const batches = read.subarray(
+        0,
+        walkBatches(read, () => true)
+      )
+      if (batches.length === 0) {
+        wanted = read.length < HEADER_BYTES ? 0 : readSizeInBytes(read, 0)
+        if (wanted > buffer.length && position + wanted <= saved.bytes) continue
+        throw new CorruptBackupError(`${path} has no complete batch at byte ${position}`)
+      }
+      checksum = crc32(batches, checksum)
+      visit(batches)
+      position += batches.length
+      await setImmediate()
+    }
+    if (checksum !== saved.checksum) throw new CorruptBackupError(`${path} has a checksum mismatch`)
+  } finally {
+    file.close()
+  }
+}

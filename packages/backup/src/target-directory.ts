@@ -1,0 +1,88 @@
+// Checks and prepares the directories that a backup or a restore writes to, and empties them after a failure.
+import fs from 'node:fs'
+import path from 'node:path'
+import { BackupUsageError, type DiskSpace, DiskSpaceError, TargetNotEmptyError } from './errors.ts'
+import { makeDirectory, PRIVATE } from './files.ts'
+
+/** The default free-space threshold below which a broker rejects writes (`log.dir.free.refuse.bytes`). */
+const REFUSED_BYTES = 1024 ** 3
+const REFUSED_SHARE = 0.05
+
+/** Throws BackupUsageError. */
+export function requireOutside(target: string, directories: readonly string[]): void {
+  const inside = directories.find(directory => path.join(target, '/').startsWith(path.join(directory, '/')))
+  if (inside !== undefined)
+    throw new BackupUsageError(`${target} is inside ${inside}; store backups on a separate disk`)
+}
+
+/**
+ * Throws DiskSpaceError if `needed` bytes (default: the size of `directories`) do not fit at `target`, which need not exist
+ * yet.
+ */
+export function requireRoom(
+  target: string,
+  directories: readonly string[],
+  needed: number = directories.reduce((sum, directory) => sum + bytesIn(directory), 0)
+): void {
+  const place = nearestThere(target)
+  const { bavail, blocks, bsize } = fs.statfsSync(place)
+  const isShared = directories.some(directory => fs.statSync(directory).dev === fs.statSync(place).dev)
+  const space = { needed, free: bavail * bsize, total: blocks * bsize, isShared }
+  if (!hasEnoughSpace(space)) throw new DiskSpaceError(target, space)
+}
+
+export function hasEnoughSpace({ needed, free, total, isShared }: DiskSpace): boolean {
+  const reserve = isShared ? Math.min(REFUSED_BYTES, total * REFUSED_SHARE) : 0
+  return needed + reserve <= free
+}
+
+function nearestThere(target: string): string {
+  return fs.existsSync(target) ? target : nearestThere(path.dirname(target))
+}
+
+/** Total size of the files in a log directory, its partitions and its metadata. Files deleted meanwhile count as 0. */
+function bytesIn(directory: string, depth = 2): number {
+  const entries = fs.readdirSync(directory, { withFileTypes: true })
+  return entries.reduce((sum, entry) => {
+    const where = `${directory}/${entry.name}`
+    if (entry.isDirectory()) return sum + (depth > 0 && fs.existsSync(where) ? bytesIn(where, depth - 1) : 0)
+    return sum + (fs.statSync(where, { throwIfNoEntry: false })?.size ?? 0)
+  }, 0)
+}
+
+export function requireEmpty(targets: readonly string[]): void {
+  for (const target of targets) if (entriesOf(target).length > 0) throw new TargetNotEmptyError(target)
+}
+
+/** Runs a backup into `target`, which must be absent or empty. Removes a partial backup, so that it is never used. */
+export async function withBackupDirectory<T>(target: string, run: () => Promise<T>): Promise<T> {
+  const found = fs.statSync(target, { throwIfNoEntry: false })
+  if (found !== undefined && (!found.isDirectory() || fs.readdirSync(target).length > 0))
+    throw new BackupUsageError(`${target} already exists; use a new directory for each backup`)
+  return emptyOnFailure([target], run())
+}
+
+/** Empties the directories if `copying` rejects. They are not removed, because they may be mount points. */
+export function emptyOnFailure<T>(directories: readonly string[], copying: Promise<T>): Promise<T> {
+  return copying.catch((error: unknown) => {
+    for (const directory of directories)
+      for (const name of entriesOf(directory)) fs.rmSync(`${directory}/${name}`, { recursive: true, force: true })
+    throw error
+  })
+}
+
+function entriesOf(directory: string): string[] {
+  return fs.existsSync(directory) ? fs.readdirSync(directory).filter(name => name !== 'lost+found') : []
+}
+
+/** The originals may be protected by a parent directory only. False: it exists, and belongs to another user. */
+export function makePrivate(target: string): boolean {
+  makeDirectory(target, PRIVATE)
+  try {
+    fs.chmodSync(target, PRIVATE)
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EPERM') return false
+    throw error
+  }
+}

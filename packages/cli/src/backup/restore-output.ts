@@ -1,0 +1,202 @@
+// Prints the results of `streambus restore`.
+import fs from 'node:fs'
+import path from 'node:path'
+import {
+  type BrokerManifest,
+  type RestoredBroker,
+  type RestoredCluster,
+  type RestorePlan,
+  type SavedCluster,
+  SECURE_DIRECTORY,
+  startDirectories,
+  startsTogether
+} from '@streambus/backup'
+import type { OwnCluster } from '@streambus/broker/copied-metadata'
+import { urlsOf } from '@streambus/broker/restored-metadata'
+import { ADMIN } from '@streambus/broker/secure'
+import type { Call, Io } from '../io.ts'
+import { formatBytes, printable } from '../output/format.ts'
+import { shellWord } from '../output/shell.ts'
+import { printJson } from '../output/table.ts'
+import type { ClusterPlan } from './broker-metadata.ts'
+import type { RestoreOptions } from './restore-options.ts'
+
+const DAMAGE_LINES_MAX = 20
+const PARTITION_NAMES_MAX = 10
+const OWN_STORE_FLAG = '--set remote.storage.url=NEW_URL'
+
+interface RemoteSummary {
+  readonly remoteSegments: number
+  readonly remoteBytes: number
+  /** The URLs of the prefixes that hold the segments. */
+  readonly origins: readonly string[]
+}
+
+function remoteSummary({ remoteLogs }: Pick<RestorePlan, 'remoteLogs'>): RemoteSummary {
+  const segments = remoteLogs.flatMap(({ log }) => log.segments)
+  return {
+    remoteSegments: segments.length,
+    remoteBytes: segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+    origins: [...new Set(segments.flatMap(({ origin }) => (origin === undefined ? [] : urlsOf(origin))))]
+  }
+}
+
+/** The JSON fields that describe the source. */
+function summaryOf({ location, createdAt, logs, cut }: SavedCluster, plan: RestorePlan): object {
+  const ofCut = cut !== undefined && { cut: cut.name, ...remoteSummary(plan) }
+  return { backup: location, createdAt, partitions: logs.length, ...ofCut }
+}
+
+export function printDamage({ stdout }: Io, damage: readonly string[]): void {
+  for (const each of damage) stdout.line(`DAMAGED: ${printable(each)}`)
+}
+
+/** Explains OWN_STORE_FLAG. */
+function printStoreNotes({ stdout }: Io, { remoteSegments, origins }: RemoteSummary): void {
+  stdout.line('NEW_URL must be an unused prefix: a restored cluster never writes to the old one')
+  if (remoteSegments === 0) return
+  const where = printable(origins.join(' and '))
+  stdout.line(`keep ${where} readable until the brokers have copied its ${remoteSegments} remote segments to NEW_URL`)
+}
+
+/** Without --secure the data of a secured broker would be served without TLS and authentication. */
+function startHint(
+  directories: readonly string[],
+  isSecured = fs.existsSync(path.join(directories[0] as string, SECURE_DIRECTORY))
+): string {
+  return `to start: streambus start ${isSecured ? '--secure ' : ''}--log-dirs ${shellWord(directories.join(','))}`
+}
+
+export function printClusterCheck(
+  { io, options }: Call<RestoreOptions>,
+  saved: SavedCluster,
+  plan: RestorePlan,
+  damage: readonly string[]
+): void {
+  const { location, cut, logs, createdAt } = saved
+  const bytes = logs.reduce((sum, log) => sum + log.bytes, 0)
+  if (options.json) printJson(io.stdout, { ...summaryOf(saved, plan), bytes, damage })
+  else {
+    const { remoteSegments, remoteBytes } = remoteSummary(plan)
+    const remote = remoteSegments > 0 ? `, and ${remoteSegments} remote segments, ${formatBytes(remoteBytes)}` : ''
+    const what = `${logs.length} partitions as of ${createdAt}, ${formatBytes(bytes)}${remote}`
+    io.stdout.line(`${location}${cut === undefined ? '' : `, cut ${cut.name}`}: ${what}`)
+    printDamage(io, damage)
+    if (damage.length === 0) io.stdout.line('no damage found: it can be restored')
+    else if (cut !== undefined) io.stdout.line(cut.alternatives)
+  }
+}
+
+export function printClusterRestore(
+  { io, options }: Call<RestoreOptions>,
+  restored: RestoredCluster<ClusterPlan>
+): void {
+  const { saved, plan, layout, bytes, damage, skipped } = restored
+  const { clusterId, reducedCount, droppedSettings } = plan
+  const { brokerIds, roots, logDirs } = layout
+  if (options.json) {
+    const brokers = [...logDirs].map(([nodeId, directories]) => ({ nodeId, logDirs: directories }))
+    const common = { ...summaryOf(saved, plan), bytes, logDirs: roots, damage: [...skipped, ...damage], clusterId }
+    return printJson(io.stdout, {
+      ...common,
+      brokerIds,
+      brokers,
+      untieredTopics: plan.untieredTopics,
+      reducedPartitions: reducedCount,
+      droppedSettings
+    })
+  }
+  const which = `broker ${[...logDirs.keys()].join(', ')} of the new cluster ${clusterId}`
+  const when = `${saved.createdAt}${saved.cut === undefined ? '' : ` (${saved.cut.name})`}`
+  io.stdout.line(`${roots.join(', ')}: ${which}; ${saved.logs.length} partitions as of ${when}, ${formatBytes(bytes)}`)
+  printSkipped(io, skipped)
+  printDamage(io, damage.slice(0, DAMAGE_LINES_MAX))
+  if (damage.length > DAMAGE_LINES_MAX) io.stdout.line(`--verify lists all ${damage.length} damaged segments`)
+  if (damage.length > 0) io.stdout.line('the cluster can start, but reads of these offsets will fail')
+  if (reducedCount > 0)
+    io.stdout.line(`partitions whose replication factor is reduced to ${brokerIds.length}: ${reducedCount}`)
+  if (droppedSettings.length > 0)
+    io.stdout.line(
+      `the dynamic settings of broker ${droppedSettings.join(', ')} were dropped: the new cluster has no such broker`
+    )
+  if (plan.untieredTopics.length > 0) {
+    io.stdout.line(`all records of these tiered topics are now on the disks: ${plan.untieredTopics.join(', ')}`)
+    io.stdout.line('to tier them again, set remote.storage.url to an unused prefix, and remote.storage.enable=true')
+  }
+  printStart(io, restored)
+  if (saved.cut === undefined) return
+  printStoreNotes(io, remoteSummary(plan))
+  printSecurityNotes(io, restored)
+}
+
+function printSkipped(io: Io, skipped: readonly string[]): void {
+  if (skipped.length === 0) return
+  printDamage(io, skipped)
+  io.stdout.line('these records are left out. In their partitions, transactions may be torn, and aborted records and')
+  io.stdout.line('deleted keys may return; in _schemas, the ids of lost schemas may be assigned again')
+}
+
+function printStart({ stdout }: Io, { saved, plan, layout }: RestoredCluster<ClusterPlan>): void {
+  const { brokerIds, roots, logDirs } = layout
+  // A bucket has no secure directory, so the user that `--secure` creates is the evidence.
+  const hintFor = (directories: readonly string[]): string =>
+    saved.cut === undefined
+      ? startHint(directories)
+      : `${startHint(directories, plan.users.has(ADMIN))} ${OWN_STORE_FLAG}`
+  if (brokerIds.length === 1) return stdout.line(hintFor(roots))
+  if (startsTogether(layout)) return stdout.line(`${hintFor(roots)} --brokers ${brokerIds.length}`)
+  for (const directories of logDirs.values()) stdout.line(`${hintFor(directories)} --join HOST:PORT,…`)
+  stdout.line(`--join lists each broker's cluster.listener; the other brokers wait for broker ${plan.founder.nodeId}`)
+}
+
+function printSecurityNotes({ stdout }: Io, { plan, layout }: RestoredCluster<ClusterPlan>): void {
+  stdout.line('a bucket holds no configuration files, TLS keys or certificates')
+  if (plan.users.size > 0) stdout.line('users are restored, but clients authenticate only on SASL listeners')
+  if (plan.hasAcls) stdout.line('ACLs are restored, but enforced only if you set authorizer.class.name again')
+  if (!plan.users.has(ADMIN)) return
+  const places = startDirectories(layout).map(([first]) => first)
+  stdout.line(`first copy your saved ${SECURE_DIRECTORY} directory into ${places.join(' and ')}`)
+  stdout.line(
+    `without it, --secure creates a new CA, and ${ADMIN} keeps the old password unless --drop-user ${ADMIN} is used`
+  )
+}
+
+export function printBrokerRestore(
+  { io, options }: Call<RestoreOptions>,
+  source: string,
+  manifest: BrokerManifest,
+  { targets, copied, damage, cluster, remote }: RestoredBroker<OwnCluster>
+): void {
+  const summary = remoteSummary({ remoteLogs: remote?.logs ?? [] })
+  if (options.json) {
+    const tiered = manifest.tieredPartitions !== undefined && { ...summary, shortened: remote?.shortened ?? [] }
+    const { createdAt } = manifest
+    printJson(io.stdout, { backup: source, createdAt, ...copied, logDirs: targets, damage, ...cluster, ...tiered })
+  } else {
+    const what = `${copied.partitions} partitions, ${formatBytes(copied.bytes)}, as of ${manifest.createdAt}`
+    io.stdout.line(`${targets.join(', ')}: ${what}`)
+    printDamage(io, damage)
+    if (cluster !== null) tellOfOthers(io, cluster)
+    if (remote === null) io.stdout.line('tiering is disabled, and tiered partitions have only their local records')
+    for (const { partition, startOffset } of remote?.shortened ?? [])
+      io.stdout.line(
+        `${partition}: the object store no longer has all records below offset ${startOffset}, so they are dropped`
+      )
+    const needsStore = remote?.hadStore === true || summary.remoteSegments > 0
+    io.stdout.line(needsStore ? `${startHint(targets)} ${OWN_STORE_FLAG}` : startHint(targets))
+    if (needsStore) printStoreNotes(io, summary)
+  }
+}
+
+function tellOfOthers({ stdout }: Io, { clusterId, others, missing, missingId }: OwnCluster): void {
+  if (others.length === 0) return
+  stdout.line(
+    `restored as the new single-broker cluster ${clusterId}; broker ${others.join(', ')} can join it with empty log directories`
+  )
+  if (missing.length === 0) return
+  const some = missing.length > PARTITION_NAMES_MAX ? ', …' : ''
+  stdout.line(
+    `${missing.length} partitions had replicas only on other brokers: ${missing.slice(0, PARTITION_NAMES_MAX).join(', ')}${some}`
+  )
+  stdout.line(`they are offline; to recreate them empty, start with --set log.dirs.lost=${missingId}`)
+}

@@ -1,0 +1,68 @@
+// Connects a backup or a restore to the terminal: the progress line, Ctrl-C, error messages and exit codes.
+
+import {
+  BackupUsageError,
+  CorruptBackupError,
+  type DiskSpace,
+  DiskSpaceError,
+  StoreUnreachableError,
+  TargetNotEmptyError,
+  type TaskHost
+} from '@streambus/backup'
+import { DamagedError } from '../damaged-error.ts'
+import { ExitCode } from '../exit-codes.ts'
+import { InterruptedError } from '../interrupted-error.ts'
+import type { Call } from '../io.ts'
+import { formatBytes } from '../output/format.ts'
+import { Progress } from '../output/progress.ts'
+import { shellWord } from '../output/shell.ts'
+import { UnreachableError } from '../unreachable-error.ts'
+import { UsageError } from '../usage-error.ts'
+
+export function taskHost(call: Call<{ readonly progress?: boolean }>): TaskHost {
+  return { clock: call.io.clock, withProgress: run => withProgress(call, run) }
+}
+
+/** After Ctrl-C, `onBytes` throws InterruptedError. */
+async function withProgress<T>(
+  { io, options }: Call<{ readonly progress?: boolean }>,
+  run: (onBytes: (bytes: number) => void) => Promise<T>
+): Promise<T> {
+  let bytes = 0
+  let isInterrupted = false
+  const undo = io.onInterrupt(() => {
+    isInterrupted = true
+  })
+  const isShown = options.progress === true || io.stderr.isTty
+  const progress = new Progress({ clock: io.clock, sink: io.stderr, isShown, amount: () => ({ bytes }) })
+  try {
+    return await run(more => {
+      if (isInterrupted) throw new InterruptedError('interrupted before the copy was complete')
+      bytes += more
+    })
+  } finally {
+    progress.stop()
+    undo()
+  }
+}
+
+export function exitCodeFor(damage: readonly string[]): number {
+  return damage.length > 0 ? ExitCode.damaged : ExitCode.ok
+}
+
+/** Converts an error of the backup package to the CLI error that has its exit code. */
+export function rethrowAsCliError(cause: unknown): never {
+  if (cause instanceof BackupUsageError) throw new UsageError(cause.message, { cause })
+  if (cause instanceof CorruptBackupError) throw new DamagedError(cause.message, { cause })
+  if (cause instanceof StoreUnreachableError) throw new UnreachableError(cause.message, { cause })
+  if (cause instanceof DiskSpaceError) throw new UsageError(`${cause.message}: ${describeShortage(cause.space)}`)
+  if (!(cause instanceof TargetNotEmptyError)) throw cause
+  const move = `mv ${shellWord(cause.target)} ${shellWord(`${cause.target}.old`)}`
+  const remedy = `stop its broker and move it away (${move}), or choose another directory with --log-dirs`
+  throw new UsageError(`${cause.message}: ${remedy}`)
+}
+
+export function describeShortage({ needed, free, isShared }: DiskSpace): string {
+  const reserve = isShared ? ', and the broker on the same disk needs a reserve' : ''
+  return `${formatBytes(needed)} to copy, ${formatBytes(free)} free${reserve}`
+}
