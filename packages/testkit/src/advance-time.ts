@@ -1,8 +1,8 @@
 // `advanceTime`: makes everything that the brokers have stored older, and waits until they have acted on it.
 import { inspect } from 'node:util'
 import { nodeClock } from '@streambus/base/node'
+import { sleep } from '@streambus/base/scheduling'
 import { spelledDurationOf } from '@streambus/client'
-import { sleep } from '@streambus/wire-client'
 import type { AgentCommands } from './agent/agent.ts'
 import type { Pending } from './agent/time-commands.ts'
 import type { Rig } from './rig/rig.ts'

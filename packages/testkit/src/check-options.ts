@@ -1,4 +1,6 @@
-// Rejects unknown options and values of the wrong type, which JavaScript callers would otherwise not notice.
+// Validates the options and arguments of JavaScript callers, so that a typo never makes an assertion pass.
+
+import { inspect } from 'node:util'
 import { didYouMean } from '@streambus/broker/config'
 
 export type OptionKind = 'string' | 'number' | 'boolean' | 'function' | 'object' | 'array' | 'any'
@@ -21,4 +23,48 @@ export function checkOptions(owner: string, options: unknown, kinds: Readonly<Re
 function kindOf(value: unknown): string {
   if (value === null) return 'null'
   return Array.isArray(value) ? 'array' : typeof value
+}
+
+/** A test, and the description of the values that pass it. */
+export type Rule = readonly [isValid: (value: unknown) => boolean, expected: string]
+
+export const COUNT: Rule = [value => Number.isSafeInteger(value) && (value as number) >= 0, 'an integer, 0 or more']
+export const NAME: Rule = [value => typeof value === 'string' && value !== '', 'a non-empty string']
+export const ANYTHING: Rule = [() => true, 'anything']
+
+export function oneOf(...values: readonly string[]): Rule {
+  return [value => values.includes(value as string), `one of ${values.join(', ')}`]
+}
+
+export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  // Not by prototype: Jest's sandbox has its own `Object`.
+  return Object.prototype.toString.call(value) === '[object Object]'
+}
+
+export function checkArgument(name: string, value: unknown, [isValid, expected]: Rule): void {
+  if (!isValid(value)) throw new TypeError(`${name} must be ${expected}, not ${inspect(value)}`)
+}
+
+/** Rejects a call such as `waitForRecords(topic, 2, { where })`, whose last argument would be ignored. */
+export async function withoutSurplus<T>(
+  usage: string,
+  surplus: readonly unknown[],
+  call: () => Promise<T>
+): Promise<T> {
+  if (surplus.some(each => each !== undefined)) throw new TypeError(`too many arguments: call ${usage}`)
+  return call()
+}
+
+/** Undefined fields count as absent. */
+export function checkFields(call: string, given: unknown, rules: Readonly<Record<string, Rule>>): void {
+  checkOptions(call, given, Object.fromEntries(Object.keys(rules).map(name => [name, 'any'])))
+  for (const [name, value] of Object.entries(given as object)) {
+    if (value !== undefined) checkArgument(`${call}: ${name}`, value, rules[name] as Rule)
+  }
+}
+
+/** The default maximum is Node's longest timer, and the protocol's largest throttle time. */
+export function checkedInteger(name: string, value: unknown, min: number, max = 2 ** 31 - 1): number {
+  if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value
+  throw new RangeError(`${name} must be an integer from ${min} to ${max}, not ${inspect(value)}`)
 }

@@ -1,7 +1,7 @@
 // What a test can do with any broker or cluster of the testkit.
 
 import { timeAdvancer } from './advance-time.ts'
-import { withoutSurplus } from './direct/arguments.ts'
+import { withoutSurplus } from './check-options.ts'
 import { committedOffsets, waitForLag } from './direct/groups.ts'
 import { produce } from './direct/produce.ts'
 import { records, waitForRecords } from './direct/records.ts'

@@ -1,9 +1,14 @@
 // Runs a broker in a process of its own, which tests can kill and restart on the same data.
 import fs from 'node:fs'
 import type { AgentCommands } from './agent/agent.ts'
-import { checkSetupOptions, rejectMemoryWithDataDir, type SetupOptions } from './setup/options.ts'
+import {
+  checkSetupOptions,
+  PROCESS_OPTIONS,
+  type ProcessOptions,
+  rejectMemoryWithDataDir,
+  type SetupOptions
+} from './setup/options.ts'
 import { ProcessNode } from './setup/process-node.ts'
-import { PROCESS_OPTIONS, type ProcessOptions } from './setup/process-options.ts'
 import { Setup } from './setup/setup.ts'
 import { TestSetup } from './setup/test-setup.ts'
 

@@ -1,5 +1,5 @@
 // `streambus/vitest`: fixtures for `test.extend`. They are plain objects, so the package does not depend on Vitest.
-import { checkFields, oneOf } from './direct/arguments.ts'
+import { checkFields, oneOf } from './check-options.ts'
 import { type StartOptions, startBroker, type TestBroker } from './start-broker.ts'
 import { type ClusterOptions, startCluster, type TestCluster } from './start-cluster.ts'
 

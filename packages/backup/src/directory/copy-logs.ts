@@ -144,7 +144,7 @@ function smallFilesOf({ from, to }: CopiedDirectory): SmallFile[] {
  * After the log: a snapshot that is newer than its copy replaces it, but one that is older could end before the copy
  * begins. Durable when it resolves. Returns the bytes; 0 where there is no metadata.
  */
-export async function copyMetadataState(from: string, to: string): Promise<number> {
+async function copyMetadataState(from: string, to: string): Promise<number> {
   const [source, target] = [from, to].map(directory => `${directory}/${METADATA_DIRECTORY}`) as [string, string]
   if (!fs.existsSync(source)) return 0
   let bytes = 0

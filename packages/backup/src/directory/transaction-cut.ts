@@ -18,14 +18,13 @@ import {
   readRecordCount,
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
-import { encodeTransactionRecord } from '@streambus/protocol/transaction-records'
+import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
 import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@streambus/storage-log'
 import { TRANSACTIONS_TOPIC } from '../cut-protocol.ts'
 import { modeOf, restrictTree } from '../files.ts'
 import { appendOwn, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
 import { type CopiedPartition, LogsCopy } from './copy-logs.ts'
 import type { Change, MirroredBatch } from './partition-mirror.ts'
-import { TransactionStates } from './transaction-states.ts'
 
 const ATTEMPTS_MAX = 20
 const MARKERS_MS_MAX = 3_000
@@ -33,6 +32,8 @@ const POLL_MS = 5
 /** By which the wall clock may fall behind the monotonic one without having been set back: rounding. */
 const CLOCK_SLACK_MS = 2
 const COMMIT = 1
+/** Kafka's number of the state. */
+const PREPARE_COMMIT = 2
 
 /** The abort marker that replaces a commit marker in the copy. */
 type Replacement = MirroredBatch
@@ -169,5 +170,50 @@ function settle(copy: LogsCopy, of: { states: TransactionStates; clock: Clock; o
     }
     restrictTree(directory, fileMode)
     onStep()
+  }
+}
+
+interface State {
+  /** Offset of the id's latest record. */
+  readonly offset: number
+  readonly status: number | null
+}
+
+/** Reads the copy of `__transaction_state`, to list the transactional ids and the commits that lack markers. */
+class TransactionStates {
+  readonly #copy: LogsCopy
+  readonly #byPartition = new Map<CopiedPartition, Map<string, State>>()
+
+  constructor(copy: LogsCopy) {
+    this.#copy = copy
+  }
+
+  /** Returns a test of whether all commits that are in progress now have completed, as of a later `read`. */
+  pendingCommits(): () => boolean {
+    const pending = [...this.#byPartition.values()].flatMap(states =>
+      [...states].filter(([, { status }]) => status === PREPARE_COMMIT).map(([id, state]) => ({ states, id, state }))
+    )
+    return () => pending.every(({ states, id, state }) => states.get(id) !== state)
+  }
+
+  idsIn(partition: CopiedPartition): string[] {
+    return [...(this.#byPartition.get(partition) ?? [])].filter(([, { status }]) => status !== null).map(([id]) => id)
+  }
+
+  /** Reads what the copy has gained. */
+  read(): void {
+    for (const partition of this.#copy.partitions.filter(({ topic }) => topic === TRANSACTIONS_TOPIC)) {
+      const states = this.#byPartition.get(partition) ?? new Map<string, State>()
+      this.#byPartition.set(partition, states)
+      for (const { bytes } of partition.mirror.newBatches()) {
+        if (readRecordCount(bytes, 0) === 0) continue
+        forEachRecord(bytes, {}, ({ key, value, offset }) => {
+          const record = key === null ? null : decodeTransactionRecord(key, value)
+          // A compacted segment is read again.
+          if (record === null || offset <= (states.get(record.transactionalId)?.offset ?? -1)) return
+          states.set(record.transactionalId, { offset, status: record.value?.transactionStatus ?? null })
+        })
+      }
+    }
   }
 }

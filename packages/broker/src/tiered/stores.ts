@@ -12,7 +12,6 @@ import type { Commands } from '../controller/controller.ts'
 import { claimStore, hasOwnSegments } from '../controller/remote-commands.ts'
 import { urlsOf } from '../metadata/remote-table.ts'
 import { randomUuid } from '../metadata/uuid.ts'
-import { mountedStore, notMounted } from './mounted-store.ts'
 import { requireNoStaleCopy, StaleCopy, type StaleCopyOptions } from './stale-copy.ts'
 
 /** A store that was emptied or swapped under a running broker is noticed within this time. */
@@ -188,4 +187,35 @@ export class Stores {
 /** All store ids of a cluster begin with its first, which tells them from those of a cluster with the same id. */
 function lineageOf(storeId: string): string {
   return storeId.replace(/\..*/, '')
+}
+
+function notMounted({ url }: ObjectStore): StoreError {
+  const remedy = 'Mount it again. If it was emptied on purpose, restart the brokers'
+  return new StoreError('unavailable', `${url} no longer has the cluster's cluster.json. ${remedy}`)
+}
+
+/** `store`, with a `put` that resolves only if the object is in the directory `storeId`. Else `onLost` is called. */
+function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): ObjectStore {
+  const requireOwner = async (): Promise<void> => {
+    if ((await readOwner(store))?.storeId === storeId) return
+    onLost()
+    throw notMounted(store)
+  }
+  return {
+    url: store.url,
+    async put(key, parts, options) {
+      await requireOwner()
+      await store.put(key, parts, options)
+      await requireOwner()
+      // The file system may have been mounted again over the object.
+      await store.get(key, { start: 0, length: 1 }).catch((cause: StoreError) => {
+        const message = `${key} is not in ${store.url} after it was written. Check the mount`
+        throw cause.kind === 'not-found' ? new StoreError('unavailable', message, { cause }) : cause
+      })
+    },
+    get: (key, range) => store.get(key, range),
+    list: prefix => store.list(prefix),
+    delete: keys => store.delete(keys),
+    close: () => store.close()
+  }
 }

@@ -1,14 +1,15 @@
 // Schedules the work of this broker's leaders on their remote logs: uploads, copies after a restore, and retention.
-import { BufferPool } from '@streambus/base'
+import { BufferPool, skippedMs } from '@streambus/base'
 import { runSliced, Sleeper } from '@streambus/base/scheduling'
+import { isUnreadable } from '@streambus/storage-log'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
 import type { Leadership } from '../replica/leadership.ts'
+import type { Replica } from '../replica/replica.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
-import { RemoteCommits } from './remote-commits.ts'
+import { type LeaderChange, RemoteCommits } from './remote-commits.ts'
 import type { RemoteProbe } from './remote-probe.ts'
-import { clearingOf, expiryOf } from './remote-retention.ts'
 import { copySegment, objectBytesOf, type TransferHost, uploadGap, uploadSegment } from './segment-transfer.ts'
 import type { OwnStore } from './stores.ts'
 import { TransferQueue } from './transfer-queue.ts'
@@ -186,5 +187,39 @@ export class Uploader {
   #charge(bytes: number): void {
     const fromMs = Math.max(this.#admittedMs, this.#options.clock.monotonicMs() - SCAN_MS)
     this.#admittedMs = fromMs + (bytes * 1_000) / this.#rate
+  }
+}
+
+/** Drops all segments of a topic that has disabled tiering; null otherwise. */
+function clearingOf({ remote, settings }: Replica): LeaderChange | null {
+  return settings.deletesRemote && remote !== null && remote.segments.length > 0 ? { kind: 'clear' } : null
+}
+
+/**
+ * Drops the segments that exceed the total retention; null if none does. Records that are not uploaded yet are left to
+ * a later check. `nowMs` is the retention clock's time.
+ */
+function expiryOf(replica: Replica, nowMs: number): LeaderChange | null {
+  const { remote, settings, clock } = replica
+  if (remote === null || remote.segments.length === 0) return null
+  const { retentionMs, retentionBytes } = settings.log
+  let excessBytes = retentionBytes < 0 ? -1 : remote.sizeBytes + bytesAfter(replica, remote.endOffset) - retentionBytes
+  let offset = -1
+  for (const { sizeBytes, maxTimestampMs, endOffset } of remote.segments) {
+    const ageMs = nowMs - maxTimestampMs + skippedMs(clock.skips, maxTimestampMs)
+    if (excessBytes < sizeBytes && (retentionMs < 0 || ageMs <= retentionMs)) break
+    excessBytes -= sizeBytes
+    offset = endOffset
+  }
+  return offset < 0 ? null : { kind: 'trim', offset }
+}
+
+/** The local bytes that are not in the remote log as well (KAFKA-20732). Unreadable ones delete nothing. */
+function bytesAfter({ log }: Replica, offset: number): number {
+  try {
+    return log.bytesBetween(offset, log.logEndOffset)
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    return 0
   }
 }

@@ -1,11 +1,14 @@
 // Runs a handler for each delivery, within the worker's concurrency, and acknowledges the result.
 import type { Clock, Timer } from '@streambus/base'
-import type { Delivery, Outcome } from '../share/delivery.ts'
+import type { Delivery, Outcome } from '../share/partition-locks.ts'
 import { QueueError, RejectError } from './errors.ts'
 import { messageOf } from './explain.ts'
-import { Prefetch } from './prefetch.ts'
-import { RunningJob } from './running-job.ts'
 import type { Codec, Handler, Job } from './types.ts'
+
+/** "Soon": several round trips to the broker, each of which includes a commit. */
+const HORIZON_MS = 50
+/** The weight of the latest job in the mean duration. */
+const WEIGHT = 1 / 64
 
 export interface JobRunnerOptions<Data> {
   readonly clock: Clock
@@ -170,5 +173,77 @@ export class JobRunner<Data> {
   #giveBack(delivery: Delivery): void {
     this.#waiting.delete(delivery)
     void delivery.acknowledge('unstarted')
+  }
+}
+
+/** Estimates how many jobs a worker will start soon, and may therefore acquire ahead of a free slot. */
+export class Prefetch {
+  readonly #concurrency: number
+  readonly #max: number
+  #finished = 0
+  #meanMs = 0
+
+  constructor(concurrency: number, max: number) {
+    this.#concurrency = concurrency
+    this.#max = max
+  }
+
+  /** Never more than the jobs that the estimate is based on, so a new worker starts without prefetching. */
+  get count(): number {
+    const soon = Math.floor((this.#concurrency * HORIZON_MS) / Math.max(this.#meanMs, Number.EPSILON))
+    return Math.min(this.#max, this.#finished, soon)
+  }
+
+  record(durationMs: number): void {
+    this.#finished++
+    this.#meanMs += (durationMs - this.#meanMs) * Math.max(WEIGHT, 1 / this.#finished)
+  }
+
+  /** Called when prefetched jobs wait behind long ones, which the mean would show only once those finish. */
+  reset(): void {
+    this.#finished = 0
+    this.#meanMs = 0
+  }
+}
+
+/** The job that a handler receives. */
+class RunningJob<Data> implements Job<Data> {
+  readonly id: string
+  readonly partition: number
+  readonly offset: number
+  readonly data: Data
+  readonly key: string | null
+  readonly headers: Readonly<Record<string, string>>
+  readonly attempt: number
+  readonly timestamp: number
+  declare readonly signal: AbortSignal
+  /** Created on demand, because an AbortSignal costs more than a short job. */
+  #controller: AbortController | null = null
+
+  constructor({ partition, offset, key, headers, deliveryCount, timestamp }: Delivery, data: Data) {
+    this.id = `${partition}:${offset}`
+    this.partition = partition
+    this.offset = offset
+    this.data = data
+    this.key = key?.toString() ?? null
+    this.headers = Object.fromEntries(headers.map(header => [header.key, header.value?.toString() ?? '']))
+    this.attempt = deliveryCount
+    this.timestamp = timestamp
+    Object.defineProperty(this, 'signal', RunningJob.#SIGNAL)
+  }
+
+  /** An own property, so that `{ ...job }` copies it. */
+  static readonly #SIGNAL: PropertyDescriptor = {
+    enumerable: true,
+    get(this: RunningJob<unknown>): AbortSignal {
+      this.#controller ??= new AbortController()
+      return this.#controller.signal
+    }
+  }
+
+  /** Static, so that handlers do not see it. */
+  static abort(job: RunningJob<unknown>, reason: Error): void {
+    job.#controller ??= new AbortController()
+    job.#controller.abort(reason)
   }
 }

@@ -2,7 +2,7 @@
 import { inspect, types } from 'node:util'
 import { DELAY_HEADER, ORIGIN_HEADER } from '@streambus/protocol/records'
 import { spelledDurationOf } from '../admin/units.ts'
-import type { AddOptions, Duration } from './types.ts'
+import type { AddOptions, Codec, Duration, QueueOptions } from './types.ts'
 
 /** An unknown option throws, because a misspelled or BullMQ-only option would otherwise have no effect. */
 export function checkNames(what: string, options: unknown, known: readonly string[]): void {
@@ -49,4 +49,31 @@ export function headersOf(headers: AddOptions['headers']): { key: string; value:
   return entries
     .filter(([name]) => name !== DELAY_HEADER && name !== ORIGIN_HEADER)
     .map(([name, text]) => ({ key: textOf('a header name', name), value: Buffer.from(textOf(`header ${name}`, text)) }))
+}
+
+/** Invalid UTF-8 must reject a job, instead of changing its text. */
+const UTF8 = new TextDecoder('utf-8', { fatal: true })
+
+const JSON_CODEC: Codec<unknown> = {
+  encode(data) {
+    const text = JSON.stringify(data) as string | undefined
+    if (text === undefined) throw invalid("the job's data", data, 'a value that JSON can represent')
+    return text
+  },
+  decode: bytes => JSON.parse(UTF8.decode(bytes)) as unknown
+}
+
+const BYTES_CODEC: Codec<unknown> = {
+  encode(data) {
+    if (!(data instanceof Uint8Array)) throw invalid("the job's data", data, 'a Uint8Array or Buffer')
+    return data
+  },
+  decode: bytes => bytes
+}
+
+export function codecOf<Data>(codec: QueueOptions<Data>['codec']): Codec<Data> {
+  if (codec === undefined || codec === 'json') return JSON_CODEC as Codec<Data>
+  if (codec === 'bytes') return BYTES_CODEC as Codec<Data>
+  if (typeof codec?.encode === 'function' && typeof codec.decode === 'function') return codec
+  throw invalid('codec', codec, "'json', 'bytes' or { encode, decode }")
 }

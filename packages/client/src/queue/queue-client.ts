@@ -13,7 +13,7 @@ import {
   retry,
   WireError
 } from '@streambus/wire-client'
-import { isFatal } from '../share/fatal-errors.ts'
+import { isFatal } from '../share/share-member.ts'
 import { QueueError } from './errors.ts'
 import { messageOf } from './explain.ts'
 import { checkNames, invalid, textOf } from './options.ts'

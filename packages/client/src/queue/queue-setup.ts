@@ -2,6 +2,9 @@
 import { DELAY_MS_MAX, Errors, shareFetchApi } from '@streambus/protocol'
 import { BrokerError, DEFAULT_RETRY, formatAddress } from '@streambus/wire-client'
 import { type ConfigResource, type Configs, describeConfigs, setConfigs } from '../admin/configs.ts'
+import { EARLIEST, logOffsets } from '../admin/list-offsets.ts'
+import { MissingBrokers } from '../admin/missing-brokers.ts'
+import { alterShareOffsets, fetchShareOffsets } from '../admin/share-groups.ts'
 import { createTopics, type NewTopic } from '../admin/topics.ts'
 import { check } from '../check.ts'
 import { findCoordinator } from '../coordinators.ts'
@@ -15,7 +18,6 @@ import {
   RESET_SETTING,
   type WantedSetting
 } from './group-settings.ts'
-import { initializeGroup } from './group-start.ts'
 import { CLOCK, type QueueClient } from './queue-client.ts'
 
 export interface QueueSetupOptions {
@@ -278,4 +280,35 @@ function hasValue(configs: Configs, name: string, value: string): boolean {
 /** Brokers accept booleans in any case. */
 function isSame(actual: string | null, wanted: string): boolean {
   return actual === wanted || (/^(true|false)$/.test(wanted) && actual?.trim().toLowerCase() === wanted)
+}
+
+/**
+ * Does nothing if the group has state for the topic. Resolves to false if it still has none because it has members,
+ * which then consume other topics.
+ */
+async function initializeGroup(client: QueueClient, groupId: string, topic: string): Promise<boolean> {
+  const { cluster } = client
+  const hasState = async (): Promise<boolean> =>
+    (await fetchShareOffsets(cluster, [groupId])).some(each => each.topic === topic)
+  const initialize = async (): Promise<boolean> => {
+    if (await hasState()) return true
+    const partitions = (await cluster.topic(topic)).partitions.map((_, partition) => partition)
+    const starts = await logOffsets(cluster, new Map([[topic, partitions]]), EARLIEST, new MissingBrokers())
+    // The leader of a partition that is offline now moves offset 0 up to its log start.
+    const offsets = partitions.map(partition => ({ topic, partition, offset: starts.get(topic, partition) ?? 0 }))
+    // AlterShareGroupOffsets is unconditional, and a slow leader may have left another worker time to come and go.
+    if (await hasState()) return true
+    const [rejected] = await alterShareOffsets(cluster, groupId, offsets)
+    if (rejected !== undefined) throw rejected.error
+    return true
+  }
+  try {
+    return await client.retry(initialize)
+  } catch (error) {
+    const name = error instanceof BrokerError ? error.errorName : null
+    if (name === 'NON_EMPTY_GROUP') return client.retry(hasState)
+    // A producer needs no group, and a worker reports a missing ACL or an unusable group when it joins.
+    if (isDenied(error) || name === 'GROUP_ID_NOT_FOUND' || name === 'UNSUPPORTED_VERSION') return true
+    throw error
+  }
 }

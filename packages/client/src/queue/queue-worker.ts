@@ -1,16 +1,29 @@
-// A worker's life cycle: the queue's setup, its share consumer, fatal errors and graceful shutdown.
+// A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
+
+import type { Clock } from '@streambus/base'
 import { nodePrng } from '@streambus/base/node'
+import { DELAY_HEADER } from '@streambus/protocol'
+import { WireError } from '@streambus/wire-client'
+import { describeConfigs } from '../admin/configs.ts'
+import type { Delivery } from '../share/partition-locks.ts'
 import { ShareConsumer } from '../share/share-consumer.ts'
-import { CLOSE_MARGIN_MS, CloseDeadline } from './close-deadline.ts'
-import { earlyJobReporter } from './early-job-reporter.ts'
 import { QueueError } from './errors.ts'
-import { explain, messageOf } from './explain.ts'
+import { explain, isDenied, messageOf } from './explain.ts'
+import { DELAY_SETTING } from './group-settings.ts'
 import { JobRunner } from './job-runner.ts'
 import { checkNames, integerOf, invalid, millisecondsOf } from './options.ts'
-import { outageReporter } from './outage-reporter.ts'
-import { CLOCK, type QueueClient } from './queue-client.ts'
+import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from './types.ts'
+
+/** Errors that continue for this long are an outage. A pause this long ends it. */
+const OUTAGE_MS = 5000
+const REPEAT_MS = 30_000
+/** A job also looks early if the broker's clock is ahead, so the setting is read, at most this often. */
+const CHECK_MS = 30_000
+/** A `close` ends at most this long after its deadline. */
+export const CLOSE_MARGIN_MS = 3000
+const TIMER_MS_MAX = 2 ** 31 - 1
 
 export interface WorkerContext<Data> {
   readonly client: QueueClient
@@ -148,5 +161,87 @@ export function guarded<Args extends unknown[]>(
     } catch (error) {
       report(error)
     }
+  }
+}
+
+/** Reports retried errors during an outage, but not during a routine failover. */
+function outageReporter(clock: Clock, report: (error: Error) => void): (error: unknown) => void {
+  let firstMs = 0
+  let lastMs = Number.NEGATIVE_INFINITY
+  let reportedMs = Number.NEGATIVE_INFINITY
+  return error => {
+    if (!isTransient(error)) return report(explain(error))
+    const nowMs = clock.monotonicMs()
+    if (nowMs - lastMs > OUTAGE_MS) firstMs = nowMs
+    lastMs = nowMs
+    const isTimeout = error instanceof WireError && error.failure.endsWith('timeout')
+    if ((!isTimeout && nowMs - firstMs < OUTAGE_MS) || nowMs - reportedMs < REPEAT_MS) return
+    reportedMs = nowMs
+    report(explain(error))
+  }
+}
+
+/** Reports once that the worker's group ignores delays, when a job arrives before it is due. */
+function earlyJobReporter(
+  client: QueueClient,
+  groupId: string,
+  report: (error: Error) => void
+): (delivery: Delivery) => void {
+  let nextCheckMs = Number.NEGATIVE_INFINITY
+  const check = async ({ partition, offset }: Delivery, earlyMs: number): Promise<void> => {
+    let cause = `group ${groupId} does not have ${DELAY_SETTING}=true`
+    try {
+      const configs = await describeConfigs(await client.cluster.any(), { type: 'group', name: groupId })
+      if (configs.get(DELAY_SETTING)?.value?.toLowerCase() === 'true') return
+    } catch (error) {
+      if (!isDenied(error)) return
+      cause += ", or the broker's clock is ahead"
+    }
+    if (nextCheckMs === Number.POSITIVE_INFINITY) return
+    nextCheckMs = Number.POSITIVE_INFINITY
+    const fact = `job ${partition}:${offset} was delivered ${earlyMs} ms before it is due, because ${cause}`
+    report(new QueueError('DELAYS_DISABLED', `${fact}; set the queue up with delays: true`))
+  }
+  return delivery => {
+    const header = delivery.headers.findLast(({ key }) => key === DELAY_HEADER)
+    if (header === undefined || CLOCK.monotonicMs() < nextCheckMs) return
+    const earlyMs = delivery.timestamp + Number(header.value?.toString()) - CLOCK.wallMs()
+    if (Number.isNaN(earlyMs) || earlyMs <= 0) return
+    nextCheckMs = CLOCK.monotonicMs() + CHECK_MS
+    void check(delivery, earlyMs)
+  }
+}
+
+/** The deadline of a `close`, which a later call can bring forward. */
+export class CloseDeadline {
+  readonly #clock: Clock
+  #atMs = Number.POSITIVE_INFINITY
+  #rearm: (() => void) | null = null
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Never postpones the deadline. */
+  limit(timeoutMs: number): void {
+    this.#atMs = Math.min(this.#atMs, this.#clock.monotonicMs() + timeoutMs)
+    this.#rearm?.()
+  }
+
+  /** Resolves when the work is done, or `marginMs` after the deadline. Only one call may be pending. */
+  async wait(work: Promise<void> | undefined, marginMs: number): Promise<void> {
+    const late = Promise.withResolvers<void>()
+    const arm = () => {
+      const leftMs = this.#atMs + marginMs - this.#clock.monotonicMs()
+      return this.#clock.after(Math.min(Math.max(0, Math.ceil(leftMs)), TIMER_MS_MAX), late.resolve)
+    }
+    let timer = arm()
+    this.#rearm = () => {
+      timer.cancel()
+      timer = arm()
+    }
+    await Promise.race([work, late.promise])
+    this.#rearm = null
+    timer.cancel()
   }
 }

@@ -1,14 +1,20 @@
 // A job queue: a topic, and the share group whose workers run its jobs.
-import { CLOSE_MARGIN_MS, CloseDeadline } from './close-deadline.ts'
-import { codecOf } from './codecs.ts'
+
 import { QueueError } from './errors.ts'
 import { explain } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
 import { JobWriter } from './job-writer.ts'
-import { checkNames, integerOf, invalid } from './options.ts'
+import { checkNames, codecOf, integerOf, invalid } from './options.ts'
 import { CLOCK, QueueClient } from './queue-client.ts'
 import { QueueSetup } from './queue-setup.ts'
-import { closeTimeoutOf, guarded, QueueWorker, type WorkerContext } from './queue-worker.ts'
+import {
+  CLOSE_MARGIN_MS,
+  CloseDeadline,
+  closeTimeoutOf,
+  guarded,
+  QueueWorker,
+  type WorkerContext
+} from './queue-worker.ts'
 import type { AddedJob, AddOptions, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
 
 const OPTIONS: readonly (keyof QueueOptions)[] = [

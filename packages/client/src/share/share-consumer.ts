@@ -11,12 +11,11 @@ import {
   WireError
 } from '@streambus/wire-client'
 import { walkAcquired } from './acquired-records.ts'
-import type { Delivery } from './delivery.ts'
-import { isFatal } from './fatal-errors.ts'
 import { grantFetches } from './fetch-grants.ts'
 import type { LockLostError } from './lock-lost-error.ts'
+import type { Delivery } from './partition-locks.ts'
 import { type Lock, PartitionLocks } from './partition-locks.ts'
-import { type Assignment, ShareMember } from './share-member.ts'
+import { type Assignment, isFatal, ShareMember } from './share-member.ts'
 import { type Acquired, type LockTerms, ShareSession } from './share-session.ts'
 
 export interface ShareConsumerOptions {

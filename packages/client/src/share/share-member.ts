@@ -1,10 +1,16 @@
 // One member of a share group: joins, sends heartbeats, receives its assignment and leaves.
 import type { Timer } from '@streambus/base'
 import { Errors, errorByCode, type ShareGroupHeartbeatResponse, shareGroupHeartbeatApi } from '@streambus/protocol'
-import { BrokerError, type ClusterClient, type Connection, DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
+import {
+  BrokerError,
+  type ClusterClient,
+  type Connection,
+  DEFAULT_RETRY,
+  pauseMs,
+  WireError
+} from '@streambus/wire-client'
 import { check } from '../check.ts'
 import { findCoordinator } from '../coordinators.ts'
-import { isFatal } from './fatal-errors.ts'
 
 /** Partitions by topic id. */
 export type Assignment = ReadonlyMap<string, ReadonlySet<number>>
@@ -120,4 +126,24 @@ export class ShareMember {
     const detail = `${errorMessage ?? 'it is not a share group'}; use another group id, or delete that group`
     return new BrokerError(errorByCode(errorCode), `group ${this.#options.groupId}`, detail)
   }
+}
+
+const FATAL_RESPONSES: ReadonlySet<string> = new Set([
+  'CLUSTER_AUTHORIZATION_FAILED',
+  'GROUP_AUTHORIZATION_FAILED',
+  'TOPIC_AUTHORIZATION_FAILED',
+  'GROUP_MAX_SIZE_REACHED',
+  'INVALID_GROUP_ID',
+  'INVALID_REQUEST',
+  'INVALID_TOPIC_EXCEPTION',
+  'UNSUPPORTED_VERSION'
+])
+
+/**
+ * Stricter than `!isRetriable`, because a restarting broker also causes failed TLS handshakes, DNS errors and
+ * connections that close before ApiVersions.
+ */
+export function isFatal(error: unknown): boolean {
+  if (error instanceof WireError) return error.failure === 'authentication' || error.failure === 'unsupported'
+  return !(error instanceof BrokerError) || FATAL_RESPONSES.has(error.errorName)
 }

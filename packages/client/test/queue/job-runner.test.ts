@@ -1,8 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { codecOf } from '../../src/queue/codecs.ts'
-import { JobRunner } from '../../src/queue/job-runner.ts'
-import { Prefetch } from '../../src/queue/prefetch.ts'
+import { JobRunner, Prefetch } from '../../src/queue/job-runner.ts'
+import { codecOf } from '../../src/queue/options.ts'
 import { range } from './fixtures.ts'
 
 test.each([

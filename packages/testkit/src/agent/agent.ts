@@ -1,13 +1,12 @@
 // The testkit's part inside a broker's process. Only the testkit creates one, so a production broker has none of this.
 import { type Broker, type BrokerOptions, localAdmin } from '@streambus/broker'
-import { type ClusterCommands, clusterCommands } from './cluster-commands.ts'
 import type { AgentContext, AgentHost, AgentState } from './context.ts'
 import { type ClusterFaultCommands, clusterFaultCommands } from './faults/cluster-fault-commands.ts'
 import { FaultAgent, type FaultCommands } from './faults/fault-agent.ts'
 import { type GroupCommands, groupCommands } from './group-commands.ts'
 import { type RecordCommands, recordCommands } from './record-commands.ts'
 import { type ResetCommands, resetCommands } from './reset-commands.ts'
-import { type SetupCommands, setupCommands } from './setup-commands.ts'
+import { type ClusterCommands, clusterCommands, type SetupCommands, setupCommands } from './setup-commands.ts'
 import { CatchingUpBroker, SkippedTime, type TimeCommands, timeCommands } from './time-commands.ts'
 
 /** Arguments and results are structured-cloneable, because the broker may be another process. */

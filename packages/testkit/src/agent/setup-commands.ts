@@ -1,7 +1,8 @@
-// Agent commands behind the options `apply`, `topics` and `registry`. They bypass listeners, so any security works.
+// Agent commands that a starter uses to wait for the cluster, and to apply the options `apply`, `topics` and
+// `registry`. They bypass the listeners, so they work with any security settings.
 import type { Spec } from '@streambus/apply'
 import { type BrokerMetrics, type Sample, samplesOf } from '@streambus/metrics'
-import { createTopicsApi } from '@streambus/protocol'
+import { createTopicsApi, describeQuorumApi, metadataApi } from '@streambus/protocol'
 import { newTopicsOf, type TopicSchema, type Topics, throwIfNotCreated, topicEntries } from '../create-topics.ts'
 import type { AgentContext } from './context.ts'
 
@@ -61,5 +62,35 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
       return names.every(isServed)
     },
     metricSamples: name => samplesOf(metrics, name)
+  }
+}
+
+export interface ClusterCommands {
+  nodeId(): Promise<number>
+  /** By this broker's metadata. */
+  membership(): Promise<{ readonly liveBrokers: number; readonly voters: number }>
+  /** Rejects unless a controller confirms that this broker has the latest metadata. */
+  isFenced(brokerId: number): Promise<boolean>
+  /** By this broker's metadata; −1 if the partition is unknown or has no leader. */
+  leaderOf(topic: string, partition: number): Promise<number>
+}
+
+export function clusterCommands({ nodeId, parts, admin }: AgentContext): ClusterCommands {
+  return {
+    nodeId: async () => nodeId,
+    async membership() {
+      const { send } = admin()
+      const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
+      const quorum = await send(describeQuorumApi, { topics })
+      const { brokers } = await send(metadataApi, { topics: [] })
+      return { liveBrokers: brokers.length, voters: quorum.topics[0]?.partitions[0]?.currentVoters.length ?? 0 }
+    },
+    async isFenced(brokerId) {
+      const { peers, controller } = parts()
+      if (!(await peers.isUpToDate())) throw new Error('there is no controller')
+      return controller.image.brokers.get(brokerId)?.isFenced === true
+    },
+    leaderOf: async (topic, partition) =>
+      parts().controller.image.topicByName(topic)?.partitions[partition]?.leader ?? -1
   }
 }

@@ -1,7 +1,6 @@
 // `chaos({ seed }, test)`: runs a test under seeded faults, and shrinks a failure to the faults that matter.
-import { inspect } from 'node:util'
 import { nodeClock, nodePrng } from '@streambus/base/node'
-import { checkOptions } from '../check-options.ts'
+import { checkedInteger, checkOptions } from '../check-options.ts'
 import { startBroker, type TestBroker } from '../start-broker.ts'
 import { SEED_VARIABLE } from './report.ts'
 import { type ChaosRun, type ChaosTarget, runOnce } from './run.ts'
@@ -43,7 +42,6 @@ const OPTIONS = {
   signal: 'object'
 } as const
 const SEED_MAX = 2 ** 32 - 1
-const INTEGER_MAX = 2 ** 31 - 1
 
 /** Rejects with a `ChaosError` if a run fails. The test is called many times, so it must create all of its state. */
 export async function chaos<Target extends ChaosTarget = TestBroker>(
@@ -54,14 +52,14 @@ export async function chaos<Target extends ChaosTarget = TestBroker>(
   checkOptions('chaos', options, OPTIONS)
   const { schedule, signal, start = startInMemory as () => Promise<never> } = options
   if (schedule !== undefined) checkSchedule(schedule)
-  const seed = seedFromEnvironment() ?? integer('seed', options.seed ?? nodePrng.u32(), 0, SEED_MAX)
-  const runs = integer('runs', options.runs ?? (schedule === undefined ? 20 : 1), 1, INTEGER_MAX)
-  const timeoutMs = integer('timeoutMs', options.timeoutMs ?? 90_000, 1, INTEGER_MAX)
+  const seed = seedFromEnvironment() ?? checkedInteger('seed', options.seed ?? nodePrng.u32(), 0, SEED_MAX)
+  const runs = checkedInteger('runs', options.runs ?? (schedule === undefined ? 20 : 1), 1)
+  const timeoutMs = checkedInteger('timeoutMs', options.timeoutMs ?? 90_000, 1)
   const injected = await search({
     seed,
     runs,
     schedule,
-    shrinkMs: integer('shrinkMs', options.shrinkMs ?? 30_000, 0, INTEGER_MAX),
+    shrinkMs: checkedInteger('shrinkMs', options.shrinkMs ?? 30_000, 0),
     clock: nodeClock,
     run: (runSeed, runSchedule) => runOnce({ seed: runSeed, schedule: runSchedule, timeoutMs, signal, start, test })
   })
@@ -79,10 +77,5 @@ function startInMemory(): Promise<TestBroker> {
 
 function seedFromEnvironment(): number | null {
   const text = process.env[SEED_VARIABLE]?.trim() ?? ''
-  return text === '' ? null : integer(SEED_VARIABLE, /^\d+$/.test(text) ? Number(text) : text, 0, SEED_MAX)
-}
-
-function integer(name: string, value: unknown, min: number, max: number): number {
-  if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value
-  throw new RangeError(`${name} must be an integer from ${min} to ${max}, not ${inspect(value)}`)
+  return text === '' ? null : checkedInteger(SEED_VARIABLE, /^\d+$/.test(text) ? Number(text) : text, 0, SEED_MAX)
 }

@@ -1,5 +1,6 @@
 // Counts the client requests of one run, and injects each fault of a schedule at its request.
 import { nodeClock } from '@streambus/base/node'
+import { atMost } from '@streambus/base/scheduling'
 import type { Controls } from '../controls.ts'
 import type { RuleAction } from '../faults/fault-state.ts'
 import type { LoggedRequest } from '../faults/types.ts'
@@ -87,10 +88,7 @@ export class Injector {
     // A change fails if it does not apply: there is only one replica, or the group has no members.
     const change = this.#change(due, request).catch(() => void this.injected.splice(this.injected.indexOf(due), 1))
     this.#changes.push(change)
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const timer = nodeClock.after(HOLD_MS_MAX, resolve)
-    await Promise.race([change, promise])
-    timer.cancel()
+    await atMost(nodeClock, HOLD_MS_MAX, change)
   }
 
   async #change({ fault }: ChaosFault, { group, transactionalId, topics, nodeId }: LoggedRequest): Promise<void> {

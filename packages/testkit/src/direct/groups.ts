@@ -1,7 +1,7 @@
 // `committedOffsets()` and `waitForLag()`: the progress of a consumer group or a share group.
 import type { GroupState, PartitionLag, QueueBacklog } from '../agent/group-commands.ts'
+import { COUNT, checkArgument, checkFields, NAME, type Rule } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
-import { COUNT, checkArgument, checkFields, NAME, type Rule } from './arguments.ts'
 import { asSeen, currentAgent, FAILOVER_MS, type Observation, poll, WAIT_TIMEOUT_MS } from './poll.ts'
 import type { CommittedOffsets, WaitForLagOptions } from './types.ts'
 

@@ -1,7 +1,7 @@
 // Polls the brokers until a condition holds, and reports the last observation on a timeout.
 import type { Clock } from '@streambus/base'
 import { nodeClock } from '@streambus/base/node'
-import { sleep } from '@streambus/wire-client'
+import { atMost, sleep } from '@streambus/base/scheduling'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { Rig } from '../rig/rig.ts'
 
@@ -9,6 +9,7 @@ export const WAIT_TIMEOUT_MS = 4_000
 /** For calls without a timeout option: longer than the failover of a broker that hangs. */
 export const FAILOVER_MS = 12_000
 const POLL_MS = 10
+const TIMER_MS_MAX = 2 ** 31 - 1
 /** The time that the last attempt may take beyond the timeout. */
 const GRACE_MS = 500
 
@@ -28,8 +29,8 @@ export async function poll<T>(
   const deadlineMs = clock.monotonicMs() + timeoutMs
   let seen = 'the broker has not responded'
   for (let limitMs = Math.max(timeoutMs, WAIT_TIMEOUT_MS); ; limitMs = deadlineMs - clock.monotonicMs()) {
-    const observation = await within(clock, limitMs + GRACE_MS, observe())
-    if (observation !== null && 'value' in observation) return observation.value
+    const observation = await atMost(clock, Math.min(Math.max(0, limitMs + GRACE_MS), TIMER_MS_MAX), observe())
+    if (observation !== undefined && 'value' in observation) return observation.value
     seen = observation?.seen ?? seen
     if (clock.monotonicMs() >= deadlineMs) throw new Error(`${expected} within ${timeoutMs} ms: ${seen}`)
     await sleep(clock, POLL_MS)
@@ -48,11 +49,4 @@ export function asSeen(error: Error): { readonly seen: string } {
 export async function currentAgent(rig: Rig): Promise<AgentCommands> {
   const confirmed = rig.agents.map(async agent => ((await agent.catchUp()) ? agent : Promise.reject(new Error())))
   return Promise.any(confirmed).catch(() => rig.anyAgent)
-}
-
-/** Null after `ms`. */
-async function within<T>(clock: Clock, ms: number, promise: Promise<T>): Promise<T | null> {
-  const expired = Promise.withResolvers<null>()
-  const timer = clock.after(Math.min(Math.max(0, ms), 2 ** 31 - 1), () => expired.resolve(null))
-  return Promise.race([promise, expired.promise]).finally(() => timer.cancel())
 }

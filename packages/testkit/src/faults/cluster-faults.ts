@@ -1,6 +1,6 @@
 // The faults that change the cluster: each acts through the agents, and waits until it has taken effect.
 import { nodeClock } from '@streambus/base/node'
-import { sleep } from '@streambus/wire-client'
+import { sleep } from '@streambus/base/scheduling'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { BrokerState, CoordinatorKey, PartitionState } from '../agent/faults/cluster-fault-commands.ts'
 import type { Rig } from '../rig/rig.ts'

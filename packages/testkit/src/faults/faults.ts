@@ -2,14 +2,13 @@
 import { inspect } from 'node:util'
 import { Errors } from '@streambus/protocol'
 import { namesTopics } from '../agent/faults/api-shapes.ts'
+import { checkedInteger } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
 import { API_NAMES } from './api-names.ts'
 import { ClusterFaults } from './cluster-faults.ts'
 import type { RuleAction } from './fault-state.ts'
 import type { FaultScope, Faults, RequestFaultHandle, RequestFaultKind, RequestFilter, RequestLog } from './types.ts'
 
-/** The longest timer of Node, and the largest throttle time of the protocol. */
-const MS_MAX = 2 ** 31 - 1
 const FILTER_FIELDS = ['api', 'topic', 'clientId']
 const OWN_FIELDS = { error: ['error'], delay: ['ms'], throttle: ['ms'], dropResponse: [], disconnect: [] }
 
@@ -23,7 +22,7 @@ export function createFaults(rig: Rig): Faults {
     throttle: fault => arm(rig, 'throttle', fault),
     rebalance: async group => cluster.rebalance(text('group', group)),
     moveLeader: async (topic, partition = 0) =>
-      cluster.moveLeader(text('topic', topic), integer('partition', partition, 0)),
+      cluster.moveLeader(text('topic', topic), checkedInteger('partition', partition, 0)),
     async moveCoordinator(of) {
       checkFields('faults.moveCoordinator', of, ['group', 'transactionalId'])
       if (Object.keys(of).length !== 1) throw new TypeError('faults.moveCoordinator takes a group or a transactionalId')
@@ -51,13 +50,13 @@ async function arm(
   checkFields(`faults.${kind}`, fault, [...FILTER_FIELDS, 'count', ...OWN_FIELDS[kind]])
   checkFilter(fault)
   const { count, ...rule } = fault
-  if (kind === 'delay' || kind === 'throttle') integer('ms', fault.ms, 1)
+  if (kind === 'delay' || kind === 'throttle') checkedInteger('ms', fault.ms, 1)
   if (kind === 'error') {
     if (fault.api === undefined) throw new TypeError("faults.error needs an api, such as 'Produce'")
     const errors = Object.keys(Errors).filter(name => name !== 'NONE')
     checkName('error', fault.error, errors)
   }
-  const limit = count === undefined ? Number.POSITIVE_INFINITY : integer('count', count, 1)
+  const limit = count === undefined ? Number.POSITIVE_INFINITY : checkedInteger('count', count, 1)
   return rig.faults.arm({ ...rule, kind } as RequestFilter & RuleAction, limit)
 }
 
@@ -89,12 +88,7 @@ function text(field: string, given: unknown): string {
   throw new TypeError(`${field} must be a non-empty string, not ${inspect(given)}`)
 }
 
-function integer(field: string, given: unknown, min: number): number {
-  if (typeof given === 'number' && Number.isInteger(given) && given >= min && given <= MS_MAX) return given
-  throw new RangeError(`${field} must be an integer from ${min} to ${MS_MAX}, not ${inspect(given)}`)
-}
-
 function nodeIdList(given: unknown): number[] {
-  if (Array.isArray(given) && given.length > 0) return given.map(nodeId => integer('a node id', nodeId, 0))
+  if (Array.isArray(given) && given.length > 0) return given.map(nodeId => checkedInteger('a node id', nodeId, 0))
   throw new TypeError(`nodeIds must be a non-empty list, such as [1], not ${inspect(given)}`)
 }

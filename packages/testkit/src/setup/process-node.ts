@@ -11,7 +11,7 @@ import { openChannel } from '../rig/channel.ts'
 import { environmentOf } from '../setting-values.ts'
 import type { BrokerNode, NodeOptions } from './broker-node.ts'
 import { forwardLine } from './logger.ts'
-import type { ProcessOptions } from './process-options.ts'
+import type { ProcessOptions } from './options.ts'
 import { reapOnExit } from './reaper.ts'
 import { type Settings, withBoundPorts } from './settings.ts'
 

@@ -1,7 +1,7 @@
 import { apis, Errors } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { BrokerRequestLog, LOGGED_REQUESTS_MAX } from '../../src/agent/faults/request-log.ts'
+import { BrokerRequestLog, LOGGED_REQUESTS_MAX } from '../../src/agent/faults/request-faults.ts'
 import { type LoggedRequest, startBroker, type TestBroker } from '../../src/index.ts'
 import { connect, produce, produceRequest, topicIdOf } from './clients.ts'
 

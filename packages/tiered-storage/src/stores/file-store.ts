@@ -1,4 +1,5 @@
 // An object store in a directory, usually on a shared file system.
+
 import { randomUUID } from 'node:crypto'
 import fs from 'node:fs/promises'
 import path from 'node:path'
@@ -12,7 +13,6 @@ import {
 } from '../object-store.ts'
 import { type Attempt, checkKey, isKey, type RequestOptions, Requests } from './requests.ts'
 import type { FileLocation } from './store-url.ts'
-import { withPoolThread } from './thread-limit.ts'
 
 const DEADLINE_MS = 60_000
 /** Names that begin with a dot are not keys, so `list` hides this directory. */
@@ -24,6 +24,12 @@ const PAGE = 200
 /** Backups contain password hashes, so other users get no access. */
 const FILE_MODE = 0o660
 const DIRECTORY_MODE = 0o770
+/**
+ * The file stores of a process use only a part of libuv's thread pool. A call on a hung mount keeps its thread and
+ * cannot be cancelled, and the broker's own writes and fsyncs need the pool.
+ */
+const MAX_THREADS = 4
+const POOL_SIZE = Number(process.env['UV_THREADPOOL_SIZE']) || 4
 
 export class FileStore implements ObjectStore {
   readonly url: string
@@ -254,4 +260,32 @@ function ignoring(...codes: string[]): (error: unknown) => undefined {
   return error => {
     if (!codes.includes(codeOf(error))) throw error
   }
+}
+
+let free = Math.min(MAX_THREADS, Math.ceil(POOL_SIZE / 2))
+const waiting = new Set<() => void>()
+
+/** `work` must make one file system call at a time. It is dropped if `signal` aborts before its turn. */
+async function withPoolThread<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+  if (free > 0) free--
+  else await turn(signal)
+  try {
+    return await work()
+  } finally {
+    const [next] = waiting
+    if (next === undefined) free++
+    else {
+      waiting.delete(next)
+      next()
+    }
+  }
+}
+
+function turn(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    waiting.add(resolve)
+    signal.addEventListener('abort', () => {
+      if (waiting.delete(resolve)) reject(signal.reason as Error)
+    })
+  })
 }

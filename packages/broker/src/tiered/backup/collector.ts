@@ -3,20 +3,32 @@
 // Each deletion is decided first and confirmed by the quorum afterwards. What was garbage while this broker was the
 // active controller stays garbage, so the deletion is harmless however late it arrives.
 
+import type { Clock } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
-import { isPackKey, PACKS_PREFIX, StoreError } from '@streambus/tiered-storage'
+import {
+  isPackKey,
+  PACKS_PREFIX,
+  type PartitionId,
+  parseSegmentKey,
+  SEGMENTS_PREFIX,
+  type SegmentName,
+  StoreError,
+  segmentKey
+} from '@streambus/tiered-storage'
+import { type RemoteLog, type RemoteSegment, segmentIndexAt } from '../../metadata/remote-table.ts'
 import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
-import { expiredCuts } from './cut-retention.ts'
 import type { Cutter } from './cutter.ts'
-import { ListingSchedule } from './listing-schedule.ts'
 import { isInRuns } from './segment-runs.ts'
-import { UnlistedSegments } from './unlisted-segments.ts'
 
 /** How long a term without a cut of its own waits for the last PUT of a cut by its predecessor. */
 export const GRACE_MS = 3 * 60_000
 const KEYS_PER_DELETE = 1_000
 const SLICE_MS = 5
+/** A request returns 1,000 keys. */
+const MS_PER_OBJECT = 30
+/** All cuts of this last period are kept, and the first cut of each earlier one. */
+const PERIOD_MS = 15 * 60_000
 
 export class Collector {
   readonly #term: ControllerTerm
@@ -140,4 +152,124 @@ export class Collector {
       probe.collected(keys.length, bytes)
     }
   }
+}
+
+type Segment = PartitionId & SegmentName
+
+/** Finds segment objects that the metadata does not list, from changes of the remote logs and from rare listings. */
+class UnlistedSegments {
+  readonly #term: ControllerTerm
+  readonly #listings: ListingSchedule
+  readonly #sizes = new Map<string, number>()
+  /** The remote logs at the last refresh. They share their segments with the image. */
+  #logs: readonly (PartitionId & { readonly log: RemoteLog })[] = []
+
+  constructor(term: ControllerTerm) {
+    this.#term = term
+    this.#listings = new ListingSchedule(term.clock)
+  }
+
+  /** By key. Includes uploads that may yet be committed. */
+  get sizes(): ReadonlyMap<string, number> {
+    return this.#sizes
+  }
+
+  /** Rejects with StoreError. */
+  async refresh(): Promise<void> {
+    const { clock, store } = this.#term
+    await slicedResult(clock, this.#findDropped(), SLICE_MS)
+    if (!this.#listings.isDue) return
+    let count = 0
+    for await (const { key, sizeBytes } of store.list(SEGMENTS_PREFIX)) {
+      count++
+      const segment = parseSegmentKey(key)
+      if (segment !== null && this.#listedFor(segment)?.nonce !== segment.nonce) this.#sizes.set(key, sizeBytes)
+    }
+    this.#listings.listed(count)
+  }
+
+  /**
+   * Null unless the metadata can never list this object again. `isOrphan`: it never did, because another upload was
+   * committed with its sequence.
+   */
+  dead(key: string): (Segment & { readonly isOrphan: boolean }) | null {
+    const { image } = this.#term
+    const segment = parseSegmentKey(key) as Segment
+    const listed = this.#listedFor(segment)
+    if (listed?.nonce === segment.nonce) {
+      this.#sizes.delete(key)
+      return null
+    }
+    const sequence = image.remote.logOf(segment.topicId, segment.index)?.sequence ?? 0
+    const isDead = image.topicById(segment.topicId) === undefined || segment.sequence < sequence
+    return isDead ? { ...segment, isOrphan: listed !== undefined } : null
+  }
+
+  deleted(key: string): void {
+    this.#sizes.delete(key)
+  }
+
+  /** The listed segment that has the same base offset and sequence. */
+  #listedFor({ topicId, index, baseOffset, sequence }: Segment): RemoteSegment | undefined {
+    const segments = this.#term.image.remote.logOf(topicId, index)?.segments ?? []
+    const found = segments[segmentIndexAt(segments, baseOffset)]
+    return found?.baseOffset === baseOffset && found.sequence === sequence ? found : undefined
+  }
+
+  *#findDropped(): Generator<void, void> {
+    const { remote } = this.#term.image
+    const earlier = this.#logs
+    this.#logs = [...remote.all()]
+    for (const { topicId, index, log } of earlier) {
+      if (remote.logOf(topicId, index) === log) continue
+      for (const { baseOffset, sequence, nonce, sizeBytes, indexBytes, origin } of log.segments) {
+        const segment = { topicId, index, baseOffset, sequence, nonce }
+        if (origin === undefined && this.#listedFor(segment) === undefined)
+          this.#sizes.set(segmentKey(segment, segment), sizeBytes + indexBytes)
+      }
+      yield
+    }
+  }
+}
+
+/** Spaces the listings of a prefix so that they cost about two requests a minute, however many objects it has. */
+class ListingSchedule {
+  readonly #clock: Clock
+  #dueMs = Number.NEGATIVE_INFINITY
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get isDue(): boolean {
+    return this.#clock.monotonicMs() >= this.#dueMs
+  }
+
+  listed(objectCount: number): void {
+    this.#dueMs = this.#clock.monotonicMs() + objectCount * MS_PER_OBJECT
+  }
+}
+
+export interface CutRetention {
+  readonly retentionMs: number
+  readonly intervalMs: number
+  readonly newestAgeMs: number
+}
+
+/**
+ * `cuts`: oldest first. The newest is always kept. A cut's age is the sum of the gaps up to the newest, and a long gap
+ * counts only in part, so neither a jump of the wall clock nor a long outage expires the history at once.
+ */
+export function expiredCuts<T extends { readonly atMs: number }>(cuts: readonly T[], retention: CutRetention): T[] {
+  const { retentionMs, intervalMs, newestAgeMs } = retention
+  const gapMsMax = Math.max(2 * intervalMs, Math.min(2 * PERIOD_MS, retentionMs / 2))
+  const periodOf = (cut: T | undefined): number => Math.floor((cut?.atMs ?? Number.NaN) / PERIOD_MS)
+  const expired: T[] = []
+  let ageMs = newestAgeMs
+  for (let at = cuts.length - 2; at >= 0; at--) {
+    const cut = cuts[at] as T
+    ageMs += Math.min(Math.max((cuts[at + 1] as T).atMs - cut.atMs, 0), gapMsMax)
+    if (ageMs > retentionMs || (ageMs > PERIOD_MS && periodOf(cut) === periodOf(cuts[at - 1]))) expired.push(cut)
+  }
+  return expired.reverse()
 }

@@ -6,8 +6,7 @@ import type { LoggedRequest, RequestFilter } from '../../faults/types.ts'
 import type { Struct } from './api-shapes.ts'
 import { DiskFiller } from './fillable-disk.ts'
 import { PeerLinks } from './peer-links.ts'
-import { RequestFaults } from './request-faults.ts'
-import { BrokerRequestLog, type BrokerRequests } from './request-log.ts'
+import { BrokerRequestLog, type BrokerRequests, RequestFaults } from './request-faults.ts'
 
 export interface FaultCommands {
   setFaults(state: FaultState): Promise<void>

@@ -1,9 +1,8 @@
 // Rejects a request, or one of its topics, with an injected error. The rejected part never reaches the handler.
 import { type Answer, Encoded, Unanswered } from '@streambus/broker'
-import { metadataApi } from '@streambus/protocol'
+import { type AnyApi, metadataApi, shareAcknowledgeApi, shareFetchApi } from '@streambus/protocol'
 import { concatAt, entriesAt, filterAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
 import { errorResponse, type Failure, isTopicError } from './error-response.ts'
-import { hasShareSession, withAcknowledgeErrors, withoutEffect } from './share-session-errors.ts'
 
 export type Serve = (request: Struct) => Promise<Answer<object>>
 
@@ -56,4 +55,35 @@ async function responseOf(request: Struct, injection: Injection, serve: Serve): 
 
 function isForAllTopics(metadata: Struct, version: number): boolean {
   return metadata['topics'] === null || (version === 0 && entriesAt(metadata, ['topics']).length === 0)
+}
+
+function hasShareSession(api: AnyApi): boolean {
+  return api === shareFetchApi || api === shareAcknowledgeApi
+}
+
+/**
+ * What the handler gets instead of the request: it advances the session's epoch and adds all partitions to the session,
+ * but acknowledges nothing of the rejected topics and acquires no records.
+ */
+function withoutEffect(request: Struct, isRejected: (topic: unknown) => boolean): Struct {
+  const topics = mapPartitions(request, 'topics', (partition, topic) =>
+    isRejected(topic) ? { ...partition, acknowledgementBatches: [] } : partition
+  )
+  return { ...request, topics, maxWaitMs: 0, maxRecords: 0 }
+}
+
+/** ShareFetch reports the result of acknowledgements in fields of their own. ShareAcknowledge has no such fields. */
+function withAcknowledgeErrors(rejected: Struct): Struct {
+  const responses = mapPartitions(rejected, 'responses', partition => {
+    const { errorCode, errorMessage } = partition
+    return { ...partition, acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage }
+  })
+  return { ...rejected, responses }
+}
+
+function mapPartitions(message: Struct, list: string, change: (partition: Struct, topic: Struct) => Struct): Struct[] {
+  return (entriesAt(message, [list]) as Struct[]).map(topic => {
+    const partitions = (entriesAt(topic, ['partitions']) as Struct[]).map(partition => change(partition, topic))
+    return { ...topic, partitions }
+  })
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { expiredCuts } from '../../../src/tiered/backup/cut-retention.ts'
+import { expiredCuts } from '../../../src/tiered/backup/collector.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
