@@ -47,7 +47,7 @@ export interface CutRequests<Partition, End, Metadata> {
 }
 
 /** This attempt at a cut has failed, and another may succeed. Records that were already copied stay valid. */
-export class TryAgain extends Error {
+export class RetriableCutError extends Error {
   override readonly name = 'TryAgain'
 }
 
@@ -73,22 +73,22 @@ export async function takeCut<Partition extends PartitionLeader, End, Metadata>(
   })
   await requests.release(brokerIds)
   const change = findChange(before, await requests.currentTopics(), [...coordinators, ...partitions])
-  if (change !== null) throw new TryAgain(`${change} during the ${requests.label}`)
+  if (change !== null) throw new RetriableCutError(`${change} during the ${requests.label}`)
   return cut
 }
 
-/** Throws TryAgain if a partition has no leader. */
+/** Throws RetriableCutError if a partition has no leader. */
 export function groupByLeader<T extends PartitionLeader>(partitions: readonly T[]): ReadonlyMap<number, readonly T[]> {
   const offline = partitions.find(({ leaderId }) => leaderId < 0)
-  if (offline !== undefined) throw new TryAgain(`${nameOf(offline)} has no leader`)
+  if (offline !== undefined) throw new RetriableCutError(`${nameOf(offline)} has no leader`)
   return Map.groupBy(partitions, ({ leaderId }) => leaderId)
 }
 
-/** Throws TryAgain unless a broker has loaded each expected coordinator, in the expected leader epoch. */
+/** Throws RetriableCutError unless a broker has loaded each expected coordinator, in the expected leader epoch. */
 export function requireLoaded(expected: readonly PartitionLeader[], loaded: readonly CoordinatorShard[]): void {
   const epochs = new Map(loaded.map(({ partitionIndex, leaderEpoch }) => [partitionIndex, leaderEpoch]))
   const missing = expected.find(({ index, leaderEpoch }) => epochs.get(index) !== leaderEpoch)
-  if (missing !== undefined) throw new TryAgain(`the coordinator of ${nameOf(missing)} is not loaded`)
+  if (missing !== undefined) throw new RetriableCutError(`the coordinator of ${nameOf(missing)} is not loaded`)
 }
 
 /** Group offsets refer to records and records to schemas, so each is read before what it refers to. */

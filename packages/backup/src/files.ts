@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { nodeDisk } from '@streambus/base/node'
 
-export const PRIVATE = 0o700
+export const OWNER_ONLY_MODE = 0o700
 
 /** Fsyncs a file or a directory. */
 export function syncPath(target: string): void {
@@ -21,25 +21,27 @@ export function modeOf(target: string): number {
   return fs.statSync(target).mode & 0o777
 }
 
-/** With exactly this mode, and a durable name. One that exists, such as a mount point, stays as it is. */
+/**
+ * Creates a directory with this mode and fsyncs its parent. An existing one, such as a mount point, is left unchanged.
+ */
 export function makeDirectory(target: string, mode: number): void {
   if (fs.existsSync(target)) return
   fs.mkdirSync(path.dirname(target), { recursive: true })
   fs.mkdirSync(target, { mode })
-  // Its owner has to fill it, even if the original was made read-only.
-  fs.chmodSync(target, mode | PRIVATE)
+  // The owner needs write access, even if the original directory is read-only.
+  fs.chmodSync(target, mode | OWNER_ONLY_MODE)
   syncPath(path.dirname(target))
 }
 
-/** With exactly this mode, whatever the umask is. Durable except for its name. Returns the bytes. */
+/** Writes and fsyncs a file, but not its directory. The umask does not affect the mode. Returns the file's size. */
 export function writeFile(target: string, content: Uint8Array, mode: number): number {
   fs.writeFileSync(target, content, { mode, flush: true })
   fs.chmodSync(target, mode | 0o600)
   return content.length
 }
 
-/** A file that is replaced as a whole, never changed. Returns the bytes. */
-export function copyWhole(source: string, target: string): number {
+/** Copies a file that the broker replaces atomically and never modifies in place. Returns its size. */
+export function copyFile(source: string, target: string): number {
   return writeFile(target, fs.readFileSync(source), modeOf(source))
 }
 
@@ -48,7 +50,7 @@ export function restrictTree(directory: string, mode: number): void {
   for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
     if (entry.name === 'lost+found') continue
     const target = `${directory}/${entry.name}`
-    fs.chmodSync(target, modeOf(target) & (mode | PRIVATE))
+    fs.chmodSync(target, modeOf(target) & (mode | OWNER_ONLY_MODE))
     if (entry.isDirectory()) restrictTree(target, mode)
   }
 }

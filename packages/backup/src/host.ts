@@ -54,7 +54,7 @@ export interface CopiedMetadata {
 export interface RestorePlan {
   /** The value of the clean shutdown marker in each restored log directory. */
   readonly cleanMarker: number
-  /** Every segment has an origin. */
+  /** The remote logs. Each segment names its origin: the store of the old cluster. */
   readonly remoteLogs: readonly PartitionRemoteLog[]
   readonly urlsOf: UrlsOfOrigin
   /** The SCRAM users of the old cluster. */

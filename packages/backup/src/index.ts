@@ -1,7 +1,7 @@
 // Backups of one broker or of a cluster, and their restores. This entry point does not load tiered storage.
 
 export { type BrokerBackup, backupBroker } from './directory/backup-broker.ts'
-export { damageIn } from './directory/copy-logs.ts'
+export { verifyLogDirs } from './directory/copy-logs.ts'
 export { type RestoredBroker, restoreBroker } from './directory/restore-broker.ts'
 export {
   BackupUsageError,
@@ -19,10 +19,10 @@ export {
   type TaskHost
 } from './host.ts'
 export {
-  clusterOf,
+  clusterIdOf,
   copySecure,
   namedDirectories,
-  nodeOf,
+  nodeIdOf,
   requireLocalLogDirs,
   SECURE_DIRECTORY
 } from './log-directories.ts'

@@ -5,12 +5,12 @@ import { check } from '@streambus/client'
 import { describeLogDirsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { BackupUsageError } from './errors.ts'
-import { copyWhole, makeDirectory, PRIVATE, syncPath } from './files.ts'
+import { copyFile, makeDirectory, OWNER_ONLY_MODE, syncPath } from './files.ts'
 
 /** Holds the keys and passwords of `start --secure`, under the same name in a log directory and in a backup. */
 export const SECURE_DIRECTORY = '.secure'
 
-/** The value of --log-dirs, as `streambus start` takes it. */
+/** Parses a comma-separated --log-dirs value into absolute paths. */
 export function namedDirectories(text: string): readonly string[] {
   const names = text.split(',').map(name => name.trim())
   return names.filter(name => name !== '').map(name => path.resolve(name))
@@ -23,7 +23,7 @@ export async function requireLocalLogDirs(cluster: ClusterClient): Promise<reado
   check('log directories', response)
   for (const result of response.results) check(`log directory ${result.logDir}`, result)
   return response.results.map(({ logDir }) => {
-    if (clusterOf(logDir) === clusterId) return path.resolve(logDir)
+    if (clusterIdOf(logDir) === clusterId) return path.resolve(logDir)
     throw new BackupUsageError(
       `the broker's log directory ${logDir} does not exist here: run this command on the broker's machine (or in its container), or pass --log-dirs`
     )
@@ -31,12 +31,12 @@ export async function requireLocalLogDirs(cluster: ClusterClient): Promise<reado
 }
 
 /** The cluster id of a log directory; null if it is not a log directory. */
-export function clusterOf(directory: string): string | null {
+export function clusterIdOf(directory: string): string | null {
   return propertyOf(directory, 'cluster.id')
 }
 
-/** The id of the broker. */
-export function nodeOf(directory: string): string | null {
+/** The id of the broker that owns a log directory. */
+export function nodeIdOf(directory: string): string | null {
   return propertyOf(directory, 'node.id')
 }
 
@@ -49,19 +49,22 @@ function propertyOf(directory: string, name: string): string | null {
   }
 }
 
-/** With the same modes, from the first of `places` that has it. Returns the bytes; 0 where there is none. */
-export function copySecure(from: string, to: string, places: readonly string[] = placesOf(from)): number {
+/**
+ * Copies the secure directory from the first of `places` that has one; without it, clients would not trust a restored
+ * broker. Keeps the file modes. Returns the number of bytes copied.
+ */
+export function copySecure(from: string, to: string, places: readonly string[] = secureParentsOf(from)): number {
   const source = places.map(directory => path.join(directory, SECURE_DIRECTORY)).find(each => fs.existsSync(each))
   if (source === undefined) return 0
   const target = path.join(to, SECURE_DIRECTORY)
-  makeDirectory(target, PRIVATE)
+  makeDirectory(target, OWNER_ONLY_MODE)
   let bytes = 0
-  for (const name of fs.readdirSync(source)) bytes += copyWhole(`${source}/${name}`, `${target}/${name}`)
+  for (const name of fs.readdirSync(source)) bytes += copyFile(`${source}/${name}`, `${target}/${name}`)
   syncPath(target)
   return bytes
 }
 
 /** With `start --brokers`, log directories are named by broker id and share their parent's secure directory. */
-function placesOf(logDirectory: string): readonly string[] {
+function secureParentsOf(logDirectory: string): readonly string[] {
   return /^\d+$/.test(path.basename(logDirectory)) ? [logDirectory, path.dirname(logDirectory)] : [logDirectory]
 }

@@ -20,7 +20,7 @@ export interface BrokerManifest extends Summary {
   readonly logDirs: readonly {
     /** The directory's name in the backup. */
     readonly name: string
-    /** Its original path. */
+    /** The directory's original path. */
     readonly path: string
   }[]
   /** Partitions whose older records are only in the object store. Undefined: none. */
@@ -38,7 +38,7 @@ export interface SavedTopic {
   readonly name: string
   readonly topicId: string
   readonly segmentBytes: number
-  /** In index order. */
+  /** Ordered by partition index. */
   readonly partitions: readonly SavedPartition[]
 }
 
@@ -63,7 +63,7 @@ export function writeManifest(backup: string, manifest: BrokerManifest | Cluster
   syncPath(backup)
 }
 
-/** Throws BackupUsageError when there is no whole backup. */
+/** Throws BackupUsageError when the directory holds no complete backup. */
 export function readManifest(backup: string): BrokerManifest | ClusterManifest {
   const path = `${backup}/${FILE}`
   if (!fs.existsSync(backup)) throw new BackupUsageError(`${backup} does not exist`)

@@ -23,24 +23,24 @@ export function openOfflineLog({
     config: { ...LOG_CONFIG_DEFAULTS, segmentBytes, segmentMs: never, producerIdExpirationMs: never },
     probe: SILENT_LOG_PROBE,
     cleanStart: false,
-    // The call that has failed throws, too.
+    // Nothing to report here, because the failed operation also throws.
     onFatal() {}
   })
 }
 
-export function appendOwn(log: Log, batch: Buffer): void {
+export function appendAsCoordinator(log: Log, batch: Buffer): void {
   const options = { leaderEpoch: Math.max(log.latestEpoch, 0), origin: 'coordinator' } as const
   log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
 }
 
 /**
- * Aborts all but those of the producers `committed`. No coordinator of the restored cluster knows them, so they would
- * hold back read_committed consumers forever.
+ * Commits the open transactions of the producers in `committed`, and aborts the others. No coordinator of the restored
+ * cluster knows them, so they would block read_committed consumers forever.
  */
 export function endOpenTransactions(log: Log, timestamp: number, committed: readonly number[] = []): void {
   for (const { producerId, epoch: producerEpoch, coordinatorEpoch: last } of Array.from(log.openTransactions())) {
     const coordinatorEpoch = Math.max(last, 0)
     const isCommit = committed.includes(producerId)
-    appendOwn(log, buildEndMarker({ producerId, producerEpoch, coordinatorEpoch, timestamp, isCommit }))
+    appendAsCoordinator(log, buildEndMarker({ producerId, producerEpoch, coordinatorEpoch, timestamp, isCommit }))
   }
 }

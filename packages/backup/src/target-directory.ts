@@ -2,13 +2,13 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { BackupUsageError, type DiskSpace, DiskSpaceError, TargetNotEmptyError } from './errors.ts'
-import { makeDirectory, PRIVATE } from './files.ts'
+import { makeDirectory, OWNER_ONLY_MODE } from './files.ts'
 
 /** The default free-space threshold below which a broker rejects writes (`log.dir.free.refuse.bytes`). */
-const REFUSED_BYTES = 1024 ** 3
-const REFUSED_SHARE = 0.05
+const RESERVE_BYTES = 1024 ** 3
+const RESERVE_FRACTION = 0.05
 
-/** Throws BackupUsageError. */
+/** Throws BackupUsageError if `target` is inside one of the log directories. */
 export function requireOutside(target: string, directories: readonly string[]): void {
   const inside = directories.find(directory => path.join(target, '/').startsWith(path.join(directory, '/')))
   if (inside !== undefined)
@@ -16,15 +16,15 @@ export function requireOutside(target: string, directories: readonly string[]): 
 }
 
 /**
- * Throws DiskSpaceError if `needed` bytes (default: the size of `directories`) do not fit at `target`, which need not exist
- * yet.
+ * Throws DiskSpaceError if `needed` bytes (default: the size of `directories`) do not fit at `target`, which need not
+ * exist yet.
  */
-export function requireRoom(
+export function requireDiskSpace(
   target: string,
   directories: readonly string[],
   needed: number = directories.reduce((sum, directory) => sum + bytesIn(directory), 0)
 ): void {
-  const place = nearestThere(target)
+  const place = nearestExistingPath(target)
   const { bavail, blocks, bsize } = fs.statfsSync(place)
   const isShared = directories.some(directory => fs.statSync(directory).dev === fs.statSync(place).dev)
   const space = { needed, free: bavail * bsize, total: blocks * bsize, isShared }
@@ -32,12 +32,12 @@ export function requireRoom(
 }
 
 export function hasEnoughSpace({ needed, free, total, isShared }: DiskSpace): boolean {
-  const reserve = isShared ? Math.min(REFUSED_BYTES, total * REFUSED_SHARE) : 0
+  const reserve = isShared ? Math.min(RESERVE_BYTES, total * RESERVE_FRACTION) : 0
   return needed + reserve <= free
 }
 
-function nearestThere(target: string): string {
-  return fs.existsSync(target) ? target : nearestThere(path.dirname(target))
+function nearestExistingPath(target: string): string {
+  return fs.existsSync(target) ? target : nearestExistingPath(path.dirname(target))
 }
 
 /** Total size of the files in a log directory, its partitions and its metadata. Files deleted meanwhile count as 0. */
@@ -75,11 +75,14 @@ function entriesOf(directory: string): string[] {
   return fs.existsSync(directory) ? fs.readdirSync(directory).filter(name => name !== 'lost+found') : []
 }
 
-/** The originals may be protected by a parent directory only. False: it exists, and belongs to another user. */
+/**
+ * Creates `target` with mode 0700, because the copied files may rely on a parent directory's permissions. Returns false
+ * if it exists and belongs to another user.
+ */
 export function makePrivate(target: string): boolean {
-  makeDirectory(target, PRIVATE)
+  makeDirectory(target, OWNER_ONLY_MODE)
   try {
-    fs.chmodSync(target, PRIVATE)
+    fs.chmodSync(target, OWNER_ONLY_MODE)
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EPERM') return false

@@ -8,23 +8,23 @@ import type { Pending } from './agent/time-commands.ts'
 import type { Rig } from './rig/rig.ts'
 
 /**
- * The shares of the duration after which the brokers act. One expiry starts the next (a segment rolls, is compacted,
- * and then its tombstones age), so a single step would leave such a chain unfinished.
+ * The fractions of the duration at which the brokers run retention and expiry. One expiry starts the next (a segment
+ * rolls, is compacted, and then its tombstones age), so a single step would leave such a chain unfinished.
  */
 const STEPS = [1 / 4096, 1 / 256, ...Array.from({ length: 16 }, (_, index) => (index + 1) / 16)]
 /** Longer than the failover of a paused broker. */
 const WAIT_MS_MAX = 30_000
 const POLL_MS = 2
 
-/** Calls run one after the other. */
+/** Creates `advanceTime`. Concurrent calls run sequentially. */
 export function timeAdvancer(rig: Rig): (duration: string | number) => Promise<void> {
   return async duration => {
     const durationMs = millisecondsOf(duration)
-    await inTurn(rig, () => advance(rig, durationMs))
+    await runSerially(rig, () => advance(rig, durationMs))
   }
 }
 
-/** For a broker that was paused while time advanced. */
+/** Applies the time skips that a broker missed while it was paused. */
 export async function catchUpWithTime({ state }: Rig, agent: AgentCommands): Promise<void> {
   if (state.timeSkips.length === 0) return
   await agent.addTimeSkips(state.timeSkips)
@@ -34,13 +34,13 @@ export async function catchUpWithTime({ state }: Rig, agent: AgentCommands): Pro
 
 /** For `reset()`: a later record with an old timestamp must not age by the skips of an earlier test. */
 export function forgetSkippedTime(rig: Rig): Promise<void> {
-  return inTurn(rig, async () => {
+  return runSerially(rig, async () => {
     rig.state.timeSkips.length = 0
     await onAll(rig, agent => agent.forgetTimeSkips())
   })
 }
 
-function inTurn(rig: Rig, work: () => Promise<void>): Promise<void> {
+function runSerially(rig: Rig, work: () => Promise<void>): Promise<void> {
   const done = rig.advancing.then(work)
   rig.advancing = done.catch(() => {})
   return done
@@ -90,7 +90,7 @@ async function untilReplicated(rig: Rig): Promise<void> {
   const first = new Map<string, number>()
   await until(async () => {
     const ends = new Map<string, number>()
-    for (const led of await onAll(rig, agent => agent.ledEndOffsets())) {
+    for (const led of await onAll(rig, agent => agent.leaderEndOffsets())) {
       for (const [name, end] of led) {
         // A new leader's log can be shorter.
         first.set(name, Math.min(end, first.get(name) ?? end))

@@ -5,7 +5,7 @@ import { createClient, TransactionalProducer } from '@streambus/client'
 export interface TransactionOptions {
   readonly transactionalId: string
   readonly topic: string
-  /** Each gets one record. */
+  /** Each of these partitions receives one record. */
   readonly partitions: readonly number[]
   /** The transaction timeout. Default: 10 min. */
   readonly timeoutMs?: number
@@ -14,7 +14,7 @@ export interface TransactionOptions {
 export interface BegunTransaction {
   readonly producerId: number
   readonly producerEpoch: number
-  /** One more record in each partition. Resolves when they are written; rejects after `end`. */
+  /** Writes one more record to each partition. Resolves when they are written; rejects after `end`. */
   write(): Promise<void>
   /** Commits or aborts the transaction. */
   end(isCommit: boolean): Promise<void>

@@ -25,7 +25,7 @@ function kindOf(value: unknown): string {
   return Array.isArray(value) ? 'array' : typeof value
 }
 
-/** A test, and the description of the values that pass it. */
+/** A predicate, and a description of the values that it accepts. */
 export type Rule = readonly [isValid: (value: unknown) => boolean, expected: string]
 
 export const COUNT: Rule = [value => Number.isSafeInteger(value) && (value as number) >= 0, 'an integer, 0 or more']
@@ -46,7 +46,7 @@ export function checkArgument(name: string, value: unknown, [isValid, expected]:
 }
 
 /** Rejects a call such as `waitForRecords(topic, 2, { where })`, whose last argument would be ignored. */
-export async function withoutSurplus<T>(
+export async function rejectExtraArguments<T>(
   usage: string,
   surplus: readonly unknown[],
   call: () => Promise<T>

@@ -7,11 +7,11 @@ import { type Setup, until } from './setup/setup.ts'
 
 export interface ClusterBroker {
   readonly nodeId: number
-  /** For clients: 'host:port'. It stays the same. */
+  /** The address for clients, as 'host:port'. It does not change on restart. */
   readonly bootstrap: string
   /** 'http://host:port' of the admin port. */
   readonly adminUrl: string
-  /** Neither stopped nor paused. */
+  /** False if the broker is stopped or paused. */
   readonly isRunning: boolean
   /**
    * Undefined for a broker that is in memory or stopped.
@@ -27,8 +27,8 @@ export interface ClusterBroker {
   /** Freezes the process and leaves its connections open, like a hung machine. Not with `memory` or on Windows. */
   pause(): Promise<void>
   /**
-   * Restarts it on its data after `kill` or `stop`, or resumes it after `pause`. Resolves when it is ready, and rejects
-   * if it exits first.
+   * Restarts the broker on its data after `kill` or `stop`, or resumes it after `pause`. Resolves when it is ready, and
+   * rejects if it exits first.
    */
   start(): Promise<void>
 }

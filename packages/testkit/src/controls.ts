@@ -1,7 +1,7 @@
 // What a test can do with any broker or cluster of the testkit.
 
 import { timeAdvancer } from './advance-time.ts'
-import { withoutSurplus } from './check-options.ts'
+import { rejectExtraArguments } from './check-options.ts'
 import { committedOffsets, waitForLag } from './direct/groups.ts'
 import { produce } from './direct/produce.ts'
 import { records, waitForRecords } from './direct/records.ts'
@@ -27,7 +27,7 @@ export class Controls {
     given: Data.Producible | readonly Data.Producible[],
     ...surplus: never[]
   ): Promise<Data.ProducedRecord[]> =>
-    withoutSurplus('produce(topic, { key, value, … })', surplus, () => produce(this.rig, topic, given))
+    rejectExtraArguments('produce(topic, { key, value, … })', surplus, () => produce(this.rig, topic, given))
 
   /** The topic's records, by partition and offset. Rejects for an unknown topic or an offline partition. */
   readonly records = <Value = unknown>(
@@ -35,7 +35,7 @@ export class Controls {
     options?: Data.RecordsOptions<Value>,
     ...surplus: never[]
   ): Promise<Data.TopicRecord<Value>[]> =>
-    withoutSurplus('records(topic, options)', surplus, () => records(this.rig, topic, options))
+    rejectExtraArguments('records(topic, options)', surplus, () => records(this.rig, topic, options))
 
   /** Like `records`, once there are at least `count`. A timeout lists the records that were found. */
   readonly waitForRecords = <Value = unknown>(
@@ -43,7 +43,7 @@ export class Controls {
     countOrOptions?: number | Data.WaitForRecordsOptions<Value>,
     ...surplus: never[]
   ): Promise<Data.TopicRecord<Value>[]> =>
-    withoutSurplus('waitForRecords(topic, { count, … })', surplus, () =>
+    rejectExtraArguments('waitForRecords(topic, { count, … })', surplus, () =>
       waitForRecords(this.rig, topic, countOrOptions)
     )
 
@@ -53,11 +53,11 @@ export class Controls {
     maxOrOptions?: number | Data.WaitForLagOptions,
     ...surplus: never[]
   ): Promise<void> =>
-    withoutSurplus('waitForLag(group, { max, … })', surplus, () => waitForLag(this.rig, group, maxOrOptions))
+    rejectExtraArguments('waitForLag(group, { max, … })', surplus, () => waitForLag(this.rig, group, maxOrOptions))
 
-  /** By topic and partition; empty if there is no such group. */
+  /** The group's committed offsets by topic and partition; empty if the group does not exist. */
   readonly committedOffsets = (group: string, ...surplus: never[]): Promise<Data.CommittedOffsets> =>
-    withoutSurplus('committedOffsets(group)', surplus, () => committedOffsets(this.rig, group))
+    rejectExtraArguments('committedOffsets(group)', surplus, () => committedOffsets(this.rig, group))
 
   /** Returns to the state after the start: no records, groups, transactions, later topics, schemas or settings. */
   readonly reset = (): Promise<void> => reset(this.rig)

@@ -8,7 +8,7 @@ const PORTS = { min: 10_000, max: 30_000 }
 const ATTEMPTS_MAX = 200
 /** More than the listeners of several clusters that start at once. */
 const RECENT_MAX = 256
-/** Their brokers may not be listening yet. */
+/** Recently returned ports, on which a broker may not be listening yet. */
 const recent: number[] = []
 
 /** A loopback port that was free a moment ago, as were the ports at the offsets in `beside`. */

@@ -2,9 +2,9 @@
 export interface History {
   /** Values in the order in which one producer sent them; each value is unique. */
   readonly sent: readonly string[]
-  /** Those whose acknowledgement arrived. */
+  /** The values that the broker has acknowledged. */
   readonly acknowledged: Iterable<string>
-  /** What one reader saw of the partition, by offset. */
+  /** The values that one consumer read from the partition, in offset order. */
   readonly read: readonly string[]
 }
 
@@ -20,8 +20,8 @@ export interface HistoryFaults {
 }
 
 /**
- * What a log did to the records of one producer. A value that was sent and not acknowledged may be there or not,
- * once, in its place; that is no fault.
+ * Compares one producer's records with what was read. An unacknowledged value may be absent, or present once and in
+ * order.
  */
 export function historyFaults({ sent, acknowledged, read }: History): HistoryFaults {
   const positions = new Map(sent.map((value, index) => [value, index]))

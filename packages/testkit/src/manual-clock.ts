@@ -7,14 +7,17 @@ interface Due {
   readonly run: () => void
 }
 
-/** Time that stands still until the test moves it. Timers run inside `advance`, in the order in which they fall due. */
+/** A clock that only the test advances. Timers run inside `advance`, in the order of their deadlines. */
 export class ManualClock implements Clock {
   #monotonicMs = 0
   #wallOffsetMs: number
   #order = 0
   readonly #due = new Set<Due>()
 
-  /** @param wallMs milliseconds since the Unix epoch at the start; not zero, so that a forgotten origin shows. */
+  /**
+   * @param wallMs milliseconds since the Unix epoch at the start; not zero, to expose code that confuses wall time with
+   * monotonic time.
+   */
   constructor(wallMs = 1_700_000_000_000) {
     this.#wallOffsetMs = wallMs
   }
@@ -50,7 +53,7 @@ export class ManualClock implements Clock {
     this.#monotonicMs = untilMs
   }
 
-  /** The wall clock alone, in either direction, as an operator or NTP does. */
+  /** Moves only the wall clock, in either direction, as an operator or NTP does. */
   jumpWall(byMs: number): void {
     this.#wallOffsetMs += byMs
   }

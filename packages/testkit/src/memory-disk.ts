@@ -8,7 +8,7 @@ import {
   microtask,
   type OpenOptions
 } from '@streambus/base'
-import { type Fault, Faults, type FaultyOperation, type Touched } from './sim-disk/faults.ts'
+import { type ByteRange, type Fault, Faults, type FaultyOperation } from './sim-disk/faults.ts'
 import { HiddenFiles } from './sim-disk/hidden-files.ts'
 import { MemoryDirectory, type MemoryInode } from './sim-disk/inode.ts'
 import {
@@ -44,11 +44,11 @@ export interface MemoryDiskOptions {
 export interface CrashOptions {
   /** How many of the unsynced bytes at the end of a file survive (0 … unsyncedBytes). Default: none. */
   readonly keep?: (path: string, unsyncedBytes: number) => number
-  /** Which of the single changes survive, names included; goes before `keep`. */
+  /** Selects the unsynced changes that survive, including directory entries. Takes precedence over `keep`. */
   readonly choice?: CrashChoice
 }
 
-/** What the real disk calls these operations in its errors. */
+/** The system call that a real disk's error names for each operation. */
 const SYSTEM_CALLS: Record<FaultyOperation, string> = {
   open: 'open',
   write: 'write',
@@ -65,9 +65,9 @@ interface PendingSync {
 }
 
 /**
- * A disk that forgets like a real one: a write is durable after a sync of the file that began after the write, and a
- * name is durable after a sync of its directory. `crash` drops the rest or any part of it (a power cut), `kill` keeps
- * it (kill −9: the page cache survives the process). Both make every open handle unusable.
+ * A disk with real durability rules: a write is durable after an fsync that began after it, and a directory entry after
+ * an fsync of its directory. `crash` (power loss) drops all or some of the other changes. `kill` (kill −9) keeps them,
+ * because the page cache outlives the process. Both invalidate every open handle.
  */
 export class MemoryDisk implements Disk {
   readonly #options: MemoryDiskOptions
@@ -78,10 +78,10 @@ export class MemoryDisk implements Disk {
   #trace: DiskTrace | null = null
   #pending: PendingSync[] = []
   #syncCount = 0
-  /** Handles of an older boot are dead. */
+  /** Counts kills and crashes. Handles that were opened before the last one are invalid. */
   #boot = 0
   readonly #hidden = new HiddenFiles()
-  /** Files handed out and not closed, for tests of handle limits. */
+  /** The number of open files, for tests of descriptor limits. */
   openFiles = 0
   /** Completed operations since creation, for tests that count syncs. */
   readonly counts = { open: 0, write: 0, read: 0, sync: 0, syncDirectory: 0 }
@@ -108,7 +108,7 @@ export class MemoryDisk implements Disk {
 
   /** Fsyncs of paths that contain `path` report success without persisting. Returns a function that ends this. */
   lieAboutSyncs(path = ''): () => void {
-    return this.#faults.lie(path)
+    return this.#faults.skipSyncs(path)
   }
 
   /** Asynchronous syncs of files whose path contains `path` do not end before the returned function is called. */
@@ -123,7 +123,7 @@ export class MemoryDisk implements Disk {
     node.flipBit(position, bit)
   }
 
-  /** Ends the oldest `count` asynchronous syncs that are under way (all by default). Only for `syncs: 'manual'`. */
+  /** Ends the oldest `count` asynchronous syncs that are in flight (all by default). Only for `syncs: 'manual'`. */
   completeSyncs(count = Number.POSITIVE_INFINITY): void {
     const batch = this.#pending.splice(0, count)
     for (const pending of batch) pending.finish()
@@ -133,7 +133,7 @@ export class MemoryDisk implements Disk {
     return this.#pending.length
   }
 
-  /** Writes down every change from now on; not over a crash. Throws when something is unsynced already. */
+  /** Records every change until the next crash. Throws if the disk has unsynced changes. */
   record<Mark>(): DiskTrace<Mark> {
     if (this.#tree.pending().length > 0) throw new Error('a recording begins on a disk with nothing unsynced')
     const trace = new DiskTrace<Mark>(this.#tree)
@@ -141,7 +141,7 @@ export class MemoryDisk implements Disk {
     return trace
   }
 
-  /** Power cut: unsynced contents and names are gone, except for what the options keep; locks and handles too. */
+  /** Simulates power loss: drops locks, handles, and the unsynced changes that `options` does not keep. */
   crash(options: CrashOptions = {}): void {
     this.kill()
     this.#trace = null
@@ -154,11 +154,11 @@ export class MemoryDisk implements Disk {
     this.#tree = tree.image(pending, survivors(options.choice, pending))
   }
 
-  /** kill −9: contents stay as the last write left them; syncs under way never report. */
+  /** Simulates kill −9: all writes are kept, and fsyncs in flight never complete. */
   kill(): void {
     this.#boot++
     this.#pending = []
-    this.#faults.forgetOnce()
+    this.#faults.clearOneTimeFaults()
     this.#locks.clear()
     this.#hidden.forget()
     this.openFiles = 0
@@ -236,7 +236,7 @@ export class MemoryDisk implements Disk {
   syncDirectory(path: string): void {
     this.hit('syncDirectory', path)
     path = this.#stored(path)
-    if (!this.#faults.isLie(path)) {
+    if (!this.#faults.skipsSync(path)) {
       this.#tree.syncDirectory(path)
       this.note({ kind: 'syncDirectory', path })
     }
@@ -250,7 +250,7 @@ export class MemoryDisk implements Disk {
       const fault = this.takeFault('syncDirectory', path)
       if (fault !== null) return done(failure(fault.code, SYSTEM_CALLS.syncDirectory, path))
       if (!this.exists(path)) return done(failure('ENOENT', 'open', path))
-      if (!this.#faults.isLie(path)) {
+      if (!this.#faults.skipsSync(path)) {
         this.#tree.syncDirectory(path, until)
         this.note({ kind: 'syncDirectory', path, until })
       }
@@ -276,12 +276,12 @@ export class MemoryDisk implements Disk {
   }
 
   /** Throws the armed fault for this operation, if there is one. Used by the files of this disk. */
-  hit(operation: FaultyOperation, path: string, touched?: Touched): void {
+  hit(operation: FaultyOperation, path: string, touched?: ByteRange): void {
     const fault = this.takeFault(operation, path, touched)
     if (fault !== null) throw failure(fault.code, SYSTEM_CALLS[operation], path)
   }
 
-  takeFault(operation: FaultyOperation, path: string, touched?: Touched): Fault | null {
+  takeFault(operation: FaultyOperation, path: string, touched?: ByteRange): Fault | null {
     return this.#faults.take(operation, path, touched)
   }
 
@@ -299,7 +299,7 @@ export class MemoryDisk implements Disk {
     return this.#options.capacityBytes === undefined ? Number.POSITIVE_INFINITY : this.space('/').availableBytes
   }
 
-  /** Begins a sync of `inode`; the returned function ends it as the armed fault says and gives the error, or null. */
+  /** Starts an fsync of `inode`. The returned function completes it, and returns the injected error or null. */
   beginSync(path: string, inode: MemoryInode): (isOpen: boolean) => DiskError | null {
     const fault = this.takeFault('sync', path)
     const sync = this.#syncCount++
@@ -308,12 +308,12 @@ export class MemoryDisk implements Disk {
     return isOpen => {
       let outcome: SyncOutcome = 'nothing'
       if (fault !== null && fault.marksClean === true) outcome = 'lost'
-      else if (fault === null && isOpen && !this.#faults.isLie(path)) outcome = 'durable'
+      else if (fault === null && isOpen && !this.#faults.skipsSync(path)) outcome = 'durable'
       if (outcome === 'durable') capture.apply()
       else if (outcome === 'lost') capture.drop()
       this.note({ kind: 'syncEnd', path, sync, outcome })
       if (fault === null && isOpen) this.counts.sync++
-      // What closes the descriptor under a running fdatasync gets EBADF on a real disk.
+      // On a real disk, closing the descriptor during an fdatasync causes EBADF.
       return fault === null && isOpen ? null : failure(fault?.code ?? 'EBADF', 'fdatasync', path)
     }
   }
@@ -355,10 +355,10 @@ class MemoryFile implements DiskFile {
     let bytes = 0
     for (const chunk of chunks) bytes += chunk.length
     const fault = this.#disk.takeFault('write', this.path, { from: position, until: position + bytes })
-    const { room, code } = this.#room(fault, position)
+    const { writableBytes, code } = this.#writableBytes(fault, position)
     let taken = 0
     for (const chunk of chunks) {
-      const part = chunk.subarray(0, Math.min(chunk.length, room - taken))
+      const part = chunk.subarray(0, Math.min(chunk.length, writableBytes - taken))
       this.#write(part, position + taken)
       taken += part.length
       if (part.length < chunk.length) break
@@ -413,13 +413,13 @@ class MemoryFile implements DiskFile {
   }
 
   /** How many bytes are written, and the error code for the rest. Overwrites need no free space. */
-  #room(fault: Fault | null, position: number): { room: number; code: string } {
+  #writableBytes(fault: Fault | null, position: number): { writableBytes: number; code: string } {
     if (fault === null) {
       const overwritten = Math.max(0, this.#inode.size - position)
-      return { room: overwritten + this.#disk.availableBytes(), code: 'ENOSPC' }
+      return { writableBytes: overwritten + this.#disk.availableBytes(), code: 'ENOSPC' }
     }
     const beforeRange = fault.range === undefined ? 0 : Math.max(0, fault.range.from - position)
-    return { room: fault.shortBytes ?? beforeRange, code: fault.code }
+    return { writableBytes: fault.shortBytes ?? beforeRange, code: fault.code }
   }
 
   #write(bytes: Uint8Array, position: number): void {

@@ -2,7 +2,7 @@
 const [MAJOR_MIN, MINOR_MIN] = [22, 18]
 
 /** The CLI repeats this check in its entry point, which any Node can run. */
-export function refuseOldNode(version: string = process.versions.node): void {
+export function requireSupportedNode(version: string = process.versions.node): void {
   // Both report a recent Node version.
   const other = ['Bun', 'Deno'].find(name => process.versions[name.toLowerCase()] !== undefined)
   if (other !== undefined) {

@@ -25,17 +25,17 @@ export class SeededPrng implements Prng {
     return bytes
   }
 
-  /** 0 … `limit` − 1. */
+  /** A random integer from 0 to `limit` − 1. */
   below(limit: number): number {
     return Math.floor((this.u32() / 2 ** 32) * limit)
   }
 
-  /** True in `share` of the calls, 0 … 1. */
+  /** Returns true with probability `share`, from 0 to 1. */
   chance(share: number): boolean {
     return this.u32() < share * 2 ** 32
   }
 
-  /** One of a list that is not empty. */
+  /** A random item of a non-empty list. */
   pick<T>(items: readonly T[]): T {
     return items[this.below(items.length)] as T
   }

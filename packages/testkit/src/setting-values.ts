@@ -1,6 +1,6 @@
-// Settings as tests write them: numbers and `true` as well as text, and as a broker process reads them.
+// Converts a test's settings, which may be numbers or booleans, to strings and to environment variables.
 
-/** By their Kafka names: `{ 'num.partitions': 3 }`. */
+/** Settings by their Kafka names: `{ 'num.partitions': 3 }`. */
 export type SettingValues = Readonly<Record<string, string | number | boolean>>
 
 export function settingsAsText(settings: SettingValues): Record<string, string> {

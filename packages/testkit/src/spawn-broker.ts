@@ -65,7 +65,9 @@ export class SpawnedBroker extends TestSetup {
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? Number.NaN) * 1024
   }
 
-  /** Restarts it on the same ports and data, unless `stop` has removed that. Not while running or with `memory`. */
+  /**
+   * Restarts the broker on the same ports and data, unless `stop` has removed that. Not while running or with `memory`.
+   */
   async start(): Promise<void> {
     await this.#setup.restart(this.#node)
   }
@@ -75,7 +77,7 @@ export class SpawnedBroker extends TestSetup {
     this.#node.pause()
   }
 
-  /** After `pause`. */
+  /** Resumes the process after `pause`. */
   resume(): void {
     this.#node.resume()
   }

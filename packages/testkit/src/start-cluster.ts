@@ -17,10 +17,7 @@ export interface ClusterOptions extends SetupOptions {
    * paused. Default: one process per broker, with data on disk.
    */
   readonly memory?: boolean
-  /**
-   * What one of the processes has for itself, such as an address or a disk.
-   * @internal
-   */
+  /** The options of a single broker, such as an address or a disk. @internal */
   readonly own?: (nodeId: number) => ProcessOptions & Pick<SetupOptions, 'config' | 'dataDir'>
 }
 
@@ -87,9 +84,9 @@ function checkSharedSettings(count: number, { config = {}, memory }: ClusterOpti
 }
 
 async function planNodes(count: number, options: ClusterOptions): Promise<NodePlan<BrokerNode>[]> {
-  const owns = Array.from({ length: count }, (_, index) => options.own?.(index + 1) ?? {})
-  const listeners = await Promise.all(owns.map(async ({ host = '127.0.0.1' }) => `${host}:${await freePort()}`))
-  return owns.map((own, index) => ({
+  const perBroker = Array.from({ length: count }, (_, index) => options.own?.(index + 1) ?? {})
+  const listeners = await Promise.all(perBroker.map(async ({ host = '127.0.0.1' }) => `${host}:${await freePort()}`))
+  return perBroker.map((own, index) => ({
     host: own.host,
     config: {
       ...auditLogOf(index + 1, options.config),

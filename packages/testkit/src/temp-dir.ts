@@ -5,7 +5,7 @@ import path from 'node:path'
 
 export interface TempDir {
   readonly path: string
-  /** Fine when it is gone already. */
+  /** Removes the directory, if it still exists. */
   remove(): void
 }
 

@@ -55,7 +55,7 @@ function shared<Value extends TestBroker | TestCluster>(
       else running = await running.stop().then(start)
       await useInTest(running)
     }
-    // Concurrent tests take turns, because a reset would delete another test's data.
+    // Concurrent tests run one at a time, because a reset would delete another test's data.
     await use(useInTest => {
       const lent = previous.then(() => lend(useInTest))
       previous = lent.catch(() => {})

@@ -1,4 +1,4 @@
-// Who has logged in is held to the access rules for that name, and quotas count what that name uses.
+// ACLs and quotas apply to the authenticated principal.
 import {
   alterClientQuotasApi,
   consumerGroupHeartbeatApi,
@@ -58,7 +58,7 @@ function produceTo(connection: Connection, bytes = 10) {
 const errorOf = async (connection: Connection): Promise<number | undefined> =>
   (await produceTo(connection)).responses[0]?.partitionResponses[0]?.errorCode
 
-test('a rule for one user holds for that user at once, on connections that are open', async () => {
+test('an ACL applies to its user at once, also on open connections', async () => {
   const [ann, bob] = [await login('ann', 'b'), await login('bob', 'c')]
   expect([await errorOf(ann), await errorOf(bob)]).toEqual([29, 29])
   const rule = { resourceType: 2, resourceName: 't', resourcePatternType: 3, host: '*', permissionType: 3 }
@@ -69,7 +69,7 @@ test('a rule for one user holds for that user at once, on connections that are o
   expect([await seenBy(ann), await seenBy(bob)]).toEqual([['t'], []])
 })
 
-test('a pattern of a consumer group matches what its member may know of', async () => {
+test('a regex subscription matches only the topics that the member may describe', async () => {
   for (const name of ['orders-open', 'orders-secret']) {
     const topic = { name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
     await admin.send(createTopicsApi, { topics: [topic], timeoutMs: 30_000 })
@@ -80,18 +80,18 @@ test('a pattern of a consumer group matches what its member may know of', async 
     { ...rule, resourceType: 3, resourceName: 'g' }
   ]
   await admin.send(createAclsApi, { creations })
-  // Makes the topic that groups are in.
+  // Creates __consumer_offsets.
   await admin.send(findCoordinatorApi, { keyType: 0, coordinatorKeys: ['g'] })
   const { topics } = await admin.send(metadataApi, { topics: null, allowAutoTopicCreation: false })
   const nameOf = (id: string) => topics.find(({ topicId }) => topicId === id)?.name
   const bob = await login('bob', 'c')
   const memberId = 'AAAAAAAAAAAAAAAAAAAAAQ'
-  let said = { memberId, memberEpoch: 0, subscribedTopicRegex: 'orders-.*', topicPartitions: [] }
+  let memberState = { memberId, memberEpoch: 0, subscribedTopicRegex: 'orders-.*', topicPartitions: [] }
   const seen = async () => {
-    const request = { groupId: 'g', rebalanceTimeoutMs: 30_000, subscribedTopicNames: [], ...said }
+    const request = { groupId: 'g', rebalanceTimeoutMs: 30_000, subscribedTopicNames: [], ...memberState }
     const { errorCode, memberEpoch, assignment } = await bob.send(consumerGroupHeartbeatApi, request, { version: 1 })
     expect(errorCode).toBe(0)
-    said = { ...said, memberEpoch }
+    memberState = { ...memberState, memberEpoch }
     return assignment?.topicPartitions.map(({ topicId }) => nameOf(topicId)) ?? []
   }
   await vi.waitFor(async () => expect(await seen()).toEqual(['orders-open']), 20_000)
@@ -102,7 +102,7 @@ test('a quota for one user slows that user only', async () => {
   const entity = [{ entityType: 'user', entityName: 'ann' }]
   const ops = [{ key: 'producer_byte_rate', value: 10_000, remove: false }]
   await admin.send(alterClientQuotasApi, { entries: [{ entity, ops }], validateOnly: false })
-  // More than may come at once, however slow this machine is.
+  // Exceeds the quota's burst, however slow this machine is.
   const { throttleTimeMs } = await produceTo(ann, 900_000)
   expect(throttleTimeMs).toBeGreaterThan(10_000)
   expect((await produceTo(admin, 900_000)).throttleTimeMs).toBe(0)

@@ -11,7 +11,7 @@ import { startBroker, type TestBroker } from '../src/start-broker.ts'
 const TOKEN = 'token-of-this-test-1'
 const WITH_TOKEN = { headers: { Authorization: `Bearer ${TOKEN}` } }
 
-/** Twenty times as fast as the real one: a minute of trouble is over in three seconds. */
+/** A clock that runs twenty times as fast, so that a one-minute fault takes three seconds. */
 class QuickClock implements Clock {
   readonly #rate = 20
 
@@ -37,7 +37,7 @@ afterEach(async () => {
   starting = null
 })
 
-/** Begins to start; the admin port is there before the broker is ready. */
+/** Starts a broker without waiting for it; the admin port listens before the broker is ready. */
 function begin(): Promise<TestBroker> {
   const config = {
     'admin.listener': `127.0.0.1:${port}`,
@@ -52,7 +52,7 @@ function begin(): Promise<TestBroker> {
 
 const get = (path: string, init?: RequestInit): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`, init)
 
-/** Status codes of the probes, and what the metric says that /ready drives. */
+/** The status codes of the probes, and the value of the readiness metric. */
 async function probes(): Promise<object> {
   const paths = ['/health', '/ready', '/health/ready', '/health/live', '/api/v1/monitoring/health']
   const codes = await Promise.all(paths.map(async path => (await get(path)).status))
@@ -120,7 +120,7 @@ describe('the probes of a broker', () => {
     await expect(get('/health/live')).rejects.toThrow()
   })
 
-  test('when the disk goes silent under a broker without traffic, and when it answers again', async () => {
+  test('when the disk of an idle broker hangs, and when it recovers', async () => {
     await begin()
     const end = disk.stallSyncs('/.health')
     expect(await storage()).toMatchObject({
@@ -140,7 +140,7 @@ describe('the probes of a broker', () => {
     await expect.poll(probes).toEqual(RUNNING)
   })
 
-  test('when the disk refuses to write', async () => {
+  test('when disk writes fail', async () => {
     await begin()
     const end = disk.failAlways('write', { code: 'EROFS', path: '/.health' })
     expect(await storage()).toMatchObject({
@@ -157,16 +157,16 @@ describe('the probes of a broker', () => {
 })
 
 describe('every route', () => {
-  test('has an id, a type and a length, answers HEAD as GET without the body, and refuses the rest by name', async () => {
+  test('has an id, a type and a length, serves HEAD as GET without the body, and rejects other methods', async () => {
     await begin()
     await connect()
     const { endpoints } = (await (await get('/')).json()) as { endpoints: { method: string; path: string }[] }
     const paths = endpoints.filter(({ method }) => method === 'GET').map(({ path }) => path)
     expect(paths.length).toBeGreaterThan(15)
     for (const template of paths) {
-      // Unknown groups and topics are answers, too.
+      // Unknown groups and topics also get well-formed responses.
       const path = template.replace(':name', 'x').replace(/:(id|alert)/, 'nobody')
-      // These have tests of their own: they want to be asked for something.
+      // These routes require parameters, and have their own tests.
       if (path.includes('/diagnostics/') || path === '/metrics/detailed') continue
       const response = await get(path, { headers: { ...WITH_TOKEN.headers, 'X-Correlation-ID': 'order-42' } })
       expect(response.headers.get('x-correlation-id'), path).toBe('order-42')
@@ -181,7 +181,7 @@ describe('every route', () => {
     }
   })
 
-  test('/api/v1/monitoring/metrics says what /metrics says', async () => {
+  test('/api/v1/monitoring/metrics matches /metrics', async () => {
     await begin()
     await connect()
     await produce(7)

@@ -1,4 +1,4 @@
-// Every request that changes something, as a broker answers it, and what its audit log says of it.
+// Sends every mutating request to a broker, and checks the audit log entries.
 import { readWhole } from '@streambus/base'
 import * as protocol from '@streambus/protocol'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
@@ -16,7 +16,7 @@ const config = { name: 'retention.ms', value: '60000' }
 const topic = { resourceType: 2, resourceName: 'orders' }
 const entity = [{ entityType: 'user', entityName: 'eve' }]
 
-const TOLD = [
+const EXPECTED_ENTRIES = [
   `CreateTopics: ${[
     'topic orders: created with 2 partitions',
     'topic orders: retention.ms=60000',
@@ -51,7 +51,7 @@ const TOLD = [
 async function sendAll(connection: Connection): Promise<void> {
   const created = { numPartitions: 2, replicationFactor: -1, assignments: [], configs: [config] }
   const topics = ['orders', 'old', 'bad/name'].map(name => ({ name, ...created }))
-  const answer = await connection.send(protocol.createTopicsApi, { topics, timeoutMs, validateOnly: false })
+  const response = await connection.send(protocol.createTopicsApi, { topics, timeoutMs, validateOnly: false })
   await connection.send(protocol.createPartitionsApi, {
     topics: [{ name: 'orders', count: 3, assignments: null }],
     timeoutMs,
@@ -100,7 +100,7 @@ async function sendAll(connection: Connection): Promise<void> {
   const voter = { clusterId: null, voterId: 7, voterDirectoryId: protocol.ZERO_UUID }
   await connection.send(protocol.removeRaftVoterApi, voter)
   await connection.send(protocol.addRaftVoterApi, { ...voter, timeoutMs, listeners: [] })
-  const old = answer.topics.find(({ name }) => name === 'old')
+  const old = response.topics.find(({ name }) => name === 'old')
   await connection.send(protocol.deleteTopicsApi, {
     topics: [{ name: null, topicId: old?.topicId ?? '' }],
     topicNames: [],
@@ -108,7 +108,7 @@ async function sendAll(connection: Connection): Promise<void> {
   })
 }
 
-test('each says what was changed, or asked for', async () => {
+test('each audit entry names what was changed or requested', async () => {
   const disk = new MemoryDisk()
   const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
   const settings = { 'audit.log.path': '/audit.log', 'authorizer.class.name': authorizer }
@@ -124,5 +124,5 @@ test('each says what was changed, or asked for', async () => {
   const lines = readWhole(disk, '/audit.log').toString().trim().split('\n')
   const events = lines.map(line => JSON.parse(line) as { event: string; api: string; changes: string[] })
   const changes = events.filter(({ event }) => event === 'change')
-  expect(changes.map(({ api, changes: details }) => `${api}: ${details.join('; ')}`)).toEqual(TOLD)
+  expect(changes.map(({ api, changes: details }) => `${api}: ${details.join('; ')}`)).toEqual(EXPECTED_ENTRIES)
 }, 120_000)

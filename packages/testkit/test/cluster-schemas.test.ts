@@ -11,20 +11,20 @@ beforeAll(async () => {
 })
 afterAll(() => cluster.stop())
 
-async function ask(broker: number, path: string, schema?: object): Promise<unknown> {
+async function sendRequest(broker: number, path: string, schema?: object): Promise<unknown> {
   const headers = { 'content-type': 'application/json' }
   const post = { method: 'POST', headers, body: JSON.stringify({ schema: JSON.stringify(schema) }) }
   return (await fetch(`${cluster.brokers[broker]?.adminUrl}${path}`, schema === undefined ? {} : post)).json()
 }
 
-test('every broker of a cluster answers about schemas, whoever leads their topic', async () => {
+test('every broker of a cluster serves schemas, whichever broker leads _schemas', async () => {
   for (const [broker, type] of ['string', 'long', 'bytes'].entries())
-    expect(await ask(broker, `/subjects/s${broker}-value/versions`, { type })).toMatchObject({ id: broker + 1 })
+    expect(await sendRequest(broker, `/subjects/s${broker}-value/versions`, { type })).toMatchObject({ id: broker + 1 })
   const leader = await cluster.leaderOf('_schemas')
   await leader.kill()
   for (const broker of [0, 1, 2].filter(at => cluster.brokers[at] !== leader)) {
-    expect(await ask(broker, '/subjects')).toEqual(['s0-value', 's1-value', 's2-value'])
-    expect(await ask(broker, '/schemas/ids/2')).toMatchObject({ schema: '"long"' })
+    expect(await sendRequest(broker, '/subjects')).toEqual(['s0-value', 's1-value', 's2-value'])
+    expect(await sendRequest(broker, '/schemas/ids/2')).toMatchObject({ schema: '"long"' })
   }
   await leader.start()
 })
@@ -42,7 +42,7 @@ test('every broker knows the schemas of records that it checks', async () => {
   try {
     // The second one is new to brokers that know the subject.
     for (const type of ['int', 'long']) {
-      const { id } = (await ask(0, '/subjects/checked-value/versions', { type })) as { id: number }
+      const { id } = (await sendRequest(0, '/subjects/checked-value/versions', { type })) as { id: number }
       for (const partition of [0, 1, 2]) {
         expect(await produce(partition, id)).toBe(0)
         expect(await produce(partition, 99)).toBe(Errors.INVALID_RECORD.code)

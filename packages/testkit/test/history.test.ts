@@ -4,7 +4,7 @@ import { historyFaults, NO_FAULTS } from '../src/history.ts'
 
 const sent = ['a', 'b', 'c', 'd']
 
-test('each fault is told apart', () => {
+test('each kind of fault is detected separately', () => {
   expect(historyFaults({ sent, acknowledged: ['a', 'b'], read: ['a', 'c', 'b', 'c', 'x'] })).toEqual({
     lost: [],
     duplicated: ['c'],
@@ -14,12 +14,12 @@ test('each fault is told apart', () => {
   expect(historyFaults({ sent, acknowledged: ['a', 'd'], read: ['a'] })).toEqual({ ...NO_FAULTS, lost: ['d'] })
 })
 
-test('an unacknowledged record may be there or not', () => {
+test('an unacknowledged record may be present or absent', () => {
   expect(historyFaults({ sent, acknowledged: ['a', 'c'], read: ['a', 'c'] })).toEqual(NO_FAULTS)
   expect(historyFaults({ sent, acknowledged: ['a', 'c'], read: ['a', 'b', 'c', 'd'] })).toEqual(NO_FAULTS)
 })
 
-test('values that repeat are refused: nothing could be said about them', () => {
+test('duplicate sent values are rejected, because they are ambiguous', () => {
   expect(() => historyFaults({ sent: ['a', 'a'], acknowledged: [], read: [] })).toThrow('unique')
 })
 

@@ -39,7 +39,7 @@ async function stop(): Promise<void> {
   running = null
 }
 
-async function ask<T>(run: (connection: Connection) => Promise<T>): Promise<T> {
+async function sendRequest<T>(run: (connection: Connection) => Promise<T>): Promise<T> {
   const [address] = parseBootstrap(running?.bootstrap ?? '')
   if (address === undefined) throw new Error('no broker runs')
   const connection = await Connection.open({ address, clientId: 'test' })
@@ -58,7 +58,7 @@ async function adminText(path: string): Promise<string> {
 
 /** The error codes by partition. */
 function produce(indexes: readonly number[]): Promise<number[]> {
-  return ask(async connection => {
+  return sendRequest(async connection => {
     const builder = new RecordBatchBuilder()
     builder.append({ key: null, value: Buffer.from('v'), headers: [], timestamp: 1_700_000_000_000 })
     const partitionData = indexes.map(index => ({ index, records: builder.build() }))
@@ -71,7 +71,7 @@ function produce(indexes: readonly number[]): Promise<number[]> {
 
 /** The end offset of each partition; −56 for one that is offline. */
 function ends(): Promise<number[]> {
-  return ask(async connection => {
+  return sendRequest(async connection => {
     const partitions = ALL.map(partitionIndex => ({ partitionIndex, timestamp: -1 }))
     const { topics } = await connection.send(listOffsetsApi, { replicaId: -1, topics: [{ name: 'x', partitions }] })
     return (topics[0]?.partitions ?? []).map(({ errorCode, offset }) => (errorCode === 0 ? offset : -errorCode))
@@ -82,7 +82,7 @@ function ends(): Promise<number[]> {
 async function fill(): Promise<number[]> {
   await start(['h1', 'h2'])
   const x = { name: 'x', numPartitions: PARTITIONS, replicationFactor: 1, assignments: [], configs: [] }
-  await ask(connection => connection.send(createTopicsApi, { topics: [x] }))
+  await sendRequest(connection => connection.send(createTopicsApi, { topics: [x] }))
   for (let round = 0; round < 2; round++) expect(await produce(ALL)).toEqual([0, 0, 0, 0])
   await stop()
   expect(held('h2')).toHaveLength(PARTITIONS / 2)
@@ -90,7 +90,7 @@ async function fill(): Promise<number[]> {
 }
 
 describe('a log directory that has not come back', () => {
-  test('takes its partitions offline; the others are served, and all are when it is there again', async () => {
+  test('takes its partitions offline; the others are served, and all are once it returns', async () => {
     const gone = await fill()
     fs.renameSync(at('h2'), at('h2.gone'))
     fs.mkdirSync(at('h2'))
@@ -99,7 +99,7 @@ describe('a log directory that has not come back', () => {
     expect(await ends()).toEqual(expected)
     expect(await produce(ALL)).toEqual(ALL.map(index => (gone.includes(index) ? STORAGE_ERROR : 0)))
     expect(fs.readdirSync(at('h2'))).toEqual([])
-    const { topics } = await ask(connection => connection.send(metadataApi, { topics: [{ name: 'x' }] }))
+    const { topics } = await sendRequest(connection => connection.send(metadataApi, { topics: [{ name: 'x' }] }))
     expect(topics[0]?.partitions.filter(({ leaderId }) => leaderId === -1).map(each => each.partitionIndex)).toEqual(
       gone
     )
@@ -122,7 +122,7 @@ describe('a log directory that has not come back', () => {
     for (const name of ['y', 'z']) {
       await start(['h1', 'h2'])
       const topic = { name, numPartitions: PARTITIONS, replicationFactor: 1, assignments: [], configs: [] }
-      await ask(connection => connection.send(createTopicsApi, { topics: [topic] }))
+      await sendRequest(connection => connection.send(createTopicsApi, { topics: [topic] }))
       expect(await adminText('/health')).toContain(remedy)
       await stop()
       expect(fs.readdirSync(at('h1')).filter(entry => entry.startsWith(`${name}-`))).toHaveLength(PARTITIONS)
@@ -145,7 +145,7 @@ describe('a log directory that has not come back', () => {
     expect(held('h1').filter(index => gone.includes(index))).toEqual([])
   })
 
-  test('begins anew when its loss is accepted, and that once', async () => {
+  test('has its partitions recreated empty, once, when its loss is accepted', async () => {
     const gone = await fill()
     const id = idOf('h2')
     fs.renameSync(at('h2'), at('h2.gone'))
@@ -182,14 +182,14 @@ describe('a log directory that cannot be used', () => {
     await expect(start(['h1', 'new'])).rejects.toThrow(/log directory .*h1 cannot be used/)
   })
 
-  test.skipIf(!fs.existsSync('/proc/self'))('because its file system takes none is refused by name', async () => {
+  test.skipIf(!fs.existsSync('/proc/self'))('because its file system takes none is rejected by name', async () => {
     const reason = 'log directory /proc/streambus cannot be used (mkdir /proc/streambus: ENOENT: its parent exists'
     const starting = startBroker({ config: { 'log.dirs': '/proc/streambus' } })
     await expect(starting).rejects.toThrow(reason)
     await expect(starting).rejects.toThrow('or remove it from log.dirs')
   })
 
-  test('is not passed over when another broker uses it', async () => {
+  test('is not skipped when another broker uses it', async () => {
     await fill()
     const lock = nodeDisk.lock(at('h2/.lock'))
     await expect(start(['h1', 'h2'])).rejects.toThrow(/h2\/\.lock is held by/)
@@ -218,13 +218,13 @@ test('partitions that were moved to another directory by hand are found there, a
   await start(['h1', 'h2'])
   expect(await ends()).toEqual([2, 2, 2, 2])
   await stop()
-  // The metadata has learned it: without h2 nothing is missing.
+  // The metadata has the new location, so no partition is missing without h2.
   fs.rmSync(at('h2'), { recursive: true })
   await start(['h1'])
   expect(await ends()).toEqual([2, 2, 2, 2])
 })
 
-test('two directories with one id are refused', async () => {
+test('two directories with one id are rejected', async () => {
   await fill()
   fs.copyFileSync(at('h1/meta.properties'), at('h2/meta.properties'))
   await expect(start(['h1', 'h2'])).rejects.toThrow(/have the same directory\.id .*one is a copy of the other/)

@@ -55,7 +55,7 @@ test('a sync covers what was written before it began, also when a later one ends
   expect(contents(disk, '/f')).toBe('ab')
 })
 
-test('kill keeps the page cache, ends handles and forgets syncs under way', () => {
+test('kill keeps the page cache, invalidates handles and drops fsyncs in flight', () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const file = withFile(disk)
   file.write([Buffer.from('kept')], 0)
@@ -88,7 +88,7 @@ test('faults hit once, only their path, and may let a part through', () => {
   expect(contents(disk, '/f')).toBe('xyz!')
 })
 
-test('a full disk takes what fits; overwriting needs no room', () => {
+test('a full disk takes what fits; overwriting needs no free space', () => {
   const disk = new MemoryDisk({ capacityBytes: 5 })
   const file = withFile(disk)
   expect(() => file.write([Buffer.from('1234567')], 0)).toThrow(/ENOSPC/)
@@ -97,7 +97,7 @@ test('a full disk takes what fits; overwriting needs no room', () => {
   expect(contents(disk, '/f')).toBe('abcde')
 })
 
-test('replaceWhole leaves the old or the new content after a cut at any step', () => {
+test('replaceWhole leaves the old or the new content after a power loss at any step', () => {
   for (const operation of ['open', 'write', 'sync', 'rename', 'syncDirectory', null] as const) {
     const disk = new MemoryDisk()
     replaceWhole(disk, '/f', Buffer.from('old'))
@@ -110,7 +110,7 @@ test('replaceWhole leaves the old or the new content after a cut at any step', (
   }
 })
 
-test('a sync of a directory off the event loop covers the names of before, and not before it ends', () => {
+test('an asynchronous directory fsync covers earlier entries, once it completes', () => {
   const disk = new MemoryDisk({ syncs: 'manual' })
   const seen: unknown[] = []
   disk.open('/before', { create: true })
@@ -126,7 +126,7 @@ test('a sync of a directory off the event loop covers the names of before, and n
   expect([seen, survivors()]).toEqual([[null], ['before']])
 })
 
-test('any writes and cuts give what a byte array gives, before and after a cut of power', () => {
+test('random writes and truncations match a byte array, before and after a power loss', () => {
   const step = fc.oneof(
     fc.record({
       kind: fc.constant('write'),

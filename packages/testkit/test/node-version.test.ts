@@ -1,13 +1,13 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { refuseOldNode } from '../src/node-version.ts'
+import { requireSupportedNode } from '../src/node-version.ts'
 
-test.each(['20.20.2', '22.17.9'])('Node %s is refused by name', version => {
-  expect(() => refuseOldNode(version)).toThrow(`Node ${version} is too old for StreamBus: use 22.18 or newer`)
+test.each(['20.20.2', '22.17.9'])('Node %s is rejected by name', version => {
+  expect(() => requireSupportedNode(version)).toThrow(`Node ${version} is too old for StreamBus: use 22.18 or newer`)
 })
 
 test.each(['22.18.0', '24.0.0', process.versions.node])('Node %s is accepted', version => {
-  expect(() => refuseOldNode(version)).not.toThrow()
+  expect(() => requireSupportedNode(version)).not.toThrow()
 })
 
 test.each(['Bun', 'Deno'])('the testkit and the CLI reject %s by name', name => {
@@ -19,5 +19,7 @@ test.each(['Bun', 'Deno'])('the testkit and the CLI reject %s by name', name => 
     return stderr
   }
   expect(run('../../cli/bin/streambus.js')).toContain(`${name} is not supported`)
-  expect(run('../src/node-version.ts', '.then(each => each.refuseOldNode())')).toContain(`${name} is not supported`)
+  expect(run('../src/node-version.ts', '.then(each => each.requireSupportedNode())')).toContain(
+    `${name} is not supported`
+  )
 })

@@ -3,7 +3,7 @@
 export interface OtlpSpan {
   readonly traceId: string
   readonly spanId: string
-  /** Empty: it is a root. */
+  /** Empty for a root span. */
   readonly parentSpanId: string
   readonly name: string
   readonly kind: number
@@ -11,7 +11,7 @@ export interface OtlpSpan {
   readonly endNs: bigint
   readonly attributes: Readonly<Record<string, string | number>>
   readonly links: readonly { readonly traceId: string; readonly spanId: string }[]
-  /** 2: an error. */
+  /** The OTLP status code; 2 means an error. */
   readonly status: number
 }
 

@@ -26,10 +26,10 @@ function newDirectory(): string {
 
 interface Started {
   readonly child: ChildProcess
-  readonly said: { stdout: string; stderr: string }
+  readonly output: { stdout: string; stderr: string }
   readonly ended: Promise<number | null>
-  /** Until `pattern` was said, or the process has ended. */
-  says(pattern: RegExp): Promise<void>
+  /** Waits until the output matches `pattern`, or the process exits. */
+  waitForOutput(pattern: RegExp): Promise<void>
 }
 
 function start(cwd: string, words: readonly string[], stdout: 'pipe' | number = 'pipe'): Started {
@@ -40,23 +40,23 @@ function start(cwd: string, words: readonly string[], stdout: 'pipe' | number = 
   })
   children.push(child)
   // The pipes are socket pairs, whose reader can get ECONNRESET instead of EOF when the child exits.
-  for (const output of [child.stdout, child.stderr]) output?.on('error', () => {})
-  const said = { stdout: '', stderr: '' }
+  for (const stream of [child.stdout, child.stderr]) stream?.on('error', () => {})
+  const output = { stdout: '', stderr: '' }
   child.stdout?.on('data', (chunk: Buffer) => {
-    said.stdout += chunk.toString()
+    output.stdout += chunk.toString()
   })
   child.stderr?.on('data', (chunk: Buffer) => {
-    said.stderr += chunk.toString()
+    output.stderr += chunk.toString()
   })
   const ended = once(child, 'close').then(([code]) => code as number | null)
-  const says = async (pattern: RegExp): Promise<void> => {
-    while (!pattern.test(said.stdout + said.stderr)) {
+  const waitForOutput = async (pattern: RegExp): Promise<void> => {
+    while (!pattern.test(output.stdout + output.stderr)) {
       const more = once(child.stderr as NodeJS.ReadableStream, 'data')
-      const output = child.stdout === null ? more : Promise.race([more, once(child.stdout, 'data')])
-      if ((await Promise.race([output, ended.then(() => 'ended')])) === 'ended') return
+      const nextChunk = child.stdout === null ? more : Promise.race([more, once(child.stdout, 'data')])
+      if ((await Promise.race([nextChunk, ended.then(() => 'ended')])) === 'ended') return
     }
   }
-  return { child, said, ended, says }
+  return { child, output, ended, waitForOutput }
 }
 
 test.skipIf(process.platform === 'win32').each(['SIGHUP', 'SIGQUIT', 'SIGTERM'] as const)(
@@ -64,10 +64,10 @@ test.skipIf(process.platform === 'win32').each(['SIGHUP', 'SIGQUIT', 'SIGTERM'] 
   { timeout: LIMIT_MS },
   async signal => {
     const cwd = newDirectory()
-    const { child, ended, says, said } = start(cwd, ['--log-dirs', './data'])
-    await says(/streambus ready/)
+    const { child, ended, waitForOutput, output } = start(cwd, ['--log-dirs', './data'])
+    await waitForOutput(/streambus ready/)
     child.kill(signal)
-    expect([await ended, said.stderr.includes('"is_clean":true')]).toEqual([0, true])
+    expect([await ended, output.stderr.includes('"is_clean":true')]).toEqual([0, true])
     expect(fs.readdirSync(`${cwd}/data`)).toContain('.kafka_cleanshutdown')
   }
 )
@@ -77,21 +77,21 @@ test.skipIf(process.platform !== 'linux')(
   { timeout: LIMIT_MS },
   async () => {
     const full = fs.openSync('/dev/full', 'w')
-    const { child, ended, says, said } = start(newDirectory(), ['--log-dirs', './data'], full)
+    const { child, ended, waitForOutput, output } = start(newDirectory(), ['--log-dirs', './data'], full)
     fs.closeSync(full)
-    await says(/broker_started/)
+    await waitForOutput(/broker_started/)
     child.kill('SIGTERM')
-    expect([await ended, said.stderr.includes('"is_clean":true')]).toEqual([0, true])
+    expect([await ended, output.stderr.includes('"is_clean":true')]).toEqual([0, true])
   }
 )
 
 test.skipIf(process.platform === 'win32')(
-  'readers of both outputs that went away do not end the broker',
+  'closed stdout and stderr pipes do not stop the broker',
   { timeout: LIMIT_MS },
   async () => {
     const cwd = newDirectory()
-    const { child, ended, says } = start(cwd, ['--log-dirs', './data', '--set', 'log.level=debug'])
-    await says(/streambus ready/)
+    const { child, ended, waitForOutput } = start(cwd, ['--log-dirs', './data', '--set', 'log.level=debug'])
+    await waitForOutput(/streambus ready/)
     child.stdout?.destroy()
     child.stderr?.destroy()
     child.kill('SIGTERM')
@@ -114,30 +114,30 @@ test.skipIf(process.platform === 'win32')(
       ['a/b/c/', 'a/b/c']
     ]
     for (const [given, meant] of names) {
-      const { child, said, ended, says } = start(cwd, ['--log-dirs', given])
-      await says(/streambus ready/)
-      expect(said.stdout).toMatch(/^streambus ready: kafka 127\.0\.0\.1:\d+, data in .*, admin port off\n$/)
-      expect(said.stdout).toContain(`data in ${fs.realpathSync(cwd)}/${meant} (new),`)
+      const { child, output, ended, waitForOutput } = start(cwd, ['--log-dirs', given])
+      await waitForOutput(/streambus ready/)
+      expect(output.stdout).toMatch(/^streambus ready: kafka 127\.0\.0\.1:\d+, data in .*, admin port off\n$/)
+      expect(output.stdout).toContain(`data in ${fs.realpathSync(cwd)}/${meant} (new),`)
       child.kill('SIGTERM')
       expect(await ended).toBe(0)
     }
     const again = start(cwd, ['--log-dirs', 'mydata', '--require-data'])
-    await again.says(/streambus ready/)
-    expect(again.said.stdout).toContain(`/mydata, admin`)
+    await again.waitForOutput(/streambus ready/)
+    expect(again.output.stdout).toContain(`/mydata, admin`)
   }
 )
 
-test('--require-data refuses to begin anew, and writes nothing', { timeout: LIMIT_MS }, async () => {
+test('--require-data rejects empty log directories, and writes nothing', { timeout: LIMIT_MS }, async () => {
   const cwd = newDirectory()
   fs.mkdirSync(`${cwd}/mount`)
-  const { said, ended } = start(cwd, ['--log-dirs', './mount,./other', '--require-data'])
+  const { output, ended } = start(cwd, ['--log-dirs', './mount,./other', '--require-data'])
   expect(await ended).toBe(1)
-  expect(said.stderr).toMatch(/there is no broker data in .*[\\/]mount, .*[\\/]other: mount its disk/)
+  expect(output.stderr).toMatch(/there is no broker data in .*[\\/]mount, .*[\\/]other: mount its disk/)
   expect([fs.readdirSync(cwd), fs.readdirSync(`${cwd}/mount`)]).toEqual([['mount'], []])
 })
 
 test.skipIf(process.platform === 'win32')(
-  'what cannot be a log directory is refused with its reason',
+  'what cannot be a log directory is rejected with its reason',
   { timeout: LIMIT_MS },
   async () => {
     const cwd = newDirectory()
@@ -145,15 +145,15 @@ test.skipIf(process.platform === 'win32')(
     fs.symlinkSync('/nowhere/at-all', `${cwd}/link`)
     fs.mkdirSync(`${cwd}/d1`)
     fs.symlinkSync('d1', `${cwd}/d2`)
-    const refusals: [string, number, string][] = [
+    const rejections: [string, number, string][] = [
       ['./file', 1, 'it exists, but is not a directory'],
       ['./link', 1, 'it is a link to /nowhere/at-all, which does not exist'],
       ['./d1,./d2', 2, './d1 and ./d2 are the same directory']
     ]
-    for (const [given, code, reason] of refusals) {
-      const { said, ended } = start(cwd, ['--log-dirs', given])
+    for (const [given, code, reason] of rejections) {
+      const { output, ended } = start(cwd, ['--log-dirs', given])
       expect([given, await ended]).toEqual([given, code])
-      expect(said.stderr).toContain(reason)
+      expect(output.stderr).toContain(reason)
     }
   }
 )

@@ -41,14 +41,14 @@ describe('a broker in the test process', () => {
     expect(fs.existsSync(broker.dataDir)).toBe(false)
   })
 
-  test('two at once do not meet', async () => {
+  test('two concurrent brokers are independent', async () => {
     const [first, second] = await Promise.all([startBroker({ memory: true }), startBroker({ memory: true })])
     await createTopic(first, 'only-here')
     expect(await topicsOf(second)).toEqual([])
     await Promise.all([first.stop(), second.stop()])
   })
 
-  test('data that was given stays, through a stop and through a kill', async () => {
+  test('a given dataDir survives a stop and a kill', async () => {
     const directory = tempDir('kept')
     for (const end of ['stop', 'kill', 'stop'] as const) {
       const broker = await startBroker({ dataDir: directory.path })
@@ -83,8 +83,8 @@ describe('a broker in the test process', () => {
       orders: 3,
       payments: 1
     })
-    const asked = { resourceType: 2, resourceName: 'orders', configurationKeys: ['cleanup.policy'] }
-    const { results } = await connection.send(describeConfigsApi, { resources: [asked] })
+    const requested = { resourceType: 2, resourceName: 'orders', configurationKeys: ['cleanup.policy'] }
+    const { results } = await connection.send(describeConfigsApi, { resources: [requested] })
     expect(results[0]?.configs[0]?.value).toBe('compact')
     await connection.close()
     await broker.stop()
@@ -120,7 +120,7 @@ describe('a broker in the test process', () => {
     expect(registry.getMetricsAsArray().map(({ name }) => name)).toEqual(before)
   })
 
-  test('a wrong setting is refused by its name', async () => {
+  test('a wrong setting is rejected by its name', async () => {
     const refused = startBroker({ config: { 'num.partitions': 'many' } })
     await expect(refused).rejects.toThrow('num.partitions is "many" (startBroker)')
   })
@@ -132,14 +132,14 @@ describe('a broker in the test process', () => {
     const connection = await connect(broker)
     const { topics: found } = await connection.send(metadataApi, { topics: null })
     expect(found.map(({ partitions }) => partitions.length)).toEqual([4])
-    const asked = { resourceType: 2, resourceName: 'orders', configurationKeys: ['retention.ms'] }
-    const { results } = await connection.send(describeConfigsApi, { resources: [asked] })
+    const requested = { resourceType: 2, resourceName: 'orders', configurationKeys: ['retention.ms'] }
+    const { results } = await connection.send(describeConfigsApi, { resources: [requested] })
     expect(results[0]?.configs[0]?.value).toBe('1000')
     await connection.close()
     await broker.stop()
   })
 
-  test.each([['orders'], [{ orders: 3 }], [[{ name: 'orders' }]]])('topics %j are refused', async topics => {
+  test.each([['orders'], [{ orders: 3 }], [[{ name: 'orders' }]]])('topics %j are rejected', async topics => {
     const refused = startBroker({ memory: true, topics: topics as unknown as Topics })
     await expect(refused).rejects.toThrow("topics must be a list, ['orders']")
   })

@@ -12,7 +12,7 @@ describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options 
   }, 300_000)
   afterAll(() => cluster?.stop(), 60_000)
 
-  test('a producer goes on while each broker in turn leads, ends and comes back', { timeout: 300_000 }, async () => {
+  test('a producer continues while each leader in turn goes down and restarts', { timeout: 300_000 }, async () => {
     const producer = kafka.producer()
     await producer.connect()
     const send = async (value: string) => {
@@ -35,7 +35,7 @@ describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options 
   })
 
   test.skipIf(process.platform === 'win32')(
-    'one that is paused is replaced, and goes on afterwards',
+    'a paused leader fails over, and the broker resumes afterwards',
     { timeout: 300_000 },
     async () => {
       const leader = await cluster.leaderOf('orders')
@@ -52,7 +52,7 @@ describe.each([{ memory: true }, {}])('a cluster of three brokers, %o', options 
   )
 })
 
-test('refuses a number of brokers that nobody can mean', async () => {
+test('rejects an invalid broker count', async () => {
   await expect(startCluster(0)).rejects.toThrow('a test cluster has 1 to 9 brokers, not 0')
 })
 

@@ -1,4 +1,4 @@
-// What waits when a broker stops in order: it is answered so that clients go on, and nothing counts as failed.
+// On graceful shutdown, pending requests get responses that let clients continue, and none counts as failed.
 import {
   Errors,
   fetchApi,
@@ -20,7 +20,7 @@ function connect({ bootstrap }: TestBroker): Promise<Connection> {
   return Connection.open({ address, clientId: 'test' })
 }
 
-/** Without a member id the answer is one to join with. */
+/** Without a member id, the response assigns one. */
 function join(connection: Connection, groupId: string, memberId = '') {
   const body = {
     groupId,
@@ -36,11 +36,11 @@ function join(connection: Connection, groupId: string, memberId = '') {
 /** Resolves when so many requests of each kind are being handled. */
 async function handling({ broker }: TestBroker, wanted: Readonly<Record<string, number>>): Promise<void> {
   const { requestsInFlight } = broker.metrics.cells
-  const isThere = ([api, count]: [string, number]): boolean => requestsInFlight.child(api).value === count
-  while (!Object.entries(wanted).every(isThere)) await new Promise(setImmediate)
+  const isInFlight = ([api, count]: [string, number]): boolean => requestsInFlight.child(api).value === count
+  while (!Object.entries(wanted).every(isInFlight)) await new Promise(setImmediate)
 }
 
-/** Errors that this broker owes its clients, by what it counts. */
+/** The server-side errors in the broker's metrics. */
 function failures({ broker }: TestBroker): string[] {
   const { requestErrors, requestFailures, requestResults } = broker.metrics.cells
   const errors = [...requestErrors.children()].filter(({ labels }) => Object.values(labels).includes('server'))
@@ -58,7 +58,7 @@ test('members in a join or a sync, a long poll, and a write that is not yet on d
   await first.send(metadataApi, { topics: [{ name: 't' }], allowAutoTopicCreation: true })
   await first.send(findCoordinatorApi, { keyType: 0, coordinatorKeys: ['syncing', 'joining'] })
 
-  // The second member is in the generation once the first has joined again, and waits for what that one assigns.
+  // The second member is in the generation once the first has joined again, and waits for the leader's assignment.
   const leader = await join(first, 'syncing')
   await join(first, 'syncing', leader.memberId)
   const { memberId } = await join(second, 'syncing')

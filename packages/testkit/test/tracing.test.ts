@@ -121,7 +121,7 @@ test('when everything is slow, every exemplar leads to a trace that arrived, and
   expect([otelSpans.child('dropped').value, otelSpans.child('failed').value]).toEqual([0, 0])
 })
 
-test('a batch that is refused without an answer (acks=0) is a trace with its error', async () => {
+test('a batch that is rejected without a response (acks=0) is a trace with its error', async () => {
   const kafka = new Kafka({ brokers: [broker.bootstrap], clientId: 'silent', logLevel: logLevel.NOTHING })
   const producer = kafka.producer()
   await producer.connect()

@@ -14,9 +14,9 @@ export interface Extent {
   readonly position: number
   readonly length: number
   readonly baseOffset: number
-  /** Exclusive. */
+  /** The offset after the last batch. */
   readonly endOffset: number
-  /** CRC-32. */
+  /** The CRC-32 of the extent's bytes. */
   readonly crc: number
 }
 
@@ -47,7 +47,7 @@ export interface CutTopic {
   readonly partitions: readonly CutPartition[]
 }
 
-/** Needs no other cut. */
+/** A consistent restore point of the whole cluster. It does not depend on any other cut. */
 export interface Cut {
   readonly clusterId: string
   readonly storeId: string
@@ -106,7 +106,7 @@ export function isPackKey(key: string): boolean {
   return PACK_KEY.test(key)
 }
 
-/** Oldest first, whatever the clocks said. Rejects with StoreError. */
+/** Lists the cuts in the order of their sequence and term, regardless of clock skew. Rejects with StoreError. */
 export async function listCuts(store: ObjectStore): Promise<ListedCut[]> {
   const cuts: ListedCut[] = []
   for await (const { key } of store.list(CUTS_PREFIX)) {

@@ -13,7 +13,7 @@ export interface ByteRange {
 
 /** The objects below one prefix. Each method has a deadline and bounded retries, and rejects with StoreError. */
 export interface ObjectStore {
-  /** Contains no secrets. */
+  /** The store's URL, which contains no secrets. */
   readonly url: string
   /** Stores the concatenated parts. Resolves when the store has verified them and they are durable. */
   put(key: string, parts: readonly Uint8Array[], options?: { readonly ifAbsent?: boolean }): Promise<void>

@@ -16,11 +16,11 @@ export interface SegmentChunk {
   readonly sizeBytes: number
   /** CRC-32C. Unlike those of the batches, it also covers their offsets and leader epochs. */
   readonly crc: number
-  /** −1: none. */
+  /** −1 if no record has a timestamp. */
   readonly maxTimestampMs: number
   /** The base timestamp of the first batch. */
   readonly firstTimestampMs: number
-  /** Without transaction markers. */
+  /** The number of records, excluding transaction markers. */
   readonly records: number
   /** The part of `records` that belongs to aborted transactions. */
   readonly abortedRecords: number
@@ -42,14 +42,14 @@ export interface AbortedRange {
 export interface SegmentIndex {
   readonly chunks: readonly SegmentChunk[]
   readonly epochs: readonly EpochStart[]
-  /** All that overlap the segment. */
+  /** The aborted transactions that overlap the segment. */
   readonly aborted: readonly AbortedRange[]
 }
 
 /** What the metadata says about a segment object. */
 export interface SegmentExtent {
   readonly baseOffset: number
-  /** The object may go on beyond it. */
+  /** The exclusive end of the valid offsets. The object may contain later batches. */
   readonly endOffset: number
   /** The size of the batches, which is also the position of the index. */
   readonly sizeBytes: number

@@ -31,7 +31,7 @@ import {
 const CHUNK_BYTES = 1024 * 1024
 
 export interface SegmentSummary extends SegmentExtent {
-  /** −1: none. */
+  /** −1 if no record has a timestamp. */
   readonly maxTimestampMs: number
   readonly lastEpoch: number
 }

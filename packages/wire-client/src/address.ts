@@ -19,9 +19,9 @@ export function formatAddress({ host, port }: Address): string {
 }
 
 /**
- * Reads addresses of brokers as people and programs write them: `host:port`, `host`, `:port`, `port`, IPv6 with or
- * without brackets, with NAME:// in front and a slash behind; several separated by commas or spaces. The port defaults
- * to `defaultPort`. Throws a TypeError that quotes the part it cannot read.
+ * Parses broker addresses: `host:port`, `host`, `:port`, `port`, IPv6 with or without brackets, with an optional
+ * NAME:// prefix and trailing slash; several separated by commas or spaces. The port defaults to `defaultPort`. Throws
+ * a TypeError that quotes the part it cannot read.
  */
 export function parseBootstrap(text: string, defaultPort: number = DEFAULT_PORT): Address[] {
   const addresses = text
@@ -36,7 +36,7 @@ export function parseBootstrap(text: string, defaultPort: number = DEFAULT_PORT)
 const PARTS =
   /^(?:([a-z][\w+.-]*):\/\/)?(?:\[((?=[^\]]*:)[0-9a-f:.]+(?:%[\w.-]+)?)\]|([^\s:/[\]@?#]*))(?::(\d{1,5}))?\/?$/i
 const BARE_IPV6 = /^[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*$/i
-/** Behind a bare IPv6 address it may be a port or its last group. */
+/** After an IPv6 address without brackets, this suffix is ambiguous: a port, or the address's last group. */
 const MAYBE_PORT = /:\d{4,5}$/
 /** An HTTPS URL is not a Kafka address; TLS for Kafka ports is set in the client settings. */
 const TLS_SCHEME = /^https$/i

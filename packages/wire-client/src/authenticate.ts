@@ -29,11 +29,13 @@ export async function authenticate(address: Address, login: ClientLogin, send: S
   }
   let lifetimeMs = 0
   const exchange = async (authBytes: Buffer): Promise<Buffer> => {
-    const answer = await send(saslAuthenticateApi, { authBytes })
-    if (answer.errorCode === Errors.SASL_AUTHENTICATION_FAILED.code) throw loginError(address, refused(login))
-    if (answer.errorCode !== 0) throw loginError(address, answer.errorMessage ?? errorByCode(answer.errorCode).message)
-    lifetimeMs = answer.sessionLifetimeMs
-    return answer.authBytes
+    const response = await send(saslAuthenticateApi, { authBytes })
+    if (response.errorCode === Errors.SASL_AUTHENTICATION_FAILED.code)
+      throw loginError(address, rejectionMessage(login))
+    if (response.errorCode !== 0)
+      throw loginError(address, response.errorMessage ?? errorByCode(response.errorCode).message)
+    lifetimeMs = response.sessionLifetimeMs
+    return response.authBytes
   }
   if (login.mechanism === 'OAUTHBEARER') await loginByToken(login.token, exchange)
   else if (login.mechanism === 'PLAIN') await exchange(Buffer.from(`\0${login.username}\0${login.password}`))
@@ -47,11 +49,11 @@ export async function authenticate(address: Address, login: ClientLogin, send: S
 
 /** A broker that rejects the token responds with the reason and waits for one more byte (RFC 7628). */
 async function loginByToken(token: string, exchange: (token: Buffer) => Promise<Buffer>): Promise<void> {
-  const answer = await exchange(Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`))
-  if (answer.length > 0) await exchange(Buffer.from([1]))
+  const response = await exchange(Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`))
+  if (response.length > 0) await exchange(Buffer.from([1]))
 }
 
-function refused(login: ClientLogin): string {
+function rejectionMessage(login: ClientLogin): string {
   if (login.mechanism === 'OAUTHBEARER')
     return 'the token was rejected: check that it has not expired and that its audience matches the broker'
   return `invalid username ${JSON.stringify(login.username)} or password: check both, and that the user has credentials for ${login.mechanism}`

@@ -167,7 +167,7 @@ export class ClusterClient {
     return retry(run, {
       clock: this.#options.clock,
       policy: policy ?? DEFAULT_RETRY,
-      isWorthRetrying: error => isRetriable(error) && !this.#isNobodyThere(error),
+      isWorthRetrying: error => isRetriable(error) && !this.#wasNeverReachable(error),
       onRetry: (error, attempt) => {
         this.forget()
         this.#options.onRetry?.(error, attempt)
@@ -208,7 +208,7 @@ export class ClusterClient {
     return connection
   }
 
-  #isNobodyThere(error: unknown): boolean {
+  #wasNeverReachable(error: unknown): boolean {
     return error instanceof WireError && error.isContact && !this.#reached.has(formatAddress(error.address))
   }
 }

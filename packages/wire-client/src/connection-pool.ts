@@ -4,7 +4,10 @@ import type { Connection } from './connection.ts'
 
 export type OpenConnection = (address: Address) => Promise<Connection>
 
-/** Lanes prevent head-of-line blocking: a long-polling fetch delays every later request on its connection. */
+/**
+ * A lane names a separate connection to the same broker. Lanes prevent head-of-line blocking: a long-polling fetch
+ * delays every later request on its connection.
+ */
 export class ConnectionPool {
   readonly #open: OpenConnection
   readonly #connections = new Map<string, Promise<Connection>>()

@@ -39,7 +39,7 @@ export interface ConnectionOptions {
   readonly address: Address
   /** Sent with every request; at most 255 bytes. */
   readonly clientId: string
-  /** For TCP and version negotiation together. Default 10 s. */
+  /** The timeout for the TCP connect and version negotiation together. Default 10 s. */
   readonly connectTimeoutMs?: number
   /** Default for `send`; 30 s unless given. */
   readonly requestTimeoutMs?: number
@@ -55,7 +55,7 @@ export interface ConnectionOptions {
 }
 
 export interface SendOptions {
-  /** Instead of the highest common version. Not checked against what the peer advertises. */
+  /** The API version to send. Default: the highest common one. It is not checked against the broker's versions. */
   readonly version?: number
   readonly timeoutMs?: number
 }
@@ -63,7 +63,7 @@ export interface SendOptions {
 /** Splits a socket's bytes into response frames, without the length prefix. */
 export interface AnswerSource {
   /** A frame is a view that is valid only until the caller awaiting the response yields. */
-  listen(onAnswer: (frame: Buffer) => void, onError: (error: Error) => void): void
+  listen(onResponse: (frame: Buffer) => void, onError: (error: Error) => void): void
 }
 
 /** Reported to the broker in ApiVersions v3+. */
@@ -97,7 +97,7 @@ export class Connection {
   readonly #inFlight = new InFlight()
   #versions: PeerVersions | null = null
   #hasReceived = false
-  #answerCount = 0
+  #responseCount = 0
   #isClosing = false
   #failure: WireError | null = null
   #whenIdle: PromiseWithResolvers<void> | null = null
@@ -112,7 +112,7 @@ export class Connection {
     this.#framer = new Framer(options.frameBytesMax ?? FRAME_BYTES_MAX)
     socket.on('data', chunk => this.#receive(chunk))
     options.answers?.listen(
-      frame => this.#answer(frame),
+      frame => this.#handleResponse(frame),
       error => this.#failNotKafka(error)
     )
     socket.on('error', error => this.#fail(this.#closedError(error)))
@@ -141,7 +141,7 @@ export class Connection {
     const startedMs = clock.monotonicMs()
     const plain = await (options.dial?.() ?? dial(options.address, timeoutMs, clock))
     const { tls = null, login = null } = options.security ?? {}
-    const socket = tls === null ? plain : await secure(plain, tls, { address: options.address, timeoutMs, clock })
+    const socket = tls === null ? plain : await startTls(plain, tls, { address: options.address, timeoutMs, clock })
     const connection = new Connection(socket, options)
     try {
       await connection.#negotiate(Math.max(1, timeoutMs - (clock.monotonicMs() - startedMs)))
@@ -186,7 +186,7 @@ export class Connection {
    * rejects and the late response is dropped. Throws EncodeError for an invalid body.
    */
   async send<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>, options: SendOptions = {}): Promise<Res> {
-    this.#refuseUnlessOpen()
+    this.#throwUnlessOpen()
     const version = options.version ?? this.requireVersion(api)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS
     const correlationId = this.#inFlight.nextCorrelationId()
@@ -200,7 +200,7 @@ export class Connection {
 
   /** Sends a request that has no response (Produce with acks=0). Resolves when its bytes reach the kernel. */
   async sendOneWay<Req>(api: ApiSchema<Req, unknown>, body: Input<Req>, options: SendOptions = {}): Promise<void> {
-    this.#refuseUnlessOpen()
+    this.#throwUnlessOpen()
     const version = options.version ?? this.requireVersion(api)
     const correlationId = this.#inFlight.nextCorrelationId()
     const chunks = encodeRequestFrame({ api, version, correlationId, clientId: this.#options.clientId, body })
@@ -251,11 +251,11 @@ export class Connection {
 
   #receive(chunk: Buffer): void {
     if (this.#failure !== null) return
-    const stranger = this.#hasReceived ? null : strangerError(chunk, this.address)
+    const wrongProtocol = this.#hasReceived ? null : wrongProtocolError(chunk, this.address)
     this.#hasReceived = true
-    if (stranger !== null) return this.#fail(stranger)
+    if (wrongProtocol !== null) return this.#fail(wrongProtocol)
     try {
-      for (const frame of this.#framer.push(chunk)) this.#answer(frame)
+      for (const frame of this.#framer.push(chunk)) this.#handleResponse(frame)
     } catch (error) {
       this.#failNotKafka(error as Error)
     }
@@ -266,16 +266,16 @@ export class Connection {
     this.#fail(notKafkaError(this.address, error.message, error))
   }
 
-  #answer(frame: Buffer): void {
+  #handleResponse(frame: Buffer): void {
     if (frame.length < 4) throw new RangeError(`a response of ${frame.length} bytes has no correlation id`)
     const correlationId = frame.readInt32BE(0)
     const pending = this.#inFlight.take(correlationId)
     if (pending === undefined) throw new RangeError(`a response has the unexpected correlation id ${correlationId}`)
-    this.#answerCount++
+    this.#responseCount++
     if (pending === null) return
     let body: unknown
     try {
-      body = decodeAnswer(pending, frame)
+      body = decodeResponseBody(pending, frame)
     } catch (error) {
       pending.reject(notKafkaError(this.address, (error as Error).message, error))
       throw error
@@ -297,7 +297,7 @@ export class Connection {
     if (this.#inFlight.waitingCount === 0) this.#idle()
   }
 
-  #refuseUnlessOpen(): void {
+  #throwUnlessOpen(): void {
     if (this.#failure !== null) throw this.#failure
     if (this.#isClosing) throw this.#closedError()
     if (this.#inFlight.count >= IN_FLIGHT_MAX) {
@@ -315,8 +315,10 @@ export class Connection {
     const reason = cause ? ` (${cause.code ?? cause.message})` : ''
     const where = formatAddress(this.address)
     // A SASL listener closes the connection on the first request after ApiVersions, as does a stopping broker.
-    const isUnnamed = !this.#isClosing && this.#answerCount === 1 && !this.#options.security?.login
-    const hint = isUnnamed ? '; if the listener requires SASL, set sasl.mechanism, sasl.username and sasl.password' : ''
+    const mayNeedSasl = !this.#isClosing && this.#responseCount === 1 && !this.#options.security?.login
+    const hint = mayNeedSasl
+      ? '; if the listener requires SASL, set sasl.mechanism, sasl.username and sasl.password'
+      : ''
     return new WireError('closed', this.address, `the connection to ${where} was closed${reason}${hint}`, cause)
   }
 
@@ -334,13 +336,13 @@ export class Connection {
   }
 }
 
-function decodeAnswer({ api, version }: Pending, frame: Buffer): unknown {
+function decodeResponseBody({ api, version }: Pending, frame: Buffer): unknown {
   if (api.key === apiVersionsApi.key) return decodeApiVersions(version, frame) satisfies ApiVersionsResponse
   return decodeResponse(api as ApiSchema<never, unknown>, version, frame).body
 }
 
 /** Recognises HTTP and TLS, the most common responses from a wrong port. */
-function strangerError(chunk: Buffer, address: Address): WireError | null {
+function wrongProtocolError(chunk: Buffer, address: Address): WireError | null {
   if (chunk.subarray(0, HTTP_START.length).equals(HTTP_START)) return httpPeerError(address)
   if (chunk[0] === TLS_ALERT && chunk[1] === TLS_MAJOR_VERSION) return tlsPeerError(address)
   return null
@@ -353,20 +355,20 @@ function dial(address: Address, timeoutMs: number, clock: Clock): Promise<net.So
       socket.destroy()
       reject(connectTimeoutError(address, timeoutMs))
     })
-    const refuse = (error: NodeJS.ErrnoException): void => {
+    const onError = (error: NodeJS.ErrnoException): void => {
       timer.cancel()
       reject(connectError(address, error))
     }
-    socket.once('error', refuse)
+    socket.once('error', onError)
     socket.once('connect', () => {
       timer.cancel()
-      socket.off('error', refuse)
+      socket.off('error', onError)
       resolve(socket)
     })
   })
 }
 
-/** For Node's own clients of TLS and HTTPS. */
+/** Converts TLS settings to the options of `tls.connect` and `https.request`. */
 export function tlsOptionsOf(
   { checksHostName, checksCertificate, ...material }: ClientTls,
   host: string
@@ -381,8 +383,8 @@ export function tlsOptionsOf(
   }
 }
 
-/** Loaded by the first connection that needs it. */
-async function secure(
+/** Performs the TLS handshake. `node:tls` is loaded on first use. */
+async function startTls(
   socket: net.Socket,
   given: ClientTls,
   { address, timeoutMs, clock }: { readonly address: Address; readonly timeoutMs: number; readonly clock: Clock }
@@ -394,14 +396,14 @@ async function secure(
       secured.destroy()
       reject(connectTimeoutError(address, timeoutMs))
     })
-    const refuse = (error: NodeJS.ErrnoException): void => {
+    const onError = (error: NodeJS.ErrnoException): void => {
       timer.cancel()
       reject(tlsError(address, error))
     }
-    secured.once('error', refuse)
+    secured.once('error', onError)
     secured.once('secureConnect', () => {
       timer.cancel()
-      secured.off('error', refuse)
+      secured.off('error', onError)
       resolve(secured)
     })
   })

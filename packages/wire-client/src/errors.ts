@@ -28,7 +28,7 @@ const RETRIABLE: ReadonlySet<WireFailure> = new Set([
   'overloaded'
 ])
 
-const CONTACT: ReadonlySet<WireFailure> = new Set(['refused', 'unreachable', 'connect-timeout', 'unresolved'])
+const CONNECT_FAILURES: ReadonlySet<WireFailure> = new Set(['refused', 'unreachable', 'connect-timeout', 'unresolved'])
 
 /** A connection failure, as opposed to an error response. The message includes a remedy. */
 export class WireError extends Error {
@@ -49,7 +49,7 @@ export class WireError extends Error {
 
   /** The connection was never established. */
   get isContact(): boolean {
-    return CONTACT.has(this.failure)
+    return CONNECT_FAILURES.has(this.failure)
   }
 }
 

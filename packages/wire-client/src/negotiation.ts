@@ -1,4 +1,4 @@
-// Asks a broker for its API versions, and picks the highest version that both sides support.
+// Requests a broker's API versions, and picks the highest version that both sides support.
 import {
   type AnyApi,
   type ApiVersionsResponse,
@@ -33,17 +33,17 @@ export function decodeApiVersions(version: number, frame: Buffer): ApiVersionsRe
 const NEGOTIATION_VERSION = 4
 
 /** Sends one ApiVersions request; the response may carry UNSUPPORTED_VERSION. */
-export type AskVersions = (version: number) => Promise<ApiVersionsResponse>
+export type SendApiVersions = (version: number) => Promise<ApiVersionsResponse>
 
 /**
  * Requests NEGOTIATION_VERSION, then falls back to the peer's highest (v0 before KIP-511). Throws WireError if the peer
  * rejects both.
  */
-export async function negotiate(address: Address, ask: AskVersions): Promise<PeerVersions> {
-  let response = await ask(NEGOTIATION_VERSION)
+export async function negotiate(address: Address, send: SendApiVersions): Promise<PeerVersions> {
+  let response = await send(NEGOTIATION_VERSION)
   if (response.errorCode === Errors.UNSUPPORTED_VERSION.code) {
     const own = response.apiKeys.find(entry => entry.apiKey === apiVersionsApi.key)
-    response = await ask(Math.max(0, Math.min(own?.maxVersion ?? 0, NEGOTIATION_VERSION)))
+    response = await send(Math.max(0, Math.min(own?.maxVersion ?? 0, NEGOTIATION_VERSION)))
   }
   if (response.errorCode !== 0) {
     throw notKafkaError(address, `ApiVersions failed with error ${response.errorCode}`)
@@ -51,7 +51,7 @@ export async function negotiate(address: Address, ask: AskVersions): Promise<Pee
   return new Map(response.apiKeys.map(entry => [entry.apiKey, { min: entry.minVersion, max: entry.maxVersion }]))
 }
 
-/** The highest version that both sides speak and in which topics can be named; null: there is none. */
+/** The highest version that both sides support and that identifies topics by name; null if there is none. */
 export function highestCommonVersion(
   api: Pick<AnyApi, 'key' | 'accepted' | 'namesUntil'>,
   peer: PeerVersions
@@ -62,7 +62,7 @@ export function highestCommonVersion(
   return version >= range.min && version >= api.accepted.min ? version : null
 }
 
-/** Names both ranges and which side is the older one. */
+/** The error for an API without a common version. It names both version ranges and the side to upgrade. */
 export function unsupportedError(
   address: Address,
   api: Pick<AnyApi, 'key' | 'name' | 'accepted'>,
@@ -72,6 +72,6 @@ export function unsupportedError(
   const theirs = range === undefined ? 'in no version' : `in versions ${range.min}–${range.max}`
   const older = range === undefined || range.max < api.accepted.min ? 'broker' : 'client'
   const ours = `${api.accepted.min}–${api.accepted.max}`
-  const said = `the broker at ${formatAddress(address)} supports ${api.name} ${theirs}, and this client versions ${ours}`
-  return new WireError('unsupported', address, `${said}; use a newer ${older}`)
+  const text = `the broker at ${formatAddress(address)} supports ${api.name} ${theirs}, and this client versions ${ours}`
+  return new WireError('unsupported', address, `${text}; use a newer ${older}`)
 }

@@ -4,7 +4,7 @@ import type { Clock } from '@streambus/base'
 export interface RetryPolicy {
   /** No new attempt starts later than this after the first one. */
   readonly totalMs: number
-  /** Pause before the second attempt; doubles up to `pauseMsMax`. */
+  /** The backoff before the second attempt; doubles up to `pauseMsMax`. */
   readonly pauseMs: number
   readonly pauseMsMax: number
 }
@@ -13,16 +13,16 @@ export const DEFAULT_RETRY: RetryPolicy = { totalMs: 30_000, pauseMs: 50, pauseM
 
 export interface RetryHooks {
   readonly isWorthRetrying: (error: unknown) => boolean
-  /** Before each pause. */
+  /** Called before each backoff. */
   readonly onRetry?: ((error: unknown, attempt: number) => void) | undefined
 }
 
-/** The pause after attempt number `attempt` (from 0), in milliseconds. */
+/** The backoff after attempt number `attempt` (from 0), in milliseconds. */
 export function pauseMs(policy: RetryPolicy, attempt: number): number {
   return Math.min(policy.pauseMs * 2 ** Math.min(attempt, 20), policy.pauseMsMax)
 }
 
-/** Resolves after `delayMs` of the given clock. */
+/** Like `sleep` of `@streambus/base/scheduling`, which `streambus/queue` would otherwise have to load. */
 export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise(resolve => {
     clock.after(delayMs, resolve)

@@ -11,12 +11,12 @@ export type ScramName = keyof typeof HASHES
 
 /** A malicious broker could stall clients with a higher count (CVE-2026-10143). */
 const ITERATIONS_MAX = 100_000
-const FIRST = /^r=([^,]+),s=([^,]+),i=(\d{1,9})(?:,|$)/
+const SERVER_FIRST = /^r=([^,]+),s=([^,]+),i=(\d{1,9})(?:,|$)/
 const NONCE_BYTES = 18
 
 const derive = promisify(pbkdf2)
 
-/** What is derived from a password before anything else; takes milliseconds. No SASLprep, as in Java and librdkafka. */
+/** Computes SCRAM's SaltedPassword with PBKDF2. Like Java and librdkafka, it does not apply SASLprep. */
 export function saltedPassword(
   mechanism: ScramName,
   { password, salt, iterations }: { readonly password: string; readonly salt: Uint8Array; readonly iterations: number }
@@ -34,9 +34,9 @@ export async function loginByScram(
   const { name: hash } = HASHES[mechanism]
   const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest()
   const nonce = randomBytes(NONCE_BYTES).toString('base64')
-  const bare = `n=${username.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=${nonce}`
-  const first = (await exchange(Buffer.from(`n,,${bare}`))).toString('utf8')
-  const [, fullNonce = '', salt = '', iterations = ''] = FIRST.exec(first) ?? []
+  const clientFirstBare = `n=${username.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=${nonce}`
+  const first = (await exchange(Buffer.from(`n,,${clientFirstBare}`))).toString('utf8')
+  const [, fullNonce = '', salt = '', iterations = ''] = SERVER_FIRST.exec(first) ?? []
   if (!fullNonce.startsWith(nonce) || fullNonce === nonce || Number(iterations) > ITERATIONS_MAX) {
     throw new Error("the broker's first SCRAM message is invalid")
   }
@@ -46,14 +46,14 @@ export async function loginByScram(
     iterations: Number(iterations)
   })
   const withoutProof = `c=biws,r=${fullNonce}`
-  const said = `${bare},${first},${withoutProof}`
+  const authMessage = `${clientFirstBare},${first},${withoutProof}`
   const clientKey = hmac(salted, 'Client Key')
-  const signature = hmac(createHash(hash).update(clientKey).digest(), said)
+  const signature = hmac(createHash(hash).update(clientKey).digest(), authMessage)
   const proof = Buffer.from(clientKey.map((byte, at) => byte ^ (signature[at] as number)))
   const last = (await exchange(Buffer.from(`${withoutProof},p=${proof.toString('base64')}`))).toString('utf8')
-  const theirs = Buffer.from(/^v=([^,]+)/.exec(last)?.[1] ?? '', 'base64')
-  const expected = hmac(hmac(salted, 'Server Key'), said)
-  if (theirs.length !== expected.length || !timingSafeEqual(theirs, expected)) {
+  const serverSignature = Buffer.from(/^v=([^,]+)/.exec(last)?.[1] ?? '', 'base64')
+  const expected = hmac(hmac(salted, 'Server Key'), authMessage)
+  if (serverSignature.length !== expected.length || !timingSafeEqual(serverSignature, expected)) {
     throw new Error("the broker's SCRAM signature is invalid, so it may be an impostor")
   }
 }

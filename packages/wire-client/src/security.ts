@@ -30,7 +30,10 @@ export interface ClientSecurity {
   readonly login: ClientLogin | null
 }
 
-/** Earlier releases stored SCRAM credentials for the NFKC form of a password. Null: that is the same login. */
+/**
+ * Earlier releases stored SCRAM credentials for the NFKC form of a password. Returns the settings with that form, or
+ * null if it is the same password.
+ */
 export function normalizedLogin(security: ClientSecurity | null | undefined): ClientSecurity | null {
   const login = security?.login
   if (!login || login.mechanism === 'OAUTHBEARER' || login.mechanism === 'PLAIN') return null

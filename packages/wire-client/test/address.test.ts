@@ -49,11 +49,11 @@ it.each([
   'u@a:1',
   'a:1/x',
   '[a]:1'
-])('refuses %j', text => {
+])('rejects %j', text => {
   expect(() => parseBootstrap(text)).toThrow(TypeError)
 })
 
-it('refuses addresses for browsers', () => {
+it('rejects HTTPS URLs', () => {
   expect(parseBootstrap('SASL_SSL://a:9093')).toEqual([{ host: 'a', port: 9093 }])
   expect(() => parseBootstrap('https://a:8443/')).toThrow(/HTTPS URL/)
 })

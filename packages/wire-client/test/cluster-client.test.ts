@@ -12,7 +12,7 @@ afterEach(async () => {
 })
 
 /** A clock without waiting: timers run at once, in order, and time moves by their delay. */
-function hurriedClock() {
+function instantClock() {
   let nowMs = 0
   return {
     monotonicMs: () => nowMs,
@@ -42,7 +42,7 @@ async function start(answer: Answer): Promise<FakeBroker> {
 function client(...bootstrap: Address[]): ClusterClient {
   const cluster = new ClusterClient({
     bootstrap,
-    clock: hurriedClock(),
+    clock: instantClock(),
     open: address => Connection.open({ address, clientId: 'test' })
   })
   stops.push(() => cluster.destroy())
@@ -71,7 +71,7 @@ it('finds the leader and shares one connection for one address and lane', async 
   expect(other.connection).not.toBe(a.connection)
 })
 
-it('blames advertised.listeners when only the advertised address is out of reach', async () => {
+it('blames advertised.listeners when only the advertised address is unreachable', async () => {
   const elsewhere = await freeAddress()
   const broker = await start(() => oneTopic(elsewhere))
   const error = await client(broker.address)
@@ -85,13 +85,13 @@ it('blames advertised.listeners when only the advertised address is out of reach
   expect((error as WireError).message).toContain('advertised.listeners')
 })
 
-it('goes to the next bootstrap address when the first is out of reach', async () => {
+it('goes to the next bootstrap address when the first is unreachable', async () => {
   const broker = await start(() => oneTopic(broker.address))
   const cluster = client(await freeAddress(), broker.address)
   expect((await cluster.metadata(null)).controllerId).toBe(5)
 })
 
-it('tries retriable errors again with fresh metadata, until the answer is good', async () => {
+it('retries retriable errors with fresh metadata until the request succeeds', async () => {
   const broker = await start(call => oneTopic(broker.address, call < 3 ? 5 : 0))
   const cluster = client(broker.address)
   const attempts: number[] = []
@@ -111,13 +111,13 @@ it('gives up when the time is up, with the last error', async () => {
   expect((error as BrokerError).errorName).toBe('LEADER_NOT_AVAILABLE')
 })
 
-it('does not try again where nobody ever answered, nor what is final', async () => {
-  const nobody = client(await freeAddress())
+it('retries neither an address that was never reachable nor a fatal error', async () => {
+  const unreachable = client(await freeAddress())
   let attempts = 0
   await expect(
-    nobody.retry(() => {
+    unreachable.retry(() => {
       attempts++
-      return nobody.any()
+      return unreachable.any()
     })
   ).rejects.toThrow('no broker listens')
   const broker = await start(() => oneTopic(broker.address, 17))

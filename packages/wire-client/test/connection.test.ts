@@ -6,10 +6,10 @@ import { WireError } from '../src/errors.ts'
 import { highestCommonVersion } from '../src/negotiation.ts'
 import {
   afterVersions,
-  answerVersions,
   type FakeBroker,
   freeAddress,
   metadataFrame,
+  respondWithVersions,
   startBytes,
   startFrames
 } from './fake-broker.ts'
@@ -42,8 +42,8 @@ async function failure(promise: Promise<unknown>): Promise<WireError> {
 const EMPTY = { brokers: [], topics: [] }
 const NAMED = (clusterId: string) => ({ ...EMPTY, clusterId })
 
-describe('what stands on the other side', () => {
-  it('says how to start a broker when nobody listens', async () => {
+describe('connection errors', () => {
+  it('explains how to start a broker when the connection is refused', async () => {
     const address = await freeAddress()
     const error = await failure(Connection.open({ address, clientId: 'test' }))
     expect(error.failure).toBe('refused')
@@ -64,19 +64,19 @@ describe('what stands on the other side', () => {
     expect((await failure(open(broker))).failure).toBe('tls-peer')
   })
 
-  it('says what a peer may be that closes instead of answering ApiVersions', async () => {
+  it('lists likely causes if the peer closes without an ApiVersions response', async () => {
     const broker = keep(await startBytes(socket => socket.once('data', () => socket.destroy())))
     const error = await failure(open(broker))
     expect(error.failure).toBe('not-kafka')
     expect(error.message).toContain('TLS')
   })
 
-  it('refuses an answer longer than the limit without waiting for it', async () => {
+  it('rejects a response longer than the limit without waiting for it', async () => {
     const broker = keep(await startBytes(socket => socket.write(Buffer.from([0x7f, 0xff, 0xff, 0xff]))))
     expect((await failure(open(broker))).failure).toBe('not-kafka')
   })
 
-  it('gives up on a peer that never answers', async () => {
+  it('times out if the peer never responds', async () => {
     const clock = new ManualClock()
     const broker = keep(await startFrames(() => clock.advance(2000)))
     const error = await failure(open(broker, { clock, connectTimeoutMs: 2000 }))
@@ -97,40 +97,43 @@ describe('version negotiation', () => {
     expect(highestCommonVersion(produceApi, new Map([[produceApi.key, { min: 0, max: 9 }]]))).toBe(9)
   })
 
-  it('asks again with the version that an older broker names (KIP-511)', async () => {
-    const asked: number[] = []
+  it('retries with the version that an older broker names (KIP-511)', async () => {
+    const requested: number[] = []
     const broker = keep(
       await startFrames(exchange => {
         const { header } = exchange
-        asked.push(header.apiVersion)
-        if (header.apiVersion <= 2) return answerVersions(exchange)
-        answerVersions(
+        requested.push(header.apiVersion)
+        if (header.apiVersion <= 2) return respondWithVersions(exchange)
+        respondWithVersions(
           { ...exchange, header: { ...header, apiVersion: 0 } },
           { errorCode: Errors.UNSUPPORTED_VERSION.code, apiKeys: [{ apiKey: 18, minVersion: 0, maxVersion: 2 }] }
         )
       })
     )
     await open(broker)
-    expect(asked).toEqual([4, 2])
+    expect(requested).toEqual([4, 2])
   })
 
   it('falls back to v0 when the older broker names nothing', async () => {
-    const asked: number[] = []
+    const requested: number[] = []
     const broker = keep(
       await startFrames(exchange => {
-        asked.push(exchange.header.apiVersion)
-        if (exchange.header.apiVersion === 0) return answerVersions(exchange)
-        answerVersions({ ...exchange, header: { ...exchange.header, apiVersion: 0 } }, { errorCode: 35, apiKeys: [] })
+        requested.push(exchange.header.apiVersion)
+        if (exchange.header.apiVersion === 0) return respondWithVersions(exchange)
+        respondWithVersions(
+          { ...exchange, header: { ...exchange.header, apiVersion: 0 } },
+          { errorCode: 35, apiKeys: [] }
+        )
       })
     )
     await open(broker)
-    expect(asked).toEqual([4, 0])
+    expect(requested).toEqual([4, 0])
   })
 
   it('names both ranges when there is no common version', async () => {
     const broker = keep(
       await startFrames(exchange =>
-        answerVersions(exchange, { errorCode: 0, apiKeys: [{ apiKey: 3, minVersion: 90, maxVersion: 91 }] })
+        respondWithVersions(exchange, { errorCode: 0, apiKeys: [{ apiKey: 3, minVersion: 90, maxVersion: 91 }] })
       )
     )
     const connection = await open(broker)
@@ -140,8 +143,8 @@ describe('version negotiation', () => {
   })
 })
 
-describe('requests and answers', () => {
-  it('matches answers by correlation id, in whatever order and pieces they come', async () => {
+describe('requests and responses', () => {
+  it('matches responses by correlation id, in whatever order and pieces they come', async () => {
     const ids: number[] = []
     const broker = keep(
       await startFrames(
@@ -155,11 +158,11 @@ describe('requests and answers', () => {
       )
     )
     const connection = await open(broker)
-    const answers = await Promise.all([0, 1, 2].map(() => connection.send(metadataApi, { topics: null })))
-    expect(answers.map(answer => answer.clusterId)).toEqual(['to 0', 'to 1', 'to 2'])
+    const responses = await Promise.all([0, 1, 2].map(() => connection.send(metadataApi, { topics: null })))
+    expect(responses.map(response => response.clusterId)).toEqual(['to 0', 'to 1', 'to 2'])
   })
 
-  it('drops a late answer and goes on', async () => {
+  it('drops a late response and stays open', async () => {
     const clock = new ManualClock()
     let lateId = -1
     const broker = keep(
@@ -183,7 +186,7 @@ describe('requests and answers', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  it('closes on an answer that nobody asked for, and fails what is in flight', async () => {
+  it('closes on an unexpected response, and fails what is in flight', async () => {
     const broker = keep(
       await startFrames(
         afterVersions(({ socket, header }) => socket.write(metadataFrame(header.correlationId + 7, EMPTY)))
@@ -195,7 +198,7 @@ describe('requests and answers', () => {
     expect((await failure(connection.send(metadataApi, { topics: null }))).failure).toBe('not-kafka')
   })
 
-  it('closes on an answer that cannot be decoded', async () => {
+  it('closes on a response that cannot be decoded', async () => {
     const broker = keep(
       await startFrames(
         afterVersions(({ socket, header }) => {
@@ -209,7 +212,7 @@ describe('requests and answers', () => {
     expect(connection.isOpen).toBe(false)
   })
 
-  it('fails what is in flight when the peer goes away, as something to try again', async () => {
+  it('fails in-flight requests with a retriable error when the peer disconnects', async () => {
     const broker = keep(await startFrames(afterVersions(({ socket }) => socket.destroy())))
     const connection = await open(broker)
     const error = await failure(connection.send(metadataApi, { topics: null }))
@@ -217,12 +220,12 @@ describe('requests and answers', () => {
     expect(error.retriable).toBe(true)
   })
 
-  it('waits for answers that are due before an orderly close', async () => {
-    let answer = (): void => {}
+  it('waits for pending responses before a graceful close', async () => {
+    let response = (): void => {}
     const broker = keep(
       await startFrames(
         afterVersions(({ socket, header }) => {
-          answer = () => socket.write(metadataFrame(header.correlationId, NAMED('in time')))
+          response = () => socket.write(metadataFrame(header.correlationId, NAMED('in time')))
           arrived.resolve()
         })
       )
@@ -235,7 +238,7 @@ describe('requests and answers', () => {
     const closed = connection.close()
     expect(clock.timerCount).toBe(1) // the request's own; the one of the closing socket comes after the answer
     expect((await failure(connection.send(metadataApi, { topics: null }))).failure).toBe('closed')
-    answer()
+    response()
     expect((await sent).clusterId).toBe('in time')
     await closed
   })

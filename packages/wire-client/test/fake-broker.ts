@@ -1,4 +1,4 @@
-// A fake broker that answers each request as the test tells it to.
+// A fake broker whose responses the test scripts.
 import net from 'node:net'
 import {
   type ApiVersionsResponse,
@@ -22,7 +22,7 @@ export interface Exchange {
   readonly reader: WireReader
 }
 
-/** Answers one request, or does not. */
+/** Handles one request, with or without a response. */
 export type Script = (exchange: Exchange) => void
 
 export interface FakeBroker {
@@ -31,7 +31,7 @@ export interface FakeBroker {
   stop(): Promise<void>
 }
 
-/** A server that does what the test says with each frame that arrives. */
+/** A server that passes each request frame to the test's script. */
 export function startFrames(script: Script): Promise<FakeBroker> {
   return startBytes(socket => {
     const framer = new Framer(1 << 20)
@@ -44,7 +44,7 @@ export function startFrames(script: Script): Promise<FakeBroker> {
   })
 }
 
-/** A server that does what the test says with each connection. */
+/** A server that passes each connection to the test's script. */
 export async function startBytes(onConnection: (socket: net.Socket) => void): Promise<FakeBroker> {
   const sockets = new Set<net.Socket>()
   let count = 0
@@ -79,7 +79,10 @@ const ALL_VERSIONS: Input<ApiVersionsResponse> = {
   ]
 }
 
-export function answerVersions({ socket, header }: Exchange, body: Input<ApiVersionsResponse> = ALL_VERSIONS): void {
+export function respondWithVersions(
+  { socket, header }: Exchange,
+  body: Input<ApiVersionsResponse> = ALL_VERSIONS
+): void {
   const { apiVersion: version, correlationId } = header
   for (const part of encodeResponseFrame({ api: apiVersionsApi, version, correlationId, body })) socket.write(part)
 }
@@ -91,12 +94,12 @@ export function metadataFrame(correlationId: number, body: Input<MetadataRespons
 /** A script that negotiates and leaves everything else to `rest`. */
 export function afterVersions(rest: Script): Script {
   return exchange => {
-    if (apiByKey(exchange.header.apiKey) === apiVersionsApi) answerVersions(exchange)
+    if (apiByKey(exchange.header.apiKey) === apiVersionsApi) respondWithVersions(exchange)
     else rest(exchange)
   }
 }
 
-/** A port where nobody listens: it was free a moment ago. */
+/** An address without a listener: its port was free a moment ago. */
 export async function freeAddress(): Promise<Address> {
   const broker = await startBytes(() => {})
   await broker.stop()

@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { InFlight } from '../src/in-flight.ts'
 
-it('gives each id to who waits for it once, to nobody when abandoned, and knows no other ids', () => {
+it('returns a pending request once, null for an abandoned one, and undefined for other ids', () => {
   const step = fc.tuple(fc.constantFrom('add', 'take', 'abandon'), fc.nat(40))
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), steps => {
@@ -31,7 +31,7 @@ it('gives each id to who waits for it once, to nobody when abandoned, and knows 
   )
 })
 
-it('rejects only those who still wait when everything fails', () => {
+it('rejects only the pending requests when the connection fails', () => {
   const inFlight = new InFlight()
   const rejected: number[] = []
   for (const id of [0, 1]) {

@@ -1,4 +1,5 @@
-// Fits the remote logs in the copy of one broker to its local logs, and to what the object store still has.
+// Reconciles the remote logs in a broker's restored metadata with its local logs, and with the objects that the store
+// still has.
 import fs from 'node:fs'
 import path from 'node:path'
 import { openStore } from '@streambus/tiered-storage/open'
@@ -6,20 +7,20 @@ import { BackupUsageError } from '../errors.ts'
 import type { CopiedMetadata, OnBytes, PartitionRemoteLog } from '../host.ts'
 import { nameOfLog } from '../restore/saved-cluster.ts'
 import { requireOwner } from './choose-cut.ts'
-import { damagedSegments, type OriginStores, readLastEpoch, segmentsByOrigin } from './remote-segments.ts'
+import { findCorruptSegments, type OriginStores, readLastEpoch, segmentsByOrigin } from './remote-segments.ts'
 import { withStore } from './store-access.ts'
 
-export interface AdoptOptions {
+export interface ReconcileOptions {
   /** The log directories of the copy. */
   readonly directories: readonly string[]
-  /** The original broker's store. Undefined: all segments have an origin. */
+  /** The URL of the original broker's store. Undefined if every segment already has an origin. */
   readonly url: string | undefined
   readonly metadata: CopiedMetadata
   readonly onBytes: OnBytes
 }
 
-export interface Adopted {
-  /** Every segment has an origin. */
+export interface ReconciledRemoteLogs {
+  /** The remote logs. Each segment names its origin: the store of the old cluster. */
   readonly logs: readonly PartitionRemoteLog[]
   /** Partitions that begin later than in the backup, because the store no longer has their oldest segments. */
   readonly shortened: readonly { readonly partition: string; readonly startOffset: number }[]
@@ -34,8 +35,13 @@ export function requireStoreOf(url: string, clusterId: string): Promise<string> 
   })
 }
 
-/** Only reads the stores. Rejects with StoreError. */
-export async function adoptRemoteLogs(all: readonly PartitionRemoteLog[], options: AdoptOptions): Promise<Adopted> {
+/**
+ * Drops the remote segments that are newer than the backup or lost. Never writes to a store. Rejects with StoreError.
+ */
+export async function adoptRemoteLogs(
+  all: readonly PartitionRemoteLog[],
+  options: ReconcileOptions
+): Promise<ReconciledRemoteLogs> {
   const { directories, url, metadata, onBytes } = options
   const segmentCheck = { openStore, urlsOf: metadata.urlsOf, isDeep: false, onBytes }
   const logs: PartitionRemoteLog[] = []
@@ -45,7 +51,7 @@ export async function adoptRemoteLogs(all: readonly PartitionRemoteLog[], option
   }
   const starts = new Map<PartitionRemoteLog, number>()
   for (const [origin, segments] of segmentsByOrigin(logs)) {
-    for (const { partition, segment } of await damagedSegments(origin, segments, segmentCheck))
+    for (const { partition, segment } of await findCorruptSegments(origin, segments, segmentCheck))
       starts.set(partition, Math.max(starts.get(partition) ?? partition.log.startOffset, segment.endOffset))
   }
   return {

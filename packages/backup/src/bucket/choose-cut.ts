@@ -1,4 +1,4 @@
-// Names the cuts of a store, and finds the one that --at means.
+// Lists and names the cuts (restore points of the continuous backup) in a store, and finds the one that --at selects.
 import {
   CUTS_PREFIX,
   type ListedCut,
@@ -21,14 +21,14 @@ export function isCutName(text: string): boolean {
   return CUT_NAME.test(text)
 }
 
-/** Rejects with BackupUsageError, StoreError. */
+/** Reads which cluster owns the store. Rejects with BackupUsageError if there is none. */
 export async function requireOwner(store: ObjectStore): Promise<Owner> {
   const owner = await readOwner(store)
   if (owner !== null) return owner
   throw new BackupUsageError(`${store.url} holds no StreamBus cluster: use the cluster's remote.storage.url`)
 }
 
-/** Oldest first, and at least one. Rejects with BackupUsageError, StoreError. */
+/** Lists the store's cuts, oldest first. Rejects with BackupUsageError if there are none. */
 export async function requireCuts(store: ObjectStore): Promise<readonly ListedCut[]> {
   const cuts = await listCuts(store)
   if (cuts.length > 0) return cuts
@@ -56,7 +56,7 @@ export function chooseCut(cuts: readonly ListedCut[], { at, parseTime = Date.par
   )
 }
 
-/** The remedy for a damaged cut. A restore never takes an earlier one by itself, because that loses data. */
+/** The remedy for a corrupt cut. A restore never takes an earlier one by itself, because that loses data. */
 export function alternativesTo(chosen: ListedCut, cuts: readonly ListedCut[]): string {
   const earlier = cuts.slice(0, cuts.indexOf(chosen)).reverse()
   if (earlier.length === 0) return `there is no cut before ${cutName(chosen)}`

@@ -1,7 +1,8 @@
-// Downloads a list of extents ahead of their use, in parallel, with one request for neighbors in a pack.
+// Downloads extents (byte ranges of one partition's batches in a pack object) in parallel and ahead of their use.
+// Adjacent extents share a request.
 import { crc32 } from 'node:zlib'
 import { type Extent, type ObjectStore, readExtent, StoreError } from '@streambus/tiered-storage'
-import { damageOf, forEachParallel } from './store-access.ts'
+import { asCorruption, forEachParallel } from './store-access.ts'
 
 /** Extents are downloaded in windows of this size, or of one larger extent. At most two windows are in memory. */
 const WINDOW_BYTES = 64 * 1024 * 1024
@@ -13,7 +14,7 @@ interface Download {
   readonly extent: Extent
   readonly bytes: Buffer
   /** The error of a request for a part of the extent. */
-  damage: StoreError | null
+  corruption: StoreError | null
 }
 
 /** `target` is the part of the download's buffer that begins at `position` of the pack. */
@@ -68,15 +69,17 @@ function windowsOf(extents: readonly Extent[], windowBytes: number): Extent[][] 
 }
 
 async function download(store: ObjectStore, extents: readonly Extent[]): Promise<Download[]> {
-  const downloads = extents.map((extent): Download => ({ extent, bytes: Buffer.alloc(extent.length), damage: null }))
+  const downloads = extents.map(
+    (extent): Download => ({ extent, bytes: Buffer.alloc(extent.length), corruption: null })
+  )
   const requests = [...Map.groupBy(downloads, ({ extent }) => extent.key)].flatMap(([key, inPack]) =>
     requestsOf(key, inPack.flatMap(partsOf))
   )
   await forEachParallel(requests, async ({ key, start, end, parts }) => {
-    const result = await store.get(key, { start, length: end - start }).catch(damageOf)
+    const result = await store.get(key, { start, length: end - start }).catch(asCorruption)
     for (const part of parts) {
       if (Buffer.isBuffer(result)) result.copy(part.target, 0, part.position - start)
-      else part.download.damage = result
+      else part.download.corruption = result
     }
   })
   return downloads
@@ -107,8 +110,8 @@ function requestsOf(key: string, parts: readonly Part[]): Request[] {
 }
 
 /** A second request tells a corrupt extent from a corrupt response, and from a pack that is truncated after it. */
-async function checked(store: ObjectStore, { extent, bytes, damage }: Download): Promise<Buffer | StoreError> {
-  if (damage?.kind === 'not-found') return damage
-  if (damage === null && crc32(bytes) === extent.crc) return bytes
-  return readExtent(store, extent).catch(damageOf)
+async function checked(store: ObjectStore, { extent, bytes, corruption }: Download): Promise<Buffer | StoreError> {
+  if (corruption?.kind === 'not-found') return corruption
+  if (corruption === null && crc32(bytes) === extent.crc) return bytes
+  return readExtent(store, extent).catch(asCorruption)
 }

@@ -11,14 +11,14 @@ import {
 import { openStore } from '@streambus/tiered-storage/open'
 import type { PartitionRemoteLog, UrlsOfOrigin } from '../host.ts'
 import { nameOfLog, type RemoteCheck } from '../restore/saved-cluster.ts'
-import { damageOf, forEachParallel } from './store-access.ts'
+import { asCorruption, forEachParallel } from './store-access.ts'
 
 export interface LocatedSegment {
   readonly partition: PartitionRemoteLog
   readonly segment: PartitionRemoteLog['log']['segments'][number]
 }
 
-export interface SegmentDamage extends LocatedSegment {
+export interface CorruptSegment extends LocatedSegment {
   readonly problem: string
 }
 
@@ -29,12 +29,15 @@ export interface OriginStores {
 
 export type SegmentCheck = OriginStores & Omit<RemoteCheck, 'plan'>
 
-/** Resolves with a message for each damaged segment, and for each origin that denies access or no longer exists. */
+/**
+ * Resolves with a message for each missing or corrupt segment, and for each origin that denies access or no longer
+ * exists.
+ */
 export async function checkRemoteLogs(logs: readonly PartitionRemoteLog[], check: SegmentCheck): Promise<string[]> {
   const messages: string[][] = []
   for (const [origin, segments] of segmentsByOrigin(logs)) {
-    const found = await damagedSegments(origin, segments, check).then(
-      damage => damage.map(describe),
+    const found = await findCorruptSegments(origin, segments, check).then(
+      corruption => corruption.map(describe),
       (error: unknown) => {
         // The other partitions can be restored without an earlier cluster's store.
         if (!(error instanceof StoreError) || error.kind === 'unavailable') throw error
@@ -46,22 +49,22 @@ export async function checkRemoteLogs(logs: readonly PartitionRemoteLog[], check
   return messages.flat()
 }
 
-/** Every segment must have an origin. */
+/** Groups remote segments by `origin`, which must be set on all of them. */
 export function segmentsByOrigin(logs: readonly PartitionRemoteLog[]): ReadonlyMap<string, LocatedSegment[]> {
   const all = logs.flatMap(partition => partition.log.segments.map(segment => ({ partition, segment })))
   return Map.groupBy(all, ({ segment }) => segment.origin as string)
 }
 
 /** The segments that are intact in none of the origin's stores. Rejects with StoreError if one cannot be read. */
-export async function damagedSegments(
+export async function findCorruptSegments(
   origin: string,
   segments: readonly LocatedSegment[],
   check: SegmentCheck
-): Promise<SegmentDamage[]> {
+): Promise<CorruptSegment[]> {
   const [first = '', ...others] = check.urlsOf(origin)
-  let damage = await damagedIn(first, segments, check)
-  for (const url of others) if (damage.length > 0) damage = await damagedIn(url, damage, check)
-  return damage
+  let corruption = await findCorruptInStore(first, segments, check)
+  for (const url of others) if (corruption.length > 0) corruption = await findCorruptInStore(url, corruption, check)
+  return corruption
 }
 
 /** The leader epoch just below `endOffset`, from the object's index; `lastEpoch` if no store has an intact index. */
@@ -73,7 +76,7 @@ export async function readLastEpoch({ partition, segment }: LocatedSegment, stor
       const { epochs } = parseSegmentIndex(await store.get(segmentKey(partition, segment), range), partition, segment)
       return epochs.findLast(({ startOffset }) => startOffset < segment.endOffset)?.epoch ?? segment.lastEpoch
     } catch (error) {
-      damageOf(error)
+      asCorruption(error)
     } finally {
       store.close()
     }
@@ -81,12 +84,12 @@ export async function readLastEpoch({ partition, segment }: LocatedSegment, stor
   return segment.lastEpoch
 }
 
-/** In the order of `segments`. */
-async function damagedIn(
+/** The segments that are missing or corrupt in one store, in the order of `segments`. */
+async function findCorruptInStore(
   origin: string,
   segments: readonly LocatedSegment[],
   { openStore, isDeep, onBytes }: SegmentCheck
-): Promise<SegmentDamage[]> {
+): Promise<CorruptSegment[]> {
   const store = await openStore(origin)
   try {
     const sizes = new Map<string, number>()
@@ -104,7 +107,7 @@ async function damagedIn(
         verifySegmentObject(await store.get(key), partition, segment)
         return null
       } catch (error) {
-        return `${key} in ${origin}: ${damageOf(error).message}`
+        return `${key} in ${origin}: ${asCorruption(error).message}`
       } finally {
         onBytes(expected)
       }
@@ -120,6 +123,6 @@ async function damagedIn(
   }
 }
 
-function describe({ partition, segment, problem }: SegmentDamage): string {
+function describe({ partition, segment, problem }: CorruptSegment): string {
   return `${nameOfLog(partition)}, offsets ${segment.baseOffset} to ${segment.endOffset - 1}: ${problem}`
 }

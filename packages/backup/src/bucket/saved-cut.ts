@@ -19,7 +19,7 @@ import { nameOfLog, type ReadLog, type SavedCluster, type SavedLog } from '../re
 import { alternativesTo, type CutChoice, chooseCut, cutName, requireCuts } from './choose-cut.ts'
 import { readExtents } from './extent-reader.ts'
 import { checkRemoteLogs } from './remote-segments.ts'
-import { damageOf } from './store-access.ts'
+import { asCorruption } from './store-access.ts'
 
 /** Writing downloaded logs yields this often, for the requests in flight, the progress line and Ctrl-C. */
 const SLICE_MS = 20
@@ -31,7 +31,7 @@ export interface SavedCutOptions extends CutChoice {
   readonly clock: Clock
 }
 
-/** Rejects with BackupUsageError, CorruptBackupError, StoreError. */
+/** Selects a cut and downloads its description. Rejects with BackupUsageError, CorruptBackupError or StoreError. */
 export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> {
   const { store, openStore: openOrigin = openStore } = options
   const cuts = await requireCuts(store)
@@ -42,7 +42,7 @@ export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> 
     .then(decodeCut)
     .catch((error: unknown) => {
       throw new CorruptBackupError(
-        `${name} in ${store.url} cannot be read: ${damageOf(error).message}; ${alternatives}`
+        `${name} in ${store.url} cannot be read: ${asCorruption(error).message}; ${alternatives}`
       )
     })
   if (cut.atMs !== chosen.atMs)
@@ -89,13 +89,13 @@ function logReader(
     await sleep(clock, 0)
     yieldedMs = clock.monotonicMs()
   }
-  return async (log, { onBatches, onDamage }) => {
+  return async (log, { onBatches, onCorruption }) => {
     for (const extent of extentsOf(log)) {
       const result = (await results.next()).value as Buffer | StoreError
       if (Buffer.isBuffer(result) && hasOffsetsOf(extent, result)) onBatches(result)
       else {
         const problem = Buffer.isBuffer(result) ? `${extent.key} holds other batches` : result.message
-        onDamage(
+        onCorruption(
           new CorruptBackupError(
             `${nameOfLog(log)}, offsets ${extent.baseOffset} to ${extent.endOffset - 1}: ${problem}`
           )

@@ -2,7 +2,7 @@
 import { type ObjectStore, StoreError } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import { BackupUsageError, CorruptBackupError, StoreUnreachableError } from '../errors.ts'
-import { allOf } from '../network/copier.ts'
+import { mapConcurrently } from '../network/copier.ts'
 
 const PARALLEL_REQUESTS = 8
 
@@ -25,13 +25,13 @@ function rethrow(cause: unknown): never {
 /** Starts no further item after a failure, and rejects when the running ones have settled. */
 export async function forEachParallel<T>(items: readonly T[], run: (item: T) => Promise<void>): Promise<void> {
   let next = 0
-  await allOf(Array.from({ length: PARALLEL_REQUESTS }), async (_, hasFailed) => {
+  await mapConcurrently(Array.from({ length: PARALLEL_REQUESTS }), async (_, hasFailed) => {
     while (next < items.length && !hasFailed()) await run(items[next++] as T)
   })
 }
 
 /** Returns the error of a missing or corrupt object. Throws any other, since it says nothing about the backup. */
-export function damageOf(error: unknown): StoreError {
+export function asCorruption(error: unknown): StoreError {
   if (error instanceof StoreError && (error.kind === 'not-found' || error.kind === 'corrupt')) return error
   throw error
 }

@@ -1,11 +1,11 @@
 // Backs up one broker by copying the files of its log directories, whether the broker is running or not.
 import path from 'node:path'
-import { makeDirectory, PRIVATE } from '../files.ts'
+import { makeDirectory, OWNER_ONLY_MODE } from '../files.ts'
 import type { CopiedMetadata, TaskHost } from '../host.ts'
-import { clusterOf } from '../log-directories.ts'
+import { clusterIdOf } from '../log-directories.ts'
 import { type BrokerManifest, writeManifest } from '../manifest.ts'
-import { makePrivate, requireOutside, requireRoom } from '../target-directory.ts'
-import { damageIn, LogsCopy } from './copy-logs.ts'
+import { makePrivate, requireDiskSpace, requireOutside } from '../target-directory.ts'
+import { LogsCopy, verifyLogDirs } from './copy-logs.ts'
 import { tieredPartitionsIn } from './tiered-copy.ts'
 import { cutTransactions } from './transaction-cut.ts'
 
@@ -27,10 +27,10 @@ export async function backupBroker(
 ): Promise<BrokerBackup> {
   const { target, clock, metadata } = options
   requireOutside(target, directories)
-  requireRoom(target, directories)
+  requireDiskSpace(target, directories)
   const copies = directories.map((from, index) => ({ from, to: `${target}/log-dir-${index}` }))
   const targets = copies.map(({ to }) => to)
-  if (!makePrivate(target)) for (const each of targets) makeDirectory(each, PRIVATE)
+  if (!makePrivate(target)) for (const each of targets) makeDirectory(each, OWNER_ONLY_MODE)
   const createdAt = new Date(clock.wallMs()).toISOString()
   return options.withProgress(async onBytes => {
     const copy = new LogsCopy(copies, onBytes)
@@ -38,11 +38,11 @@ export async function backupBroker(
     const cut = await cutTransactions(copy, clock)
     const copied = await copy.finish()
     // Verify first, because opening a log repairs it.
-    const damage = options.shouldVerify ? await damageIn(targets, onBytes) : []
-    cut?.settle(() => onBytes(0))
+    const damage = options.shouldVerify ? await verifyLogDirs(targets, onBytes) : []
+    cut?.abortOpenTransactions(() => onBytes(0))
     const logDirs = copies.map(({ from, to }) => ({ name: path.basename(to), path: from }))
     const tieredPartitions = await tieredPartitionsIn(targets, `${target}/scratch`, metadata)
-    const clusterId = clusterOf(directories[0] as string) ?? ''
+    const clusterId = clusterIdOf(directories[0] as string) ?? ''
     const manifest = {
       createdAt,
       clusterId,

@@ -6,7 +6,7 @@ import { nodeDisk } from '@streambus/base/node'
 import { METADATA_DIRECTORY, METADATA_LOG, parsePartitionDirectoryName } from '@streambus/storage-log'
 import { classifyFileName, type Finding, verifyLogDirectory } from '@streambus/storage-log/verify'
 import { OFFSETS_TOPIC, SCHEMAS_TOPIC, TRANSACTIONS_TOPIC } from '../cut-protocol.ts'
-import { copyWhole, makeDirectory, modeOf, syncPath, writeFile } from '../files.ts'
+import { copyFile, makeDirectory, modeOf, syncPath, writeFile } from '../files.ts'
 import type { OnBytes } from '../host.ts'
 import { copySecure } from '../log-directories.ts'
 import { type Change, PartitionMirror } from './partition-mirror.ts'
@@ -22,7 +22,7 @@ export interface CopiedDirectory {
   readonly to: string
 }
 
-export interface Copied {
+export interface CopyTotals {
   readonly partitions: number
   readonly bytes: number
 }
@@ -39,17 +39,18 @@ interface SmallFile {
 }
 
 /**
- * Each is copied before what it refers to: transactions and group offsets refer to records, records to schemas, and all
- * to the metadata, which format 1 kept in a log that looked like a partition.
+ * The order in which topics are copied; other topics have rank 0. Each is copied before what it refers to: transactions
+ * and group offsets refer to records, records to schemas, and all to the metadata, which format 1 kept in a log that
+ * looked like a partition.
  */
-const RANKS: ReadonlyMap<string, number> = new Map([
+const COPY_ORDER: ReadonlyMap<string, number> = new Map([
   [TRANSACTIONS_TOPIC, -2],
   [OFFSETS_TOPIC, -1],
   [SCHEMAS_TOPIC, 1],
   [METADATA_DIRECTORY, 2]
 ])
 
-/** Each target directory must be empty or not there. Files and directories keep their modes. */
+/** An incremental copy of log directories, whose targets must be empty or absent. File modes are preserved. */
 export class LogsCopy {
   readonly directories: readonly CopiedDirectory[]
   readonly #onBytes: OnBytes
@@ -67,10 +68,10 @@ export class LogsCopy {
 
   /**
    * Brings all partitions up to date, or those of one topic. Everything that was acknowledged before the call is then
-   * in the copy, and of each partition nothing behind a gap. Returns the partitions that have changed.
+   * in the copy, and no partition has a gap. Returns the partitions that have changed.
    */
   async refresh(onlyTopic?: string): Promise<ReadonlyMap<CopiedPartition, Change>> {
-    // Before the records: a checkpoint that promises less than there is does no harm.
+    // Read the checkpoints before the records, because a checkpoint that lags behind the log is harmless.
     if (onlyTopic === undefined) this.#small = this.directories.flatMap(smallFilesOf)
     const changes = new Map<CopiedPartition, Change>()
     // A partition that moves between log directories looks deleted, and the next round finds it in its new place.
@@ -78,8 +79,8 @@ export class LogsCopy {
     return changes
   }
 
-  /** The metadata comes last: without it no broker starts on half a copy. Durable when it resolves. */
-  async finish(): Promise<Copied> {
+  /** Fsyncs the copy and adds the metadata. The metadata comes last, so that no broker can start on a partial copy. */
+  async finish(): Promise<CopyTotals> {
     const mirrors = this.partitions.map(({ mirror }) => mirror)
     for (const mirror of mirrors) mirror.sync()
     let bytes = 0
@@ -100,12 +101,12 @@ export class LogsCopy {
 
   /** Adds to `changes`. True: a partition has disappeared. */
   async #refreshOnce(onlyTopic: string | undefined, changes: Map<CopiedPartition, Change>): Promise<boolean> {
-    // Twice, because one scan misses a partition that moves to a log directory that it has already listed.
+    // Scan twice, because one scan misses a partition that moves to a log directory that it has already listed.
     this.#findPartitions()
     if (this.directories.length > 1) this.#findPartitions()
     const countBefore = this.#partitions.size
     const chosen = this.partitions.filter(({ topic }) => topic === (onlyTopic ?? topic))
-    for (const partition of chosen.sort((a, b) => (RANKS.get(a.topic) ?? 0) - (RANKS.get(b.topic) ?? 0))) {
+    for (const partition of chosen.sort((a, b) => (COPY_ORDER.get(a.topic) ?? 0) - (COPY_ORDER.get(b.topic) ?? 0))) {
       const change = await partition.mirror.refresh(this.#onBytes)
       if (change === 'deleted') this.#partitions.delete(partition.mirror.from)
       if (change !== 'none' && !(change === 'grown' && changes.has(partition))) changes.set(partition, change)
@@ -141,8 +142,8 @@ function smallFilesOf({ from, to }: CopiedDirectory): SmallFile[] {
 }
 
 /**
- * After the log: a snapshot that is newer than its copy replaces it, but one that is older could end before the copy
- * begins. Durable when it resolves. Returns the bytes; 0 where there is no metadata.
+ * Copies and fsyncs the metadata snapshots and the Raft vote file, and returns their size. Call it after copying the
+ * metadata log: a newer snapshot replaces that log, but an older one could end before the log starts.
  */
 async function copyMetadataState(from: string, to: string): Promise<number> {
   const [source, target] = [from, to].map(directory => `${directory}/${METADATA_DIRECTORY}`) as [string, string]
@@ -154,7 +155,7 @@ async function copyMetadataState(from: string, to: string): Promise<number> {
     bytes += await copySnapshots(`${source}/${SNAPSHOTS}`, `${target}/${SNAPSHOTS}`)
   }
   // Copied last, because its term must not be older than any other copied term.
-  if (fs.existsSync(`${source}/${VOTE}`)) bytes += copyWhole(`${source}/${VOTE}`, `${target}/${VOTE}`)
+  if (fs.existsSync(`${source}/${VOTE}`)) bytes += copyFile(`${source}/${VOTE}`, `${target}/${VOTE}`)
   for (const directory of [target, to]) syncPath(directory)
   return bytes
 }
@@ -164,7 +165,7 @@ async function copySnapshots(source: string, target: string): Promise<number> {
     try {
       let bytes = 0
       for (const name of fs.readdirSync(source)) {
-        if (!name.endsWith('.tmp')) bytes += copyWhole(`${source}/${name}`, `${target}/${name}`)
+        if (!name.endsWith('.tmp')) bytes += copyFile(`${source}/${name}`, `${target}/${name}`)
       }
       syncPath(target)
       return bytes
@@ -177,8 +178,8 @@ async function copySnapshots(source: string, target: string): Promise<number> {
   throw new Error(`the snapshots in ${source} are replaced faster than they can be copied; retry`)
 }
 
-/** One message per corruption found; empty if the copy is valid. */
-export async function damageIn(directories: readonly string[], onBytes: OnBytes): Promise<string[]> {
+/** Reads log directories completely, as `verify-log` does. Returns one message for each corruption. */
+export async function verifyLogDirs(directories: readonly string[], onBytes: OnBytes): Promise<string[]> {
   const damage: string[] = []
   const finding = ({ severity, path, message }: Finding): void => {
     if (severity === 'damage') damage.push(`${path}: ${message}`)

@@ -15,7 +15,7 @@ export interface OpenFile {
 const ATTEMPTS_MAX = 100
 const PAUSE_MS = 20
 
-/** Null: the partition is gone. The caller closes the files. */
+/** Opens a consistent set of the partition's files, which the caller must close. Null if the partition was deleted. */
 export async function openPartition(directory: string): Promise<readonly OpenFile[] | null> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     const names = namesIn(directory)
@@ -52,12 +52,12 @@ function namesIn(directory: string): readonly string[] | null {
   try {
     return fs.readdirSync(directory)
   } catch (error) {
-    if (isGone(error)) return null
+    if (isNotFound(error)) return null
     throw error
   }
 }
 
-/** Null: they changed meanwhile, and what was opened may not fit together. */
+/** Returns null if segments were replaced meanwhile, because the open files may then be inconsistent. */
 function openAll(directory: string, names: readonly string[]): readonly OpenFile[] | null {
   const wanted = filesToCopy(names)
   if (wanted === null) return null
@@ -67,9 +67,9 @@ function openAll(directory: string, names: readonly string[]): readonly OpenFile
       const descriptor = fs.openSync(`${directory}/${name}`, 'r')
       files.push({ name, descriptor, sizeBytes: fs.fstatSync(descriptor).size })
     }
-    if (files.every(file => isStillThere(directory, file))) return files
+    if (files.every(file => isSameFile(directory, file))) return files
   } catch (error) {
-    if (!isGone(error)) {
+    if (!isNotFound(error)) {
       closeAll(files)
       throw error
     }
@@ -78,12 +78,12 @@ function openAll(directory: string, names: readonly string[]): readonly OpenFile
   return null
 }
 
-/** Small files are replaced as a whole at any time; each version of them will do. */
-function isStillThere(directory: string, { name, descriptor }: OpenFile): boolean {
+/** Only segments are checked. Other files are replaced atomically, and any version of them is valid. */
+function isSameFile(directory: string, { name, descriptor }: OpenFile): boolean {
   if (!name.endsWith('.log')) return true
   return fs.statSync(`${directory}/${name}`).ino === fs.fstatSync(descriptor).ino
 }
 
-function isGone(error: unknown): boolean {
+function isNotFound(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ENOENT'
 }

@@ -7,7 +7,7 @@ import { makeDirectory, modeOf, syncPath } from '../files.ts'
 import type { OnBytes } from '../host.ts'
 import { closeAll, type OpenFile, openPartition } from './partition-files.ts'
 
-const PIECE_BYTES = 1024 * 1024
+const CHUNK_BYTES = 1024 * 1024
 /** If this many bytes at the end of a segment's copy match the original, the segment has only grown. */
 const COMPARED_BYTES = 256
 
@@ -45,7 +45,7 @@ export class PartitionMirror {
     return [...this.#files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   }
 
-  /** Makes the copy what the partition is now. Durable only after `sync`. */
+  /** Brings the copy up to date with the partition. The copy is durable only after `sync`. */
   async refresh(onBytes: OnBytes): Promise<Change> {
     const mode = fs.statSync(this.from, { throwIfNoEntry: false })?.mode
     const files = mode === undefined ? null : await openPartition(this.from)
@@ -136,7 +136,7 @@ async function copyRange(
   { path, from, mode, onBytes }: { path: string; from: number; mode: number; onBytes: OnBytes }
 ): Promise<number> {
   const target = await open(path, 'a', mode)
-  const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, sizeBytes - from))
+  const piece = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, sizeBytes - from))
   let position = from
   try {
     if (modeOf(path) !== mode) await target.chmod(mode)
@@ -147,8 +147,8 @@ async function copyRange(
       position += length
       onBytes(length)
     }
-    // Or gigabytes of dirty pages would slow down the fsyncs of a broker on the same machine.
-    if (position - from > PIECE_BYTES) await target.sync()
+    // Fsync now: gigabytes of dirty pages would slow down the fsyncs of a broker on the same machine.
+    if (position - from > CHUNK_BYTES) await target.sync()
   } finally {
     await target.close()
   }
@@ -163,7 +163,7 @@ function* batchesOf(path: string, { scanned, sizeBytes }: CopiedFile): Generator
     let chunkAt = scanned
     const read = (position: number, length: number): Buffer => {
       if (position + length > chunkAt + chunk.length) {
-        chunk = Buffer.alloc(Math.min(Math.max(length, PIECE_BYTES), sizeBytes - position))
+        chunk = Buffer.alloc(Math.min(Math.max(length, CHUNK_BYTES), sizeBytes - position))
         chunkAt = position
         fs.readSync(descriptor, chunk, 0, chunk.length, position)
       }

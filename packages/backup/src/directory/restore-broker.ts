@@ -2,12 +2,12 @@
 import fs from 'node:fs'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { BackupUsageError } from '../errors.ts'
-import { modeOf, PRIVATE, restrictTree } from '../files.ts'
+import { modeOf, OWNER_ONLY_MODE, restrictTree } from '../files.ts'
 import type { CopiedMetadata, PartitionRemoteLog, TaskHost } from '../host.ts'
 import { namedDirectories } from '../log-directories.ts'
 import type { BrokerManifest } from '../manifest.ts'
-import { emptyOnFailure, requireEmpty, requireRoom } from '../target-directory.ts'
-import { type Copied, type CopiedDirectory, damageIn, LogsCopy } from './copy-logs.ts'
+import { emptyOnFailure, requireDiskSpace, requireEmpty } from '../target-directory.ts'
+import { type CopiedDirectory, type CopyTotals, LogsCopy, verifyLogDirs } from './copy-logs.ts'
 import { keptRemoteLogs, requireStoreChoice } from './tiered-copy.ts'
 
 export interface BrokerRestoreOptions<Cluster> extends TaskHost {
@@ -21,7 +21,7 @@ export interface BrokerRestoreOptions<Cluster> extends TaskHost {
 
 export interface RestoredBroker<Cluster> {
   readonly targets: readonly string[]
-  readonly copied: Copied
+  readonly copied: CopyTotals
   /** One message for each corruption in the copy. */
   readonly damage: readonly string[]
   readonly cluster: Cluster | null
@@ -40,7 +40,7 @@ export async function restoreBroker<Cluster>(
     from: `${source}/${name}`,
     to: targets[index] as string
   }))
-  requireRoom(
+  requireDiskSpace(
     targets[0] as string,
     copies.map(({ from }) => from)
   )
@@ -49,7 +49,7 @@ export async function restoreBroker<Cluster>(
     const copy = new LogsCopy(copies, onBytes)
     await copy.refresh()
     const copied = await copy.finish()
-    const damage = await damageIn(targets, onBytes)
+    const damage = await verifyLogDirs(targets, onBytes)
     const remote = await keptRemoteLogs({ directories: targets, url, metadata: options.metadata, onBytes })
     const cluster = await options.detach(targets, remote?.logs).catch((error: unknown) => {
       // The metadata is unreadable. The broker prints the remedy on startup.
@@ -68,7 +68,7 @@ function keepMetadataModes({ from, to }: CopiedDirectory): void {
     fs.existsSync(`${from}/${each}`)
   )) {
     const mode = modeOf(`${from}/${name}`)
-    fs.chmodSync(`${to}/${name}`, mode | (name === METADATA_DIRECTORY ? PRIVATE : 0o600))
+    fs.chmodSync(`${to}/${name}`, mode | (name === METADATA_DIRECTORY ? OWNER_ONLY_MODE : 0o600))
     if (name === METADATA_DIRECTORY) restrictTree(`${to}/${name}`, mode)
   }
 }

@@ -1,7 +1,7 @@
 // Tiered partitions in the backup of one broker's files, which holds only their local segments.
 import fs from 'node:fs'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
-import { type Adopted, type AdoptOptions, adoptRemoteLogs } from '../bucket/adopt-remote-logs.ts'
+import { adoptRemoteLogs, type ReconciledRemoteLogs, type ReconcileOptions } from '../bucket/adopt-remote-logs.ts'
 import { BackupUsageError } from '../errors.ts'
 import type { CopiedMetadata } from '../host.ts'
 import type { BrokerManifest } from '../manifest.ts'
@@ -16,11 +16,11 @@ export async function tieredPartitionsIn(
   scratch: string,
   metadata: CopiedMetadata
 ): Promise<string[]> {
-  const home = directories.find(directory => fs.existsSync(`${directory}/${METADATA_DIRECTORY}`))
-  if (home === undefined) return []
+  const logDir = directories.find(directory => fs.existsSync(`${directory}/${METADATA_DIRECTORY}`))
+  if (logDir === undefined) return []
   try {
-    for (const name of fs.readdirSync(home).filter(each => each === METADATA_DIRECTORY || each.startsWith('meta.')))
-      fs.cpSync(`${home}/${name}`, `${scratch}/${name}`, { recursive: true })
+    for (const name of fs.readdirSync(logDir).filter(each => each === METADATA_DIRECTORY || each.startsWith('meta.')))
+      fs.cpSync(`${logDir}/${name}`, `${scratch}/${name}`, { recursive: true })
     const remote = await readRemote([scratch], metadata)
     const names = (remote?.logs ?? []).filter(({ log }) => log.segments.length > 0).map(nameOfLog)
     return names.filter(name => directories.some(directory => fs.existsSync(`${directory}/${name}`)))
@@ -41,7 +41,9 @@ export async function requireStoreChoice(manifest: BrokerManifest, given?: strin
 }
 
 /** The remote logs that the restored broker keeps. Null: none, and tiering is disabled. */
-export async function keptRemoteLogs(options: AdoptOptions): Promise<(Adopted & { hadStore: boolean }) | null> {
+export async function keptRemoteLogs(
+  options: ReconcileOptions
+): Promise<(ReconciledRemoteLogs & { hadStore: boolean }) | null> {
   if (options.url === NO_STORE) return null
   const { logs = [], hadStore = false } = (await readRemote(options.directories, options.metadata)) ?? {}
   if (logs.length === 0) return { logs, shortened: [], hadStore }

@@ -1,4 +1,5 @@
-// Keeps transactions whole in the copy of a running broker's files. ARCHITECTURE.md, "Backups", says why this works.
+// Keeps transactions atomic in the copy of a running broker's files. All markers of a commit have the same timestamp,
+// so the copy waits for the markers up to one moment (the cut), and turns later commit markers into abort markers.
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Clock } from '@streambus/base'
@@ -22,30 +23,32 @@ import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/pro
 import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@streambus/storage-log'
 import { TRANSACTIONS_TOPIC } from '../cut-protocol.ts'
 import { modeOf, restrictTree } from '../files.ts'
-import { appendOwn, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
+import { appendAsCoordinator, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
 import { type CopiedPartition, LogsCopy } from './copy-logs.ts'
 import type { Change, MirroredBatch } from './partition-mirror.ts'
 
 const ATTEMPTS_MAX = 20
 const MARKERS_MS_MAX = 3_000
 const POLL_MS = 5
-/** By which the wall clock may fall behind the monotonic one without having been set back: rounding. */
+/**
+ * The wall clock may lag the monotonic clock by this much through rounding. A larger lag means that it was set back.
+ */
 const CLOCK_SLACK_MS = 2
 const COMMIT = 1
-/** Kafka's number of the state. */
+/** Kafka's id of the transaction state PrepareCommit. */
 const PREPARE_COMMIT = 2
 
 /** The abort marker that replaces a commit marker in the copy. */
 type Replacement = MirroredBatch
 
 export interface TransactionCut {
-  /** Aborts what is open in the finished copy, and forgets all transactional ids. Durable when it returns. */
-  settle(onStep: () => void): void
+  /** Aborts the open transactions in the finished copy, deletes all transactional ids, and fsyncs the logs. */
+  abortOpenTransactions(onStep: () => void): void
 }
 
 /**
- * For a copy that was just refreshed. Null: no coordinator has written since then, so the copy is as consistent as the
- * files after a crash. Otherwise transactions that committed after one moment are aborted in the copy.
+ * Call it right after a refresh. Aborts, in the copy, the transactions that committed after one moment. Returns null if
+ * no coordinator has written since the refresh: the copy is then as consistent as the files after a crash.
  */
 export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<TransactionCut | null> {
   const states = new TransactionStates(copy)
@@ -54,7 +57,7 @@ export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<Tra
     const replacements = await attemptCut(copy, states, clock)
     if (replacements === null) continue
     for (const replacement of replacements) replaceMarker(replacement)
-    return { settle: onStep => settle(copy, { states, clock, onStep }) }
+    return { abortOpenTransactions: onStep => abortOpenTransactions(copy, { states, clock, onStep }) }
   }
   const reasons = 'commits do not complete, or compaction replaces their segments faster than they are copied'
   throw new Error(
@@ -62,7 +65,7 @@ export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<Tra
   )
 }
 
-/** Null: it has failed. Either way its last step is a refresh of the whole copy. */
+/** Returns the markers to replace, or null if the attempt has failed. Always ends with a refresh of the whole copy. */
 async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Clock): Promise<Replacement[] | null> {
   const data = (): CopiedPartition[] => copy.partitions.filter(({ topic }) => topic !== TRANSACTIONS_TOPIC)
   const holders = (): string => copy.directories.map(({ from }) => lockHolder(`${from}/.lock`)).join()
@@ -77,7 +80,7 @@ async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Cloc
     return false
   }
   const holdersBefore = holders()
-  // Twice, so that little is left to copy after the cut.
+  // Refresh twice, so that little is left to copy after the cut.
   for (let round = 0; round < 2; round++) {
     await copy.refresh()
     for (const { mirror } of data()) mirror.skipBatches()
@@ -96,7 +99,10 @@ async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Cloc
   return found.every(each => each !== null) ? found.flat() : null
 }
 
-/** Null: compaction may have removed records in favour of those of a late commit. */
+/**
+ * Returns abort markers for the commits after `cutMs`. Null if compaction may have replaced earlier records with
+ * records of such a commit.
+ */
 function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, cutMs: number): Replacement[] | null {
   const replacements: Replacement[] = []
   let isCompacted = change === 'replaced'
@@ -115,7 +121,10 @@ function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, 
   return isCompacted && replacements.length > 0 ? null : replacements
 }
 
-/** Null: it is no commit marker. Key: int16 version, int16 type; value: int16 version, int32 coordinator epoch. */
+/**
+ * Builds the abort marker that replaces a commit marker; null for any other marker. Key: int16 version, int16 type;
+ * value: int16 version, int32 coordinator epoch.
+ */
 function abortFor(marker: Buffer): Buffer | null {
   let abort: Buffer | null = null
   forEachRecord(marker, {}, ({ key, value, timestamp }) => {
@@ -134,11 +143,14 @@ function replaceMarker({ path, position, bytes }: Replacement): void {
   } finally {
     fs.closeSync(descriptor)
   }
-  // It lacks this abort. The log rebuilds it.
+  // The transaction index lacks this abort. The log rebuilds the index when it is opened.
   fs.rmSync(path.replace(/\.log$/, '.txnindex'), { force: true })
 }
 
-function settle(copy: LogsCopy, of: { states: TransactionStates; clock: Clock; onStep: () => void }): void {
+function abortOpenTransactions(
+  copy: LogsCopy,
+  of: { states: TransactionStates; clock: Clock; onStep: () => void }
+): void {
   const { states, clock, onStep } = of
   const timestamp = clock.wallMs()
   const recoveryPoints = new Map<string, number>(
@@ -161,11 +173,11 @@ function settle(copy: LogsCopy, of: { states: TransactionStates; clock: Clock; o
       endOpenTransactions(log, timestamp)
       for (const transactionalId of states.idsIn(partition)) {
         const tombstone = { ...encodeTransactionRecord({ transactionalId, value: null }), headers: [], timestamp }
-        appendOwn(log, new RecordBatchBuilder().append(tombstone).build())
+        appendAsCoordinator(log, new RecordBatchBuilder().append(tombstone).build())
       }
       log.closeClean()
     } catch (error) {
-      // It is reported as damaged, and a broker keeps it offline.
+      // The verification reports a corrupt partition, and a broker keeps it offline.
       if (!(error instanceof LogCorrupt)) throw error
     }
     restrictTree(directory, fileMode)
@@ -200,7 +212,7 @@ class TransactionStates {
     return [...(this.#byPartition.get(partition) ?? [])].filter(([, { status }]) => status !== null).map(([id]) => id)
   }
 
-  /** Reads what the copy has gained. */
+  /** Reads the records that were copied since the last call. */
   read(): void {
     for (const partition of this.#copy.partitions.filter(({ topic }) => topic === TRANSACTIONS_TOPIC)) {
       const states = this.#byPartition.get(partition) ?? new Map<string, State>()

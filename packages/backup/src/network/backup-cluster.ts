@@ -2,28 +2,28 @@
 import { nodeDisk } from '@streambus/base/node'
 import { describeLogDirsApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { TryAgain } from '../cut-protocol.ts'
+import { RetriableCutError } from '../cut-protocol.ts'
 import { CorruptBackupError } from '../errors.ts'
 import { restrictTree } from '../files.ts'
 import type { OnBytes, TaskHost } from '../host.ts'
-import { clusterOf, copySecure, SECURE_DIRECTORY } from '../log-directories.ts'
+import { clusterIdOf, copySecure, SECURE_DIRECTORY } from '../log-directories.ts'
 import { type ClusterManifest, writeManifest } from '../manifest.ts'
 import { savedDirectory } from '../restore/saved-directory.ts'
 import { verifyLogs } from '../restore/verify-logs.ts'
-import { makePrivate, requireOutside, requireRoom } from '../target-directory.ts'
+import { makePrivate, requireDiskSpace, requireOutside } from '../target-directory.ts'
 import type { CutOptions } from './cut.ts'
-import { DamagedBatch } from './partition-copy.ts'
+import { CorruptBatchError } from './partition-copy.ts'
 import { saveCluster } from './save.ts'
 import { isAddressError, WireSource } from './wire-source.ts'
 
-/** Longer than a failover by session timeout, with a coordinator that has to load. */
-const PATIENCE_MS = 60_000
+/** The default retry timeout. It covers a failover by session timeout, and the loading of a coordinator. */
+const RETRY_TIMEOUT_MS = 60_000
 /** The backup's size is unknown in advance, so free space is checked in steps of this size. */
-const ROOM_STEP_BYTES = 64 * 1024 * 1024
+const SPACE_CHECK_BYTES = 64 * 1024 * 1024
 
 export interface ClusterBackup {
   readonly manifest: ClusterManifest
-  /** It has the keys and passwords of `start --secure`, which only a broker's own machine can read. */
+  /** The backup includes the keys and passwords of `start --secure`, which only a broker's own machine can read. */
   readonly hasSecure: boolean
 }
 
@@ -31,33 +31,33 @@ export interface ClusterBackupOptions extends TaskHost, Pick<CutOptions, 'onRetr
   readonly target: string
   readonly shouldVerify: boolean
   /** How long attempts may fail without progress. */
-  readonly patienceMs?: number | undefined
+  readonly retryTimeoutMs?: number | undefined
 }
 
 /** Rejects with CorruptBackupError if the cluster serves, or the disk stores, corrupt data. */
 export async function backupCluster(cluster: ClusterClient, options: ClusterBackupOptions): Promise<ClusterBackup> {
-  const { target, clock, onRetry, patienceMs = PATIENCE_MS } = options
+  const { target, clock, onRetry, retryTimeoutMs = RETRY_TIMEOUT_MS } = options
   const local = await localLogDirs(cluster)
   requireOutside(target, local)
   makePrivate(target)
   return options.withProgress(async report => {
-    let roomBytes = 0
+    let uncheckedBytesLeft = 0
     const onBytes = (bytes: number): void => {
       report(bytes)
-      roomBytes -= bytes
-      if (roomBytes >= 0 || local.length === 0) return
-      requireRoom(target, local, ROOM_STEP_BYTES)
-      roomBytes = ROOM_STEP_BYTES
+      uncheckedBytesLeft -= bytes
+      if (uncheckedBytesLeft >= 0 || local.length === 0) return
+      requireDiskSpace(target, local, SPACE_CHECK_BYTES)
+      uncheckedBytesLeft = SPACE_CHECK_BYTES
     }
     const manifest = await saveCluster({
       source: new WireSource(cluster),
       disk: nodeDisk,
       clock,
       directory: target,
-      patienceMs,
+      retryTimeoutMs,
       onRetry,
       onBytes
-    }).catch(giveUp)
+    }).catch(rethrowWithRemedy)
     const hasSecure = local.some(directory => copyReadableSecure(directory, target))
     if (options.shouldVerify) await verify(target, manifest, report)
     restrictTree(target, 0)
@@ -77,13 +77,13 @@ function copyReadableSecure(directory: string, target: string): boolean {
   }
 }
 
-function giveUp(error: unknown): never {
-  if (error instanceof DamagedBatch) throw new CorruptBackupError(`${error.message}; no backup was made`)
-  if (!(error instanceof TryAgain)) throw error
+function rethrowWithRemedy(error: unknown): never {
+  if (error instanceof CorruptBatchError) throw new CorruptBackupError(`${error.message}; no backup was made`)
+  if (!(error instanceof RetriableCutError)) throw error
   // This error has its own remedy and exit code.
   if (isAddressError(error.cause)) throw error.cause
-  const wayOut = 'run `streambus cluster status` to diagnose the cluster'
-  throw new Error(`no backup was made: ${error.message}; ${wayOut}`, { cause: error })
+  const remedy = 'run `streambus cluster status` to diagnose the cluster'
+  throw new Error(`no backup was made: ${error.message}; ${remedy}`, { cause: error })
 }
 
 async function verify(backup: string, manifest: ClusterManifest, onBytes: OnBytes): Promise<void> {
@@ -95,5 +95,5 @@ async function verify(backup: string, manifest: ClusterManifest, onBytes: OnByte
 async function localLogDirs(cluster: ClusterClient): Promise<readonly string[]> {
   const { clusterId } = await cluster.retry(() => cluster.metadata([]))
   const { results } = await cluster.sendToAny(describeLogDirsApi, { topics: [] })
-  return results.map(({ logDir }) => logDir).filter(directory => clusterOf(directory) === clusterId)
+  return results.map(({ logDir }) => logDir).filter(directory => clusterIdOf(directory) === clusterId)
 }

@@ -1,33 +1,35 @@
 // Fetches partitions from their leaders into their copies, from all leaders at once.
 import path from 'node:path'
 import type { Clock, Disk } from '@streambus/base'
-import { groupByLeader, nameOf, TryAgain } from '../cut-protocol.ts'
+import { groupByLeader, nameOf, RetriableCutError } from '../cut-protocol.ts'
 import type { OnBytes } from '../host.ts'
 import { PartitionCopy } from './partition-copy.ts'
-import type { BackupSource, Fetched, LedPartition } from './source.ts'
+import type { BackupSource, FetchResult, SourcePartition } from './source.ts'
 
 const PARTITIONS_PER_FETCH = 500
-/** The limit for a partition whose compaction outruns its copy, in one attempt. */
+/** How often one attempt restarts the copy of a partition that compaction or retention keeps invalidating. */
 const PASSES_MAX = 3
 
 export interface CopierOptions {
   readonly source: BackupSource
   readonly disk: Disk
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** Exists. */
+  /** The directory of the partition files. It must exist. */
   readonly directory: string
   readonly onBytes: OnBytes
 }
 
 /** A partition that is to be copied up to `endOffset`. */
-export interface Target {
-  readonly partition: LedPartition
+export interface CopyTarget {
+  readonly partition: SourcePartition
   readonly copy: PartitionCopy
   endOffset: number
   passes: number
 }
 
-/** By topic id: a name may be too long for a suffix, or differ from another in case only. */
+/**
+ * Files are named by topic id, because a topic name may be too long for a suffix, or differ from another only in case.
+ */
 export function fileNameOf(topicId: string, index: number): string {
   return `${Buffer.from(topicId, 'base64url').toString('hex')}-${index}.batches`
 }
@@ -52,15 +54,17 @@ export class Copier {
     return [...this.#firstEnds].reduce((sum, [copy, end]) => sum + Math.max(0, end - copy.nextOffset), 0)
   }
 
-  /** Where the partitions end now. */
-  async targets(partitions: readonly LedPartition[]): Promise<Target[]> {
-    const targets = await allOf([...groupByLeader(partitions)], async ([leaderId, led]) => {
+  /**
+   * Requests the high watermarks, as the offsets to copy up to. Discards the copies that no longer match their logs.
+   */
+  async targets(partitions: readonly SourcePartition[]): Promise<CopyTarget[]> {
+    const targets = await mapConcurrently([...groupByLeader(partitions)], async ([leaderId, led]) => {
       const bounds = await this.#options.source.bounds(leaderId, led)
-      return bounds.map(({ logStartOffset, highWatermark }, at): Target => {
-        const partition = led[at] as LedPartition
+      return bounds.map(({ logStartOffset, highWatermark }, at): CopyTarget => {
+        const partition = led[at] as SourcePartition
         const copy = this.#copyOf(partition)
-        const isUseless = copy.nextOffset <= logStartOffset || copy.nextOffset > highWatermark
-        if (isUseless || logStartOffset < copy.startOffset) copy.restartAt(logStartOffset)
+        const isOutOfRange = copy.nextOffset <= logStartOffset || copy.nextOffset > highWatermark
+        if (isOutOfRange || logStartOffset < copy.startOffset) copy.restartAt(logStartOffset)
         copy.startOffset = logStartOffset
         return { partition, copy, endOffset: highWatermark, passes: 1 }
       })
@@ -69,76 +73,82 @@ export class Copier {
   }
 
   /**
-   * Copies at least what the partitions have now. Where compaction has removed records it goes on to the high
+   * Copies at least what the partitions have now. Where compaction has removed records it continues to the high
    * watermark, so that the copy has the records that replaced them.
    */
-  async catchUp(partitions: readonly LedPartition[]): Promise<Target[]> {
+  async catchUp(partitions: readonly SourcePartition[]): Promise<CopyTarget[]> {
     const targets = await this.targets(partitions)
     this.#firstEnds ??= new Map(targets.map(({ copy, endOffset }) => [copy, endOffset]))
     await this.#copy(targets, false)
     return targets
   }
 
-  /** Copies exactly up to the targets. Rejects with TryAgain if compaction or retention has come first. */
-  finish(targets: readonly Target[]): Promise<void> {
+  /**
+   * Copies exactly up to the targets. Rejects with RetriableCutError if compaction or retention has removed records
+   * first.
+   */
+  finish(targets: readonly CopyTarget[]): Promise<void> {
     return this.#copy(targets, true)
   }
 
   /** Removes the copies of all other partitions: their topics were deleted. */
-  keepOnly(targets: readonly Target[]): void {
+  keepOnly(targets: readonly CopyTarget[]): void {
     const kept = new Set(targets.map(({ copy }) => copy))
     for (const copy of this.#copies.values()) if (!kept.has(copy)) copy.restartAt(0)
   }
 
-  async #copy(targets: readonly Target[], isFixed: boolean): Promise<void> {
+  async #copy(targets: readonly CopyTarget[], hasFixedEnd: boolean): Promise<void> {
     const { source, clock } = this.#options
     const byLeader = Map.groupBy(targets, ({ partition }) => partition.leaderId)
-    await allOf([...byLeader], async ([leaderId, led], hasFailed) => {
+    await mapConcurrently([...byLeader], async ([leaderId, led], hasFailed) => {
       for (let left = led.filter(each => this.#isBehind(each)); left.length > 0 && !hasFailed(); ) {
-        const asked = left.slice(0, PARTITIONS_PER_FETCH)
-        for (const { copy } of asked) if (copy.bytes === 0) this.#beganMs.set(copy, clock.monotonicMs())
+        const requested = left.slice(0, PARTITIONS_PER_FETCH)
+        for (const { copy } of requested) if (copy.bytes === 0) this.#beganMs.set(copy, clock.monotonicMs())
         const results = await source.fetch(
           leaderId,
-          asked.map(({ partition, copy }) => ({ partition, offset: copy.nextOffset, lastEpoch: copy.lastEpoch }))
+          requested.map(({ partition, copy }) => ({ partition, offset: copy.nextOffset, lastEpoch: copy.lastEpoch }))
         )
-        const hasMoved = results.map((fetched, at) => this.#take(asked[at] as Target, fetched, isFixed))
-        const behind = asked.filter(each => this.#isBehind(each))
-        if (behind.length === asked.length && !hasMoved.includes(true))
-          throw new TryAgain(`broker ${leaderId} sends no records of ${nameOf((asked[0] as Target).partition)}`)
-        left = [...behind, ...left.slice(asked.length)]
+        const hasMoved = results.map((fetched, at) => this.#take(requested[at] as CopyTarget, fetched, hasFixedEnd))
+        const behind = requested.filter(each => this.#isBehind(each))
+        if (behind.length === requested.length && !hasMoved.includes(true))
+          throw new RetriableCutError(
+            `broker ${leaderId} sends no records of ${nameOf((requested[0] as CopyTarget).partition)}`
+          )
+        left = [...behind, ...left.slice(requested.length)]
       }
     })
   }
 
-  #isBehind({ partition, copy, endOffset }: Target): boolean {
-    if (copy.nextOffset < endOffset || copy.isInDoubt) return true
+  #isBehind({ partition, copy, endOffset }: CopyTarget): boolean {
+    if (copy.nextOffset < endOffset || copy.mayLackTombstones) return true
     return copy.bytes > 0 && this.#checkedEpochs.get(copy) !== partition.leaderEpoch
   }
 
-  /** False: the copy is where it was. */
-  #take(target: Target, { batches, logStartOffset, highWatermark }: Fetched, isFixed: boolean): boolean {
+  /** Applies one partition's fetch result. Returns whether the copy has changed. */
+  #take(target: CopyTarget, { batches, logStartOffset, highWatermark }: FetchResult, hasFixedEnd: boolean): boolean {
     const { partition, copy } = target
     const { clock, onBytes } = this.#options
     const name = nameOf(partition)
     if (batches === null) {
       copy.restartAt(logStartOffset)
-      if (isFixed || ++target.passes > PASSES_MAX) throw new TryAgain(`${name} is truncated faster than it is copied`)
+      if (hasFixedEnd || ++target.passes > PASSES_MAX)
+        throw new RetriableCutError(`${name} is truncated faster than it is copied`)
       return true
     }
     this.#checkedEpochs.set(copy, partition.leaderEpoch)
     const { isCompacted, deleteRetentionMs } = partition.topic
     const isOld = isCompacted && clock.monotonicMs() - (this.#beganMs.get(copy) ?? 0) >= deleteRetentionMs
-    const { bytes, hasGap } = copy.append(batches, { isOld, untilOffset: isFixed ? target.endOffset : Infinity })
+    const { bytes, hasGap } = copy.append(batches, { isOld, untilOffset: hasFixedEnd ? target.endOffset : Infinity })
     onBytes(bytes)
-    if (hasGap && isFixed) throw new TryAgain(`${name} was compacted before it was copied`)
+    if (hasGap && hasFixedEnd) throw new RetriableCutError(`${name} was compacted before it was copied`)
     if (hasGap) target.endOffset = Math.max(target.endOffset, highWatermark)
-    if (!copy.isInDoubt || copy.nextOffset < target.endOffset) return bytes > 0
+    if (!copy.mayLackTombstones || copy.nextOffset < target.endOffset) return bytes > 0
     copy.restartAt(logStartOffset)
-    if (!isFixed && ++target.passes <= PASSES_MAX) return true
-    throw new TryAgain(`${name} may lose tombstones while it is copied: raise its delete.retention.ms`)
+    if (!hasFixedEnd && ++target.passes <= PASSES_MAX) return true
+    throw new RetriableCutError(`${name} may lose tombstones while it is copied: raise its delete.retention.ms`)
   }
 
-  #copyOf(partition: LedPartition): PartitionCopy {
+  #copyOf(partition: SourcePartition): PartitionCopy {
     const { disk, directory } = this.#options
     const path = `${directory}/${fileNameOf(partition.topic.topicId, partition.index)}`
     const copy = this.#copies.get(path) ?? new PartitionCopy(disk, { path, name: nameOf(partition) })
@@ -148,7 +158,7 @@ export class Copier {
 }
 
 /** Like Promise.all, but nothing is still running when it rejects. `hasFailed` lets long work end early. */
-export async function allOf<T, R>(
+export async function mapConcurrently<T, R>(
   items: readonly T[],
   run: (item: T, hasFailed: () => boolean) => Promise<R>
 ): Promise<R[]> {
@@ -156,6 +166,6 @@ export async function allOf<T, R>(
   const results = await Promise.all(
     items.map(item => run(item, () => errors.length > 0).catch((error: unknown) => void errors.push(error)))
   )
-  if (errors.length > 0) throw errors.find(error => !(error instanceof TryAgain)) ?? errors[0]
+  if (errors.length > 0) throw errors.find(error => !(error instanceof RetriableCutError)) ?? errors[0]
   return results as R[]
 }

@@ -2,20 +2,23 @@
 import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import { DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
-import { type CutRequests, requireLoaded, TRANSACTIONS_TOPIC, TryAgain, takeCut } from '../cut-protocol.ts'
-import { allOf, Copier, type CopierOptions, type Target } from './copier.ts'
-import type { ClusterMetadata, LedPartition } from './source.ts'
+import { type CutRequests, RetriableCutError, requireLoaded, TRANSACTIONS_TOPIC, takeCut } from '../cut-protocol.ts'
+import { Copier, type CopierOptions, type CopyTarget, mapConcurrently } from './copier.ts'
+import type { ClusterMetadata, SourcePartition } from './source.ts'
 
 /** An attempt that has copied for so long was probably making progress, whatever ended it. */
 const PROGRESS_MS = 60_000
-/** The limit on such attempts: producers can keep a backup busy that never gets its cut. */
+/**
+ * How many such attempts extend the retry timeout. Without a limit, producers could keep a failing backup running
+ * forever.
+ */
 const LONG_ATTEMPTS_MAX = 5
 
 export interface CutOptions extends CopierOptions {
   readonly clock: Clock
   /** For how long attempts may fail without progress. */
-  readonly patienceMs: number
-  readonly onRetry: (error: TryAgain) => void
+  readonly retryTimeoutMs: number
+  readonly onRetry: (error: RetriableCutError) => void
 }
 
 export interface CopiedCut {
@@ -23,12 +26,12 @@ export interface CopiedCut {
   /** Wall time: everything that was acknowledged before is in the cut. */
   readonly atMs: number
   /** Every partition but those of `__transaction_state`. Each ends at its copy's `nextOffset`. */
-  readonly targets: readonly Target[]
+  readonly targets: readonly CopyTarget[]
 }
 
-/** Rejects with the last TryAgain when its patience is over. */
+/** Retries until a cut succeeds. Rejects with the last RetriableCutError after `retryTimeoutMs` without progress. */
 export async function copyCut(options: CutOptions): Promise<CopiedCut> {
-  const { clock, patienceMs, onRetry } = options
+  const { clock, retryTimeoutMs, onRetry } = options
   let bytes = 0
   const onBytes = (more: number): void => {
     bytes += more
@@ -43,13 +46,13 @@ export async function copyCut(options: CutOptions): Promise<CopiedCut> {
     try {
       return await attemptCut(options, copier)
     } catch (error) {
-      if (!(error instanceof TryAgain)) throw error
+      if (!(error instanceof RetriableCutError)) throw error
       const nowMs = clock.monotonicMs()
       const { backlog } = copier
       const isLong = nowMs - began.atMs > PROGRESS_MS && bytes > began.bytes
       if (sinceMs === null || backlog < leastBacklog || (isLong && ++longAttempts <= LONG_ATTEMPTS_MAX)) sinceMs = nowMs
       leastBacklog = Math.min(leastBacklog, backlog)
-      if (nowMs - sinceMs >= patienceMs) throw error
+      if (nowMs - sinceMs >= retryTimeoutMs) throw error
       onRetry(error)
       await sleep(clock, pauseMs(DEFAULT_RETRY, attempt))
       onBytes(0)
@@ -58,17 +61,18 @@ export async function copyCut(options: CutOptions): Promise<CopiedCut> {
 }
 
 async function attemptCut({ source, clock }: CutOptions, copier: Copier): Promise<CopiedCut> {
-  // Twice, so that little is left to read while commits are held.
-  await copier.catchUp(dataOf(await source.metadata(false)))
+  // Catch up twice, so that little is left to read while commits are held.
+  await copier.catchUp(copiedPartitionsOf(await source.metadata(false)))
   const before = await source.metadata(false)
-  await copier.catchUp(dataOf(before))
+  await copier.catchUp(copiedPartitionsOf(before))
   const atMs = clock.wallMs()
-  let pending: readonly Target[] = []
-  const release = async (ids: readonly number[]): Promise<void> => void (await allOf(ids, id => source.release(id)))
-  const requests: CutRequests<LedPartition, Target, ClusterMetadata> = {
+  let pending: readonly CopyTarget[] = []
+  const release = async (ids: readonly number[]): Promise<void> =>
+    void (await mapConcurrently(ids, id => source.release(id)))
+  const requests: CutRequests<SourcePartition, CopyTarget, ClusterMetadata> = {
     label: 'backup',
     async hold(coordinators) {
-      await allOf([...coordinators], async ([id, expected]) => requireLoaded(expected, await source.hold(id)))
+      await mapConcurrently([...coordinators], async ([id, expected]) => requireLoaded(expected, await source.hold(id)))
     },
     release,
     abandon: ids => release(ids).catch(() => {}),
@@ -87,13 +91,13 @@ async function attemptCut({ source, clock }: CutOptions, copier: Copier): Promis
   return { metadata, atMs, targets }
 }
 
-function partitionsOf({ topics }: ClusterMetadata): LedPartition[] {
+function partitionsOf({ topics }: ClusterMetadata): SourcePartition[] {
   return topics.flatMap(topic =>
     topic.partitions.map((leader, index) => ({ topic, topicId: topic.topicId, index, ...leader }))
   )
 }
 
 /** No transaction is open after a restore, so the coordinators' state is not copied. */
-function dataOf(metadata: ClusterMetadata): LedPartition[] {
+function copiedPartitionsOf(metadata: ClusterMetadata): SourcePartition[] {
   return partitionsOf(metadata).filter(({ topic }) => topic.name !== TRANSACTIONS_TOPIC)
 }

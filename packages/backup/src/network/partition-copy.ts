@@ -14,12 +14,12 @@ import {
   stampOffsetAndEpoch,
   walkBatches
 } from '@streambus/protocol/records'
-import { TryAgain } from '../cut-protocol.ts'
+import { RetriableCutError } from '../cut-protocol.ts'
 
 /** The cluster has served a batch whose checksum is wrong. */
-export class DamagedBatch extends TryAgain {}
+export class CorruptBatchError extends RetriableCutError {}
 
-export interface Appended {
+export interface AppendResult {
   readonly bytes: number
   /** Compaction has removed records, perhaps because of records that the copy does not have yet. */
   readonly hasGap: boolean
@@ -36,16 +36,16 @@ export class PartitionCopy {
   readonly #disk: Disk
   readonly #path: string
   readonly #name: string
-  /** Records below it are deleted, even if the file has them. */
+  /** The log start offset. Earlier records count as deleted, even if the file has them. */
   startOffset = 0
   nextOffset = 0
-  /** Leader epoch of the last batch; −1: there is none. */
+  /** The leader epoch of the last batch, or −1 if the copy is empty. */
   lastEpoch = -1
   bytes = 0
   /** CRC-32 of the file. */
   checksum = 0
-  /** It may lack a tombstone or marker that it needs, and has to be read again. */
-  isInDoubt = false
+  /** The copy may lack a tombstone or transaction marker that compaction has removed, so it must be fetched again. */
+  mayLackTombstones = false
   #recordCount = 0
   /** The previous pass. If this one finds as many records up to its end, compaction has removed none of them. */
   #previous: { readonly nextOffset: number; readonly recordCount: number } | null = null
@@ -58,19 +58,19 @@ export class PartitionCopy {
 
   /** Discards everything; the next batch is the one that contains `offset`. */
   restartAt(offset: number): void {
-    this.#previous = this.isInDoubt ? { nextOffset: this.nextOffset, recordCount: this.#recordCount } : null
+    this.#previous = this.mayLackTombstones ? { nextOffset: this.nextOffset, recordCount: this.#recordCount } : null
     if (this.bytes > 0) this.#disk.unlink(this.#path)
     this.startOffset = this.nextOffset = offset
     this.bytes = this.checksum = this.#recordCount = 0
     this.lastEpoch = -1
-    this.isInDoubt = false
+    this.mayLackTombstones = false
   }
 
-  /** Throws DamagedBatch, and has then appended nothing. */
-  append(batches: Buffer, { untilOffset, isOld }: AppendLimits): Appended {
+  /** Appends fetched batches. On a CRC mismatch, throws CorruptBatchError and appends nothing. */
+  append(batches: Buffer, { untilOffset, isOld }: AppendLimits): AppendResult {
     walkBatches(batches, (at, sizeBytes) => {
       if (computeCrc(batches, at, at + sizeBytes) === readCrc(batches, at)) return
-      throw new DamagedBatch(`${this.#name}: CRC mismatch in the batch at offset ${readBaseOffset(batches, at)}`)
+      throw new CorruptBatchError(`${this.#name}: CRC mismatch in the batch at offset ${readBaseOffset(batches, at)}`)
     })
     let hasGap = false
     let end = 0
@@ -78,10 +78,10 @@ export class PartitionCopy {
       if (this.nextOffset >= untilOffset) return false
       const batch = batches.subarray(at, at + sizeBytes)
       if (this.bytes + end > 0 && readBaseOffset(batch, 0) < this.nextOffset) this.#trim(batch)
-      const isThinned = readRecordCount(batch, 0) <= readLastOffset(batch, 0) - readBaseOffset(batch, 0)
-      if (isThinned || readBaseOffset(batch, 0) > this.nextOffset) {
+      const isCompacted = readRecordCount(batch, 0) <= readLastOffset(batch, 0) - readBaseOffset(batch, 0)
+      if (isCompacted || readBaseOffset(batch, 0) > this.nextOffset) {
         hasGap = true
-        this.isInDoubt ||= isOld && this.bytes > 0
+        this.mayLackTombstones ||= isOld && this.bytes > 0
       }
       this.#count(batch)
       end = at + sizeBytes
@@ -97,7 +97,7 @@ export class PartitionCopy {
     if (readRecordCount(batch, 0) > 0 || lastOffset < this.nextOffset) {
       // The copy has an empty batch where this leader still has records. Only the first batch of a response overlaps.
       this.restartAt(this.startOffset)
-      throw new TryAgain(`${this.#name}: its replicas are compacted differently`)
+      throw new RetriableCutError(`${this.#name}: its replicas are compacted differently`)
     }
     stampOffsetAndEpoch(batch, 0, this.nextOffset, readLeaderEpoch(batch, 0))
     batch.writeInt32BE(lastOffset - this.nextOffset, LAST_OFFSET_DELTA_AT)
@@ -109,7 +109,8 @@ export class PartitionCopy {
     this.lastEpoch = readLeaderEpoch(batch, 0)
     this.#recordCount += readRecordCount(batch, 0)
     const previous = this.#previous
-    if (previous?.nextOffset === this.nextOffset && previous.recordCount === this.#recordCount) this.isInDoubt = false
+    if (previous?.nextOffset === this.nextOffset && previous.recordCount === this.#recordCount)
+      this.mayLackTombstones = false
   }
 
   /** No file stays open: a cluster may have more partitions than this process has descriptors. */

@@ -34,7 +34,7 @@ export async function saveCluster(options: CutOptions): Promise<ClusterManifest>
     topicId,
     segmentBytes,
     partitions: partitions.map(({ leaderEpoch }, index) =>
-      savedOf(copies.get(partitionPath(backup, topicId, index)), leaderEpoch)
+      manifestEntryOf(copies.get(partitionPath(backup, topicId, index)), leaderEpoch)
     )
   }))
   const all = topics.flatMap(({ partitions }) => partitions)
@@ -49,7 +49,7 @@ export async function saveCluster(options: CutOptions): Promise<ClusterManifest>
   }
 }
 
-function savedOf(copy: PartitionCopy | undefined, leaderEpoch: number): SavedPartition {
+function manifestEntryOf(copy: PartitionCopy | undefined, leaderEpoch: number): SavedPartition {
   const { startOffset = 0, nextOffset: endOffset = 0, bytes = 0, checksum = 0 } = copy ?? {}
   return { startOffset, endOffset, leaderEpoch, bytes, checksum }
 }

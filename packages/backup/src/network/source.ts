@@ -5,8 +5,8 @@ import type { CoordinatorShard, PartitionLeader } from '../cut-protocol.ts'
 export type ClusterMetadata = Pick<ExportMetadataResponse, 'clusterId' | 'brokerIds' | 'topics' | 'records'>
 export type TopicInfo = ClusterMetadata['topics'][number]
 
-/** A partition and its leader. Requests fail if the leader epoch is another one. */
-export type LedPartition = PartitionLeader<TopicInfo>
+/** A partition and its leader. Requests for it fail once the leader epoch has changed. */
+export type SourcePartition = PartitionLeader<TopicInfo>
 
 export interface Bounds {
   readonly logStartOffset: number
@@ -15,25 +15,28 @@ export interface Bounds {
 }
 
 export interface FetchPosition {
-  readonly partition: LedPartition
+  readonly partition: SourcePartition
   readonly offset: number
-  /** Leader epoch of the batch before; −1: there is none. */
+  /** The leader epoch of the last fetched batch, or −1 if there is none. */
   readonly lastEpoch: number
 }
 
-export interface Fetched extends Bounds {
+export interface FetchResult extends Bounds {
   /** Null: the log does not continue at that position, after retention or an unclean election. */
   readonly batches: Buffer | null
 }
 
-/** Results are in the order of the arguments. Methods reject with TryAgain for what may pass, such as a failover. */
+/** Results are in the order of the arguments. Methods reject with RetriableCutError for transient errors. */
 export interface BackupSource {
-  /** Has everything that was committed before the call. */
+  /** The result includes every metadata change that was committed before the call. */
   metadata(includeRecords: boolean): Promise<ClusterMetadata>
-  /** Resolves, with the broker's loaded transaction shards, when none of its commits has only some of its markers. */
+  /**
+   * Makes the broker delay new transaction commits. Resolves with its loaded coordinators once the markers of earlier
+   * commits are written.
+   */
   hold(brokerId: number): Promise<readonly CoordinatorShard[]>
-  /** Rejects if the hold did not last until now. */
+  /** Lets the broker commit transactions again. Rejects if the hold has already expired. */
   release(brokerId: number): Promise<void>
-  bounds(leaderId: number, partitions: readonly LedPartition[]): Promise<readonly Bounds[]>
-  fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly Fetched[]>
+  bounds(leaderId: number, partitions: readonly SourcePartition[]): Promise<readonly Bounds[]>
+  fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly FetchResult[]>
 }

@@ -13,8 +13,8 @@ import {
   offsetForLeaderEpochApi
 } from '@streambus/protocol'
 import { type ClusterClient, isRetriable, WireError } from '@streambus/wire-client'
-import { type CoordinatorShard, nameOf, TryAgain } from '../cut-protocol.ts'
-import type { BackupSource, Bounds, ClusterMetadata, Fetched, FetchPosition, LedPartition } from './source.ts'
+import { type CoordinatorShard, nameOf, RetriableCutError } from '../cut-protocol.ts'
+import type { BackupSource, Bounds, ClusterMetadata, FetchPosition, FetchResult, SourcePartition } from './source.ts'
 
 const LATEST = -1
 const EARLIEST = -2
@@ -26,7 +26,7 @@ const EMPTY = Buffer.alloc(0)
 export class WireSource implements BackupSource {
   readonly #cluster: ClusterClient
   readonly #holdId = randomUUID()
-  /** The brokers to ask for metadata; the first is asked until it fails. */
+  /** The brokers that can serve metadata requests. The first one is used until it fails. */
   #brokerIds: number[] = []
 
   constructor(cluster: ClusterClient) {
@@ -56,9 +56,9 @@ export class WireSource implements BackupSource {
     await this.#holdCommits(brokerId, true)
   }
 
-  bounds(leaderId: number, partitions: readonly LedPartition[]): Promise<readonly Bounds[]> {
+  bounds(leaderId: number, partitions: readonly SourcePartition[]): Promise<readonly Bounds[]> {
     return retriable(async () => {
-      // In this order, so that the start is not beyond the end.
+      // Read the log start first, so that it cannot exceed the end offset.
       const starts = await this.#listOffsets(leaderId, partitions, EARLIEST)
       const ends = await this.#listOffsets(leaderId, partitions, LATEST)
       const epochStarts = await this.#epochStarts(leaderId, partitions)
@@ -66,13 +66,13 @@ export class WireSource implements BackupSource {
         const highWatermark = ends[at] as number
         // A new leader's high watermark may be lower than its predecessor's, until its followers have fetched.
         if (highWatermark < (epochStarts[at] as number))
-          throw new TryAgain(`${nameOf(partition)} has a new leader and too few in-sync replicas`)
+          throw new RetriableCutError(`${nameOf(partition)} has a new leader and too few in-sync replicas`)
         return { logStartOffset: starts[at] as number, highWatermark }
       })
     })
   }
 
-  async fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly Fetched[]> {
+  async fetch(leaderId: number, positions: readonly FetchPosition[]): Promise<readonly FetchResult[]> {
     const results = await this.#fetch(leaderId, positions, 0)
     // A leader returns no records of a remote segment until it has downloaded them.
     const isDownloading =
@@ -81,7 +81,7 @@ export class WireSource implements BackupSource {
     return isDownloading ? this.#fetch(leaderId, positions, DOWNLOAD_WAIT_MS) : results
   }
 
-  #fetch(leaderId: number, positions: readonly FetchPosition[], maxWaitMs: number): Promise<readonly Fetched[]> {
+  #fetch(leaderId: number, positions: readonly FetchPosition[], maxWaitMs: number): Promise<readonly FetchResult[]> {
     return retriable(async () => {
       const topics = positions.map(({ partition: { topic, index, leaderEpoch }, offset, lastEpoch }) => {
         const at = { fetchOffset: offset, lastFetchedEpoch: lastEpoch, currentLeaderEpoch: leaderEpoch }
@@ -109,7 +109,7 @@ export class WireSource implements BackupSource {
     })
   }
 
-  async #listOffsets(leaderId: number, partitions: readonly LedPartition[], timestamp: number): Promise<number[]> {
+  async #listOffsets(leaderId: number, partitions: readonly SourcePartition[], timestamp: number): Promise<number[]> {
     const topics = partitions.map(({ topic, index, leaderEpoch }) => ({
       name: topic.name,
       partitions: [{ partitionIndex: index, currentLeaderEpoch: leaderEpoch, timestamp }]
@@ -120,7 +120,7 @@ export class WireSource implements BackupSource {
   }
 
   /** Where each log ended when its leader was elected; −1 when the leader does not know. */
-  async #epochStarts(leaderId: number, partitions: readonly LedPartition[]): Promise<number[]> {
+  async #epochStarts(leaderId: number, partitions: readonly SourcePartition[]): Promise<number[]> {
     const topics = partitions.map(({ topic, index, leaderEpoch }) => ({
       topic: topic.name,
       partitions: [{ partition: index, currentLeaderEpoch: leaderEpoch, leaderEpoch: leaderEpoch - 1 }]
@@ -134,7 +134,7 @@ export class WireSource implements BackupSource {
     try {
       return await (await this.#cluster.node(brokerId)).send(api, body)
     } catch (error) {
-      // It may come back with another address. The error of this request is the one to report.
+      // Refresh the metadata, because the broker may restart with another address. Report the original error.
       await this.#cluster.metadata([]).catch(() => {})
       throw error
     }
@@ -142,11 +142,11 @@ export class WireSource implements BackupSource {
 }
 
 function resultOf<T extends { readonly errorCode: number }>(
-  partition: LedPartition,
+  partition: SourcePartition,
   result: T | undefined,
   expectedCode = 0
 ): T {
-  if (result === undefined) throw new TryAgain(`the response lacks ${nameOf(partition)}`)
+  if (result === undefined) throw new RetriableCutError(`the response lacks ${nameOf(partition)}`)
   if (result.errorCode !== expectedCode) check(`partition ${nameOf(partition)}`, result)
   return result
 }
@@ -163,7 +163,7 @@ async function retriable<T>(run: () => Promise<T>): Promise<T> {
   try {
     return await run()
   } catch (error) {
-    const mayPass = isRetriable(error) || isAddressError(error) || (error instanceof WireError && error.isContact)
-    throw mayPass ? new TryAgain((error as Error).message, { cause: error }) : error
+    const isTransient = isRetriable(error) || isAddressError(error) || (error instanceof WireError && error.isContact)
+    throw isTransient ? new RetriableCutError((error as Error).message, { cause: error }) : error
   }
 }

@@ -51,7 +51,7 @@ function requireContinuous({ logs, cut }: SavedCluster, { remoteLogs }: RestoreP
   }
 }
 
-/** Durable when it resolves. The metadata comes last: no broker starts on directories without it. */
+/** Writes and fsyncs all replicas. The metadata is written last, so that no broker can start on a partial restore. */
 export async function restoreBrokers(options: RestoreBrokersOptions): Promise<void> {
   const { disk, plan, logDirs } = options
   const opened = new Map<string, LogDirectory>()
@@ -81,12 +81,13 @@ async function restorePartitions(
   for (const log of logs) {
     const { topic, topicId, index, startOffset } = log
     const replicas = plan.replicasOf(topicId, index)
-    const homes = replicas.flatMap(id => logDirs.get(id)?.toSorted((a, b) => countIn(a) - countIn(b))[0] ?? [])
-    const directories = homes.map(home => (opened.get(home) as LogDirectory).partitionPath(topic, index))
+    const replicaLogDirs = replicas.flatMap(id => logDirs.get(id)?.toSorted((a, b) => countIn(a) - countIn(b))[0] ?? [])
+    const directories = replicaLogDirs.map(logDir => (opened.get(logDir) as LogDirectory).partitionPath(topic, index))
     const end = await restorePartition({ ...options, saved: log, read, directories, cutMs })
     for (const directory of directories) writeTopicId(disk, directory, topicId)
     const row = { topic, partition: index, recoveryPoint: end, logStartOffset: startOffset }
-    for (const home of homes) checkpoints.get(home)?.push(replicas.length > 1 ? { ...row, highWatermark: end } : row)
+    for (const logDir of replicaLogDirs)
+      checkpoints.get(logDir)?.push(replicas.length > 1 ? { ...row, highWatermark: end } : row)
     onBytes(0)
   }
   return checkpoints

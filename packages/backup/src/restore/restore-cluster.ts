@@ -3,10 +3,10 @@
 import { randomUUID } from 'node:crypto'
 import { nodeDisk, nodePrng } from '@streambus/base/node'
 import { BackupUsageError, CorruptBackupError } from '../errors.ts'
-import { makeDirectory, PRIVATE, restrictTree } from '../files.ts'
+import { makeDirectory, OWNER_ONLY_MODE, restrictTree } from '../files.ts'
 import type { RestorePlan, RestorePlanner, TaskHost } from '../host.ts'
 import { copySecure, namedDirectories } from '../log-directories.ts'
-import { emptyOnFailure, requireEmpty, requireRoom } from '../target-directory.ts'
+import { emptyOnFailure, requireDiskSpace, requireEmpty } from '../target-directory.ts'
 import { planOf, restoreBrokers } from './restore-brokers.ts'
 import type { SavedCluster } from './saved-cluster.ts'
 import { verifyLogs } from './verify-logs.ts'
@@ -28,7 +28,7 @@ interface ClusterRestoreHost<Plan extends RestorePlan> extends TaskHost {
 interface Layout {
   /** All brokers of the new cluster. */
   readonly brokerIds: readonly number[]
-  /** As given with --log-dirs. */
+  /** The directories that --log-dirs names. */
   readonly roots: readonly string[]
   /** Log directories of the brokers that are restored on this machine. */
   readonly logDirs: ReadonlyMap<number, readonly string[]>
@@ -75,12 +75,12 @@ export async function restoreCluster<Plan extends RestorePlan>(
   const bytes = saved.logs
     .map(log => log.bytes * plan.replicasOf(log.topicId, log.index).filter(id => logDirs.has(id)).length)
     .reduce((sum, each) => sum + each, 0)
-  for (const root of roots) requireRoom(root, [], bytes / roots.length)
+  for (const root of roots) requireDiskSpace(root, [], bytes / roots.length)
   const skipped: string[] = []
   const onSkipped = options.skipDamaged === true ? ({ message }: Error) => void skipped.push(message) : undefined
   const restoring = withProgress(async onBytes => {
     const found = (await cut?.checkRemote({ plan, isDeep: false, onBytes })) ?? []
-    for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, PRIVATE)
+    for (const directory of [roots, ...logDirs.values()].flat()) makeDirectory(directory, OWNER_ONLY_MODE)
     if (cut === undefined)
       for (const directories of startDirectories(layout)) copySecure(location, directories[0] as string, [location])
     await restoreBrokers({ saved, disk: nodeDisk, clock, prng: nodePrng, plan, logDirs, onBytes, onSkipped })

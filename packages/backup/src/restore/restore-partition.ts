@@ -12,12 +12,12 @@ export interface RestorePartitionOptions {
   readonly clock: Clock
   readonly saved: SavedLog
   readonly read: ReadLog
-  /** One for each replica. */
+  /** The partition directory of each replica. */
   readonly directories: readonly string[]
-  /** Timestamp of the markers; the same for all replicas. */
+  /** The timestamp of the markers that end open transactions; the same for all replicas. */
   readonly cutMs: number
   readonly onBytes: OnBytes
-  /** Gets each part that cannot be read, whose offsets become a gap. Default: such a part is an error. */
+  /** Receives each offset range that cannot be read, whose offsets become a gap. Default: such a part is an error. */
   readonly onSkipped?: ((damage: CorruptBackupError) => void) | undefined
 }
 
@@ -29,28 +29,28 @@ export async function restorePartition(options: RestorePartitionOptions): Promis
   const logs: Log[] = []
   try {
     for (const directory of directories) logs.push(openOfflineLog({ disk, clock, directory, segmentBytes }))
-    let isBegun = false
+    let hasStarted = false
     const begin = (offset: number): void => {
       if (offset > 0) for (const log of logs) log.restartAt(offset)
-      isBegun = true
+      hasStarted = true
     }
     const onBatches = (all: Buffer): void => {
       onBytes(all.length)
-      const batches = isBegun ? all : withoutDeleted(all, startOffset)
+      const batches = hasStarted ? all : withoutDeleted(all, startOffset)
       if (batches.length === 0) return
-      if (!isBegun) begin(Math.min(startOffset, readBaseOffset(batches, 0)))
+      if (!hasStarted) begin(Math.min(startOffset, readBaseOffset(batches, 0)))
       for (const log of logs) log.appendFollowed(batches, leaderEpoch, () => {})
     }
     let hasSkipped = false
     await read(saved, {
       onBatches,
-      onDamage(error) {
+      onCorruption(error) {
         if (onSkipped === undefined) throw error
         hasSkipped = true
         onSkipped(error)
       }
     })
-    if (!isBegun) begin(startOffset)
+    if (!hasStarted) begin(startOffset)
     for (const log of logs) {
       if (hasSkipped && log.logEndOffset < endOffset)
         log.appendFollowed(fillerFor(endOffset - 1, endOffset, leaderEpoch), leaderEpoch, () => {})

@@ -16,10 +16,10 @@ export interface SavedLog extends Omit<SavedPartition, 'checksum'> {
 }
 
 export interface BatchVisitor {
-  /** Gets whole batches in offset order, many at a time. Throws to end the work. */
+  /** Receives whole batches in offset order, many at a time. Throws to cancel the read. */
   readonly onBatches: (batches: Buffer) => void
-  /** Gets each part of the log that cannot be read. The other parts follow, unless it throws. */
-  readonly onDamage: (error: CorruptBackupError) => void
+  /** Receives the error of each unreadable offset range. Reading continues unless it throws. */
+  readonly onCorruption: (error: CorruptBackupError) => void
 }
 
 export type ReadLog = (log: SavedLog, visitor: BatchVisitor) => Promise<void>
@@ -36,14 +36,14 @@ export interface SavedCluster {
   readonly location: string
   /** Differs between backups, so that brokers from different ones never form a cluster. */
   readonly id: string
-  /** RFC 3339. */
+  /** The time of the backup, in RFC 3339 format. */
   readonly createdAt: string
   readonly brokerIds: readonly number[]
   readonly metadata: Uint8Array
   readonly logs: readonly SavedLog[]
   /** The caller must read exactly these logs, in this order, so that the source can read ahead. */
   open(logs: readonly SavedLog[]): ReadLog
-  /** Undefined: a directory, which holds all records itself. */
+  /** Set for a cut in an object store. A backup directory has no remote segments. */
   readonly cut?: {
     readonly name: string
     /** The remedy for a corrupt cut. */

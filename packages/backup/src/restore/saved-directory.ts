@@ -13,18 +13,18 @@ import type { ReadLog, SavedCluster, SavedLog } from './saved-cluster.ts'
 
 const READ_BYTES = 4 * 1024 * 1024
 
-/** Throws CorruptBackupError. */
+/** Opens a cluster backup as the source of a restore. Throws CorruptBackupError if its metadata is corrupt. */
 export function savedDirectory(disk: Disk, backup: string, manifest: ClusterManifest): SavedCluster {
   const { createdAt, brokerIds, topics } = manifest
   const files = new Map<SavedLog, SavedPartition>()
   for (const { name: topic, partitions, ...common } of topics)
     for (const [index, saved] of partitions.entries()) files.set({ topic, index, ...common, ...saved }, saved)
-  const read: ReadLog = async (log, { onBatches, onDamage }) => {
+  const read: ReadLog = async (log, { onBatches, onCorruption }) => {
     try {
       await readFile(disk, partitionPath(backup, log.topicId, log.index), files.get(log) as SavedPartition, onBatches)
     } catch (error) {
       if (!(error instanceof CorruptBackupError)) throw error
-      onDamage(error)
+      onCorruption(error)
     }
   }
   const metadata = readMetadata(disk, `${backup}/${METADATA_FILE}`, manifest.metadataChecksum)

@@ -10,7 +10,7 @@ import {
 import type { OnBytes } from '../host.ts'
 import { nameOfLog, type SavedCluster, type SavedLog } from './saved-cluster.ts'
 
-/** Resolves with a message for each damaged part. */
+/** Resolves with a message for each missing or corrupt offset range. */
 export async function verifyLogs(saved: SavedCluster, onBytes: OnBytes): Promise<string[]> {
   const damage: string[] = []
   const read = saved.open(saved.logs)
@@ -23,7 +23,7 @@ export async function verifyLogs(saved: SavedCluster, onBytes: OnBytes): Promise
         if (problem !== null) damage.push(`${nameOfLog(log)}: ${problem}`)
         onBytes(batches.length)
       },
-      onDamage: ({ message }) => void damage.push(message)
+      onCorruption: ({ message }) => void damage.push(message)
     })
     if (damage.length === countBefore && Math.max(order.nextOffset, log.startOffset) !== log.endOffset)
       damage.push(`${nameOfLog(log)} does not end at offset ${log.endOffset}`)

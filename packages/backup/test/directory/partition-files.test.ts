@@ -12,18 +12,18 @@ afterEach(() => {
   for (const stop of stops.splice(0)) stop()
 })
 
-it('takes segments, their indexes but for the last, and what says more of them', () => {
+it('selects segments, the indexes of closed segments, and auxiliary files', () => {
   const others = ['partition.metadata', 'leader-epoch-checkpoint', `${FIRST}.snapshot`, `${FIRST}.log.corrupt`]
   const left = [`${FIRST}.log.deleted`, `${FIRST}.log.cleaned`, `${FIRST}.swap.cleaned`, 'x.tmp', 'notes.txt']
   const copied = filesToCopy([...SEGMENTS, ...others, ...left])
   expect(copied).toEqual([...SEGMENTS.slice(0, 5), ...others])
 })
 
-it('waits while compaction puts a segment in the place of others', () => {
+it('waits while compaction replaces segments', () => {
   expect(filesToCopy([...SEGMENTS, `${FIRST}.swap`])).toBeNull()
 })
 
-it('holds what is deleted after it was opened, and knows a partition that is gone', async () => {
+it('keeps deleted files readable, and detects a deleted partition', async () => {
   const dir = tempDir('partition')
   stops.push(() => dir.remove())
   for (const name of SEGMENTS) fs.writeFileSync(`${dir.path}/${name}`, name)

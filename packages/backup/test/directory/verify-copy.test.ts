@@ -3,7 +3,7 @@ import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { damageIn } from '../../src/directory/copy-logs.ts'
+import { verifyLogDirs } from '../../src/directory/copy-logs.ts'
 import { openOfflineLog } from '../../src/offline-log.ts'
 
 test('a producer snapshot below the first segment, which retention has left, does not make the next one corrupt', async () => {
@@ -22,5 +22,5 @@ test('a producer snapshot below the first segment, which retention has left, doe
   log.applyRetention(2)
   log.closeUnclean()
   fs.writeFileSync(older, snapshot)
-  expect(await damageIn([root.path], () => {})).toEqual([])
+  expect(await verifyLogDirs([root.path], () => {})).toEqual([])
 })

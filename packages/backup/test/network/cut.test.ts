@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import { MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { TryAgain } from '../../src/cut-protocol.ts'
+import { RetriableCutError } from '../../src/cut-protocol.ts'
 import { saveCluster } from '../../src/network/save.ts'
 import { openOfflineLog } from '../../src/offline-log.ts'
 import { restorePartition } from '../../src/restore/restore-partition.ts'
@@ -24,8 +24,8 @@ function setup(seed: number) {
   } as Clock
   const disk = new MemoryDisk()
   disk.makeDirectory('/backup')
-  const save = (patienceMs = 1e6) =>
-    saveCluster({ source: cluster, disk, clock, directory: '/backup', patienceMs, onBytes() {}, onRetry() {} })
+  const save = (retryTimeoutMs = 1e6) =>
+    saveCluster({ source: cluster, disk, clock, directory: '/backup', retryTimeoutMs, onBytes() {}, onRetry() {} })
   return { cluster, clock, disk, save }
 }
 
@@ -80,7 +80,7 @@ test('a partition without a leader ends the backup with its name', async () => {
       topics: all.topics.map(each => (each.name === 'second' ? { ...each, partitions: offline } : each))
     }
   }
-  await expect(save(100)).rejects.toEqual(new TryAgain('second-0 has no leader'))
+  await expect(save(100)).rejects.toEqual(new RetriableCutError('second-0 has no leader'))
 })
 
 test('failovers more frequent than the timeout do not end a backup that makes progress', async () => {
@@ -92,7 +92,7 @@ test('failovers more frequent than the timeout do not end a backup that makes pr
     if (++fetches % 10 !== 0 || failovers === 5) return fetch(...args)
     failovers++
     cluster.nowMs += 20_000
-    throw new TryAgain('not the leader')
+    throw new RetriableCutError('not the leader')
   }
   await save(60_000)
   expect(failovers).toBe(5)
@@ -104,12 +104,12 @@ test('a backup whose slow attempts all fail ends, although producers give it mor
   cluster.hold = async () => {
     cluster.run(50)
     if (++attempts > 100) throw new Error('the backup does not end')
-    throw new TryAgain("the backup's hold on commits has expired")
+    throw new RetriableCutError("the backup's hold on commits has expired")
   }
   const metadata = cluster.metadata.bind(cluster)
   cluster.metadata = () => {
     cluster.nowMs += 40_000
     return metadata()
   }
-  await expect(save(60_000)).rejects.toThrow(TryAgain)
+  await expect(save(60_000)).rejects.toThrow(RetriableCutError)
 })

@@ -1,14 +1,14 @@
-// A model of a cluster that goes on working, and failing, between any two requests of a backup.
+// A model of a cluster that processes writes and suffers faults between any two requests of a backup.
 import type { Prng } from '@streambus/base'
 import { buildEndMarker, RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
-import { type CoordinatorShard, TryAgain } from '../../src/cut-protocol.ts'
+import { type CoordinatorShard, RetriableCutError } from '../../src/cut-protocol.ts'
 import type {
   BackupSource,
   Bounds,
   ClusterMetadata,
-  Fetched,
   FetchPosition,
-  LedPartition
+  FetchResult,
+  SourcePartition
 } from '../../src/network/source.ts'
 
 export const WRITERS = [0, 1, 2]
@@ -56,7 +56,7 @@ export class ModelCluster implements BackupSource {
   /** Writers whose commit is decided, and whether the markers have been started. */
   readonly #committing = new Map<number, boolean>()
   readonly #writers = WRITERS.map(writer => this.#write(writer))
-  /** Then it calms down, so that the backup can end. */
+  /** The faults stop when this budget is used up, so that the backup can finish. */
   #faultsLeft = 12
   #keyCount = 0
 
@@ -109,15 +109,15 @@ export class ModelCluster implements BackupSource {
 
   release(brokerId: number): Promise<void> {
     return this.#serve(() => {
-      if (!this.#lift(brokerId)) throw new TryAgain("the backup's hold on commits has expired")
+      if (!this.#lift(brokerId)) throw new RetriableCutError("the backup's hold on commits has expired")
     })
   }
 
-  bounds(_leaderId: number, partitions: readonly LedPartition[]): Promise<readonly Bounds[]> {
+  bounds(_leaderId: number, partitions: readonly SourcePartition[]): Promise<readonly Bounds[]> {
     return this.#serve(() => partitions.map(led => this.#boundsOf(led)))
   }
 
-  fetch(_leaderId: number, positions: readonly FetchPosition[]): Promise<readonly Fetched[]> {
+  fetch(_leaderId: number, positions: readonly FetchPosition[]): Promise<readonly FetchResult[]> {
     return this.#serve(() =>
       positions.map(({ partition, offset }) => {
         const bounds = this.#boundsOf(partition)
@@ -135,10 +135,10 @@ export class ModelCluster implements BackupSource {
     return respond()
   }
 
-  #boundsOf({ topic, leaderEpoch }: LedPartition): Bounds {
+  #boundsOf({ topic, leaderEpoch }: SourcePartition): Bounds {
     const partition = this.#find(topic.name)
     const view = leaderEpoch === partition.leaderEpoch ? partition : partition.stale
-    if (view?.leaderEpoch !== leaderEpoch) throw new TryAgain('not the leader')
+    if (view?.leaderEpoch !== leaderEpoch) throw new RetriableCutError('not the leader')
     return { logStartOffset: partition.start, highWatermark: view.end }
   }
 
@@ -187,7 +187,7 @@ export class ModelCluster implements BackupSource {
     })
   }
 
-  /** A new leader for one partition. Its old one goes on answering, or has restarted and lost its hold. */
+  /** A new leader for one partition. The old leader keeps responding, or has restarted and lost its hold. */
   #failOver(): void {
     const partition = this.#pick(this.#partitions)
     const isRestart = this.#chance(2)

@@ -9,7 +9,7 @@ const AHEAD_DOWNLOADS_MAX = 24
 export const AHEAD_SHARE = 0.5
 /** An awaited download is not evicted for this long, or readers could evict each other's data forever. */
 const HOLD_MS = 5_000
-/** The first use shortens the hold to this. */
+/** The first read shortens the protection from eviction to this time. */
 const USED_HOLD_MS = 1_000
 /** A queued download expires this long after its last request. */
 const QUEUED_MS_MAX = 10_000
@@ -24,7 +24,7 @@ const FAILURES_REPORTED = 2
 const POLL_MS = 50
 
 export interface Download<T> {
-  /** It is found under each of them. */
+  /** The cache keys of the download. */
   readonly ids: readonly string[]
   readonly sizeBytes: number
   load(): Promise<T>
@@ -40,12 +40,12 @@ export interface DownloadCacheOptions {
 interface Entry<T> {
   download: Download<T>
   readonly watchers: Set<FetchWatcher>
-  /** Null until it has arrived. */
+  /** Null until the download completes. */
   value: T | null
-  /** A reader has missed it, and has not used it since. */
+  /** A reader had a cache miss on this entry, and has not read it yet. */
   isAwaited: boolean
   usedMs: number
-  /** The end of the hold, or of the backoff. */
+  /** When the protection from eviction ends or, after a failure, the backoff. */
   untilMs: number
   failures: number
   /** Reused, because a fetch of thousands of cold partitions would otherwise capture a stack trace for each. */
@@ -65,7 +65,7 @@ export class DownloadCache<T extends object> {
   readonly #unread = new Set<Entry<T>>()
   readonly #released = new Set<Entry<T>>()
   readonly #backingOff = new Set<Entry<T>>()
-  /** Their backoff is over, and the next reader queues them again. */
+  /** Failed entries whose backoff has ended. The next read queues them again. */
   readonly #failed = new Set<Entry<T>>()
   #releasedBytes = 0
   #throttledUntilMs = Number.NEGATIVE_INFINITY
@@ -107,7 +107,7 @@ export class DownloadCache<T extends object> {
     return entry !== undefined
   }
 
-  /** The reader is done with it, so it is among the first to be evicted. */
+  /** Marks an entry as read, so that it is among the first to be evicted. */
   release(id: string): void {
     const entry = this.#byId.get(id)
     if (entry === undefined || !this.#unread.has(entry)) return
@@ -115,11 +115,11 @@ export class DownloadCache<T extends object> {
     if (this.#queued.size > 0) this.#startQueued()
   }
 
-  /** Starts a read-ahead download. False: there is no room without evicting unread data. */
+  /** Starts a read-ahead download. Returns false if the cache is busy, or would have to evict unread data. */
   readAhead(download: Download<T>, onFailed: () => void): boolean {
     const isBusy = this.#queued.size > 0 || this.#loading.size >= AHEAD_DOWNLOADS_MAX || this.#isThrottled
     if (this.#isStopped || isBusy || !this.#fitsAhead(download.sizeBytes)) return false
-    if (!this.#makeRoom(download.sizeBytes)) return false
+    if (!this.#evictFor(download.sizeBytes)) return false
     void this.#load(this.#add(download, onFailed))
     return true
   }
@@ -148,7 +148,7 @@ export class DownloadCache<T extends object> {
     this.#releasedBytes += entry.download.sizeBytes
   }
 
-  /** Gives up what was read ahead for readers that have stopped, if the room is needed. */
+  /** Whether a read-ahead download fits. If necessary, releases the read-ahead data of readers that have stopped. */
   #fitsAhead(sizeBytes: number): boolean {
     const { bytesMax, clock } = this.#options
     const fits = (): boolean => this.sizeBytes - this.#releasedBytes + sizeBytes <= bytesMax * AHEAD_SHARE
@@ -176,7 +176,7 @@ export class DownloadCache<T extends object> {
     wake(entry)
   }
 
-  #makeRoom(sizeBytes: number): boolean {
+  #evictFor(sizeBytes: number): boolean {
     const { bytesMax, clock } = this.#options
     const fits = (): boolean => this.sizeBytes === 0 || this.sizeBytes + sizeBytes <= bytesMax
     for (const entry of this.#released) {
@@ -196,7 +196,7 @@ export class DownloadCache<T extends object> {
     for (const entry of this.#queued) {
       if (this.#loading.size >= DOWNLOADS_MAX || this.#isThrottled) break
       if (nowMs - entry.usedMs > QUEUED_MS_MAX) this.#remove(entry)
-      else if (this.#makeRoom(entry.download.sizeBytes)) void this.#load(entry)
+      else if (this.#evictFor(entry.download.sizeBytes)) void this.#load(entry)
       else break
     }
     this.#plan()

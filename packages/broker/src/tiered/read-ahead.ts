@@ -26,7 +26,7 @@ interface Reader {
 export class ReadAhead {
   readonly #cache: SegmentCache
   readonly #clock: Clock
-  /** By the position of their next read, the oldest first. These have read once, and may be random readers. */
+  /** Readers by next read position, oldest first. Those in `#new` have read once, and may not be sequential. */
   readonly #new = new Map<string, Reader>()
   readonly #sequential = new Map<string, Reader>()
 

@@ -8,7 +8,7 @@ export interface ProbedPartition {
 
 export interface RemoteProbe {
   requested(request: StoreRequest): void
-  /** The broker has checked that it can reach the cluster's store. Null: it can. */
+  /** Reports the result of a store check. `problem` is null if the store is usable. */
   storeChecked(problem: StoreError | null): void
   /** A segment is uploaded and committed. */
   uploaded(partition: ProbedPartition, bytes: number): void
@@ -19,7 +19,7 @@ export interface RemoteProbe {
   corruptUploaded(partition: ProbedPartition, offset: number): void
   /** A read needed a chunk of a remote segment. */
   cacheRead(isHit: boolean): void
-  /** A download failed. A `corrupt` or `not-found` error means that the object is damaged. */
+  /** A download failed. A `corrupt` or `not-found` error means that the object is corrupt or lost. */
   downloadFailed(partition: ProbedPartition, key: string, error: StoreError): void
   /** A cut is complete and restorable. `bytes`: what the leaders uploaded for it. */
   cutTaken(durationMs: number, bytes: number): void

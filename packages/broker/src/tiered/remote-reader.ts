@@ -32,7 +32,7 @@ export class RemoteReader implements RemoteTier {
     this.#cache.bytesFrom(open, chunk)
   }
 
-  /** Ends with the download that has the first batch, so that nothing is copied. */
+  /** Returns batches from a single cached download, so that nothing is copied. */
   read(range: RemoteRange, limits: RemoteRead): RemoteBatches {
     const { startOffset } = range
     const { open, chunk } = this.#locate(range)

@@ -97,7 +97,7 @@ export class SegmentCache {
     return bytes.subarray(chunk.position - position)
   }
 
-  /** Whether the chunk is cached or on its way. Keeps it from expiring. */
+  /** Whether the chunk is cached or being downloaded. Keeps it from expiring. */
   has(open: OpenSegment, chunk: SegmentChunk): boolean {
     return this.#runs.has(idOf(open, chunk))
   }
@@ -107,7 +107,7 @@ export class SegmentCache {
     this.#runs.release(idOf(open, chunk))
   }
 
-  /** Requests consecutive chunks together. False: there is no room. */
+  /** Requests consecutive chunks together. Returns false if the cache has no capacity. */
   readAhead(open: OpenSegment, chunks: readonly SegmentChunk[], onFailed: () => void): boolean {
     return this.#runs.readAhead(this.#runDownload(open, chunks), onFailed)
   }

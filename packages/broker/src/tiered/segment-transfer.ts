@@ -53,7 +53,7 @@ export async function uploadSegment(
   // Each attempt has a key of its own, so a late PUT of an earlier one cannot replace the committed object.
   const segment = { ...summary, maxTimestampMs, sequence, nonce: prng.u32() >>> 1 }
   await store.put(segmentKey(replica, segment), parts)
-  // Not after a failure, when a socket may still be sending it.
+  // The buffer is reused only after success: after a failure, a socket may still be sending it.
   buffers.give(buffer)
   for (const offset of corruptOffsets) probe.corruptUploaded(replica, offset)
   return segment
@@ -106,15 +106,15 @@ function* readObject(
   // Segments are contiguous, also where a compaction gap lies between them.
   const baseOffset = remote !== null && remote.segments.length > 0 ? remote.endOffset : startOffset
   const builder = new SegmentObjectBuilder(replica, baseOffset)
-  const room = (): number => Math.max(0, buffer.length - builder.sizeBytes)
+  const freeBytes = (): number => Math.max(0, buffer.length - builder.sizeBytes)
   const take = (bytes: number): Buffer =>
-    bytes <= room() ? buffer.subarray(builder.sizeBytes) : Buffer.allocUnsafe(bytes)
+    bytes <= freeBytes() ? buffer.subarray(builder.sizeBytes) : Buffer.allocUnsafe(bytes)
   const pool = { take, give() {} }
   for (let fromOffset = startOffset; fromOffset < untilOffset; fromOffset = builder.endOffset) {
-    const bytesMax = Math.min(SLICE_BYTES, room())
+    const bytesMax = Math.min(SLICE_BYTES, freeBytes())
     try {
       const { buffer: batches } = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool })
-      if (batches === null || (builder.sizeBytes > 0 && batches.length > room())) break
+      if (batches === null || (builder.sizeBytes > 0 && batches.length > freeBytes())) break
       reconcileEpochs(replica, batches, leadership.epoch)
       // As in local reads, a sole replica passes a corrupt batch on, and consumers detect it by its CRC.
       builder.add(batches, replica.isAlone)

@@ -37,9 +37,9 @@ export async function requireNoStaleCopy(options: StaleCopyOptions, store: Objec
   })
   const { storeId, lastCutMs: ownMs = Number.NEGATIVE_INFINITY } = controller.image.remote.store ?? {}
   if (other?.lastCutMs === undefined || other.storeId !== storeId) return
-  const placeOf = (ms: number): number => cuts.findLastIndex(({ atMs }) => atMs === ms)
+  const indexOfCut = (ms: number): number => cuts.findLastIndex(({ atMs }) => atMs === ms)
   // The order of the cuts does not depend on a clock. Only an expired cut has no place in it.
-  const isBehind = placeOf(ownMs) >= 0 ? placeOf(other.lastCutMs) > placeOf(ownMs) : other.lastCutMs > ownMs
+  const isBehind = indexOfCut(ownMs) >= 0 ? indexOfCut(other.lastCutMs) > indexOfCut(ownMs) : other.lastCutMs > ownMs
   if (isBehind) throw new StaleCopy(store.url)
 }
 

@@ -13,7 +13,7 @@ const CLAIM_GRACE_MS = 15_000
 const CLAIM_INTERVAL_MS = 1_000
 const PROBE_INTERVAL_MS = 10 * 60_000
 const FAILED_PROBE_INTERVAL_MS = 30_000
-/** After a failed request. Bounds the probes of a store that fails now and then. */
+/** The probe interval after a failed request. It limits the probes of a store with intermittent failures. */
 const SUSPECT_PROBE_INTERVAL_MS = 15_000
 const FAILURES: ReadonlySet<StoreRequest['outcome']> = new Set(['unavailable', 'denied', 'misconfigured'])
 

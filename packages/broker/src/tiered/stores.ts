@@ -19,7 +19,8 @@ const CHECK_MS = 60_000
 /** Callers share a failure for this long, so that their retries do not multiply the requests. */
 const RETRY_MS = 1_000
 
-const SHARED = 'All brokers need the same remote.storage.url, and a file store must be on a shared file system'
+const SHARED_STORE_HINT =
+  'All brokers need the same remote.storage.url, and a file store must be on a shared file system'
 
 export interface OwnStore {
   readonly store: ObjectStore
@@ -28,7 +29,7 @@ export interface OwnStore {
 
 export interface StoresOptions extends StaleCopyOptions {
   readonly url: string
-  /** Known before the metadata of a new cluster has it. */
+  /** The cluster id, which is available here before a new cluster's metadata has it. */
   readonly clusterId: string
   readonly openStore: OpenStore
   readonly controller: Pick<Commands, 'image' | 'execute'>
@@ -71,7 +72,10 @@ export class Stores {
     this.#options = options
   }
 
-  /** Rejects with StoreError. Call it for each piece of work: it is cheap, and the store can be replaced. */
+  /**
+   * The cluster's verified store. Call it for each task: it is cheap, and the store can change. Rejects with
+   * StoreError.
+   */
   async own(): Promise<OwnStore> {
     const own = await this.#checked()
     if (this.#options.isActiveController()) {
@@ -84,7 +88,7 @@ export class Stores {
     return own
   }
 
-  /** Enough for reads, which a stale copy may continue. */
+  /** Checks only the store's owner. That suffices for reads, which a stale copy of the cluster may still make. */
   #checked(): Promise<OwnStore> {
     const { clock, controller } = this.#options
     const last = this.#check
@@ -173,14 +177,14 @@ export class Stores {
     const { controller, isActiveController, versionProblem } = this.#options
     const { image } = controller
     if (hasOwnSegments(image))
-      throw new StoreError('misconfigured', `${url} does not have this cluster's remote segments. ${SHARED}`)
+      throw new StoreError('misconfigured', `${url} does not have this cluster's remote segments. ${SHARED_STORE_HINT}`)
     const tooOld = versionProblem()
     if (tooOld !== null) throw new UnclaimedStore('misconfigured', tooOld)
     if (!isActiveController() || image.clusterId === '')
-      throw new UnclaimedStore('unavailable', `the active controller has not claimed ${url}. ${SHARED}`)
-    const refusal = await claimStore(controller, storeId, image.remote.store?.storeId ?? null)
+      throw new UnclaimedStore('unavailable', `the active controller has not claimed ${url}. ${SHARED_STORE_HINT}`)
+    const rejection = await claimStore(controller, storeId, image.remote.store?.storeId ?? null)
     if (image.remote.store?.storeId !== storeId)
-      throw new UnclaimedStore('unavailable', `${url} was not claimed: ${refusal?.errorMessage ?? 'retrying'}`)
+      throw new UnclaimedStore('unavailable', `${url} was not claimed: ${rejection?.errorMessage ?? 'retrying'}`)
   }
 }
 
@@ -194,7 +198,10 @@ function notMounted({ url }: ObjectStore): StoreError {
   return new StoreError('unavailable', `${url} no longer has the cluster's cluster.json. ${remedy}`)
 }
 
-/** `store`, with a `put` that resolves only if the object is in the directory `storeId`. Else `onLost` is called. */
+/**
+ * Wraps a file store, whose mount point accepts writes even while the file system is unmounted. `put` resolves only if
+ * the object is in the store `storeId`, and calls `onLost` if the owner file is missing or different.
+ */
 function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): ObjectStore {
   const requireOwner = async (): Promise<void> => {
     if ((await readOwner(store))?.storeId === storeId) return

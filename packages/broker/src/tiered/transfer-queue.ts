@@ -1,4 +1,4 @@
-// Gives partitions turns at a few concurrent transfers, and backs off after failures.
+// Schedules partitions round-robin on a few concurrent transfers, and backs off after failures.
 import type { Clock } from '@streambus/base'
 import { StoreError } from '@streambus/tiered-storage'
 import type { Leadership } from '../replica/leadership.ts'
@@ -24,7 +24,7 @@ interface Backoff {
 /** Has no timer: the owner calls `add` and `pump` periodically. */
 export class TransferQueue {
   readonly #options: TransferQueueOptions
-  /** In order of their turns. */
+  /** The partitions that wait for a slot, in FIFO order. */
   readonly #waiting = new Set<Leadership>()
   readonly #running = new Map<Leadership, Promise<void>>()
   readonly #backoffs = new WeakMap<Leadership, Backoff>()

@@ -39,7 +39,7 @@ export class Uploader {
   readonly #copies: TransferQueue
   /** The deletion that is being committed for each partition. */
   readonly #dropping = new Map<Leadership, Promise<unknown>>()
-  /** Spares each scan a search of the segments. */
+  /** Partitions with no restored segments left to copy, so that a scan need not search their segments. */
   readonly #withoutOrigins = new WeakSet<Leadership>()
   /** Replaced with each retention check, so that an idle uploader holds no memory. */
   #buffers = new BufferPool(IDLE_BYTES_MAX)
@@ -101,7 +101,8 @@ export class Uploader {
       const { replica } = leadership
       if (replica.remote === null && replica.settings.tiering === null) continue
       if (this.#sleeper.isStopped) return
-      if (clearingOf(replica) !== null || (isRetentionDue && expiryOf(replica, nowMs) !== null)) this.#drop(leadership)
+      if (deletionOnDisable(replica) !== null || (isRetentionDue && deletionByRetention(replica, nowMs) !== null))
+        this.#drop(leadership)
       if (replica.remoteGap !== null || dueSegments(replica, nowMs).next().done !== true) this.#uploads.add(leadership)
       if (this.#firstWithOrigin(leadership, replica.remote) !== undefined) this.#copies.add(leadership)
       yield
@@ -110,12 +111,15 @@ export class Uploader {
     this.#copies.pump()
   }
 
-  /** Needs no store, and is decided again when it is sent. */
+  /** Commits the deletion of remote segments, without a store request. The range is computed again for each attempt. */
   #drop(leadership: Leadership): void {
     if (this.#dropping.has(leadership)) return
     const { retentionNowMs } = this.#options
     const { replica } = leadership
-    const committed = this.#commits.commit(leadership, () => clearingOf(replica) ?? expiryOf(replica, retentionNowMs()))
+    const committed = this.#commits.commit(
+      leadership,
+      () => deletionOnDisable(replica) ?? deletionByRetention(replica, retentionNowMs())
+    )
     this.#dropping.set(
       leadership,
       committed.then(() => this.#dropping.delete(leadership))
@@ -126,7 +130,7 @@ export class Uploader {
     const { stores, probe } = this.#options
     const { replica } = leadership
     const own = await stores.own()
-    if (leadership.endedBy !== null || clearingOf(replica) !== null) return false
+    if (leadership.endedBy !== null || deletionOnDisable(replica) !== null) return false
     // A gap is committed even with uploads disabled, because a cut needs contiguous tiers.
     const gap = replica.remoteGap
     const segment = await (gap === null
@@ -191,7 +195,7 @@ export class Uploader {
 }
 
 /** Drops all segments of a topic that has disabled tiering; null otherwise. */
-function clearingOf({ remote, settings }: Replica): LeaderChange | null {
+function deletionOnDisable({ remote, settings }: Replica): LeaderChange | null {
   return settings.deletesRemote && remote !== null && remote.segments.length > 0 ? { kind: 'clear' } : null
 }
 
@@ -199,7 +203,7 @@ function clearingOf({ remote, settings }: Replica): LeaderChange | null {
  * Drops the segments that exceed the total retention; null if none does. Records that are not uploaded yet are left to
  * a later check. `nowMs` is the retention clock's time.
  */
-function expiryOf(replica: Replica, nowMs: number): LeaderChange | null {
+function deletionByRetention(replica: Replica, nowMs: number): LeaderChange | null {
   const { remote, settings, clock } = replica
   if (remote === null || remote.segments.length === 0) return null
   const { retentionMs, retentionBytes } = settings.log

@@ -85,7 +85,7 @@ class Bench {
     throw new Error('no progress')
   }
 
-  /** Reads the ranges side by side to their ends, each at most `burst` times per round trip. Returns the time. */
+  /** Reads the ranges concurrently to their ends, each at most `burst` times per round trip. Returns the time. */
   async readAll(ranges: readonly RemoteRange[], burst = Number.POSITIVE_INFINITY, limits = LIMITS): Promise<number> {
     const startMs = this.clock.monotonicMs()
     const left = ranges.map(range => ({ ...range }))

@@ -21,7 +21,7 @@ import { printJson } from '../output/table.ts'
 import type { ClusterPlan } from './broker-metadata.ts'
 import type { RestoreOptions } from './restore-options.ts'
 
-const DAMAGE_LINES_MAX = 20
+const CORRUPTION_LINES_MAX = 20
 const PARTITION_NAMES_MAX = 10
 const OWN_STORE_FLAG = '--set remote.storage.url=NEW_URL'
 
@@ -43,11 +43,11 @@ function remoteSummary({ remoteLogs }: Pick<RestorePlan, 'remoteLogs'>): RemoteS
 
 /** The JSON fields that describe the source. */
 function summaryOf({ location, createdAt, logs, cut }: SavedCluster, plan: RestorePlan): object {
-  const ofCut = cut !== undefined && { cut: cut.name, ...remoteSummary(plan) }
-  return { backup: location, createdAt, partitions: logs.length, ...ofCut }
+  const cutFields = cut !== undefined && { cut: cut.name, ...remoteSummary(plan) }
+  return { backup: location, createdAt, partitions: logs.length, ...cutFields }
 }
 
-export function printDamage({ stdout }: Io, damage: readonly string[]): void {
+export function printCorruption({ stdout }: Io, damage: readonly string[]): void {
   for (const each of damage) stdout.line(`DAMAGED: ${printable(each)}`)
 }
 
@@ -81,7 +81,7 @@ export function printClusterCheck(
     const remote = remoteSegments > 0 ? `, and ${remoteSegments} remote segments, ${formatBytes(remoteBytes)}` : ''
     const what = `${logs.length} partitions as of ${createdAt}, ${formatBytes(bytes)}${remote}`
     io.stdout.line(`${location}${cut === undefined ? '' : `, cut ${cut.name}`}: ${what}`)
-    printDamage(io, damage)
+    printCorruption(io, damage)
     if (damage.length === 0) io.stdout.line('no damage found: it can be restored')
     else if (cut !== undefined) io.stdout.line(cut.alternatives)
   }
@@ -110,8 +110,8 @@ export function printClusterRestore(
   const when = `${saved.createdAt}${saved.cut === undefined ? '' : ` (${saved.cut.name})`}`
   io.stdout.line(`${roots.join(', ')}: ${which}; ${saved.logs.length} partitions as of ${when}, ${formatBytes(bytes)}`)
   printSkipped(io, skipped)
-  printDamage(io, damage.slice(0, DAMAGE_LINES_MAX))
-  if (damage.length > DAMAGE_LINES_MAX) io.stdout.line(`--verify lists all ${damage.length} damaged segments`)
+  printCorruption(io, damage.slice(0, CORRUPTION_LINES_MAX))
+  if (damage.length > CORRUPTION_LINES_MAX) io.stdout.line(`--verify lists all ${damage.length} damaged segments`)
   if (damage.length > 0) io.stdout.line('the cluster can start, but reads of these offsets will fail')
   if (reducedCount > 0)
     io.stdout.line(`partitions whose replication factor is reduced to ${brokerIds.length}: ${reducedCount}`)
@@ -131,7 +131,7 @@ export function printClusterRestore(
 
 function printSkipped(io: Io, skipped: readonly string[]): void {
   if (skipped.length === 0) return
-  printDamage(io, skipped)
+  printCorruption(io, skipped)
   io.stdout.line('these records are left out. In their partitions, transactions may be torn, and aborted records and')
   io.stdout.line('deleted keys may return; in _schemas, the ids of lost schemas may be assigned again')
 }
@@ -175,8 +175,8 @@ export function printBrokerRestore(
   } else {
     const what = `${copied.partitions} partitions, ${formatBytes(copied.bytes)}, as of ${manifest.createdAt}`
     io.stdout.line(`${targets.join(', ')}: ${what}`)
-    printDamage(io, damage)
-    if (cluster !== null) tellOfOthers(io, cluster)
+    printCorruption(io, damage)
+    if (cluster !== null) printOtherBrokers(io, cluster)
     if (remote === null) io.stdout.line('tiering is disabled, and tiered partitions have only their local records')
     for (const { partition, startOffset } of remote?.shortened ?? [])
       io.stdout.line(
@@ -188,15 +188,14 @@ export function printBrokerRestore(
   }
 }
 
-function tellOfOthers({ stdout }: Io, { clusterId, others, missing, missingId }: OwnCluster): void {
+function printOtherBrokers({ stdout }: Io, { clusterId, others, missing, missingId }: OwnCluster): void {
   if (others.length === 0) return
   stdout.line(
     `restored as the new single-broker cluster ${clusterId}; broker ${others.join(', ')} can join it with empty log directories`
   )
   if (missing.length === 0) return
-  const some = missing.length > PARTITION_NAMES_MAX ? ', …' : ''
-  stdout.line(
-    `${missing.length} partitions had replicas only on other brokers: ${missing.slice(0, PARTITION_NAMES_MAX).join(', ')}${some}`
-  )
+  const names = missing.slice(0, PARTITION_NAMES_MAX).join(', ')
+  const more = missing.length > PARTITION_NAMES_MAX ? ', …' : ''
+  stdout.line(`${missing.length} partitions had replicas only on other brokers: ${names}${more}`)
   stdout.line(`they are offline; to recreate them empty, start with --set log.dirs.lost=${missingId}`)
 }

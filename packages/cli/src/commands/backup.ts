@@ -4,9 +4,9 @@ import {
   type BrokerBackup,
   backupBroker,
   backupCluster,
-  clusterOf,
+  clusterIdOf,
   namedDirectories,
-  nodeOf,
+  nodeIdOf,
   requireLocalLogDirs,
   withBackupDirectory
 } from '@streambus/backup'
@@ -48,7 +48,7 @@ async function runClusterBackup(call: Call<BackupOptions>, target: string): Prom
       ...taskHost(call),
       target,
       shouldVerify: options.verify !== false,
-      patienceMs: options.isTimeoutGiven === true ? options.timeout : undefined,
+      retryTimeoutMs: options.isTimeoutGiven === true ? options.timeout : undefined,
       onRetry: error => sayTryingAgain(call, error)
     })
   )
@@ -57,8 +57,8 @@ async function runClusterBackup(call: Call<BackupOptions>, target: string): Prom
     printJson(io.stdout, { backup: target, createdAt, clusterId, partitions, bytes, brokerIds, hasSecure, damage: [] })
     return ExitCode.ok
   }
-  const whose = `all data of cluster ${clusterId} acknowledged before ${createdAt}`
-  io.stdout.line(`${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${whose}`)
+  const contents = `all data of cluster ${clusterId} acknowledged before ${createdAt}`
+  io.stdout.line(`${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${contents}`)
   if (!hasSecure && options.security != null)
     io.stdout.line('the backup does not contain keys, certificates or scram.users.file; back them up separately')
   io.stdout.line(`to restore: streambus restore ${shellArguments([target])} --log-dirs DIRECTORY [--brokers N]`)
@@ -75,7 +75,7 @@ async function runBrokerBackup(call: Call<BackupOptions>, target: string): Promi
 /** The directories that --log-dirs names, or else those of the running broker. */
 async function logDirectories(call: Call<BackupOptions>): Promise<readonly string[]> {
   const named = namedDirectories(call.options.logDirs ?? '')
-  const invalid = named.find(directory => clusterOf(directory) === null)
+  const invalid = named.find(directory => clusterIdOf(directory) === null)
   if (invalid !== undefined) throw new UsageError(`--log-dirs: ${invalid} is not a broker's log directory`)
   if (named.length > 0) return named
   return withCluster(call, requireLocalLogDirs).catch((error: unknown) => {
@@ -88,9 +88,10 @@ function printBrokerBackup({ io, options }: Call<BackupOptions>, target: string,
   const { manifest, damage } = result
   if (options.json) return printJson(io.stdout, { backup: target, ...manifest, damage })
   const { partitions, bytes, createdAt, logDirs, tieredPartitions } = manifest
-  const whose = `all ${tieredPartitions === undefined ? '' : 'local '}data of broker ${nodeOf(`${target}/${logDirs[0]?.name}`)}`
+  const nodeId = nodeIdOf(`${target}/${logDirs[0]?.name}`)
+  const contents = `all ${tieredPartitions === undefined ? '' : 'local '}data of broker ${nodeId}`
   io.stdout.line(
-    `${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${whose} acknowledged before ${createdAt}`
+    `${target}: ${partitions} partitions, ${formatBytes(bytes)}; ${contents} acknowledged before ${createdAt}`
   )
   for (const each of damage) io.stdout.line(`DAMAGED: ${each}`)
   if (damage.length > 0) {

@@ -4,18 +4,23 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import {
   type BrokerManifest,
-  damageIn,
   readManifest,
   restoreBroker,
   restoreCluster,
   type SavedCluster,
   savedDirectory,
-  verifyCluster
+  verifyCluster,
+  verifyLogDirs
 } from '@streambus/backup'
 import { nodeDisk } from '@streambus/base/node'
 import { copiedMetadata, detachCopy, restorePlanner } from '../backup/broker-metadata.ts'
 import { checkOptions, type RestoreOptions } from '../backup/restore-options.ts'
-import { printBrokerRestore, printClusterCheck, printClusterRestore, printDamage } from '../backup/restore-output.ts'
+import {
+  printBrokerRestore,
+  printClusterCheck,
+  printClusterRestore,
+  printCorruption
+} from '../backup/restore-output.ts'
 import { exitCodeFor, rethrowAsCliError, taskHost } from '../backup/run-task.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
@@ -87,11 +92,11 @@ async function verifyBroker(call: Call<RestoreOptions>, source: string, manifest
   const { io, options } = call
   const { createdAt, partitions, bytes, tieredPartitions } = manifest
   const directories = manifest.logDirs.map(({ name }) => `${source}/${name}`)
-  const damage = await taskHost(call).withProgress(onBytes => damageIn(directories, onBytes))
+  const damage = await taskHost(call).withProgress(onBytes => verifyLogDirs(directories, onBytes))
   if (options.json) printJson(io.stdout, { backup: source, createdAt, partitions, bytes, tieredPartitions, damage })
   else {
     io.stdout.line(`${source}: ${partitions} partitions as of ${createdAt}, ${formatBytes(bytes)}`)
-    printDamage(io, damage)
+    printCorruption(io, damage)
     if (tieredPartitions !== undefined)
       io.stdout.line(`not checked: the remote segments of ${tieredPartitions.length} tiered partitions`)
     if (damage.length === 0) io.stdout.line('no damage found: it can be restored')

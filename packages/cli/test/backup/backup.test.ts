@@ -36,7 +36,7 @@ interface Stored {
   readonly value: string
 }
 
-/** Every record of a topic, by partition and offset, with all that the protocol tells of it. */
+/** Every record of a topic, by partition and offset, with all of its fields. */
 async function recordsIn({ bootstrap }: TestBroker, topic: string): Promise<Stored[]> {
   const text = await cli(['consume', topic, '--json', '-b', bootstrap])
   const records = text.split('\n').filter(line => line !== '')
@@ -49,7 +49,7 @@ function numberOf({ value }: Stored): number {
   return Number.parseInt(value, 10)
 }
 
-/** Produces and commits until it is told to stop. Each number in `acknowledged` was in the answer of a broker. */
+/** Produces and commits until it is stopped. `acknowledged` has the numbers that a broker has acknowledged. */
 class Load {
   readonly acknowledged: number[] = []
   readonly done: Promise<void>
@@ -108,7 +108,7 @@ describe('a backup of a broker under load', () => {
     for (const record of copied) expect(record).toEqual(original.get(`${record.partition}-${record.offset}`))
     const numbers = new Set(copied.map(numberOf))
     expect(before.filter(number => !numbers.has(number))).toEqual([])
-    // Compaction may take older ones at both at any time.
+    // Compaction may remove older records on either broker at any time.
     const latest = (await recordsIn(restored, 'latest')).map(numberOf)
     for (let key = 0; key < KEYS; key++) {
       const newest = Math.max(...before.filter(number => number % KEYS === key))
@@ -124,7 +124,7 @@ describe('a backup of a broker under load', () => {
       expect(committed).toBeGreaterThanOrEqual(committedBefore[0].partitions[partition].committed)
       expect(committed).toBeLessThanOrEqual(end)
     }
-    // It goes on as a broker does.
+    // The restored broker works normally.
     await cli(['produce', 'orders', '-b', restored.bootstrap], 'more\n')
   }, 300_000)
 })
@@ -163,7 +163,7 @@ describe('a backup of one of several brokers', () => {
 })
 
 describe('backup and restore', () => {
-  it('take a broker that is stopped, and write over nothing', async () => {
+  it('work on a stopped broker, and overwrite nothing', async () => {
     const data = place()
     const first = await brokerIn(data)
     await cli(['produce', 'orders', '-b', first.bootstrap], 'one\ntwo\n')
@@ -180,7 +180,7 @@ describe('backup and restore', () => {
     expect((await recordsIn(second, 'orders')).map(({ value }) => value)).toEqual(['one', 'two'])
   })
 
-  it('say what is no backup, and what is no data of a broker', async () => {
+  it('reject a directory that is not a backup, or not a log directory', async () => {
     const empty = place()
     const restore = await run(['restore', empty, '--log-dirs', `${empty}/x`])
     expect([restore.exitCode, restore.stderr]).toEqual([2, expect.stringContaining('backup.json')])
@@ -189,7 +189,7 @@ describe('backup and restore', () => {
     expect(fs.readdirSync(empty)).toEqual([])
   })
 
-  it('report damage that was there before, with exit code 4', async () => {
+  it('report existing corruption, with exit code 4', async () => {
     const data = place()
     const broker = await brokerIn(data)
     await cli(['produce', 'orders', '-b', broker.bootstrap], 'one\ntwo\n')

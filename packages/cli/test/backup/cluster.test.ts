@@ -135,7 +135,7 @@ test('one broker is restored onto two, and only its owner can read the backup an
   expect(await cli(['consume', '_schemas', '-b', bootstrap])).toContain('users-value')
 })
 
-test('a backup with a file that is missing, cut off or changed is refused, and nothing is left of the restore', async () => {
+test('a backup with a missing, truncated or changed file is rejected, and the restore leaves nothing', async () => {
   const root = place()
   await smallBackup(root)
   const [batches] = fs.readdirSync(`${root}/backup/partitions`)
@@ -162,7 +162,7 @@ test('a backup with a file that is missing, cut off or changed is refused, and n
   }
 })
 
-test('options that do not go together are refused', async () => {
+test('conflicting options are rejected', async () => {
   const root = place()
   const bootstrap = await smallBackup(root)
   const restore = ['restore', `${root}/backup`, '--log-dirs', `${root}/data`]

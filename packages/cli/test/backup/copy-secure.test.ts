@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { run } from '../fake-io.ts'
 
 test.skipIf(process.platform === 'win32')(
-  'one of several brokers takes what all have in common, and a broker alone only its own',
+  'a broker of start --brokers copies the shared .secure, and a single broker only its own',
   () => {
     const { path, remove } = tempDir('copy-secure')
     for (const name of ['.secure', '2', 'logs', 'copy-of-2', 'copy-of-logs']) mkdirSync(`${path}/${name}`)

@@ -18,7 +18,7 @@ async function brokerIn(dataDir: string) {
   return broker
 }
 
-test('a backup under load has whole transactions, and their producers go on after the restore', async () => {
+test('a backup under load has whole transactions, and their producers continue after the restore', async () => {
   const root = place()
   const { bootstrap } = await brokerIn(`${root}/data`)
   const small = ['-c', 'segment.bytes=1024', '-b', bootstrap]
@@ -31,7 +31,7 @@ test('a backup under load has whole transactions, and their producers go on afte
   const stop = async (): Promise<void> => void (await Promise.all(loads.map(load => load.stop())))
   onTestFinished(stop)
   const backups = []
-  for (const [name, how] of Object.entries({ asked: ['-b', bootstrap], named: ['--log-dirs', `${root}/data`] })) {
+  for (const [name, how] of Object.entries({ requested: ['-b', bootstrap], named: ['--log-dirs', `${root}/data`] })) {
     for (const load of loads) await load.more(10)
     backups.push({ name, before: loads.map(({ id, acknowledged }) => ({ id, acknowledged: [...acknowledged] })) })
     await cli(['backup', `${root}/${name}`, ...how])

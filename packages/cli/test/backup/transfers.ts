@@ -25,7 +25,7 @@ export class Transfers {
   constructor(bootstrap: string, of: { id: string; topics: readonly string[]; first?: number }) {
     this.id = of.id
     this.#topics = of.topics
-    this.#cluster = createClient({ bootstrap, clientId: 'transfers', retry: QUICKLY })
+    this.#cluster = createClient({ bootstrap, clientId: 'transfers', retry: FAST_RETRY })
     this.#done = this.#run(of.first ?? 0)
   }
 
@@ -40,7 +40,7 @@ export class Transfers {
     await this.#cluster.destroy()
   }
 
-  /** After an error it begins anew, as an application does, which aborts what was open. */
+  /** After an error, opens a new producer as an application would, which aborts the open transaction. */
   async #run(first: number): Promise<void> {
     for (let number = first; !this.#isOver; number++) {
       try {
@@ -63,7 +63,7 @@ export class Transfers {
   }
 }
 
-const QUICKLY = { totalMs: 2_000, pauseMs: 1, pauseMsMax: 20 }
+const FAST_RETRY = { totalMs: 2_000, pauseMs: 1, pauseMsMax: 20 }
 
 /** The numbers that a read_committed consumer receives. */
 function numbersIn(bootstrap: string, topic: string, id: string): Promise<number[]> {

@@ -8,7 +8,7 @@ export interface PartitionOffset {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** The consumer's own text, if it committed any. */
+  /** The metadata string of the commit, if any. */
   readonly metadata?: string
 }
 

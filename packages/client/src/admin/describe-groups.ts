@@ -16,7 +16,7 @@ export interface MemberDescription {
   readonly memberId: string
   readonly instanceId: string | null
   readonly clientId: string
-  /** As Kafka's tools print it, with Java's slash in front. */
+  /** The client's address as Kafka's tools print it, with a leading slash. */
   readonly host: string
   /** Null for a protocol other than the consumer's, for which only `assignmentBytes` is known. */
   readonly assignment: readonly TopicPartitions[] | null

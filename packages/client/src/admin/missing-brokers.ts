@@ -4,7 +4,7 @@ import { WireError } from '@streambus/wire-client'
 export class MissingBrokers {
   readonly #ids = new Set<number>()
 
-  /** Sorted. Empty if the result is complete. */
+  /** The ids of the missing brokers, sorted. Empty if the result is complete. */
   get ids(): number[] {
     return [...this.#ids].sort((a, b) => a - b)
   }

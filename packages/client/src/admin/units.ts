@@ -63,7 +63,10 @@ export function durationOf(text: string): number | null {
 
 /** Like `durationOf`, also with spaces, capitals and unit words: `7 days`, `1h 30min`. */
 export function spelledDurationOf(text: string): number | null {
-  const short = WORDS.reduce((so, [word, letter]) => so.replace(word, letter), text.toLowerCase()).replace(/\s+/g, '')
+  const short = WORDS.reduce((result, [word, letter]) => result.replace(word, letter), text.toLowerCase()).replace(
+    /\s+/g,
+    ''
+  )
   return durationOf(short.startsWith('p') ? short.toUpperCase() : short)
 }
 

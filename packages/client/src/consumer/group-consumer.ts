@@ -110,7 +110,7 @@ export class GroupConsumer {
       deliver: fetched => this.#deliver(deliver, fetched, ranges)
     })
     const reading = consumer.run()
-    // It may reject after the race is decided.
+    // The consumer may reject after the race has settled, which must not be an unhandled rejection.
     reading.catch(() => {})
     await Promise.race([reading, interrupted.then(() => sleep(cluster.clock, FLUSH_GRACE_MS))])
   }

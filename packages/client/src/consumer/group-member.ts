@@ -112,7 +112,7 @@ export class GroupMember {
       const members = [{ memberId, groupInstanceId: null }]
       await connection.send(leaveGroupApi, isMany ? { groupId, members } : { groupId, memberId, members: [] })
     } catch {
-      // The session times out.
+      // The coordinator removes the member when its session times out.
     }
   }
 

@@ -47,7 +47,7 @@ export async function resolveRanges(
   return ranges
 }
 
-/** Pure. */
+/** The offset at which `start` begins in a log with these bounds. */
 export function startOffset(start: Exclude<Start, { kind: 'time' }>, log: { first: number; end: number }): number {
   if (start.kind === 'beginning') return log.first
   if (start.kind === 'end') return log.end

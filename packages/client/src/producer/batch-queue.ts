@@ -27,12 +27,12 @@ export class BatchQueue<Batch> {
     return this.#batches.length - this.#acked.size
   }
 
-  /** A failure came back and `rewind` has not been called since. */
+  /** A request has failed, and `rewind` has not been called since. */
   get hasFailed(): boolean {
     return this.#hasFailed
   }
 
-  /** Time to `rewind`. */
+  /** A request has failed and none is in flight, so the caller must call `rewind`. */
   get mustRewind(): boolean {
     return this.#hasFailed && this.#inFlight === 0
   }

@@ -49,7 +49,7 @@ export class BatchWriter {
     return this.#builder.recordCount
   }
 
-  /** Before compression. */
+  /** The size of the open batch before compression. */
   get sizeBytes(): number {
     return this.#builder.sizeInBytes
   }

@@ -25,7 +25,7 @@ const ACL_HINTS: Readonly<Record<string, string>> = {
   GROUP_AUTHORIZATION_FAILED: 'a worker requires the Read ACL on the group'
 }
 
-export function explain(cause: unknown): Error {
+export function toQueueError(cause: unknown): Error {
   if (cause instanceof WireError) {
     const message = REMEDIES.reduce((text, [pattern, remedy]) => text.replace(pattern, remedy), cause.message)
     return new QueueError(WIRE_CODES[cause.failure] ?? 'CONNECTION_FAILED', message, { cause })

@@ -15,7 +15,7 @@ const BACKOFF_MAX_MS = 300_000
 export interface WantedSetting {
   readonly name: string
   readonly value: string
-  /** The option that asks for it. Null for the queue's own preference, which yields to a group's own value. */
+  /** The queue option that requires the setting. Null for a default, which does not override the group's own value. */
   readonly option: string | null
 }
 

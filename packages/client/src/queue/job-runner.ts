@@ -5,10 +5,10 @@ import { QueueError, RejectError } from './errors.ts'
 import { messageOf } from './explain.ts'
 import type { Codec, Handler, Job } from './types.ts'
 
-/** "Soon": several round trips to the broker, each of which includes a commit. */
-const HORIZON_MS = 50
+/** A worker prefetches the jobs that it will start within this time: several round trips, each with a commit. */
+const PREFETCH_HORIZON_MS = 50
 /** The weight of the latest job in the mean duration. */
-const WEIGHT = 1 / 64
+const DURATION_WEIGHT = 1 / 64
 
 export interface JobRunnerOptions<Data> {
   readonly clock: Clock
@@ -27,7 +27,7 @@ export interface JobRunnerOptions<Data> {
 const PREFETCH = 256
 /** Prefetched jobs are given back once one has waited this long. It is also the interval of that check. */
 const STALL_MS = 1000
-/** Redeliveries come in runs, and prefetching them would only give them back. */
+/** Prefetching pauses this long after a redelivery: more usually follow, and they would only be released again. */
 const REDELIVERY_PAUSE_MS = 1000
 /** A slot yields to the event loop this often, so that synchronous handlers do not hold up renewals. */
 const SLICE_MS = 10
@@ -190,13 +190,13 @@ export class Prefetch {
 
   /** Never more than the jobs that the estimate is based on, so a new worker starts without prefetching. */
   get count(): number {
-    const soon = Math.floor((this.#concurrency * HORIZON_MS) / Math.max(this.#meanMs, Number.EPSILON))
+    const soon = Math.floor((this.#concurrency * PREFETCH_HORIZON_MS) / Math.max(this.#meanMs, Number.EPSILON))
     return Math.min(this.#max, this.#finished, soon)
   }
 
   record(durationMs: number): void {
     this.#finished++
-    this.#meanMs += (durationMs - this.#meanMs) * Math.max(WEIGHT, 1 / this.#finished)
+    this.#meanMs += (durationMs - this.#meanMs) * Math.max(DURATION_WEIGHT, 1 / this.#finished)
   }
 
   /** Called when prefetched jobs wait behind long ones, which the mean would show only once those finish. */

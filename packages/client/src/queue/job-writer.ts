@@ -4,7 +4,7 @@ import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import { partitionForKey } from '@streambus/protocol/records'
 import type { PartitionMetadata } from '@streambus/wire-client'
 import { QueueError } from './errors.ts'
-import { explain } from './explain.ts'
+import { toQueueError } from './explain.ts'
 import { checkNames, headersOf, millisecondsOf, textOf } from './options.ts'
 import { PartitionWriter, type PendingJob } from './partition-writer.ts'
 import { CLOCK, type QueueClient } from './queue-client.ts'
@@ -22,7 +22,7 @@ export class JobWriter {
   readonly #setup: QueueSetup
   readonly #topic: string
   readonly #partitions = new Map<number, PartitionWriter>()
-  #intake: PendingJob[] = []
+  #incoming: PendingJob[] = []
   /** The jobs that wait for the setup or for metadata. */
   #routing: PendingJob[] = []
   #isRouting = false
@@ -46,7 +46,7 @@ export class JobWriter {
     const headers = headersOf(options.headers)
     if (delayMs > 0) headers.push({ key: DELAY_HEADER, value: Buffer.from(String(delayMs)) })
     const { promise, resolve, reject } = Promise.withResolvers<AddedJob>()
-    this.#intake.push({ key, value, headers, delayMs, timestamp: CLOCK.wallMs(), partition: null, resolve, reject })
+    this.#incoming.push({ key, value, headers, delayMs, timestamp: CLOCK.wallMs(), partition: null, resolve, reject })
     this.#unsettled++
     if (!this.#isRouting) {
       this.#isRouting = true
@@ -66,7 +66,7 @@ export class JobWriter {
   /** Fails all jobs that have no result yet, and sends no more. */
   abort(reason: Error): void {
     this.#isAborted = true
-    for (const job of [...this.#routing, ...this.#intake.splice(0)]) job.reject(reason)
+    for (const job of [...this.#routing, ...this.#incoming.splice(0)]) job.reject(reason)
     for (const writer of this.#partitions.values()) writer.abort(reason)
   }
 
@@ -75,15 +75,15 @@ export class JobWriter {
   }
 
   async #routeAll(): Promise<void> {
-    while (this.#intake.length > 0) {
-      const jobs = this.#intake
-      this.#intake = []
+    while (this.#incoming.length > 0) {
+      const jobs = this.#incoming
+      this.#incoming = []
       this.#routing = jobs
       try {
         await this.#setup.run()
         this.#route(await this.#withValidDelays(jobs), await this.#metadata())
       } catch (error) {
-        const failure = explain(error)
+        const failure = toQueueError(error)
         for (const job of jobs) job.reject(failure)
       }
       this.#routing = []
@@ -94,7 +94,7 @@ export class JobWriter {
   /** Rejects the delayed jobs that would run early, or that retention would delete before they are due. */
   async #withValidDelays(jobs: PendingJob[]): Promise<PendingJob[]> {
     if (jobs.every(({ delayMs }) => delayMs === 0)) return jobs
-    const checked = await this.#setup.checkDelays().catch(explain)
+    const checked = await this.#setup.checkDelays().catch(toQueueError)
     return jobs.filter(({ delayMs, reject }) => {
       if (delayMs === 0 || (typeof checked === 'number' && delayMs < checked)) return true
       if (typeof checked !== 'number') reject(checked)

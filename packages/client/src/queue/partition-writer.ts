@@ -5,7 +5,7 @@ import { check } from '../check.ts'
 import { BatchWriter, type RecordExtras } from '../producer/batch-writer.ts'
 import { initProducerId } from '../producer/producer-id.ts'
 import { QueueError } from './errors.ts'
-import { explain } from './explain.ts'
+import { toQueueError } from './explain.ts'
 import { CLOCK, isTransient, type QueueClient, REQUEST_TIMEOUT_MS } from './queue-client.ts'
 import type { AddedJob } from './types.ts'
 
@@ -36,7 +36,7 @@ export class PartitionWriter {
   #pending: PendingJob[] = []
   /** The batch in flight, which the broker may have written. */
   #sent: PendingJob[] = []
-  /** Null until it has a producer id. A failed batch leaves a sequence gap, so the next one needs a new id. */
+  /** Null until a producer id is assigned. A failed batch leaves a sequence gap, so the next one needs a new id. */
   #writer: BatchWriter | null = null
   #batchBytes = BATCH_BYTES
   #isRunning = false
@@ -127,7 +127,7 @@ export class PartitionWriter {
       this.#pending = [...jobs, ...this.#pending]
       return
     }
-    const failure = explain(error)
+    const failure = toQueueError(error)
     const isOutage = isTransient(error)
     for (const job of jobs) job.reject(isOutage ? uncertain(failure) : failure)
     if (isOutage || jobs.length === 0) for (const job of this.#pending.splice(0)) job.reject(failure)

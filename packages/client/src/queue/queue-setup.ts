@@ -39,7 +39,7 @@ const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
 /** A dead letter has more headers than its job. */
 const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
 /** A wrong address or wrong security settings should fail soon. */
-const FIRST_CONTACT = { ...DEFAULT_RETRY, totalMs: 3000 }
+const FIRST_CONNECT_RETRY = { ...DEFAULT_RETRY, totalMs: 3000 }
 /** How long a successful check of the delay settings is trusted. */
 const DELAY_CHECK_MS = 10_000
 
@@ -141,7 +141,7 @@ export class QueueSetup {
 
   async #checkBroker(): Promise<void> {
     const { cluster } = this.#options.client
-    await cluster.retry(() => cluster.metadata([]), FIRST_CONTACT)
+    await cluster.retry(() => cluster.metadata([]), FIRST_CONNECT_RETRY)
     const connection = await this.#options.client.retry(() => cluster.any())
     if (connection.versionOf(shareFetchApi) !== null) return
     const reason = `the broker at ${formatAddress(connection.address)} does not support share groups`
@@ -283,6 +283,7 @@ function isSame(actual: string | null, wanted: string): boolean {
 }
 
 /**
+ * Initializes a share group at the topic's log start, which needs only the Read ACLs, unlike share.auto.offset.reset.
  * Does nothing if the group has state for the topic. Resolves to false if it still has none because it has members,
  * which then consume other topics.
  */
@@ -296,7 +297,8 @@ async function initializeGroup(client: QueueClient, groupId: string, topic: stri
     const starts = await logOffsets(cluster, new Map([[topic, partitions]]), EARLIEST, new MissingBrokers())
     // The leader of a partition that is offline now moves offset 0 up to its log start.
     const offsets = partitions.map(partition => ({ topic, partition, offset: starts.get(topic, partition) ?? 0 }))
-    // AlterShareGroupOffsets is unconditional, and a slow leader may have left another worker time to come and go.
+    // AlterShareGroupOffsets is unconditional, and a slow leader may have left another worker time to consume and
+    // leave.
     if (await hasState()) return true
     const [rejected] = await alterShareOffsets(cluster, groupId, offsets)
     if (rejected !== undefined) throw rejected.error

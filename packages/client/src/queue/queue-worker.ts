@@ -8,7 +8,7 @@ import { describeConfigs } from '../admin/configs.ts'
 import type { Delivery } from '../share/partition-locks.ts'
 import { ShareConsumer } from '../share/share-consumer.ts'
 import { QueueError } from './errors.ts'
-import { explain, isDenied, messageOf } from './explain.ts'
+import { isDenied, messageOf, toQueueError } from './explain.ts'
 import { DELAY_SETTING } from './group-settings.ts'
 import { JobRunner } from './job-runner.ts'
 import { checkNames, integerOf, invalid, millisecondsOf } from './options.ts'
@@ -18,9 +18,9 @@ import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from '.
 
 /** Errors that continue for this long are an outage. A pause this long ends it. */
 const OUTAGE_MS = 5000
-const REPEAT_MS = 30_000
+const OUTAGE_REPEAT_MS = 30_000
 /** A job also looks early if the broker's clock is ahead, so the setting is read, at most this often. */
-const CHECK_MS = 30_000
+const EARLY_JOB_CHECK_MS = 30_000
 /** A `close` ends at most this long after its deadline. */
 export const CLOSE_MARGIN_MS = 3000
 const TIMER_MS_MAX = 2 ** 31 - 1
@@ -120,7 +120,7 @@ export class QueueWorker<Data> implements Worker {
   #fail(cause: unknown): void {
     // A worker that was closed during the setup has no use for its result.
     if (this.#closing !== null && this.#consumer === null) return
-    const error = explain(cause)
+    const error = toQueueError(cause)
     this.#closing ??= Promise.resolve()
     this.#runner.abort(error)
     this.#joined.reject(error)
@@ -153,7 +153,7 @@ export function guarded<Args extends unknown[]>(
   onError: (error: Error) => void
 ): (...args: Args) => void {
   if (typeof callback !== 'function') throw invalid('a callback', callback, 'a function')
-  const report = (error: unknown): void => onError(explain(error))
+  const report = (error: unknown): void => onError(toQueueError(error))
   return (...args) => {
     try {
       const result = callback(...args)
@@ -170,14 +170,14 @@ function outageReporter(clock: Clock, report: (error: Error) => void): (error: u
   let lastMs = Number.NEGATIVE_INFINITY
   let reportedMs = Number.NEGATIVE_INFINITY
   return error => {
-    if (!isTransient(error)) return report(explain(error))
+    if (!isTransient(error)) return report(toQueueError(error))
     const nowMs = clock.monotonicMs()
     if (nowMs - lastMs > OUTAGE_MS) firstMs = nowMs
     lastMs = nowMs
     const isTimeout = error instanceof WireError && error.failure.endsWith('timeout')
-    if ((!isTimeout && nowMs - firstMs < OUTAGE_MS) || nowMs - reportedMs < REPEAT_MS) return
+    if ((!isTimeout && nowMs - firstMs < OUTAGE_MS) || nowMs - reportedMs < OUTAGE_REPEAT_MS) return
     reportedMs = nowMs
-    report(explain(error))
+    report(toQueueError(error))
   }
 }
 
@@ -207,7 +207,7 @@ function earlyJobReporter(
     if (header === undefined || CLOCK.monotonicMs() < nextCheckMs) return
     const earlyMs = delivery.timestamp + Number(header.value?.toString()) - CLOCK.wallMs()
     if (Number.isNaN(earlyMs) || earlyMs <= 0) return
-    nextCheckMs = CLOCK.monotonicMs() + CHECK_MS
+    nextCheckMs = CLOCK.monotonicMs() + EARLY_JOB_CHECK_MS
     void check(delivery, earlyMs)
   }
 }

@@ -1,7 +1,7 @@
 // A job queue: a topic, and the share group whose workers run its jobs.
 
 import { QueueError } from './errors.ts'
-import { explain } from './explain.ts'
+import { toQueueError } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
 import { JobWriter } from './job-writer.ts'
 import { checkNames, codecOf, integerOf, invalid } from './options.ts'
@@ -70,7 +70,7 @@ export class Queue<Data = unknown> {
   /** Connects and sets the queue up now, instead of on first use. */
   async ready(): Promise<void> {
     if (this.#closing !== null) throw this.#closedError()
-    await this.#context.setup.run().catch(error => Promise.reject(explain(error)))
+    await this.#context.setup.run().catch(error => Promise.reject(toQueueError(error)))
   }
 
   /** Resolves once the job is durable. Concurrent calls share batches, and keep their order per key. */

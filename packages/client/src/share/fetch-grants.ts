@@ -18,30 +18,36 @@ export interface Grant {
   readonly maxWaitMs: number
 }
 
-/** The wait of a fetch while every leader can have one parked. */
+/** MaxWaitMs while the capacity allows a long poll on every leader. */
 const IDLE_WAIT_MS = 500
-/** With less capacity than leaders, each has a turn this long. It is also the poll interval of an idle leader. */
-const TURN_MS = 100
+/**
+ * MaxWaitMs when leaders outnumber the capacity and are polled in rotation. Also the poll interval of an idle leader.
+ */
+const ROTATION_MS = 100
 
 /**
- * Every fetch reserves its MaxRecords, and the leader with the oldest fetch comes first. While any leader is busy,
- * no fetch is parked, because it would withhold capacity from that leader. `unheld` is the capacity minus the records
- * that the caller holds.
+ * Every fetch reserves its MaxRecords, and the leader with the oldest fetch comes first. While any leader is busy, no
+ * fetch long-polls, because it would withhold capacity from that leader. `freeCapacity` is the capacity minus the
+ * records that the caller holds.
  */
-export function grantFetches<S extends Source>(sources: readonly S[], unheld: number, nowMs: number): Map<S, Grant> {
+export function grantFetches<S extends Source>(
+  sources: readonly S[],
+  freeCapacity: number,
+  nowMs: number
+): Map<S, Grant> {
   const grants = new Map<S, Grant>()
-  let free = sources.reduce((left, { reserved }) => left - reserved, unheld)
+  let free = sources.reduce((left, { reserved }) => left - reserved, freeCapacity)
   const isAnyBusy = sources.some(({ isBusy }) => isBusy)
   const candidates = sources
-    .filter(({ canFetch, isBusy, fetchedMs }) => canFetch && (!isAnyBusy || isBusy || nowMs - fetchedMs >= TURN_MS))
+    .filter(({ canFetch, isBusy, fetchedMs }) => canFetch && (!isAnyBusy || isBusy || nowMs - fetchedMs >= ROTATION_MS))
     .sort((a, b) => a.fetchedMs - b.fetchedMs)
-  const parkedMax = Math.max(1, Math.floor(unheld / sources.length))
-  const parkedMs = unheld >= sources.length ? IDLE_WAIT_MS : TURN_MS
+  const longPollRecordsMax = Math.max(1, Math.floor(freeCapacity / sources.length))
+  const longPollMs = freeCapacity >= sources.length ? IDLE_WAIT_MS : ROTATION_MS
   for (const [index, source] of candidates.entries()) {
     if (free <= 0) break
     const share = Math.ceil(free / (candidates.length - index))
-    const maxRecords = isAnyBusy ? share : Math.min(share, parkedMax)
-    grants.set(source, { maxRecords, maxWaitMs: isAnyBusy || source.hasOutcomes ? 0 : parkedMs })
+    const maxRecords = isAnyBusy ? share : Math.min(share, longPollRecordsMax)
+    grants.set(source, { maxRecords, maxWaitMs: isAnyBusy || source.hasOutcomes ? 0 : longPollMs })
     free -= maxRecords
   }
   return grants

@@ -45,7 +45,7 @@ export interface Ack {
   readonly type: number
   readonly lock: Lock | null
   /** Whether it must be the partition's only acknowledgement in its request. */
-  readonly isAlone: boolean
+  readonly mustSendAlone: boolean
 }
 
 export interface PartitionLocksOptions {
@@ -119,7 +119,7 @@ export class PartitionLocks {
 
   /** Best effort: if the request fails, the offsets' locks expire. */
   acknowledgeRange(firstOffset: number, lastOffset: number, type: number): void {
-    this.#outcomes.push({ firstOffset, lastOffset, type, lock: null, isAlone: false })
+    this.#outcomes.push({ firstOffset, lastOffset, type, lock: null, mustSendAlone: false })
   }
 
   /** Gives up expired locks, and queues the renewals that are due. */
@@ -154,7 +154,7 @@ export class PartitionLocks {
     const queued = (isRenewal ? this.#renewals : this.#outcomes).filter(
       ({ lock }) => lock === null || (lock.lost === null && !(isRenewal && lock.settle !== null))
     )
-    const taken = queued.splice(0, queued[0]?.isAlone ? 1 : queued.length)
+    const taken = queued.splice(0, queued[0]?.mustSendAlone ? 1 : queued.length)
     if (isRenewal) this.#renewals = queued
     else {
       this.#outcomes = queued
@@ -180,13 +180,13 @@ export class PartitionLocks {
   }
 
   /** Queues the acknowledgements of a failed request again. */
-  retry(acks: readonly Ack[], isAlone = false): void {
+  retry(acks: readonly Ack[], mustSendAlone = false): void {
     const again: Ack[] = []
     for (const ack of acks) {
       const { lock } = ack
       if (lock === null || lock.lost !== null) continue
       if (ack.type !== AcknowledgeType.renew) lock.isSettling = false
-      if (this.#locks.get(ack.firstOffset) === lock) again.push({ ...ack, isAlone })
+      if (this.#locks.get(ack.firstOffset) === lock) again.push({ ...ack, mustSendAlone })
       else if (ack.type !== AcknowledgeType.renew) this.#lose(lock, 'the broker has delivered the record again')
     }
     if (again[0]?.type === AcknowledgeType.renew) this.#renewals = [...again, ...this.#renewals]
@@ -240,7 +240,7 @@ export class PartitionLocks {
 }
 
 function ackOf(lock: Lock, type: number): Ack {
-  return { firstOffset: lock.delivery.offset, lastOffset: lock.delivery.offset, type, lock, isAlone: false }
+  return { firstOffset: lock.delivery.offset, lastOffset: lock.delivery.offset, type, lock, mustSendAlone: false }
 }
 
 /** Merges adjacent acknowledgements of one type. They must be sorted by offset. */

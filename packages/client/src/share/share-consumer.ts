@@ -248,7 +248,7 @@ export class ShareConsumer {
       locksOf: partition => this.#locksOf(partition),
       onAcquired: (locks, acquired, terms) => this.#deliver(locks, acquired, terms),
       onProgress: isFilled => {
-        // That leader may have more records, so the fetches parked at the others return their capacity.
+        // That leader may have more records, so end the other leaders' long polls to free their capacity.
         if (isFilled) for (const other of this.#sessions.values()) other.interrupt()
         this.#dispatchSoon()
       },
@@ -323,7 +323,7 @@ export class ShareConsumer {
     this.#dispatch()
   }
 
-  /** Waits for the end of the turn, so that its acknowledgements share one request. */
+  /** Waits for the end of the event loop turn, so that its acknowledgements share one request. */
   #dispatchSoon(): void {
     if (this.#isDispatchDue) return
     this.#isDispatchDue = true
@@ -340,12 +340,12 @@ export class ShareConsumer {
     if (this.#state === 'stopped') return
     const sessions = [...this.#sessions.values()].filter(session => session.isOpen)
     for (const session of sessions) session.flush('renewals')
-    const unheld = this.#state === 'running' ? this.#options.capacity() - this.#held : 0
+    const freeCapacity = this.#state === 'running' ? this.#options.capacity() - this.#held : 0
     const sources = sessions.filter(session => session.hasAssigned || session.reserved > 0)
-    for (const [session, grant] of grantFetches(sources, unheld, this.#nowMs())) session.fetch(grant)
+    for (const [session, grant] of grantFetches(sources, freeCapacity, this.#nowMs())) session.fetch(grant)
     for (const session of sessions) {
       session.flush('outcomes')
-      if (session.reserved > unheld) session.interrupt()
+      if (session.reserved > freeCapacity) session.interrupt()
     }
     this.#wakeWaiters()
   }

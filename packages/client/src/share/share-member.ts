@@ -50,7 +50,7 @@ export class ShareMember {
   }
 
   start(): void {
-    void this.#beat()
+    void this.#heartbeat()
   }
 
   /** Stops the heartbeats without leaving the group. */
@@ -69,7 +69,7 @@ export class ShareMember {
     this.stop()
   }
 
-  async #beat(): Promise<void> {
+  async #heartbeat(): Promise<void> {
     let delayMs: number
     try {
       const response = await this.#send()
@@ -86,7 +86,7 @@ export class ShareMember {
       this.#options.onRetry(error)
       delayMs = pauseMs(DEFAULT_RETRY, this.#attempts++)
     }
-    if (!this.#isStopped) this.#timer = this.#options.cluster.clock.after(delayMs, () => void this.#beat())
+    if (!this.#isStopped) this.#timer = this.#options.cluster.clock.after(delayMs, () => void this.#heartbeat())
   }
 
   /** Null if the member stopped while it connected. */
@@ -140,8 +140,8 @@ const FATAL_RESPONSES: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Stricter than `!isRetriable`, because a restarting broker also causes failed TLS handshakes, DNS errors and
- * connections that close before ApiVersions.
+ * Whether an error stops a share consumer. Stricter than `!isRetriable`, because a restarting broker also causes failed
+ * TLS handshakes, DNS errors and connections that close before ApiVersions.
  */
 export function isFatal(error: unknown): boolean {
   if (error instanceof WireError) return error.failure === 'authentication' || error.failure === 'unsupported'

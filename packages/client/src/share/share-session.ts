@@ -34,7 +34,7 @@ export interface ShareSessionOptions {
   readonly locksOf: (partition: number) => PartitionLocks
   /** Returns the number of records that it delivered. */
   readonly onAcquired: (locks: PartitionLocks, acquired: Acquired, terms: LockTerms) => number
-  /** The session is open, or has handled a response. `isFilled` means that a parked fetch got all it asked for. */
+  /** The session is open, or has handled a response. `isFilled` means that a long poll returned its MaxRecords. */
   readonly onProgress: (isFilled: boolean) => void
   /** The partition has left the session. */
   readonly onPartitionError: (error: BrokerError) => void
@@ -55,7 +55,7 @@ const MISSING: PartitionResult = {
   errorCode: Errors.UNKNOWN_SERVER_ERROR.code,
   errorMessage: 'the response has no result for its acknowledgements'
 }
-/** The second request ends a parked fetch, or joins the next commit while the first one waits for its own. */
+/** The second request ends a long poll, or joins the next commit while the first one waits for its own. */
 const IN_FLIGHT_MAX = 2
 /** Longer than a coordinator failover, during which a leader cannot commit. */
 const REQUEST_TIMEOUT_MS = 15_000
@@ -146,7 +146,7 @@ export class ShareSession implements Source {
     }
   }
 
-  /** Ends a parked fetch. Apache Kafka handles the request only after the wait. */
+  /** Ends a long poll. Apache Kafka handles the request only after the wait. */
   interrupt(): void {
     if (this.#canSend && (this.#requests.at(-1)?.grant?.maxWaitMs ?? 0) > 0) this.#acknowledge('outcomes')
   }

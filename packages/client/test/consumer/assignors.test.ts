@@ -18,7 +18,7 @@ function texts(given: Map<string, TopicPartitions[]>): Record<string, string[]> 
   )
 }
 
-it('range gives stretches of each topic', () => {
+it('range assigns contiguous partitions of each topic', () => {
   const members = [member('b', ['x', 'y']), member('a', ['x'])]
   const counts = new Map([
     ['x', 5],
@@ -27,7 +27,7 @@ it('range gives stretches of each topic', () => {
   expect(texts(assign('range', members, counts))).toEqual({ a: ['x0', 'x1', 'x2'], b: ['x3', 'x4', 'y0', 'y1'] })
 })
 
-it.each(['roundrobin', 'RoundRobinAssigner'] as const)('%s gives one partition after the other', name => {
+it.each(['roundrobin', 'RoundRobinAssigner'] as const)('%s assigns partitions round-robin', name => {
   const counts = new Map([['x', 5]])
   expect(texts(assign(name, [member('b', ['x']), member('a', ['x'])], counts))).toEqual({
     a: ['x0', 'x2', 'x4'],
@@ -39,20 +39,20 @@ describe('cooperative-sticky', () => {
   const counts = new Map([['x', 4]])
   const all = [{ topic: 'x', partitions: [0, 1, 2, 3] }]
 
-  it('gives what moves to nobody until its owner has joined without it', () => {
+  it('leaves a moving partition unassigned until its owner has revoked it', () => {
     const first = assign('cooperative-sticky', [member('a', ['x'], all), member('b', ['x'])], counts)
     expect(texts(first)).toEqual({ a: ['x2', 'x3'], b: [] })
     const second = assign('cooperative-sticky', [member('a', ['x'], first.get('a')), member('b', ['x'])], counts)
     expect(texts(second)).toEqual({ a: ['x2', 'x3'], b: ['x0', 'x1'] })
   })
 
-  it('believes the newer of two that claim the same', () => {
+  it('prefers the newer generation if two members claim a partition', () => {
     const members = [member('a', ['x'], all, 1), member('b', ['x'], [{ topic: 'x', partitions: [0, 1] }], 2)]
     expect(texts(assign('cooperative-sticky', members, counts))).toEqual({ a: ['x2', 'x3'], b: ['x0', 'x1'] })
   })
 })
 
-it('every partition that somebody wants has one taker, who wants it, at the latest in the second round', () => {
+it('every subscribed partition is assigned to one subscriber by the second rebalance', () => {
   const topics = fc.subarray(['x', 'y', 'z'], { minLength: 1 })
   const owned = fc.array(fc.record({ topic: fc.constantFrom('x', 'y', 'gone'), partitions: fc.array(fc.nat(7)) }))
   const one = fc.tuple(topics, owned, fc.nat(3))

@@ -5,7 +5,7 @@ import { BatchQueue } from '../../src/producer/batch-queue.ts'
 type Event = 'push' | 'send' | 'take' | 'lose-answer' | 'lose-request'
 const EVENTS: readonly Event[] = ['push', 'send', 'take', 'lose-answer', 'lose-request']
 
-/** A broker that takes the next batch in sequence, recognises repeated ones and refuses all others. */
+/** A broker that takes the next batch in sequence, detects duplicates and rejects all others. */
 function brokerTakes(log: number[], batch: number): boolean {
   if (log.includes(batch)) return true
   if (batch !== log.length) return false
@@ -27,7 +27,7 @@ it('gets every batch into the log once and in order, whatever is lost on the way
           const batch = queue.next()
           if (batch !== null) wire.push(batch)
         } else if (wire.length > 0) {
-          // Answers come in the order of the requests.
+          // Responses arrive in request order.
           const batch = wire.shift() as number
           const isTaken = event !== 'lose-request' && brokerTakes(log, batch)
           if (isTaken && event === 'take') queue.succeeded(batch)
@@ -48,7 +48,7 @@ it('gets every batch into the log once and in order, whatever is lost on the way
   )
 })
 
-it('hands out nothing new between a failure and the rewind', () => {
+it('sends no new batch between a failure and the rewind', () => {
   const queue = new BatchQueue<string>(3)
   for (const batch of ['a', 'b', 'c', 'd']) queue.push(batch)
   expect([queue.next(), queue.next()]).toEqual(['a', 'b'])

@@ -35,7 +35,7 @@ test('a busy leader does not starve idle ones, and loses no time to them', () =>
   expect(fetches).toEqual([1030, 10, 10])
 })
 
-test('idle leaders each get a parked fetch, or take turns', () => {
+test('idle leaders each get a long poll, or are polled in rotation', () => {
   const sources = [{ ...IDLE, fetchedMs: 5 }, { ...IDLE }, { ...IDLE, fetchedMs: 9 }]
   expect([...grantFetches(sources, 7, 10).values()]).toEqual(sources.map(() => ({ maxRecords: 2, maxWaitMs: 500 })))
   expect([...grantFetches(sources, 1, 10)]).toEqual([[sources[1], { maxRecords: 1, maxWaitMs: 100 }]])

@@ -16,7 +16,7 @@ export interface AgentHost extends FaultHost {
 
 export interface AgentContext {
   readonly nodeId: number
-  /** Without dynamic settings. */
+  /** The broker's static configuration. */
   readonly config: Config
   readonly host: AgentHost
   /** Throws unless the broker is running. */

@@ -11,7 +11,7 @@ export interface GroupState {
 export interface PartitionLag {
   readonly topic: string
   readonly partition: number
-  /** Null: the group has not committed one, and the lag counts from the log start. */
+  /** Null if the group has no committed offset; the lag then counts from the log start. */
   readonly committedOffset: number | null
   /** Null: the leader is unavailable. `records` excludes markers, aborted records and compaction gaps. */
   readonly backlog: { readonly records: number; readonly endOffset: number } | null

@@ -16,7 +16,7 @@ export interface RecordPosition {
 
 export interface TopicRead {
   readonly topic: string
-  /** Default: all. */
+  /** The partition to read. Default: all partitions. */
   readonly partition: number | undefined
   readonly isReadCommitted: boolean
   /** An earlier result to continue from. It is ignored if the topic has been recreated since. */

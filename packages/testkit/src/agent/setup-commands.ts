@@ -67,11 +67,11 @@ export function setupCommands({ nodeId, parts, admin }: AgentContext, metrics: B
 
 export interface ClusterCommands {
   nodeId(): Promise<number>
-  /** By this broker's metadata. */
+  /** The state according to this broker's metadata. */
   membership(): Promise<{ readonly liveBrokers: number; readonly voters: number }>
   /** Rejects unless a controller confirms that this broker has the latest metadata. */
   isFenced(brokerId: number): Promise<boolean>
-  /** By this broker's metadata; −1 if the partition is unknown or has no leader. */
+  /** The leader according to this broker's metadata; −1 if the partition is unknown or has no leader. */
   leaderOf(topic: string, partition: number): Promise<number>
 }
 

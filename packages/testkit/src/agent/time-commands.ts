@@ -10,7 +10,7 @@ const MARKERS_MS_MAX = 1_000
 
 /** Offsets by `topic-partition`. */
 export type EndOffsets = ReadonlyMap<string, number>
-/** What is not finished yet, so the caller must try again; null: nothing. */
+/** Describes unfinished work, for which the caller must poll again. Null when the work is complete. */
 export type Pending = string | null
 
 export interface TimeCommands {
@@ -19,7 +19,7 @@ export interface TimeCommands {
   saveTimeSkips(): Promise<void>
   forgetTimeSkips(): Promise<void>
   /** For the partitions led here: the offset that the high watermark will reach without further writes. */
-  ledEndOffsets(): Promise<EndOffsets>
+  leaderEndOffsets(): Promise<EndOffsets>
   /** Whether every leader is among those that reported `ends`, and this broker's in-sync replicas have reached them. */
   checkReplicated(ends: EndOffsets): Promise<Pending>
   expireCoordinatorState(): Promise<Pending>
@@ -27,7 +27,7 @@ export interface TimeCommands {
   expireLogs(): Promise<void>
 }
 
-/** The skips of one broker. */
+/** The time that `advanceTime` has skipped on one broker. */
 export class SkippedTime {
   /** The broker's clock with the skips. */
   readonly clock: Clock
@@ -64,7 +64,7 @@ export class SkippedTime {
   }
 }
 
-/** Its start also applies retention and compaction for the time that was skipped while it was down. */
+/** A broker that, on startup, applies retention and compaction for the time that was skipped while it was down. */
 export class CatchingUpBroker extends Broker {
   readonly #time: SkippedTime
 
@@ -89,7 +89,7 @@ export function timeCommands(context: AgentContext, time: SkippedTime): TimeComm
     addTimeSkips: async skips => time.add(skips),
     saveTimeSkips: async () => time.save(),
     forgetTimeSkips: async () => time.forget(),
-    async ledEndOffsets() {
+    async leaderEndOffsets() {
       const { partitions } = parts()
       const ends = new Map<string, number>()
       for (const { topic, index } of partitions.offline()) ends.set(`${topic}-${index}`, 0)

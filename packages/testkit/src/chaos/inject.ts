@@ -13,7 +13,7 @@ import type { ChaosFault } from './schedule.ts'
 const HOLD_MS_MAX = 500
 
 export class Injector {
-  /** In the order of their requests. */
+  /** The faults injected so far, in request order. */
   readonly injected: ChaosFault[] = []
   /** The user's crash hook. */
   restart: (() => unknown) | null = null

@@ -13,7 +13,10 @@ const LEADER_FAULTS = ['throttle', 'moveLeader', 'crash'] as const
 const MEMBER_FAULTS = ['rebalance', 'moveCoordinator', 'crash'] as const
 const TRANSACTION_FAULTS = ['moveCoordinator', 'crash'] as const
 
-/** Admin APIs are absent: tests use them to arrange and assert. Only an entry at the end keeps each seed's faults. */
+/**
+ * Admin APIs are absent: tests use them to arrange and assert. Add new APIs at the end, so that each seed keeps its
+ * faults.
+ */
 const TARGETS = {
   Produce: { isFrequent: true, errors: PRODUCE_ERRORS, faults: LEADER_FAULTS },
   Fetch: { isFrequent: true, errors: LEADER_ERRORS, faults: LEADER_FAULTS },
@@ -48,7 +51,7 @@ export type ChaosFault = { readonly api: ChaosApi; readonly nth: number } & (
 /** Fewer than the five retries of KafkaJS, the lowest default among the clients. */
 export const FAULTS_PER_API_MAX = 3
 const DELAY_MS_MAX = 300
-/** How far into a test the faults of a frequent API reach, in requests. The short ones serve short tests. */
+/** How far into a test the faults of a frequent API reach, in requests. The small values suit short tests. */
 const HORIZONS = [8, 32, 32, 256]
 const RARE_HORIZON = 6
 
@@ -109,7 +112,7 @@ function problemOf(entry: ChaosFault): string | null {
   return unknown === undefined ? null : `unknown field ${unknown}`
 }
 
-/** As a JavaScript literal. */
+/** Formats a fault as a JavaScript literal. */
 export function printFault(fault: ChaosFault): string {
   return inspect(fault, { breakLength: Number.POSITIVE_INFINITY })
 }

@@ -5,7 +5,7 @@ import { type ChaosFault, scheduleOf } from './schedule.ts'
 import { shrink } from './shrink.ts'
 
 export interface Outcome {
-  /** In the order of injection. */
+  /** The injected faults, in order. */
   readonly injected: readonly ChaosFault[]
   readonly failure: { readonly error: unknown; readonly isTimeout: boolean } | null
 }

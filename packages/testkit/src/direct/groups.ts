@@ -2,7 +2,7 @@
 import type { GroupState, PartitionLag, QueueBacklog } from '../agent/group-commands.ts'
 import { COUNT, checkArgument, checkFields, NAME, type Rule } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
-import { asSeen, currentAgent, FAILOVER_MS, type Observation, poll, WAIT_TIMEOUT_MS } from './poll.ts'
+import { currentAgent, errorAsObservation, FAILOVER_MS, type Observation, poll, WAIT_TIMEOUT_MS } from './poll.ts'
 import type { CommittedOffsets, WaitForLagOptions } from './types.ts'
 
 const LAG_OPTIONS: Readonly<Record<keyof WaitForLagOptions, Rule>> = {
@@ -15,7 +15,7 @@ const PARTITIONS_SHOWN = 20
 export async function committedOffsets(rig: Rig, group: string): Promise<CommittedOffsets> {
   checkArgument('committedOffsets: the group', group, NAME)
   const state = await poll(`expected the offsets of group ${group}`, FAILOVER_MS, async () =>
-    (await currentAgent(rig)).groupState(group).then(value => ({ value }), asSeen)
+    (await currentAgent(rig)).groupState(group).then(value => ({ value }), errorAsObservation)
   )
   return Object.fromEntries(
     Array.from(
@@ -31,7 +31,7 @@ export async function waitForLag(rig: Rig, group: string, wanted: number | WaitF
   checkFields('waitForLag', options, LAG_OPTIONS)
   const { max = 0, topics, timeoutMs = WAIT_TIMEOUT_MS } = options
   const expected = `expected group ${group} to reach a lag of ${max === 0 ? 0 : `at most ${max}`}`
-  await poll(expected, timeoutMs, () => observeLag(rig, group, max, topics).catch(asSeen))
+  await poll(expected, timeoutMs, () => observeLag(rig, group, max, topics).catch(errorAsObservation))
 }
 
 async function observeLag(

@@ -37,8 +37,8 @@ export async function poll<T>(
   }
 }
 
-/** For a failure that may pass, such as a missing topic or a failover. */
-export function asSeen(error: Error): { readonly seen: string } {
+/** Turns a transient error, such as a missing topic or a failover, into an observation, so that polling continues. */
+export function errorAsObservation(error: Error): { readonly seen: string } {
   return { seen: error.message }
 }
 

@@ -6,7 +6,7 @@ import type { AgentCommands } from '../agent/agent.ts'
 import type { TopicRecords } from '../agent/record-commands.ts'
 import { COUNT, checkArgument, checkFields, NAME, oneOf, type Rule } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
-import { asSeen, currentAgent, FAILOVER_MS, poll, WAIT_TIMEOUT_MS } from './poll.ts'
+import { currentAgent, errorAsObservation, FAILOVER_MS, poll, WAIT_TIMEOUT_MS } from './poll.ts'
 import { fromJson, SchemaDecoder } from './schemas.ts'
 import type { HeaderValue, RecordsOptions, TopicRecord, WaitForRecordsOptions } from './types.ts'
 
@@ -16,7 +16,9 @@ const OPTIONS: Readonly<Record<keyof RecordsOptions, Rule>> = {
   as: oneOf('auto', 'string', 'buffer'),
   where: [value => typeof value === 'function', 'a function']
 }
-/** A wait retries by itself, and needs the reason of a failure before its timeout. */
+/**
+ * `waitForRecords` retries on its own, so each read must fail early enough for the timeout message to name the cause.
+ */
 const ATTEMPT_TIMEOUT_MS = 200
 const RECORDS_SHOWN = 10
 const ONE_LINE = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxStringLength: 200, maxArrayLength: 10 }
@@ -45,7 +47,7 @@ export async function waitForRecords<Value>(
   const reader = new TopicReader(rig, topic, options)
   const expected = `expected ${count} ${where ? 'matching ' : ''}${count === 1 ? 'record' : 'records'} in ${topic}`
   return poll(expected, timeoutMs, async () => {
-    const failure = await reader.readMore(ATTEMPT_TIMEOUT_MS).catch(asSeen)
+    const failure = await reader.readMore(ATTEMPT_TIMEOUT_MS).catch(errorAsObservation)
     if (failure !== undefined) return failure
     const selected = reader.selected()
     return selected.length >= count ? { value: selected } : { seen: reader.describe(selected.length) }

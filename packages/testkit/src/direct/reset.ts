@@ -2,36 +2,36 @@
 import { forgetSkippedTime } from '../advance-time.ts'
 import type { Baseline, ShardCount } from '../agent/reset-commands.ts'
 import type { Rig } from '../rig/rig.ts'
-import { asSeen, currentAgent, FAILOVER_MS, poll } from './poll.ts'
+import { currentAgent, errorAsObservation, FAILOVER_MS, poll } from './poll.ts'
 
 /** A broker that was fenced or restarted must rejoin, and its coordinators must load. */
 const RESET_TIMEOUT_MS = 30_000
 
 interface Start {
-  /** An error: `_schemas` could not be read, which fails a reset but not the start. */
+  /** An error if `_schemas` could not be read, which fails a reset but not the start. */
   readonly baseline: Baseline | Error
   /** Restarts or resumes the brokers that are down. */
-  readonly revive: () => Promise<void>
+  readonly restartDownBrokers: () => Promise<void>
 }
 
 const starts = new WeakMap<Rig, Start>()
 
 /** Call once, when the options of the start have taken effect. */
-export async function recordBaseline(rig: Rig, revive: Start['revive']): Promise<void> {
+export async function recordBaseline(rig: Rig, restartDownBrokers: Start['restartDownBrokers']): Promise<void> {
   const agent = await currentAgent(rig)
   const baseline = await agent.baseline(rig.nodes.length > 1 ? FAILOVER_MS : 0).catch((error: Error) => error)
-  starts.set(rig, { baseline, revive })
+  starts.set(rig, { baseline, restartDownBrokers })
 }
 
 export async function reset(rig: Rig): Promise<void> {
-  const { baseline, revive } = starts.get(rig) as Start
+  const { baseline, restartDownBrokers } = starts.get(rig) as Start
   if (baseline instanceof Error) throw new Error(`the state after the start is unknown: ${baseline.message}`)
-  // First, because a broker that is cut off from the quorum cannot restart.
+  // Clear the faults first, because a broker that is partitioned from the quorum cannot restart.
   await rig.faults.clear()
-  await revive()
+  await restartDownBrokers()
   await forgetSkippedTime(rig)
   await poll('expected the reset to complete', RESET_TIMEOUT_MS, () =>
-    attempt(rig, baseline).then(value => ({ value }), asSeen)
+    attempt(rig, baseline).then(value => ({ value }), errorAsObservation)
   )
   await rig.faults.clearRequests()
 }
@@ -45,10 +45,10 @@ async function attempt(rig: Rig, baseline: Baseline): Promise<void> {
   await catchUp()
   const { liveBrokers } = await anyAgent.membership()
   if (liveBrokers < agents.length) throw new Error(`only ${liveBrokers} of ${agents.length} brokers are live`)
-  // First, so that no marker is written to a new topic.
+  // Delete transactions first, so that no marker is written to a new topic.
   checkCleared('transaction', await Promise.all(agents.map(agent => agent.deleteTransactions())))
   await anyAgent.restore(baseline)
-  // Last, so that no running consumer leaves an offset of an old topic behind.
+  // Delete groups last, so that no running consumer leaves an offset of an old topic behind.
   checkCleared('group', await Promise.all(agents.map(agent => agent.deleteGroups())))
   await catchUp()
 }

@@ -35,7 +35,7 @@ export interface TopicRecord<Value = unknown> extends ProducedRecord {
 }
 
 export interface RecordsOptions<Value = unknown> {
-  /** Default: all. */
+  /** The partition to read. Default: all partitions. */
   readonly partition?: number
   /** Default: 'read_committed'. */
   readonly isolation?: 'read_committed' | 'read_uncommitted'

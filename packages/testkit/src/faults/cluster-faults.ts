@@ -37,7 +37,7 @@ export class ClusterFaults {
     if (started === 'no-members') throw new Error(`cannot ${action}: it has no members`)
     if (started === 'share') throw new Error(`cannot ${action}: a share group has no rebalances`)
     if (started === 'classic') return
-    // A member that has died never revokes its partitions, and the others must not wait for it without any.
+    // A dead member never revokes its partitions, so limit how long the other members stay without an assignment.
     const untilMs = nodeClock.monotonicMs() + WAIT_MS_MAX / 2
     await this.#onCoordinator(action, key, async agent => {
       const isDone = await agent.finishRebalance(group, started.epoch, nodeClock.monotonicMs() > untilMs)
@@ -133,7 +133,8 @@ export class ClusterFaults {
       if (state.leader < 0) return new Pending('the partition has no leader')
       if (formerLeader < 0) formerLeader = state.leader
       if (state.leader !== formerLeader) {
-        const isKnown = states.every(other => other?.leader === state.leader) && known.some(other => other.isLedHere)
+        const isKnown =
+          states.every(other => other?.leader === state.leader) && known.some(other => other.isLocalLeader)
         return isKnown ? state.leader : new Pending(`broker ${state.leader} has not taken over`)
       }
       // The replicas rotate, so repeated moves visit all of them.
@@ -177,8 +178,10 @@ export class ClusterFaults {
   }
 
   async #nodes(): Promise<Node[]> {
-    const asked = this.#rig.agents.map(async agent => ({ ...(await agent.brokerState()), agent }))
-    return (await Promise.allSettled(asked)).flatMap(result => (result.status === 'fulfilled' ? [result.value] : []))
+    const requested = this.#rig.agents.map(async agent => ({ ...(await agent.brokerState()), agent }))
+    return (await Promise.allSettled(requested)).flatMap(result =>
+      result.status === 'fulfilled' ? [result.value] : []
+    )
   }
 
   /** The brokers that reach a majority of the voters. */

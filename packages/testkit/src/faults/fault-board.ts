@@ -34,9 +34,9 @@ export class FaultBoard {
     }
   }
   readonly #agents: () => readonly AgentCommands[]
-  /** By rule id, for the armed rules. */
+  /** The hit count and limit of each active rule, by rule id. */
   readonly #tallies = new Map<number, { hits: number; readonly count: number }>()
-  /** By node id, so that a restart releases the previous agent. */
+  /** Each agent's pending long poll. The key is the node id, so that a restart releases the previous agent. */
   readonly #waiting = new Map<number, (state: FaultState) => void>()
   /** A node id for each run of a broker that has logged a request. */
   #startedLogs: number[] = []
@@ -50,7 +50,7 @@ export class FaultBoard {
   /** Resolves when every running broker has applied the change. */
   async change(change: Partial<FaultState>): Promise<void> {
     Object.assign(this.state, change, { version: this.state.version + 1 })
-    const applied = this.#tell(agent => agent.setFaults(this.state))
+    const applied = this.#callAgents(agent => agent.setFaults(this.state))
     for (const resolve of this.#waiting.values()) resolve(this.state)
     this.#waiting.clear()
     await applied
@@ -67,7 +67,7 @@ export class FaultBoard {
       },
       clear: async () => {
         await this.#disarm(id)
-        await this.#tell(agent => agent.endDelays(id, false))
+        await this.#callAgents(agent => agent.endDelays(id, false))
       }
     }
   }
@@ -82,11 +82,11 @@ export class FaultBoard {
     const lastRuleId = this.#lastRuleId
     this.#tallies.clear()
     await this.change({ rules: [], fullDisks: [], partitions: [] })
-    await this.#tell(agent => agent.endDelays(lastRuleId, true))
+    await this.#callAgents(agent => agent.endDelays(lastRuleId, true))
   }
 
   async requests(filter: RequestFilter): Promise<RequestLog> {
-    const logs = await this.#tell(agent => agent.requests(filter))
+    const logs = await this.#callAgents(agent => agent.requests(filter))
     const missing = [...this.#startedLogs]
     for (const { nodeId, isStarted } of logs) {
       if (isStarted && missing.includes(nodeId)) missing.splice(missing.indexOf(nodeId), 1)
@@ -106,11 +106,11 @@ export class FaultBoard {
   /** A request gets at most one delay, one throttle and one failure per topic; the oldest fault goes first. */
   #claim(ruleIds: readonly number[], topics: readonly string[]): Rule[] {
     const claimed: Rule[] = []
-    const unfailed = new Set(topics.length === 0 ? [NO_TOPIC] : topics)
+    const unaffectedTopics = new Set(topics.length === 0 ? [NO_TOPIC] : topics)
     const isApplicable = ({ kind, topic }: Rule): boolean => {
       if (kind === 'delay' || kind === 'throttle') return claimed.every(other => other.kind !== kind)
-      const isOpen = topic === undefined ? unfailed.size > 0 : unfailed.delete(topic)
-      if (isOpen && (topic === undefined || kind === 'disconnect')) unfailed.clear()
+      const isOpen = topic === undefined ? unaffectedTopics.size > 0 : unaffectedTopics.delete(topic)
+      if (isOpen && (topic === undefined || kind === 'disconnect')) unaffectedTopics.clear()
       return isOpen
     }
     for (const rule of this.state.rules) {
@@ -128,7 +128,7 @@ export class FaultBoard {
   }
 
   /** Skips a broker that exits during the call: it gets the current state when it restarts. */
-  async #tell<T>(call: (agent: AgentCommands) => Promise<T>): Promise<T[]> {
+  async #callAgents<T>(call: (agent: AgentCommands) => Promise<T>): Promise<T[]> {
     const results = await Promise.allSettled(this.#agents().map(call))
     return results.flatMap(result => (result.status === 'fulfilled' ? [result.value] : []))
   }

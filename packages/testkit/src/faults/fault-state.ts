@@ -1,4 +1,4 @@
-// What the test process and the agents tell each other about faults. Everything is structured-cloneable.
+// What the test process and the agents exchange about faults. Everything is structured-cloneable.
 import type { ErrorName, LoggedRequest, RequestFilter } from './types.ts'
 
 export type RuleAction =

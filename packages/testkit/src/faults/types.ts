@@ -64,14 +64,14 @@ export interface LoggedRequest {
   readonly api: ApiName
   readonly version: number
   readonly clientId: string
-  /** The broker that received it. */
+  /** The broker that received the request. */
   readonly nodeId: number
-  /** When it was received, in milliseconds since the epoch. */
+  /** When the request was received, in milliseconds since the epoch. */
   readonly timestamp: number
   readonly topics: readonly string[]
   readonly group: string | null
   readonly transactionalId: string | null
-  /** The faults that affected it. */
+  /** The faults that affected the request. */
   readonly faults: readonly RequestFaultKind[]
 }
 

@@ -8,9 +8,9 @@ export interface RigNode {
   readonly agent: AgentCommands | null
 }
 
-/** Outlives restarts of its brokers. */
+/** The state that the test process keeps for its brokers, across their restarts. */
 export class Rig {
-  /** In the order of their node ids. */
+  /** The brokers, ordered by node id. */
   readonly nodes: RigNode[] = []
   readonly faults = new FaultBoard(() => this.agents)
   readonly state: AgentState = { faults: this.faults.state, timeSkips: [] }

@@ -1,11 +1,11 @@
-// One broker of a test setup, wherever it runs. It outlives its runs, and keeps its data and ports.
+// One broker of a test setup, wherever it runs. It keeps its data and ports across restarts.
 import type { Addresses } from '@streambus/broker'
 import type { Rig, RigNode } from '../rig/rig.ts'
 import type { Logger } from './logger.ts'
 import type { Settings } from './settings.ts'
 
 export interface NodeOptions {
-  /** For messages. */
+  /** The name of the function that started the broker, for error messages. */
   readonly starter: string
   readonly settings: Settings
   readonly memory: boolean

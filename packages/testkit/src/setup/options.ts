@@ -68,7 +68,7 @@ export interface ProcessOptions {
   readonly nodeArguments?: readonly string[]
   /** Additional environment variables, such as LD_PRELOAD. */
   readonly environment?: Readonly<Record<string, string>>
-  /** Where it listens. Default: 127.0.0.1. */
+  /** The address that the broker listens on. Default: 127.0.0.1. */
   readonly host?: string
   /** A wrapper command that executes the broker, such as `nsenter`, with its arguments. */
   readonly launcher?: readonly string[]

@@ -151,7 +151,7 @@ export class ProcessNode implements BrokerNode {
     const node = [...launcher, process.execPath, ...nodeArguments, MAIN, ...(memory ? ['--memory'] : [])]
     const [command, ...rest] = limit === undefined ? node : ['sh', '-c', `ulimit -n ${limit}; exec "$@"`, 'sh', ...node]
     const child = spawn(command as string, rest, {
-      env: { ...foreignEnvironment(), ...this.#options.environment, ...environmentOf(this.#settings) },
+      env: { ...inheritedEnvironment(), ...this.#options.environment, ...environmentOf(this.#settings) },
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       serialization: 'advanced',
       windowsHide: true
@@ -206,6 +206,6 @@ async function startProblem({ child, exited }: Run): Promise<string | null> {
 }
 
 /** Without our own variables: settings of the test run must not reach the broker under test. */
-function foreignEnvironment(): NodeJS.ProcessEnv {
+function inheritedEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('STREAMBUS_')))
 }

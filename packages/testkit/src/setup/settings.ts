@@ -12,7 +12,7 @@ export function testDefaults(host: string): Settings {
   return {
     listeners: `PLAINTEXT://${address}`,
     'admin.listener': address,
-    // The admin port serves it, too.
+    // The admin port also serves the schema registry.
     'schema.registry.listener': 'none',
     // Clusters enable this explicitly.
     'cluster.listener': 'none',

@@ -10,7 +10,7 @@ import { registerSamples, type Sample } from '@streambus/metrics'
 import type { Registry } from 'prom-client'
 import { topicEntries } from '../create-topics.ts'
 import { recordBaseline } from '../direct/reset.ts'
-import { refuseOldNode } from '../node-version.ts'
+import { requireSupportedNode } from '../node-version.ts'
 import { Rig } from '../rig/rig.ts'
 import { type SettingValues, settingsAsText } from '../setting-values.ts'
 import { type TempDir, tempDir } from '../temp-dir.ts'
@@ -68,7 +68,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
 
   /** On failure, throws and leaves nothing running. */
   static async start<Node extends BrokerNode>(options: SetupOptions, plan: Plan<Node>): Promise<Setup<Node>> {
-    refuseOldNode()
+    requireSupportedNode()
     const spec = options.apply === undefined ? null : await checkedSpec(options.apply)
     const setup = new Setup(options, plan)
     try {
@@ -77,7 +77,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
       await Promise.all(setup.nodes.map(node => node.start()))
       await plan.onStarted?.(setup.nodes)
       await setup.#createResources(spec)
-      await recordBaseline(setup.rig, () => setup.#revive())
+      await recordBaseline(setup.rig, () => setup.#restartDownBrokers())
     } catch (error) {
       await setup.kill().catch(() => {})
       setup.#cleanUp()
@@ -141,7 +141,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     this.#isStopped = false
   }
 
-  async #revive(): Promise<void> {
+  async #restartDownBrokers(): Promise<void> {
     if (this.#isStopped) throw new Error('reset() was called after stop()')
     this.#joinRegistry()
     const down = this.nodes.filter(({ agent }) => agent === null)
@@ -229,11 +229,11 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
   }
 }
 
-/** Polls until `look` returns a value. */
-export async function until<T>(problem: string, look: () => Promise<T | null>): Promise<T> {
+/** Polls until `check` returns a value. */
+export async function until<T>(problem: string, check: () => Promise<T | null>): Promise<T> {
   const untilMs = nodeClock.monotonicMs() + READY_MS_MAX
   for (;;) {
-    const found = await look()
+    const found = await check()
     if (found !== null) return found
     if (nodeClock.monotonicMs() > untilMs) throw new Error(`${problem} within ${READY_MS_MAX / 1000} s`)
     await sleep(nodeClock, POLL_MS)

@@ -16,7 +16,7 @@ export abstract class TestSetup extends Controls {
   readonly adminUrl: string
   /** For clients of the schema registry. */
   readonly schemaRegistryUrl: string
-  /** In a cluster, it has one subdirectory per broker. */
+  /** The data directory. In a cluster, it has one subdirectory per broker. */
   readonly dataDir: string
   /** Connection settings by client library, with TLS and SASL if `secure` is set. */
   readonly clients: ClientSettings

@@ -4,7 +4,7 @@ export type FaultyOperation = 'open' | 'write' | 'read' | 'sync' | 'truncate' | 
 export interface Fault {
   /** The operating system's code, such as ENOSPC or EIO. */
   readonly code: string
-  /** Only a path that contains this text is hit. Default: every path. */
+  /** The fault affects only paths that contain this text. Default: every path. */
   readonly path?: string
   /** For `write`: this many bytes reach the file first, as on a nearly full disk. Default 0. */
   readonly shortBytes?: number
@@ -12,7 +12,7 @@ export interface Fault {
   readonly range?: { readonly from: number; readonly until: number }
   /**
    * For `sync`: the pages that could not be written count as clean afterwards, as on Linux. Reads show them, a later
-   * sync says OK, and a power cut reveals what was there before. Default false: they stay dirty.
+   * sync succeeds, and a power loss restores the old contents. Default false: they stay dirty.
    */
   readonly marksClean?: boolean
 }
@@ -24,18 +24,20 @@ interface Armed {
 }
 
 /** Which bytes an operation touches. */
-export interface Touched {
+export interface ByteRange {
   readonly from: number
   readonly until: number
 }
 
-/** The faults that wait for their operation. Those that strike once die with the process, bad sectors do not. */
+/**
+ * The injected faults of one disk. A process kill clears one-time faults, but not permanent ones such as bad sectors.
+ */
 export class Faults {
   #armed: Armed[] = []
-  readonly #lies: { path: string }[] = []
+  readonly #skippedSyncs: { path: string }[] = []
   readonly #stalls: { path: string; waiting: (() => void)[] }[] = []
 
-  /** Returns what takes the fault away again. */
+  /** Adds a fault, and returns a function that removes it. */
   arm(operation: FaultyOperation, fault: Fault, isOnce: boolean): () => void {
     const armed = { operation, fault, isOnce }
     this.#armed.push(armed)
@@ -44,7 +46,7 @@ export class Faults {
     }
   }
 
-  take(operation: FaultyOperation, path: string, touched?: Touched): Fault | null {
+  take(operation: FaultyOperation, path: string, touched?: ByteRange): Fault | null {
     const index = this.#armed.findIndex(
       armed => armed.operation === operation && path.includes(armed.fault.path ?? '') && overlaps(armed.fault, touched)
     )
@@ -54,22 +56,22 @@ export class Faults {
     return armed.fault
   }
 
-  forgetOnce(): void {
+  clearOneTimeFaults(): void {
     this.#armed = this.#armed.filter(armed => !armed.isOnce)
     for (const stall of this.#stalls) stall.waiting = []
   }
 
-  lie(path: string): () => void {
-    const lie = { path }
-    this.#lies.push(lie)
-    return () => remove(this.#lies, lie)
+  skipSyncs(path: string): () => void {
+    const skipSyncs = { path }
+    this.#skippedSyncs.push(skipSyncs)
+    return () => remove(this.#skippedSyncs, skipSyncs)
   }
 
-  isLie(path: string): boolean {
-    return this.#lies.some(lie => path.includes(lie.path))
+  skipsSync(path: string): boolean {
+    return this.#skippedSyncs.some(skipSyncs => path.includes(skipSyncs.path))
   }
 
-  /** Returns what ends the stall and the syncs that waited in it. */
+  /** Stalls matching fsyncs. Returns a function that ends the stall and completes them. */
   stall(path: string): () => void {
     const stall = { path, waiting: [] as (() => void)[] }
     this.#stalls.push(stall)
@@ -87,7 +89,7 @@ export class Faults {
   }
 }
 
-function overlaps({ range }: Fault, touched: Touched | undefined): boolean {
+function overlaps({ range }: Fault, touched: ByteRange | undefined): boolean {
   return range === undefined || touched === undefined || (touched.from < range.until && touched.until > range.from)
 }
 

@@ -13,7 +13,7 @@ export class HiddenFiles {
     return this.#handles.has(file)
   }
 
-  /** The name that `path` gets instead of none; null: nobody has it open. */
+  /** Assigns a hidden name to a file that is unlinked while open. Null if the file is not open. */
   hide(path: string, node: MemoryNode | undefined): string | null {
     if (!(node instanceof MemoryInode) || !this.#handles.has(node)) return null
     const hidden = `${path.slice(0, path.lastIndexOf('/'))}/.nfs${String(node.id).padStart(8, '0')}`
@@ -21,7 +21,7 @@ export class HiddenFiles {
     return hidden
   }
 
-  /** The hidden name that has to go now, or null. */
+  /** Returns the hidden name to unlink if this was the file's last handle, and otherwise null. */
   closed(file: MemoryInode): string | null {
     const count = (this.#handles.get(file) ?? 1) - 1
     if (count > 0) {
@@ -34,7 +34,7 @@ export class HiddenFiles {
     return path
   }
 
-  /** The process ended: its hidden files are files like any others. */
+  /** Called when the process exits. Its hidden files remain as ordinary files. */
   forget(): void {
     this.#handles = new Map()
     this.#paths = new Map()

@@ -1,5 +1,5 @@
 // The contents of one file on the simulated disk, as cached in memory and as stored on the device.
-/** What a disk writes as a whole or not at all. */
+/** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512
 
 /** Numbers changes in the order in which they were made, over all files and directories of one disk. */
@@ -7,15 +7,15 @@ export interface Sequence {
   next: number
 }
 
-/** A part of the unsynced changes of one file that a power cut may take or leave on its own. */
+/** One unsynced change of a file, which a power loss keeps or drops independently. `truncate` is a truncation. */
 export interface FileChange {
   readonly sequence: number
   readonly kind: 'sector' | 'size' | 'cut'
-  /** The sector's number; the new size in bytes of the other two. */
+  /** The sector number for `sector`; otherwise the new file size in bytes. */
   readonly value: number
 }
 
-/** Whole sectors as the page cache held them after a write: what a write-back would bring to the device. */
+/** The dirty sectors after a write, as a write-back would store them. */
 interface PendingWrite {
   readonly sequence: number
   readonly from: number
@@ -24,16 +24,16 @@ interface PendingWrite {
   readonly newSize: number
 }
 
-interface PendingCut {
+interface PendingTruncation {
   readonly sequence: number
-  readonly cutTo: number
+  readonly truncateTo: number
 }
 
-type Pending = PendingWrite | PendingCut
+type Pending = PendingWrite | PendingTruncation
 
 /**
- * One file's contents, twice: as the page cache sees them and as the device has them, with the changes in between in
- * their order. A sector that never reached the device reads as it was there before, or as zeros behind the old end.
+ * A file's contents in the page cache and on the device, and the ordered list of unsynced changes. After a power loss,
+ * an unwritten sector has its old contents, or zeros beyond the old end of the file.
  */
 export class MemoryInode {
   readonly id: number
@@ -80,10 +80,10 @@ export class MemoryInode {
     if (size > this.size) return this.write(Buffer.alloc(size - this.size), this.size)
     if (size === this.size) return
     this.size = size
-    this.#pending.push({ sequence: this.#sequence.next++, cutTo: size })
+    this.#pending.push({ sequence: this.#sequence.next++, truncateTo: size })
   }
 
-  /** Flips one bit, in the page cache and on the device: rot, not a write. */
+  /** Simulates bit rot: flips one bit in both the page cache and the device. */
   flipBit(position: number, bit: number): void {
     const mask = 1 << bit
     this.#ownLive(0)
@@ -91,13 +91,15 @@ export class MemoryInode {
     if (position < this.#durableSize) this.#durable[position] = (this.#durable[position] as number) ^ mask
   }
 
-  /** Takes what is written now; `apply` makes it durable, `drop` calls it clean without having written it. */
+  /**
+   * Starts an fsync of the changes so far. `apply` makes them durable; `drop` marks them clean without writing them.
+   */
   capture(): { apply(): void; drop(): void } {
     const until = this.#sequence.next
     return { apply: () => this.#settle(until, true), drop: () => this.#settle(until, false) }
   }
 
-  /** Later syncs that end first have taken the changes of earlier ones along. */
+  /** Completes the changes before `until`. A later fsync that finished first may already have covered them. */
   #settle(until: number, isWritten: boolean): void {
     let count = 0
     for (const change of this.#pending) {
@@ -109,8 +111,8 @@ export class MemoryInode {
   }
 
   #writeBack(change: Pending): void {
-    if ('cutTo' in change) {
-      this.#durableSize = Math.min(this.#durableSize, change.cutTo)
+    if ('truncateTo' in change) {
+      this.#durableSize = Math.min(this.#durableSize, change.truncateTo)
       return
     }
     const end = change.from + change.bytes.length
@@ -121,12 +123,12 @@ export class MemoryInode {
     this.#durableSize = Math.max(this.#durableSize, end)
   }
 
-  /** What a power cut may take or leave, oldest first. */
+  /** The file's unsynced changes, oldest first. */
   changes(): FileChange[] {
     const changes: FileChange[] = []
     for (const pending of this.#pending) {
       const { sequence } = pending
-      if ('cutTo' in pending) changes.push({ sequence, kind: 'cut', value: pending.cutTo })
+      if ('truncateTo' in pending) changes.push({ sequence, kind: 'cut', value: pending.truncateTo })
       else {
         const first = pending.from / SECTOR_BYTES
         const count = Math.ceil(pending.bytes.length / SECTOR_BYTES)
@@ -138,9 +140,9 @@ export class MemoryInode {
   }
 
   /**
-   * The file after a power cut; `survivors` says of each of `changes()` whether the device has it (missing: no). A
-   * surviving sector brings the size along that it needs, a new size alone reads as zeros. Cuts go through the
-   * filesystem's journal: when anything later survives, so do they.
+   * The file after a power loss. `survivors[i]` is true if `changes()[i]` reached the device. A surviving sector
+   * extends the file as needed, and a surviving size alone adds zeros. Truncations are journaled, so they survive if
+   * any later change does.
    */
   image(sequence: Sequence, survivors: readonly boolean[] = []): MemoryInode {
     const lastSurvivor = survivors.lastIndexOf(true)
@@ -148,8 +150,8 @@ export class MemoryInode {
     let index = 0
     for (const pending of lastSurvivor < 0 ? [] : this.#pending) {
       if (index > lastSurvivor) break
-      if ('cutTo' in pending) {
-        content.cut(pending.cutTo)
+      if ('truncateTo' in pending) {
+        content.truncate(pending.truncateTo)
         index++
         continue
       }
@@ -163,7 +165,7 @@ export class MemoryInode {
     return new MemoryInode(this.id, sequence, content.finish())
   }
 
-  /** The file after a power cut that kept so many of the bytes behind the durable size, and no overwritten ones. */
+  /** The file after a power loss that keeps `keepBytes` of the unsynced appended bytes, and no unsynced overwrite. */
   imageWithTail(sequence: Sequence, keepBytes: (unsyncedBytes: number) => number): MemoryInode {
     const unsynced = Math.max(0, this.size - this.#durableSize)
     const kept = Math.min(unsynced, Math.max(0, keepBytes(unsynced)))
@@ -173,7 +175,7 @@ export class MemoryInode {
     return new MemoryInode(this.id, sequence, content)
   }
 
-  /** The two contents share one buffer until the first change. */
+  /** Copy on write: the cached and the durable contents share one buffer until the first change. */
   #ownLive(size: number): void {
     if (this.#live === this.#durable) this.#live = Buffer.from(this.#live)
     this.#live = grown(this.#live, size)
@@ -201,7 +203,7 @@ class ImageContent {
     this.#size = size
   }
 
-  cut(size: number): void {
+  truncate(size: number): void {
     this.#size = Math.min(this.#size, size)
   }
 
@@ -210,7 +212,7 @@ class ImageContent {
   }
 }
 
-/** A directory's names, as seen now and as the device has them. */
+/** A directory's entries, in the cache and on the device. */
 export class MemoryDirectory {
   readonly entries = new Map<string, MemoryNode>()
   readonly durable = new Map<string, MemoryNode>()

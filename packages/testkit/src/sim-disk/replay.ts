@@ -6,7 +6,7 @@ import { type CrashChoice, NOTHING_SURVIVES, survivors } from './survival.ts'
 import type { DiskOperation, DiskTrace, SyncOutcome } from './trace.ts'
 import type { DiskTree, PendingChange } from './tree.ts'
 
-/** Goes through a trace once, forward, and can stop after any operation to see what a power cut would leave. */
+/** Replays a trace forward, and can simulate a power loss after any operation. */
 export class TraceReplay {
   readonly #trace: DiskTrace
   readonly #tree: DiskTree
@@ -37,7 +37,7 @@ export class TraceReplay {
     return this.#pending
   }
 
-  /** A disk of its own, as it would be found after a power cut now. */
+  /** An independent copy of the disk, as a power loss at this point would leave it. */
   image(choice: CrashChoice, options: MemoryDiskOptions = {}): MemoryDisk {
     return new MemoryDisk(options, this.#tree.image(this.pending, survivors(choice, this.pending)))
   }

@@ -4,8 +4,8 @@ import { SeededPrng } from '../seeded-prng.ts'
 import type { PendingChange } from './tree.ts'
 
 /**
- * What of the pending changes a power cut leaves: everything, nothing, one alone, all but one, the oldest ones, or a
- * random subset. In half of the random ones each directory keeps the oldest of its name changes, as a journal does.
+ * Which unsynced changes survive a power loss: all, none, only one, all but one, the oldest ones, or a random subset.
+ * In half of the random subsets, each directory keeps a prefix of its changes, as on a journaling file system.
  */
 export type CrashChoice =
   | { readonly kind: 'all' | 'none' }
@@ -44,7 +44,7 @@ function randomSurvivors(prng: SeededPrng, pending: readonly PendingChange[]): b
   })
 }
 
-/** Whether each directory kept the oldest of its name changes: other pictures are harsher than a journal allows. */
+/** Whether each directory kept a prefix of its changes, which a journaling file system guarantees. */
 export function isJournalled(pending: readonly PendingChange[], survives: readonly boolean[]): boolean {
   const lost = new Set<unknown>()
   return pending.every(({ directory }, i) => {
@@ -54,7 +54,7 @@ export function isJournalled(pending: readonly PendingChange[], survives: readon
   })
 }
 
-/** Every choice that is worth a look with so many pending changes, and `randoms` random ones from `seed` on. */
+/** The systematic choices for `pendingCount` unsynced changes, plus `randoms` random ones with seeds from `seed` on. */
 export function crashChoices(pendingCount: number, randoms: number, seed: number): CrashChoice[] {
   if (pendingCount === 0) return [NOTHING_SURVIVES]
   const choices: CrashChoice[] = [EVERYTHING_SURVIVES, NOTHING_SURVIVES]

@@ -1,7 +1,7 @@
-// Records every change to a simulated disk, with marks for what had been promised at that point.
+// Records every change to a simulated disk, with marks for what the test expects to be durable at that point.
 import type { DiskTree } from './tree.ts'
 
-/** One change of a disk. Files go by number, because a file outlives its name. */
+/** One change of a disk. Files are identified by inode number, because they can be renamed or unlinked. */
 export type DiskOperation =
   | {
       readonly kind: 'create' | 'unlink' | 'makeDirectory' | 'removeDirectory'
@@ -24,7 +24,7 @@ export type DiskOperation =
 /** `lost`: the sync failed and its pages count as clean. `nothing`: it failed or lied and they stay dirty. */
 export type SyncOutcome = 'durable' | 'lost' | 'nothing'
 
-/** What happened to a disk, as one list, with marks between the operations that say what was promised by then. */
+/** The operations on a disk, in order. Marks between them record what had been acknowledged by then. */
 export class DiskTrace<Mark = unknown> {
   readonly operations: DiskOperation[] = []
   readonly #marks: { at: number; mark: Mark }[] = []
@@ -39,12 +39,12 @@ export class DiskTrace<Mark = unknown> {
     this.operations.push(operation)
   }
 
-  /** From here on, until the next mark. Several at one place: the last one counts. */
+  /** Sets a mark that applies until the next one. Of several marks at one position, the last applies. */
   mark(mark: Mark): void {
     this.#marks.push({ at: this.operations.length, mark })
   }
 
-  /** The last mark that was set when the first `at` operations were done, and after how many; null without one. */
+  /** The mark that applies after the first `at` operations, with its position; null if there is none. */
   markAt(at: number): { readonly at: number; readonly mark: Mark } | null {
     return this.#marks.findLast(each => each.at <= at) ?? null
   }

@@ -2,7 +2,7 @@
 import { DiskError } from '@streambus/base'
 import { MemoryDirectory, MemoryInode, type MemoryNode, type Sequence } from './inode.ts'
 
-/** One name set or taken away; all effects of a change reach the device together or not at all. */
+/** Adds or removes one directory entry. All effects of one change reach the device atomically. */
 interface Effect {
   readonly directory: MemoryDirectory
   readonly name: string
@@ -15,7 +15,7 @@ interface NameChange {
   readonly effects: readonly Effect[]
 }
 
-/** One change that a power cut may take or leave on its own. */
+/** One unsynced change, which a power loss keeps or drops independently. `cut` is a truncation. */
 export interface PendingChange {
   readonly sequence: number
   readonly kind: 'name' | 'sector' | 'size' | 'cut'
@@ -23,14 +23,14 @@ export interface PendingChange {
   readonly file: MemoryInode | null
   /** The directory whose names change; null for contents. */
   readonly directory: MemoryDirectory | null
-  /** For people. */
+  /** A description for failure messages. */
   readonly text: string
 }
 
 /**
- * Names and files as now and as on the device. It has no errors but those of names that are not there: faults, handles
- * and limits are the disk's around it. A rename is one change (journalling filesystems promise that), everything else
- * may be lost or kept on its own until its directory is synced.
+ * The directories and files, in the cache and on the device. It throws only path errors; MemoryDisk adds faults,
+ * handles and limits. A rename is atomic, as on journaling file systems. Any change may be lost independently until its
+ * directory is fsynced.
  */
 export class DiskTree {
   readonly root = new MemoryDirectory()
@@ -101,7 +101,7 @@ export class DiskTree {
     this.#change(`unlink ${path}`, [{ directory, name, node: null }])
   }
 
-  /** False when it is not there. */
+  /** Returns false if the directory does not exist. */
   removeDirectory(path: string): boolean {
     const names = parts(path)
     const name = names.pop()
@@ -111,7 +111,7 @@ export class DiskTree {
     return true
   }
 
-  /** `until`: what was changed later, by its number, stays as it is. */
+  /** Makes the directory's changes with a sequence number below `until` durable. */
   syncDirectory(path: string, until = Number.POSITIVE_INFINITY): void {
     const directory = this.directory(path, 'fsync')
     this.#changes = this.#changes.filter(change => {
@@ -121,7 +121,7 @@ export class DiskTree {
     })
   }
 
-  /** All that a power cut may take or leave now, in the order in which it was done. */
+  /** All unsynced changes, oldest first. */
   pending(): PendingChange[] {
     const pending: PendingChange[] = this.#changes.map(({ sequence, text, effects }) => {
       return { sequence, kind: 'name', file: null, directory: (effects.at(-1) as Effect).directory, text }
@@ -134,7 +134,7 @@ export class DiskTree {
     return pending.sort((a, b) => a.sequence - b.sequence)
   }
 
-  /** The tree after a power cut; `survivors` says of each of `pending` whether the device has it. */
+  /** The tree after a power loss. `survivors[i]` is true if `pending[i]` reached the device. */
   image(pending: readonly PendingChange[], survivors: readonly boolean[]): DiskTree {
     const flags = new Map<MemoryInode, boolean[]>()
     const survivingNames = new Set<number>()
@@ -152,12 +152,15 @@ export class DiskTree {
     return this.#copy(names, (file, _path, sequence) => file.image(sequence, flags.get(file)))
   }
 
-  /** The tree after a power cut that took every unsynced name and left the end of files to `keep`. */
+  /**
+   * The tree after a power loss that drops all unsynced directory entries. `keep` selects how many appended bytes
+   * survive.
+   */
   imageWithTails(keep: (path: string, unsyncedBytes: number) => number): DiskTree {
     return this.#copy([], (file, path, sequence) => file.imageWithTail(sequence, bytes => keep(path, bytes)))
   }
 
-  /** Every file by its number, for those who know files by number only. */
+  /** All files by inode number. */
   files(): Map<number, MemoryInode> {
     return new Map(this.#reachableFiles().map(([, file]) => [file.id, file]))
   }
@@ -172,7 +175,7 @@ export class DiskTree {
       for (const effect of effects) {
         let entries = names.get(effect.directory)
         if (entries === undefined) names.set(effect.directory, (entries = new Map(effect.directory.durable)))
-        // A rename whose forerunners were lost still leaves its file with one name only.
+        // A renamed file has only one name, even if earlier changes were lost.
         for (const [name, node] of entries) if (node === effect.node) entries.delete(name)
         put(entries, effect)
       }
@@ -191,7 +194,7 @@ export class DiskTree {
     return next
   }
 
-  /** Files that have a name now, on the device, or in a change between the two. */
+  /** The files that a cached, durable or pending directory entry refers to. */
   #reachableFiles(): [path: string, file: MemoryInode][] {
     const files: [string, MemoryInode][] = []
     const seen = new Set<MemoryNode>()

@@ -18,7 +18,7 @@ beforeAll(async () => {
 
 afterAll(() => broker.stop())
 
-test('a broker without metrics does all the same, and nothing is counted', async () => {
+test('a broker without metrics works normally, and counts nothing', async () => {
   expect(tally.records).toBeGreaterThan(0)
   const { metrics } = broker.broker
   await metrics.refresh()
@@ -30,16 +30,16 @@ test('a broker without metrics does all the same, and nothing is counted', async
   expect(moved).toEqual([])
 })
 
-test('whoever asks for metrics is told why there are none', async () => {
+test('a metrics request gets the reason why there are none', async () => {
   const message = 'metrics are disabled because metrics.enabled is false; set it to true and restart the broker'
   for (const path of ['/metrics', '/api/v1/monitoring/metrics']) {
-    const answer = await get(path, { authorization: 'Bearer admin-token-0123456789' })
-    expect(answer.status).toBe(404)
-    expect(await answer.json()).toEqual({ error: 'metrics_off', message })
+    const response = await get(path, { authorization: 'Bearer admin-token-0123456789' })
+    expect(response.status).toBe(404)
+    expect(await response.json()).toEqual({ error: 'metrics_off', message })
   }
 })
 
-test('health and the other routes answer as ever', async () => {
+test('health and the other routes respond as usual', async () => {
   expect(await (await get('/health')).json()).toMatchObject({ status: 'healthy' })
   expect((await get('/health/ready')).status).toBe(200)
   expect(await (await get('/api/v1/groups')).json()).toMatchObject({ groups: expect.any(Array) })

@@ -20,7 +20,7 @@ import { CONFIG, runScenario, type Tally, TOPIC } from './scenario.ts'
 const PACKAGES = path.join(import.meta.dirname, '../../..')
 let tally: Tally
 let counted: Cells
-/** What has moved in any life of the broker. */
+/** The metrics that have changed in any run of the broker. */
 const reached = new Set<string>()
 
 function hasMoved(cell: unknown): boolean {
@@ -40,20 +40,21 @@ beforeAll(async () => {
   const disk = new MemoryDisk()
   const first = await startBroker({ disk, config: CONFIG })
   const { metrics } = first.broker
-  // In the same turn as all that is looked at: what waits then may be over when the text is written.
+  // Sample in this event loop turn, because pending requests may complete before the metrics are rendered.
   metrics.beforeRender(() => noteReached(first))
-  const look = async (): Promise<void> => {
+  const sampleMetrics = async (): Promise<void> => {
     await metrics.render('openmetrics')
     noteReached(first)
   }
   const { cells } = metrics
-  const lookAtWaiting = async (): Promise<void> => {
-    for (let attempt = 0; attempt < 100 && cells.purgatorySize.child('fetch').value === 0; attempt++) await look()
+  const samplePending = async (): Promise<void> => {
+    for (let attempt = 0; attempt < 100 && cells.purgatorySize.child('fetch').value === 0; attempt++)
+      await sampleMetrics()
   }
-  tally = await runScenario(first, lookAtWaiting)
+  tally = await runScenario(first, samplePending)
   await until(() => cells.compactions.value > 0 && cells.segmentsDeleted.value > 0, 'compaction and retention run')
   await until(() => cells.producerExpirations.value > 0, 'a producer expires')
-  await look()
+  await sampleMetrics()
   counted = cells
   await first.kill()
   disk.crash()

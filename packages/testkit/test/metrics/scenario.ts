@@ -6,9 +6,9 @@ import { Connection, parseBootstrap } from '@streambus/wire-client'
 import kafkajs, { type Kafka } from 'kafkajs'
 import { type BegunTransaction, beginTransaction } from '../../src/begin-transaction.ts'
 import type { TestBroker } from '../../src/start-broker.ts'
-import { ask, recordSchema, register } from '../schemas/registry-client.ts'
+import { recordSchema, register, sendRequest } from '../schemas/registry-client.ts'
 
-/** What a broker that is to be measured is started with: what takes long otherwise comes soon. */
+/** The settings of the measured broker, with short intervals and timeouts. */
 export const CONFIG: Readonly<Record<string, string>> = {
   'node.id': '1',
   'group.initial.rebalance.delay.ms': '0',
@@ -31,8 +31,8 @@ export const TOPIC = 'orders'
 export const GROUP = 'billing'
 export const COMPACTED = 'prices'
 
-/** Ordinary traffic of a real client, and everything that clients do wrong. `look`: while the group is at work. */
-export async function runScenario(broker: TestBroker, look: () => Promise<void>): Promise<Tally> {
+/** Sends a real client's traffic, and invalid requests. `sampleMetrics` is called while the group is consuming. */
+export async function runScenario(broker: TestBroker, sampleMetrics: () => Promise<void>): Promise<Tally> {
   const kafka = new kafkajs.Kafka({
     brokers: [broker.bootstrap],
     clientId: 'scenario',
@@ -42,12 +42,12 @@ export async function runScenario(broker: TestBroker, look: () => Promise<void>)
   const tally: Tally = { records: 0, consumed: 0, commits: 0, refused: 0, httpRequests: 0 }
   await createTopics(kafka)
   await produce(kafka, tally)
-  await consume(kafka, tally, look)
+  await consume(kafka, tally, sampleMetrics)
   await transact(broker, tally)
-  await sendWhatIsRefused(broker, tally)
+  await sendInvalidRequests(broker, tally)
   await compact(kafka, tally)
   await deleteRecords(kafka)
-  await askOverHttp(broker, tally)
+  await sendHttpRequests(broker, tally)
   await useSchemas(broker, tally)
   return tally
 }
@@ -87,7 +87,7 @@ async function produce(kafka: Kafka, tally: Tally): Promise<void> {
 }
 
 /** Reads everything as a member of a group, and commits. */
-async function consume(kafka: Kafka, tally: Tally, look: () => Promise<void>): Promise<void> {
+async function consume(kafka: Kafka, tally: Tally, sampleMetrics: () => Promise<void>): Promise<void> {
   const consumer = kafka.consumer({ groupId: GROUP, maxWaitTimeInMs: 300 })
   const ends = Promise.withResolvers<void>()
   consumer.on('consumer.commit_offsets', ({ payload }) => {
@@ -103,9 +103,9 @@ async function consume(kafka: Kafka, tally: Tally, look: () => Promise<void>): P
   })
   await ends.promise
   await consumer.commitOffsets([{ topic: TOPIC, partition: 0, offset: '1' }])
-  // Polls that find nothing, so that there is one that waits.
+  // Empty polls, so that one fetch is waiting.
   await new Promise(resolve => setTimeout(resolve, 200))
-  await look()
+  await sampleMetrics()
   await consumer.stop()
   await consumer.disconnect()
 }
@@ -148,14 +148,14 @@ async function compact(kafka: Kafka, tally: Tally): Promise<void> {
 async function deleteRecords(kafka: Kafka): Promise<void> {
   const admin = kafka.admin()
   await admin.connect()
-  // It has to know the topic's leaders.
+  // The client needs the topic's leaders first.
   await admin.fetchTopicOffsets(TOPIC)
   await admin.deleteTopicRecords({ topic: TOPIC, partitions: [{ partition: 0, offset: '-1' }] })
   await admin.disconnect()
 }
 
-/** Damaged, out of order, outdated and repeated batches; bytes that are no requests; a request of another age. */
-async function sendWhatIsRefused(broker: TestBroker, tally: Tally): Promise<void> {
+/** Sends corrupt, out-of-order, stale and duplicate batches, malformed frames, and an unsupported request version. */
+async function sendInvalidRequests(broker: TestBroker, tally: Tally): Promise<void> {
   const [address] = parseBootstrap(broker.bootstrap)
   if (address === undefined) throw new Error('no bootstrap address')
   const connection = await Connection.open({ address, clientId: 'hostile' })
@@ -172,7 +172,7 @@ async function sendWhatIsRefused(broker: TestBroker, tally: Tally): Promise<void
   const producer = { producerId: 4_000, producerEpoch: 1, baseSequence: 0 }
   await send(batch(producer))
   await send(batch(producer))
-  // The duplicate is answered like the first, and is not there twice.
+  // The duplicate gets the same response as the original, and is not appended.
   tally.records--
   await send(batch({ ...producer, baseSequence: 7 }))
   await send(batch({ ...producer, producerEpoch: 0, baseSequence: 1 }))
@@ -199,17 +199,17 @@ function sendBytes(broker: TestBroker, bytes: Buffer): Promise<void> {
   })
 }
 
-async function askOverHttp(broker: TestBroker, tally: Tally): Promise<void> {
+async function sendHttpRequests(broker: TestBroker, tally: Tally): Promise<void> {
   for (const path of ['/metrics', '/health', '/nowhere']) {
     await (await fetch(`${broker.adminUrl}${path}`)).text()
     tally.httpRequests++
   }
 }
 
-/** A schema, one that may not follow it, and a look-up. */
+/** Registers a schema and an incompatible one, and looks one up. */
 async function useSchemas({ schemaRegistryUrl: url }: TestBroker, tally: Tally): Promise<void> {
   await register(url, `${TOPIC}-value`, recordSchema('Order', 'amount'))
   await register(url, `${TOPIC}-value`, recordSchema('Order', 'amount', 'added'))
-  await ask(`${url}/schemas/ids/1`)
+  await sendRequest(`${url}/schemas/ids/1`)
   tally.httpRequests += 3
 }

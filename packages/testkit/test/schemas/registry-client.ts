@@ -1,14 +1,19 @@
 // What a client of the schema registry sends, over HTTP.
-export interface Answer {
+export interface RegistryResponse {
   readonly status: number
   readonly type: string | null
-  // What comes back is looked at, not relied on.
+  // The tests assert on the body, so it has no fixed type.
   readonly body: Record<string, unknown>
 }
 
 export const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json'
 
-export async function ask(url: string, method = 'GET', body?: unknown, headers: object = {}): Promise<Answer> {
+export async function sendRequest(
+  url: string,
+  method = 'GET',
+  body?: unknown,
+  headers: object = {}
+): Promise<RegistryResponse> {
   const sent = { method, headers: { 'Content-Type': CONTENT_TYPE, ...headers } }
   const response = await fetch(url, body === undefined ? sent : { ...sent, body: JSON.stringify(body) })
   const answer = (await response.json()) as Record<string, unknown>
@@ -20,6 +25,6 @@ export function recordSchema(name: string, ...fields: readonly string[]): string
   return JSON.stringify({ type: 'record', name, fields: fields.map(field => ({ name: field, type: 'int' })) })
 }
 
-export function register(url: string, subject: string, schema: string, headers?: object): Promise<Answer> {
-  return ask(`${url}/subjects/${subject}/versions`, 'POST', { schema }, headers)
+export function register(url: string, subject: string, schema: string, headers?: object): Promise<RegistryResponse> {
+  return sendRequest(`${url}/subjects/${subject}/versions`, 'POST', { schema }, headers)
 }

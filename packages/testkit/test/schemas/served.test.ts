@@ -8,7 +8,7 @@ import { CompressionTypes, Kafka, logLevel } from 'kafkajs'
 import { afterEach, expect, test } from 'vitest'
 import { MemoryDisk } from '../../src/memory-disk.ts'
 import { startBroker, type TestBroker } from '../../src/start-broker.ts'
-import { ask, CONTENT_TYPE, recordSchema, register } from './registry-client.ts'
+import { CONTENT_TYPE, recordSchema, register, sendRequest } from './registry-client.ts'
 
 const open: { stop(): Promise<void> }[] = []
 
@@ -27,9 +27,9 @@ const metric = async ({ adminUrl }: TestBroker, name: string): Promise<number> =
   return Number(line?.split(' ')[1])
 }
 
-const answered = (status: number, body: object): object => ({ status, type: CONTENT_TYPE, body })
+const responseWith = (status: number, body: object): object => ({ status, type: CONTENT_TYPE, body })
 
-test('what was answered survives a power cut, and what is not on disk is not answered', async () => {
+test('an acknowledged schema survives a power loss, and none is acknowledged before its fsync', async () => {
   const disk = new MemoryDisk()
   const first = await start({}, disk)
   const url = first.schemaRegistryUrl
@@ -44,7 +44,7 @@ test('what was answered survives a power cut, and what is not on disk is not ans
     () => 'no answer'
   )
   await expect.poll(() => metric(first, 'streambus_partition_end_offset{topic="_schemas",partition="0"}')).toBe(41)
-  expect((await ask(`${url}/subjects/late/versions`)).body['error_code']).toBe(40_401)
+  expect((await sendRequest(`${url}/subjects/late/versions`)).body['error_code']).toBe(40_401)
   await first.kill()
   disk.crash()
   release()
@@ -52,17 +52,17 @@ test('what was answered survives a power cut, and what is not on disk is not ans
 
   const second = await start({}, disk)
   for (const [index, id] of ids.entries()) {
-    const { body } = await ask(`${second.schemaRegistryUrl}/subjects/topic-${index}-value/versions/latest`)
+    const { body } = await sendRequest(`${second.schemaRegistryUrl}/subjects/topic-${index}-value/versions/latest`)
     expect(body).toMatchObject({ id, version: 1, schema: schemas[index] })
   }
-  expect((await ask(`${second.schemaRegistryUrl}/subjects/late/versions`)).status).toBe(404)
+  expect((await sendRequest(`${second.schemaRegistryUrl}/subjects/late/versions`)).status).toBe(404)
   expect(await metric(second, 'streambus_schema_subjects')).toBe(40)
   expect(await metric(second, 'streambus_schemas{type="AVRO"}')).toBe(30)
 })
 
-test('a broker whose registry nobody uses has no topic for it', async () => {
+test('a broker with an unused registry has no topic for it', async () => {
   const broker = await start()
-  expect(await ask(`${broker.schemaRegistryUrl}/subjects`)).toEqual(answered(200, []))
+  expect(await sendRequest(`${broker.schemaRegistryUrl}/subjects`)).toEqual(responseWith(200, []))
   expect((await register(broker.schemaRegistryUrl, 'x', '{"type":"nothing"}')).body['error_code']).toBe(42_201)
   expect(await metric(broker, 'streambus_schema_subjects')).toBe(0)
   expect(await (await fetch(`${broker.adminUrl}/metrics`)).text()).not.toContain('topic="_schemas"')
@@ -76,7 +76,7 @@ async function connect({ bootstrap }: TestBroker): Promise<Connection> {
   return connection
 }
 
-test('a registry begins anew with its topic, and takes no topic that would forget schemas', async () => {
+test('a registry resets with its topic, and rejects a topic that would lose schemas', async () => {
   const broker = await start()
   const url = broker.schemaRegistryUrl
   const connection = await connect(broker)
@@ -92,11 +92,11 @@ test('a registry begins anew with its topic, and takes no topic that would forge
   }
   expect((await register(url, 'a', recordSchema('A'))).body['id']).toBe(1)
   await makeTopic(1, 'compact')
-  expect(await ask(`${url}/subjects`)).toEqual(answered(200, []))
+  expect(await sendRequest(`${url}/subjects`)).toEqual(responseWith(200, []))
   expect((await register(url, 'b', recordSchema('B'))).body['id']).toBe(1)
   await makeTopic(2, 'compact')
   // Reading the first partition alone would be a registry without the schemas of the other.
-  for (const { status, body } of [await ask(`${url}/subjects`), await register(url, 'c', recordSchema('C'))]) {
+  for (const { status, body } of [await sendRequest(`${url}/subjects`), await register(url, 'c', recordSchema('C'))]) {
     expect([status, body]).toEqual([
       500,
       { error_code: 50_001, message: expect.stringContaining('it has 2 partitions; it must have one') }
@@ -112,9 +112,9 @@ test('a topic of a test can have a schema', async () => {
   const config = { 'admin.tokens': 'token-of-this-test-1' }
   const broker = await startBroker({ memory: true, config, topics: { orders: { schema: { avro } }, plain: {} } })
   open.push(broker)
-  const { body } = await ask(`${broker.schemaRegistryUrl}/subjects/orders-value/versions/1/schema`)
+  const { body } = await sendRequest(`${broker.schemaRegistryUrl}/subjects/orders-value/versions/1/schema`)
   expect(body).toEqual(avro)
-  expect(await ask(`${broker.schemaRegistryUrl}/subjects`)).toEqual(answered(200, ['orders-value']))
+  expect(await sendRequest(`${broker.schemaRegistryUrl}/subjects`)).toEqual(responseWith(200, ['orders-value']))
   const wrong = startBroker({ memory: true, topics: { orders: { schema: { json: '{' } } } })
   await expect(wrong).rejects.toThrow('the schema of topic orders was not registered: ')
 })
@@ -131,35 +131,35 @@ test('records that another registry has written are served, compressed or not', 
   }))
   await producer.send({ topic: '_schemas', compression: CompressionTypes.GZIP, messages })
   await producer.disconnect()
-  const { body } = await ask(`${broker.schemaRegistryUrl}/subjects/copied/versions/latest`)
+  const { body } = await sendRequest(`${broker.schemaRegistryUrl}/subjects/copied/versions/latest`)
   expect(body).toMatchObject({ id: 8, version: 2, schema: recordSchema('C8') })
   expect((await register(broker.schemaRegistryUrl, 'next', recordSchema('Next'))).body['id']).toBe(9)
 })
 
-test('the admin port asks for a token before it writes, and refuses what a web page can send unasked', async () => {
+test('the admin port requires a token for writes, and rejects cross-site requests', async () => {
   const broker = await start({ 'admin.tokens': 'token-of-this-test-1', 'schema.registry.listener': '127.0.0.1:0' })
   const schema = recordSchema('A')
   expect((await register(broker.adminUrl, 'a', schema)).status).toBe(401)
   const withToken = { Authorization: 'Bearer token-of-this-test-1' }
   expect((await register(broker.adminUrl, 'a', schema, withToken)).status).toBe(200)
-  expect(await ask(`${broker.adminUrl}/subjects`)).toEqual(answered(200, ['a']))
-  // A port of its own is for Kafka's clients: who reaches their listeners may write records, too.
+  expect(await sendRequest(`${broker.adminUrl}/subjects`)).toEqual(responseWith(200, ['a']))
+  // A port of its own is for Kafka's clients: a client that reaches the Kafka listeners can write records, too.
   expect(broker.schemaRegistryUrl).not.toBe(broker.adminUrl)
   expect((await register(broker.schemaRegistryUrl, 'b', schema)).status).toBe(200)
   const paths = ['schemas/types', 'subjects', 'config', 'mode', 'contexts', 'v1/metadata/id', 'schemas/ids/1']
   for (const path of paths) {
-    const own = await ask(`${broker.schemaRegistryUrl}/${path}`)
-    expect(await ask(`${broker.adminUrl}/${path}`)).toEqual(own)
+    const own = await sendRequest(`${broker.schemaRegistryUrl}/${path}`)
+    expect(await sendRequest(`${broker.adminUrl}/${path}`)).toEqual(own)
     expect(own.status, path).toBe(200)
   }
   const plain = await register(broker.schemaRegistryUrl, 'c', schema, { 'Content-Type': 'text/plain' })
   expect([plain.status, plain.body['error_code']]).toEqual([415, 415])
   const large = await register(broker.schemaRegistryUrl, 'c', ' '.repeat(3 * 1024 * 1024))
   expect([large.status, large.type]).toEqual([413, CONTENT_TYPE])
-  expect((await ask(`${broker.schemaRegistryUrl}/metrics`)).status).toBe(404)
+  expect((await sendRequest(`${broker.schemaRegistryUrl}/metrics`)).status).toBe(404)
 })
 
-test('a port that another program has is done without, unless it was asked for', async () => {
+test('a registry port in use is skipped, unless it was set explicitly', async () => {
   const other = net.createServer().listen(0, '127.0.0.1')
   await once(other, 'listening')
   open.push({ stop: async () => void other.close() })
@@ -188,5 +188,5 @@ test('a port that another program has is done without, unless it was asked for',
   open.push(broker)
   const { schemaRegistry, admin } = await broker.start()
   expect(schemaRegistry).toBeNull()
-  expect((await ask(`http://127.0.0.1:${admin?.port}/subjects`)).status).toBe(200)
+  expect((await sendRequest(`http://127.0.0.1:${admin?.port}/subjects`)).status).toBe(200)
 })

@@ -3,7 +3,7 @@ import { type CodecName, RecordBatchBuilder, type RecordInput } from '@streambus
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBroker, type TestBroker } from '../../src/start-broker.ts'
-import { ask, recordSchema, register } from './registry-client.ts'
+import { recordSchema, register, sendRequest } from './registry-client.ts'
 
 let broker: TestBroker
 let connection: Connection
@@ -29,7 +29,7 @@ async function createTopic(name: string, configs: Readonly<Record<string, string
 
 type Sent = Pick<RecordInput, 'value'> & Partial<RecordInput>
 
-/** Error name, and what is said of each record at fault, by its position. */
+/** The error name, and the message of each invalid record by batch index. */
 async function produce(name: string, records: readonly Sent[], codec: CodecName = 'none'): Promise<unknown> {
   const builder = new RecordBatchBuilder()
   for (const record of records) builder.append({ key: null, headers: [], timestamp: 1_700_000_000_000, ...record })
@@ -53,9 +53,12 @@ test.each([
   await createTopic(name, configs)
   const { body } = await register(broker.schemaRegistryUrl, `${name}-value`, recordSchema(name, 'a'))
   const id = body['id'] as number
-  // What follows the id is not looked at, and a record without a value has no schema.
+  // What follows the id is not validated, and a record without a value has no schema.
   expect(await produce(name, [{ value: withId(id, 255) }, { value: null }])).toEqual(ACCEPTED)
-  const guid = ((await ask(`${broker.schemaRegistryUrl}/schemas/ids/${id}`)).body['guid'] as string).replaceAll('-', '')
+  const guid = ((await sendRequest(`${broker.schemaRegistryUrl}/schemas/ids/${id}`)).body['guid'] as string).replaceAll(
+    '-',
+    ''
+  )
   const header = { key: '__value_schema_id', value: Buffer.from(`01${guid}`, 'hex') }
   expect(await produce(name, [{ value: Buffer.from('x'), headers: [header] }])).toEqual(ACCEPTED)
   const mixed = [withId(id), withId(1), withId(99), Buffer.from('text')].map(value => ({ value }))
@@ -69,14 +72,14 @@ test.each([
       }
     ])
   }
-  await ask(`${broker.schemaRegistryUrl}/subjects/${name}-value`, 'DELETE')
+  await sendRequest(`${broker.schemaRegistryUrl}/subjects/${name}-value`, 'DELETE')
   expect(await produce(name, [{ value: withId(id) }])).toEqual([
     'INVALID_RECORD',
     { 0: `value: schema ${id} is not a live version of subject ${name}-value` }
   ])
 })
 
-test('payloads fit their schema, and the refusal names record, field and reason', async () => {
+test('payloads fit their schema, and the error names record, field and reason', async () => {
   const url = broker.schemaRegistryUrl
   await createTopic('payload', {
     'streambus.value.schema.validation': 'payload',

@@ -26,7 +26,7 @@ function textOf(disk: Disk, path: string): string | null {
 }
 
 /** Every image that the choices give after the last operation, without repeats. */
-function pictures(trace: DiskTrace, path: string): Set<string | null> {
+function crashImages(trace: DiskTrace, path: string): Set<string | null> {
   const replay = new TraceReplay(trace)
   replay.advanceTo(trace.operations.length)
   const choices = crashChoices(replay.pending.length, 200, 1)
@@ -45,7 +45,7 @@ const lost = '\0'.repeat(512)
 
 test('of unsynced sectors any subset may survive; a lost one before a surviving one reads as zeros', () => {
   const trace = recorded(disk => emptyFile(disk, '/f').write([Buffer.from(sector('a') + sector('b'))], 0))
-  expect(pictures(trace, '/f')).toEqual(
+  expect(crashImages(trace, '/f')).toEqual(
     new Set(['', sector('a'), lost + sector('b'), sector('a') + sector('b'), lost + lost, sector('a') + lost])
   )
 })
@@ -58,7 +58,7 @@ test('a sector that is written twice is found as before, after the first or afte
     file.write([Buffer.from('AB')], 0)
     file.write([Buffer.from('CD')], 2)
   })
-  expect(pictures(trace, '/f')).toEqual(new Set(['old.', 'ABd.', 'ABCD']))
+  expect(crashImages(trace, '/f')).toEqual(new Set(['old.', 'ABd.', 'ABCD']))
 })
 
 test('a lost sector within the durable size reads as it was', () => {
@@ -68,12 +68,12 @@ test('a lost sector within the durable size reads as it was', () => {
     file.syncNow()
     file.write([Buffer.from(sector('x') + sector('y'))], 0)
   })
-  expect(pictures(trace, '/f')).toEqual(
+  expect(crashImages(trace, '/f')).toEqual(
     new Set(['ab', 'xb', 'ay', 'xy'].map(letters => letters.split('').map(sector).join('')))
   )
 })
 
-test('a cut that is lost leaves the old end; what is written after it does not survive without it', () => {
+test('a truncation that is lost leaves the old end; what is written after it does not survive without it', () => {
   const trace = recorded(disk => {
     const file = emptyFile(disk, '/f')
     file.write([Buffer.from('abcdef')], 0)
@@ -81,10 +81,10 @@ test('a cut that is lost leaves the old end; what is written after it does not s
     file.truncate(2)
     file.write([Buffer.from('XY')], 4)
   })
-  expect(pictures(trace, '/f')).toEqual(new Set(['abcdef', 'ab', 'ab\0\0XY', 'ab\0\0\0\0']))
+  expect(crashImages(trace, '/f')).toEqual(new Set(['abcdef', 'ab', 'ab\0\0XY', 'ab\0\0\0\0']))
 })
 
-test('names survive one by one unless the directory was synced; a rename is never half', () => {
+test('names survive one by one unless the directory was synced; a rename is atomic', () => {
   const trace = recorded(disk => {
     for (const name of ['/a', '/b']) disk.open(name, { create: true }).write([Buffer.from(name)], 0)
     disk.open('/a').syncNow()
@@ -180,7 +180,7 @@ test('crash in place takes a choice as an image does', () => {
   expect(textOf(disk, '/f')).toBe('x')
 })
 
-test('marks say what had been promised when so many operations were done', () => {
+test('marks record what was acknowledged after each operation', () => {
   const trace = recorded((disk, marks) => {
     emptyFile(disk, '/f')
     marks.mark('created')
@@ -254,7 +254,7 @@ function sweep(
   return null
 }
 
-/** Replaces a file and says so; `forget` leaves one of its steps out. */
+/** Replaces a file and marks it durable; `forget` omits one step. */
 function replaceBadly(disk: Disk, text: string, forget: 'sync' | 'syncDirectory' | 'rename' | null): void {
   const path = forget === 'rename' ? '/f' : '/f.tmp'
   const file = disk.open(path, { create: true })
@@ -276,7 +276,7 @@ function toyTrace(write: (disk: Disk, text: string) => void): DiskTrace<string> 
   return trace
 }
 
-/** The promised text or the one that is being written: whole. */
+/** The file must contain either the last durable text or the new one, completely. */
 function isOldOrNew(image: MemoryDisk, promised: string | null): boolean {
   const text = textOf(image, '/f')
   const next = promised === null ? 'a' : String.fromCharCode(promised.charCodeAt(0) + 1)

@@ -43,7 +43,7 @@ test('a fault without a range, once: the next access works', () => {
   expect(file.read(Buffer.alloc(1), 0)).toBe(1)
 })
 
-test('a lying sync says OK, of files and directories, and a power cut shows that nothing was written', async () => {
+test('a skipped fsync of a file or directory succeeds, and a power loss drops its changes', async () => {
   const disk = new MemoryDisk()
   const file = fileOn(disk, 'old')
   const stop = disk.lieAboutSyncs()
@@ -111,7 +111,7 @@ test('a flipped bit is there before and after a power cut', () => {
   expect(() => disk.flipBit('/none', 0, 0)).toThrow(/ENOENT/)
 })
 
-test('a stalled sync ends when it is told to, and not when the process has died meanwhile', async () => {
+test('a stalled sync completes when the stall ends, and not when the process has died meanwhile', async () => {
   const disk = new MemoryDisk()
   const file = fileOn(disk, 'old')
   const ended: string[] = []
@@ -129,7 +129,7 @@ test('a stalled sync ends when it is told to, and not when the process has died 
   expect(ended).toEqual(['first'])
 })
 
-test('no byte lies before the first one', () => {
+test('a negative position is rejected', () => {
   const file = fileOn(new MemoryDisk(), 'x')
   for (const position of [-1, 0.5, Number.NaN]) {
     expect(() => file.read(Buffer.alloc(1), position)).toThrow(/EINVAL/)

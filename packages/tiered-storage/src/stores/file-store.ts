@@ -18,7 +18,7 @@ const DEADLINE_MS = 60_000
 /** Names that begin with a dot are not keys, so `list` hides this directory. */
 const TEMPORARY = '.tmp'
 /** A temporary file of this age was left by a crash. The margin covers the clock skew of a file server. */
-const LEFT_OVER_MS = 6 * 3_600_000
+const STALE_FILE_MS = 6 * 3_600_000
 /** How many files one request examines or deletes before others get their turn. */
 const PAGE = 200
 /** Backups contain password hashes, so other users get no access. */
@@ -165,18 +165,18 @@ export class FileStore implements ObjectStore {
     const created = await fs.mkdir(directory, options).catch(ignoring('EEXIST'))
     if (created !== undefined) await fsyncParents(directory, path.dirname(created))
     if (this.#clock.monotonicMs() < this.#nextCleanMs) return directory
-    this.#nextCleanMs = this.#clock.monotonicMs() + LEFT_OVER_MS
+    this.#nextCleanMs = this.#clock.monotonicMs() + STALE_FILE_MS
     for (const name of await fs.readdir(directory)) {
       const file = path.join(directory, name)
       const stats = await fs.stat(file).catch(ignoring('ENOENT'))
-      if (stats !== undefined && this.#clock.wallMs() - stats.mtimeMs > LEFT_OVER_MS)
+      if (stats !== undefined && this.#clock.wallMs() - stats.mtimeMs > STALE_FILE_MS)
         await fs.unlink(file).catch(() => {})
     }
     return directory
   }
 }
 
-/** Returns the size. */
+/** Writes and fsyncs a new file, and returns its size. */
 async function writeDurably(file: string, parts: readonly Uint8Array[]): Promise<number> {
   const size = parts.reduce((sum, part) => sum + part.length, 0)
   const handle = await fs.open(file, 'wx', FILE_MODE)
@@ -220,7 +220,7 @@ async function linkIfAbsent(temporary: string, file: string): Promise<boolean> {
   return true
 }
 
-/** From the file's directory up to `top`. */
+/** Fsyncs each directory from the file's parent up to `top`. */
 async function fsyncParents(file: string, top: string): Promise<void> {
   const directory = path.dirname(file)
   await fsyncDirectory(directory)
@@ -262,30 +262,30 @@ function ignoring(...codes: string[]): (error: unknown) => undefined {
   }
 }
 
-let free = Math.min(MAX_THREADS, Math.ceil(POOL_SIZE / 2))
-const waiting = new Set<() => void>()
+let freeThreads = Math.min(MAX_THREADS, Math.ceil(POOL_SIZE / 2))
+const threadWaiters = new Set<() => void>()
 
 /** `work` must make one file system call at a time. It is dropped if `signal` aborts before its turn. */
 async function withPoolThread<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  if (free > 0) free--
-  else await turn(signal)
+  if (freeThreads > 0) freeThreads--
+  else await waitForThread(signal)
   try {
     return await work()
   } finally {
-    const [next] = waiting
-    if (next === undefined) free++
+    const [next] = threadWaiters
+    if (next === undefined) freeThreads++
     else {
-      waiting.delete(next)
+      threadWaiters.delete(next)
       next()
     }
   }
 }
 
-function turn(signal: AbortSignal): Promise<void> {
+function waitForThread(signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
-    waiting.add(resolve)
+    threadWaiters.add(resolve)
     signal.addEventListener('abort', () => {
-      if (waiting.delete(resolve)) reject(signal.reason as Error)
+      if (threadWaiters.delete(resolve)) reject(signal.reason as Error)
     })
   })
 }

@@ -20,11 +20,11 @@ export class TransientError extends StoreError {
 }
 
 export interface Attempt {
-  /** 0 for the first. */
+  /** The attempt's number, starting at 0. */
   readonly index: number
   /** Aborted when the attempt has been given up. */
   readonly signal: AbortSignal
-  /** The payload, for the report. */
+  /** The payload size, which is passed to `onRequest`. */
   bytes: number
   /** Replaces the deadline: the attempt fails with `error()` in `ms`. */
   expireIn(ms: number, error: () => StoreError): void

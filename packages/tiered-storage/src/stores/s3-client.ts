@@ -18,7 +18,7 @@ export interface S3Options extends RequestOptions {
 
 export interface S3Request extends HttpRequest {
   readonly operation: StoreOperation
-  /** For messages. */
+  /** The key or prefix, for error messages. */
   readonly subject: string
   /** Whether a 2xx response is what S3 sends. Any web server responds with 200. */
   readonly isExpected: (response: HttpResponse) => boolean
@@ -83,8 +83,8 @@ export class S3Client {
   async #attempt(request: S3Request, attempt: Attempt): Promise<HttpResponse> {
     const { operation } = request
     const what = `cannot ${operation} ${request.subject} in ${this.#location.url}`
-    const silent = `${what}: the source of the AWS credentials did not respond. Check the role's or profile's setup`
-    attempt.expireIn(CREDENTIALS_MS, () => new StoreError('unavailable', silent))
+    const message = `${what}: the source of the AWS credentials did not respond. Check the role's or profile's setup`
+    attempt.expireIn(CREDENTIALS_MS, () => new StoreError('unavailable', message))
     const credentials = await this.#credentials.get()
     attempt.signal.throwIfAborted()
     const region = this.#region

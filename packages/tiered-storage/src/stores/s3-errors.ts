@@ -3,9 +3,9 @@ import { StoreError, type StoreErrorKind, type StoreOperation } from '../object-
 import { TransientError } from './requests.ts'
 import type { HttpResponse, Target } from './s3-http.ts'
 
-export interface Failed extends Target {
+export interface FailedRequest extends Target {
   readonly operation: StoreOperation
-  /** Begins the message. */
+  /** The prefix of the error message. */
   readonly what: string
   readonly wallMs: number
 }
@@ -66,52 +66,62 @@ export function otherRegionOf(response: HttpResponse, region: string): string | 
   return named.map(name => String(name ?? '')).find(name => /^[\w-]{1,64}$/.test(name) && name !== region)
 }
 
-export function responseError(response: HttpResponse, failed: Failed): StoreError {
+export function responseError(response: HttpResponse, failed: FailedRequest): StoreError {
   const { status } = response
   const { what, region, endpoint } = failed
   const code = errorCodeOf(response)
-  const say = (text: string): string => `${what}: ${text} (HTTP ${status}${code === undefined ? '' : ` ${code}`})`
+  const describe = (text: string): string => `${what}: ${text} (HTTP ${status}${code === undefined ? '' : ` ${code}`})`
   const actual = otherRegionOf(response, region)
   if (actual !== undefined)
     return new StoreError(
       'misconfigured',
-      say(`the region is ${actual}, not ${region}. Put region=${actual} in the URL`)
+      describe(`the region is ${actual}, not ${region}. Put region=${actual} in the URL`)
     )
   const [kind, text] = BY_CODE.get(code ?? '') ?? []
-  if (kind !== undefined) return new StoreError(kind, say(text ?? ''))
-  if (code === 'RequestTimeTooSkewed') return new StoreError('misconfigured', say(skewOf(response, failed.wallMs)))
+  if (kind !== undefined) return new StoreError(kind, describe(text ?? ''))
+  if (code === 'RequestTimeTooSkewed') return new StoreError('misconfigured', describe(skewOf(response, failed.wallMs)))
   if (status === 503 || status === 429 || code === 'SlowDown')
-    return new TransientError(say('the store is throttling requests or is overloaded'), true)
+    return new TransientError(describe('the store is throttling requests or is overloaded'), true)
   const detail = messageOf(response, failed)
-  if (status === 501) return new NotImplemented('misconfigured', say(`the store does not support the request${detail}`))
+  if (status === 501)
+    return new NotImplemented('misconfigured', describe(`the store does not support the request${detail}`))
   if (status >= 500 || status === 408 || TRANSIENT.test(code ?? ''))
-    return new TransientError(say(`the store failed${detail}`))
+    return new TransientError(describe(`the store failed${detail}`))
   if (code === undefined) {
     const remedy = 'Check the scheme, host and port of the endpoint, and any proxy in front of it'
-    return new StoreError('misconfigured', say(`${endpoint.origin} did not respond as an S3 API. ${remedy}`))
+    return new StoreError('misconfigured', describe(`${endpoint.origin} did not respond as an S3 API. ${remedy}`))
   }
   if (status === 403 || status === 401)
-    return new AccessDenied('denied', say(`access is denied${detail}. Grant ${PERMISSIONS[failed.operation]}`))
-  return new StoreError('misconfigured', say(`the store rejected the request${detail}. Check the endpoint and bucket`))
+    return new AccessDenied('denied', describe(`access is denied${detail}. Grant ${PERMISSIONS[failed.operation]}`))
+  return new StoreError(
+    'misconfigured',
+    describe(`the store rejected the request${detail}. Check the endpoint and bucket`)
+  )
 }
 
-export function networkError(error: NodeJS.ErrnoException, { what, endpoint }: Failed): StoreError {
+export function networkError(error: NodeJS.ErrnoException, { what, endpoint }: FailedRequest): StoreError {
   const code = error.code ?? error.message
-  const say = (text: string): string => `${what}: ${endpoint.origin} ${text} (${code})`
+  const describe = (text: string): string => `${what}: ${endpoint.origin} ${text} (${code})`
   if (code === 'ERR_INVALID_CHAR')
     return new StoreError('misconfigured', `${what}: the credentials contain invalid characters`)
   if (code === 'ENOTFOUND')
-    return new StoreError('unavailable', say('is not in DNS. Check the endpoint and the region'))
+    return new StoreError('unavailable', describe('is not in DNS. Check the endpoint and the region'))
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return new StoreError('misconfigured', say('has a certificate for another host name. Check the endpoint'))
+    return new StoreError('misconfigured', describe('has a certificate for another host name. Check the endpoint'))
   if (/CERT|UNABLE_TO_VERIFY/.test(code))
-    return new StoreError('misconfigured', say('has an untrusted or expired certificate. Name its CA in AWS_CA_BUNDLE'))
+    return new StoreError(
+      'misconfigured',
+      describe('has an untrusted or expired certificate. Name its CA in AWS_CA_BUNDLE')
+    )
   if (/wrong version number|packet length too long/.test(error.message))
-    return new StoreError('misconfigured', say('does not use TLS. Check the scheme and port of the endpoint'))
+    return new StoreError('misconfigured', describe('does not use TLS. Check the scheme and port of the endpoint'))
   if (code.startsWith('HPE_'))
-    return new StoreError('misconfigured', say('did not respond with HTTP. Check the scheme and port of the endpoint'))
+    return new StoreError(
+      'misconfigured',
+      describe('did not respond with HTTP. Check the scheme and port of the endpoint')
+    )
   const problem = code === 'ECONNRESET' || code === 'EPIPE' ? 'closed the connection' : 'is unreachable'
-  return new TransientError(say(`${problem}. Check the endpoint, and that the store is running`))
+  return new TransientError(describe(`${problem}. Check the endpoint, and that the store is running`))
 }
 
 function skewOf({ headers }: HttpResponse, wallMs: number): string {
@@ -123,7 +133,7 @@ function skewOf({ headers }: HttpResponse, wallMs: number): string {
 }
 
 /** The store's own explanation, which may quote the request's credentials. */
-function messageOf({ body }: HttpResponse, { credentials }: Failed): string {
+function messageOf({ body }: HttpResponse, { credentials }: FailedRequest): string {
   let message = xmlText(body.toString('utf8', 0, 16_384), 'Message') ?? ''
   for (const secret of [credentials.sessionToken, credentials.secretAccessKey, credentials.accessKeyId])
     if (secret) message = message.replaceAll(secret, '***')

@@ -6,8 +6,8 @@ import type { ByteRange } from '../object-store.ts'
 import { type Attempt, type RequestOptions, TransientError } from './requests.ts'
 import type { Credentials, Environment } from './s3-credentials.ts'
 
-/** How long the first attempt waits for a silent store. It doubles with each retry. */
-const SILENCE_MS = 2_000
+/** How long the first attempt waits for an unresponsive store. It doubles with each retry. */
+const IDLE_TIMEOUT_MS = 2_000
 /** A slower transfer fails: 128 KiB/s. */
 const MIN_BYTES_PER_MS = 131
 /** A request body is written in slices of this size, each with its own deadline. */
@@ -59,12 +59,12 @@ export class S3Http {
   /** Rejects with Node's error. `what` begins the message of a timeout. */
   async send(target: Target, request: HttpRequest, attempt: Attempt, what: string): Promise<HttpResponse> {
     const { method, body = [] } = request
-    const silenceMs = SILENCE_MS * 2 ** attempt.index
+    const idleTimeoutMs = IDLE_TIMEOUT_MS * 2 ** attempt.index
     const startMs = this.#clock.monotonicMs()
     const advice = `${target.endpoint.origin} did not respond in time. Check the endpoint, the network and firewalls`
     const timeout = () => new TransientError(`${what}: ${advice}`)
     const awaitSlice = (): void =>
-      attempt.expireIn(silenceMs + Math.min(sizeOf(body), SLICE_BYTES) / MIN_BYTES_PER_MS, timeout)
+      attempt.expireIn(idleTimeoutMs + Math.min(sizeOf(body), SLICE_BYTES) / MIN_BYTES_PER_MS, timeout)
     const agent = attempt.index === 0 ? this.#pool : this.#unpooled
     const options = { ...this.#sign(target, request), method, agent, signal: attempt.signal }
     const outgoing = this.#transport.request(target.endpoint, options)
@@ -76,10 +76,10 @@ export class S3Http {
     let armedMs = Number.NEGATIVE_INFINITY
     const onProgress = (bytes: number): void => {
       const nowMs = this.#clock.monotonicMs()
-      const isFastEnough = nowMs - startMs < silenceMs + (sizeOf(body) + bytes) / MIN_BYTES_PER_MS
-      if (!isFastEnough || nowMs - armedMs < silenceMs / 8) return
+      const isFastEnough = nowMs - startMs < idleTimeoutMs + (sizeOf(body) + bytes) / MIN_BYTES_PER_MS
+      if (!isFastEnough || nowMs - armedMs < idleTimeoutMs / 8) return
       armedMs = nowMs
-      attempt.expireIn(silenceMs, timeout)
+      attempt.expireIn(idleTimeoutMs, timeout)
     }
     onProgress(0)
     const received = await readBody(incoming, status === 200 ? request.range : undefined, onProgress)

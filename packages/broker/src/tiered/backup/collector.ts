@@ -25,10 +25,10 @@ import { isInRuns } from './segment-runs.ts'
 export const GRACE_MS = 3 * 60_000
 const KEYS_PER_DELETE = 1_000
 const SLICE_MS = 5
-/** A request returns 1,000 keys. */
-const MS_PER_OBJECT = 30
+/** The delay until the next listing, per listed object. One list request returns 1,000 keys. */
+const LISTING_MS_PER_OBJECT = 30
 /** All cuts of this last period are kept, and the first cut of each earlier one. */
-const PERIOD_MS = 15 * 60_000
+const CUT_THINNING_MS = 15 * 60_000
 
 export class Collector {
   readonly #term: ControllerTerm
@@ -50,13 +50,13 @@ export class Collector {
     this.#graceUntilMs = term.clock.monotonicMs() + GRACE_MS
   }
 
-  /** One pass. */
+  /** Runs one garbage collection pass. */
   async collect(): Promise<void> {
     const { clock, store } = this.#term
     const catalog = this.#catalog
     await this.#segments.refresh()
     if (this.#packListings.isDue) await this.#listPacks()
-    // Before the listing, which then shows a late cut.
+    // Decide this before listing the cuts, so that the listing includes a previous controller's late PUT.
     const mayDelete = catalog.hasOwnCut || clock.monotonicMs() >= this.#graceUntilMs
     const late = await catalog.refresh()
     const corrupt = await catalog.readAll()
@@ -169,7 +169,7 @@ class UnlistedSegments {
     this.#listings = new ListingSchedule(term.clock)
   }
 
-  /** By key. Includes uploads that may yet be committed. */
+  /** The size of each unlisted object, by key. Includes uploads that may still be committed. */
   get sizes(): ReadonlyMap<string, number> {
     return this.#sizes
   }
@@ -246,7 +246,7 @@ class ListingSchedule {
   }
 
   listed(objectCount: number): void {
-    this.#dueMs = this.#clock.monotonicMs() + objectCount * MS_PER_OBJECT
+    this.#dueMs = this.#clock.monotonicMs() + objectCount * LISTING_MS_PER_OBJECT
   }
 }
 
@@ -257,19 +257,20 @@ export interface CutRetention {
 }
 
 /**
- * `cuts`: oldest first. The newest is always kept. A cut's age is the sum of the gaps up to the newest, and a long gap
- * counts only in part, so neither a jump of the wall clock nor a long outage expires the history at once.
+ * Returns the cuts older than the retention time, and most of those older than 15 minutes. `cuts` is ordered oldest
+ * first. The newest is always kept. A cut's age is the sum of the gaps up to the newest, and a long gap counts only in
+ * part, so neither a jump of the wall clock nor a long outage expires the history at once.
  */
 export function expiredCuts<T extends { readonly atMs: number }>(cuts: readonly T[], retention: CutRetention): T[] {
   const { retentionMs, intervalMs, newestAgeMs } = retention
-  const gapMsMax = Math.max(2 * intervalMs, Math.min(2 * PERIOD_MS, retentionMs / 2))
-  const periodOf = (cut: T | undefined): number => Math.floor((cut?.atMs ?? Number.NaN) / PERIOD_MS)
+  const gapMsMax = Math.max(2 * intervalMs, Math.min(2 * CUT_THINNING_MS, retentionMs / 2))
+  const periodOf = (cut: T | undefined): number => Math.floor((cut?.atMs ?? Number.NaN) / CUT_THINNING_MS)
   const expired: T[] = []
   let ageMs = newestAgeMs
   for (let at = cuts.length - 2; at >= 0; at--) {
     const cut = cuts[at] as T
     ageMs += Math.min(Math.max((cuts[at + 1] as T).atMs - cut.atMs, 0), gapMsMax)
-    if (ageMs > retentionMs || (ageMs > PERIOD_MS && periodOf(cut) === periodOf(cuts[at - 1]))) expired.push(cut)
+    if (ageMs > retentionMs || (ageMs > CUT_THINNING_MS && periodOf(cut) === periodOf(cuts[at - 1]))) expired.push(cut)
   }
   return expired.reverse()
 }

@@ -1,4 +1,5 @@
-// Runs the cuts and the collector while this broker is the active controller, and serves the cuts of any controller.
+// The continuous backup. The active controller periodically takes a cut (a consistent restore point of the cluster) and
+// garbage-collects the object store. Every broker serves the controller's backup RPCs.
 import type { Clock, Prng } from '@streambus/base'
 import { Sleeper } from '@streambus/base/scheduling'
 import { listCuts } from '@streambus/tiered-storage'
@@ -14,7 +15,7 @@ import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backu
 import { Collector } from './collector.ts'
 import type { CallBroker, ControllerTerm } from './controller-term.ts'
 import { CutCatalog } from './cut-catalog.ts'
-import { CatchingUp, Cutter, type CutterOptions } from './cutter.ts'
+import { Cutter, type CutterOptions, UploadsBehindError } from './cutter.ts'
 import { checkLeaders } from './read-ends.ts'
 
 const TICK_MS = 500
@@ -22,7 +23,7 @@ const TICK_MS = 500
 const RETRY_MS = 500
 const RETRY_MS_MAX = 20_000
 /** Attempts fail during every startup and failover, so failures are reported only after this time. */
-const QUIET_MS = 5_000
+const REPORT_AFTER_MS = 5_000
 
 export interface ContinuousBackupOptions extends BackupSourceOptions, Pick<CutterOptions, 'settingsOf'> {
   readonly nodeId: number
@@ -65,25 +66,25 @@ export class ContinuousBackup {
         if (isActiveController()) await this.#lead(this.#termOf(await stores.own()))
         failures = 0
       } catch (error) {
-        if (retryMs(++failures) <= QUIET_MS || this.#sleeper.isStopped) continue
+        if (retryMs(++failures) <= REPORT_AFTER_MS || this.#sleeper.isStopped) continue
         if (settings()['remote.backup.interval.ms'] > 0) probe.cutFailed(error as Error)
         else probe.collectFailed(error as Error)
       }
     }
   }
 
-  /** Resolves when the term is over; its work may take longer to notice. */
+  /** Runs the cuts and the collector. Resolves when the controller's term ends; the two loops may stop later. */
   async #lead(term: ControllerTerm): Promise<void> {
     const { controller, settingsOf } = this.#options
     const record = async (atMs: number): Promise<void> => {
-      const refusal = await recordCut(controller, term.storeId, atMs)
-      if (refusal !== null) throw new Error(`the cut was not recorded: ${refusal.errorMessage}`)
+      const rejection = await recordCut(controller, term.storeId, atMs)
+      if (rejection !== null) throw new Error(`the cut was not recorded: ${rejection.errorMessage}`)
     }
     const recordExpiry = async (): Promise<void> => {
       const { lastCutMs, isCutExpired = false } = term.image.remote.store ?? {}
       if (lastCutMs === undefined || isCutExpired) return
-      const refusal = await recordCutExpiry(controller, term.storeId, lastCutMs)
-      if (refusal !== null) throw new Error(`the expiry of the last cut was not recorded: ${refusal.errorMessage}`)
+      const rejection = await recordCutExpiry(controller, term.storeId, lastCutMs)
+      if (rejection !== null) throw new Error(`the expiry of the last cut was not recorded: ${rejection.errorMessage}`)
     }
     const catalog = new CutCatalog(term, await listCuts(term.store))
     const cutter = new Cutter({ term, catalog, settingsOf, record })
@@ -109,8 +110,8 @@ export class ContinuousBackup {
         failingSinceMs = Number.POSITIVE_INFINITY
         failures = 0
       } catch (error) {
-        if (term.isCurrent() && clock.monotonicMs() - failingSinceMs >= QUIET_MS) probe.cutFailed(error as Error)
-        if (!(error instanceof CatchingUp)) await this.#sleeper.sleep(retryMs(isChecked ? failures++ : 1))
+        if (term.isCurrent() && clock.monotonicMs() - failingSinceMs >= REPORT_AFTER_MS) probe.cutFailed(error as Error)
+        if (!(error instanceof UploadsBehindError)) await this.#sleeper.sleep(retryMs(isChecked ? failures++ : 1))
       }
     }
   }
@@ -131,7 +132,7 @@ export class ContinuousBackup {
     }
   }
 
-  /** False: the term has ended. */
+  /** Polls until `isDue`. Returns false if the controller's term has ended. */
   async #waitUntil(term: ControllerTerm, isDue: () => boolean): Promise<boolean> {
     while (term.isCurrent() && !isDue()) await this.#sleeper.sleep(TICK_MS)
     return term.isCurrent()

@@ -18,12 +18,12 @@ export interface ControllerTerm {
   readonly store: ObjectStore
   readonly storeId: string
   readonly image: MetadataImage
-  /** Its wall time is the cluster's. */
+  /** A clock with the cluster's wall time. */
   readonly clock: Clock
   readonly prng: Prng
   readonly probe: RemoteProbe
   readonly settings: () => ConfigValues
-  /** Calls this broker too. The message of a rejection names the broker. */
+  /** Sends a backup RPC to any broker, including this one. Error messages name the broker. */
   readonly call: CallBroker
   /** False once this broker knows that the term is over. */
   readonly isCurrent: () => boolean

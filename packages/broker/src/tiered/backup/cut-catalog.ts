@@ -38,7 +38,7 @@ export class CutCatalog {
   constructor(term: ControllerTerm, listed: readonly ListedCut[]) {
     this.#term = term
     this.#newestSinceMs = term.clock.monotonicMs()
-    for (const cut of listed) this.#adopt(cut)
+    for (const cut of listed) this.#addStored(cut)
   }
 
   get nextSequence(): number {
@@ -50,7 +50,7 @@ export class CutCatalog {
     return this.#firstOwnKey !== null
   }
 
-  /** A lower bound, from the monotonic clock. */
+  /** A lower bound for the age of the newest cut, from the monotonic clock. */
   get newestAgeMs(): number {
     return this.#term.clock.monotonicMs() - this.#newestSinceMs
   }
@@ -60,14 +60,14 @@ export class CutCatalog {
     return [...this.#entries.values()].filter(({ isStored }) => isStored).sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
-  /** Including a cut whose PUT has failed, and may have taken effect. */
+  /** The keys of all cuts, including one whose PUT has failed but may have taken effect. */
   get keys(): string[] {
     return [...this.#entries.keys()]
   }
 
   /** Called before the PUT of a cut, which protects its objects from then on. */
   *add(listed: ListedCut, cut: Cut): Generator<void, void> {
-    yield* this.#notePacks(listed, cut)
+    yield* this.#recordPacks(listed, cut)
     this.#entries.set(listed.key, { ...listed, isStored: false, segments: packedRunsOf(cut) })
     this.#lastSequence = Math.max(this.#lastSequence, listed.sequence)
   }
@@ -94,7 +94,7 @@ export class CutCatalog {
     this.remove(before.map(({ key }) => key).filter(key => !keys.has(key)))
     const newestKey = this.hasOwnCut ? (this.cuts.at(-1)?.key ?? '') : ''
     const unknown = listed.filter(({ key }) => !this.#entries.has(key))
-    for (const cut of unknown) if (cut.key > newestKey) this.#adopt(cut)
+    for (const cut of unknown) if (cut.key > newestKey) this.#addStored(cut)
     return unknown.map(({ key }) => key).filter(key => key < newestKey)
   }
 
@@ -133,19 +133,19 @@ export class CutCatalog {
     this.#packSpans.delete(key)
   }
 
-  #adopt(cut: ListedCut): void {
+  #addStored(cut: ListedCut): void {
     this.#entries.set(cut.key, { ...cut, isStored: true, segments: null })
     this.#lastSequence = Math.max(this.#lastSequence, cut.sequence)
   }
 
-  /** Null: it is corrupt, or was deleted. */
+  /** Downloads a cut and records which objects it needs. Null if the cut is corrupt or was deleted. */
   async #read(entry: Entry): Promise<Cut | null> {
     const { store, clock } = this.#term
     for (let count = 0; count < READS_MAX; count++) {
       try {
         const cut = await slicedResult(clock, decodeCutInSteps(await store.get(entry.key)), SLICE_MS)
         if (Math.floor(cut.atMs) !== entry.atMs) throw new StoreError('corrupt', `${entry.key} contains another cut`)
-        await slicedResult(clock, this.#notePacks(entry, cut), SLICE_MS)
+        await slicedResult(clock, this.#recordPacks(entry, cut), SLICE_MS)
         entry.segments = packedRunsOf(cut)
         return cut
       } catch (error) {
@@ -158,7 +158,7 @@ export class CutCatalog {
     return null
   }
 
-  *#notePacks({ sequence }: ListedCut, { topics }: Cut): Generator<void, void> {
+  *#recordPacks({ sequence }: ListedCut, { topics }: Cut): Generator<void, void> {
     for (const { extents } of topics.flatMap(({ partitions }) => partitions)) {
       for (const { key } of extents) {
         const span = this.#packSpans.get(key) ?? { first: sequence, last: sequence }

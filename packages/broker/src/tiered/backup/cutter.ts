@@ -20,7 +20,7 @@ import { PackRecycler, type PackUse } from './pack-recycler.ts'
 import type { PackedRange, PackRange } from './pack-writer.ts'
 import { type LogState, PartitionBackup } from './partition-backup.ts'
 import { PIN_MS } from './pin.ts'
-import { type EndedPartition, type Ends, type LedPartition, readEnds } from './read-ends.ts'
+import { type CutEnds, type PartitionSnapshot, type PartitionWithEnd, readEnds } from './read-ends.ts'
 import { type SegmentRuns, segmentRunsOf } from './segment-runs.ts'
 
 /** An attempt starts no round after this time, so that its pins outlast its reads. */
@@ -39,9 +39,9 @@ export interface CutterOptions {
 }
 
 /** The attempt has used its time for uploads. The next one continues at once, with new ends. */
-export class CatchingUp extends Error {}
+export class UploadsBehindError extends Error {}
 
-interface Unstored extends ListedCut {
+interface PendingCut extends ListedCut {
   readonly parts: readonly Uint8Array[]
   readonly beganMs: number
 }
@@ -52,7 +52,7 @@ export class Cutter {
   /** By topic id and partition index. Null until the previous cut is read. */
   #backups: Map<string, PartitionBackup[]> | null = null
   /** A failed PUT may still take effect, so the same object is written until one succeeds. */
-  #unstored: Unstored | null = null
+  #pendingCut: PendingCut | null = null
   #segments: SegmentRuns | null = null
   readonly #uploading = new Set<string>()
   readonly #vanished = new Set<string>()
@@ -94,7 +94,7 @@ export class Cutter {
   reset(): boolean {
     if (this.#isTaking) return false
     this.#backups = new Map()
-    this.#unstored = null
+    this.#pendingCut = null
     return true
   }
 
@@ -114,21 +114,21 @@ export class Cutter {
   async #take(): Promise<number> {
     const { term, catalog, record } = this.#options
     this.#backups ??= backupsOf(await catalog.readNewest())
-    this.#unstored ??= await this.#prepare().finally(() => {
+    this.#pendingCut ??= await this.#prepare().finally(() => {
       this.#segments = null
     })
-    const { key, parts, atMs, beganMs } = this.#unstored
+    const { key, parts, atMs, beganMs } = this.#pendingCut
     await term.confirm()
     await term.store.put(key, parts)
     catalog.stored(key)
     await record(atMs)
     term.probe.cutTaken(term.clock.monotonicMs() - beganMs, this.#uploadedBytes)
-    this.#unstored = null
+    this.#pendingCut = null
     this.#uploadedBytes = 0
     return beganMs
   }
 
-  async #prepare(): Promise<Unstored> {
+  async #prepare(): Promise<PendingCut> {
     const { term, catalog } = this.#options
     const { clock, image } = term
     const beganMs = clock.monotonicMs()
@@ -155,14 +155,14 @@ export class Cutter {
     return { ...listed, parts, beganMs }
   }
 
-  #backupOf({ topic, index }: LedPartition): PartitionBackup {
+  #backupOf({ topic, index }: PartitionSnapshot): PartitionBackup {
     const backups = this.#backups?.get(topic.id) ?? []
     this.#backups?.set(topic.id, backups)
     backups[index] ??= new PartitionBackup()
     return backups[index]
   }
 
-  *#plan(partitions: readonly EndedPartition[]): Generator<void, void> {
+  *#plan(partitions: readonly PartitionWithEnd[]): Generator<void, void> {
     const { settingsOf } = this.#options
     const topics = new Set(partitions.map(({ topic }) => topic))
     const compacted = new Set([...topics].filter(topic => settingsOf(topic).isCompacted))
@@ -176,26 +176,29 @@ export class Cutter {
   }
 
   /** Lets one leader upload what is missing of its partitions, in rounds. */
-  async #pack(led: readonly EndedPartition[], attemptId: string, untilMs: number): Promise<void> {
+  async #pack(led: readonly PartitionWithEnd[], attemptId: string, untilMs: number): Promise<void> {
     const { clock, isCurrent } = this.#options.term
-    const problems = new Map<LedPartition, string>()
+    const problems = new Map<PartitionSnapshot, string>()
     for (;;) {
       const behind = led.filter(partition => this.#backupOf(partition).missing.length > 0 && !problems.has(partition))
       if (behind.length === 0) break
       if (clock.monotonicMs() >= untilMs || !isCurrent())
-        throw new CatchingUp(`broker ${led[0]?.leaderId} is still uploading the records of ${behind.length} partitions`)
+        throw new UploadsBehindError(
+          `broker ${led[0]?.leaderId} is still uploading the records of ${behind.length} partitions`
+        )
       await this.#packRound(behind, attemptId, problems)
     }
     for (const [partition, problem] of problems) throw new Error(`${nameOf(partition)} was not uploaded: ${problem}`)
   }
 
-  async #packRound(behind: readonly LedPartition[], attemptId: string, problems: Map<LedPartition, string>) {
+  async #packRound(behind: readonly PartitionSnapshot[], attemptId: string, problems: Map<PartitionSnapshot, string>) {
     const { term, catalog } = this.#options
-    const { leaderId } = behind[0] as LedPartition
-    // Lasting extents share their packs, because a merge leaves dead bytes, for which a pack is rewritten.
+    const { leaderId } = behind[0] as PartitionSnapshot
+    // Long-lived extents are packed together, because merging an extent leaves dead bytes, which force a pack's
+    // rewrite.
     const wanted = behind
       .flatMap(partition => this.#rangesOf(partition))
-      .sort((a, b) => Number(b.isLasting) - Number(a.isLasting))
+      .sort((a, b) => Number(b.isLongLived) - Number(a.isLongLived))
       .slice(0, RANGES_PER_ROUND)
     const name = { sequence: catalog.nextSequence, term: term.number }
     const keys = Array.from({ length: PACKS_PER_ROUND }, () =>
@@ -206,7 +209,7 @@ export class Cutter {
       const ranges = wanted.map(({ range }) => range)
       await term.call(leaderId, 'startPacking', { attemptId, storeId: term.storeId, keys }, ranges)
       for (const result of await this.#awaitRound(leaderId, keys[0] as string)) {
-        const own = wanted[result.range] as Wanted
+        const own = wanted[result.range] as PlannedRange
         const problem = problems.get(own.partition) ?? this.#apply(own, result)
         if (problem !== null) problems.set(own.partition, problem)
       }
@@ -225,7 +228,7 @@ export class Cutter {
   }
 
   /** Returns the partition's problem, or null. */
-  #apply(wanted: Wanted, { extent, problem }: PackedRange): string | null {
+  #apply(wanted: PlannedRange, { extent, problem }: PackedRange): string | null {
     const { partition, nextOffset } = wanted
     const backup = this.#backupOf(partition)
     if (problem?.isUnreadable === true) backup.unreadable(nextOffset)
@@ -238,17 +241,17 @@ export class Cutter {
     return 'its replicas are compacted differently, so it is uploaded again'
   }
 
-  #rangesOf(partition: LedPartition): Wanted[] {
+  #rangesOf(partition: PartitionSnapshot): PlannedRange[] {
     const { topic, index, leaderEpoch } = partition
     const backup = this.#backupOf(partition)
     return backup.missing.map(missing => {
       const purgeLimit = backup.purgeLimitAt(missing.fromOffset)
       const range = { topicId: topic.id, index, leaderEpoch, ...missing, purgeLimit }
-      return { partition, range, isLasting: backup.isLasting(missing), nextOffset: missing.fromOffset }
+      return { partition, range, isLongLived: backup.isLongLived(missing), nextOffset: missing.fromOffset }
     })
   }
 
-  *#cutOf({ atMs, brokerIds, records, partitions }: Ends): Generator<void, Cut> {
+  *#cutOf({ atMs, brokerIds, records, partitions }: CutEnds): Generator<void, Cut> {
     const { term, settingsOf } = this.#options
     const topics = Array.from(
       Map.groupBy(partitions, ({ topic }) => topic),
@@ -264,7 +267,7 @@ export class Cutter {
     return { clusterId: term.image.clusterId, storeId: term.storeId, atMs, brokerIds, metadata, topics }
   }
 
-  #savedOf(partition: EndedPartition): CutPartition {
+  #savedOf(partition: PartitionWithEnd): CutPartition {
     const saved = this.#backupOf(partition).save()
     const segmentRuns = this.#segments?.get(partition.topic.id)?.get(partition.index)
     const { unmarkedProducerIds } = partition.end
@@ -272,10 +275,10 @@ export class Cutter {
   }
 }
 
-interface Wanted {
-  readonly partition: LedPartition
+interface PlannedRange {
+  readonly partition: PartitionSnapshot
   readonly range: PackRange
-  readonly isLasting: boolean
+  readonly isLongLived: boolean
   /** Where the next extent of the range begins. */
   nextOffset: number
 }
@@ -286,7 +289,7 @@ function backupsOf(cut: Cut | null): Map<string, PartitionBackup[]> {
 }
 
 /** Throws if the remote segments in the cut's metadata and the local log leave a gap, which the leader then fills. */
-function logStateOf(partition: EndedPartition, isCompacted: boolean): LogState {
+function logStateOf(partition: PartitionWithEnd, isCompacted: boolean): LogState {
   const { remote, leaderEpoch, uncleanEpoch } = partition
   const { clientStartOffset, ...end } = partition.end
   const isTiered = remote !== undefined && remote.segments.length > 0

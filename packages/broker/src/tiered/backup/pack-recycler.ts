@@ -1,4 +1,5 @@
-// Chooses the packs whose live extents the next cut uploads again, so that the collector can delete them.
+// Chooses the packs (objects with batches of many partitions) to rewrite. The next cut uploads their live extents (the
+// byte ranges that are still needed) again, so that the collector can delete them.
 import { packKey } from '@streambus/tiered-storage'
 import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
@@ -6,7 +7,7 @@ import type { CutCatalog } from './cut-catalog.ts'
 /** A pack is sparse when its live extents are less than this share of it, and the rest is worth the work. */
 const SPARSE_SHARE = 1 / 4
 const SPARSE_BYTES_MIN = 256 * 1024
-/** Old packs are rewritten together, so that their extents fill packs in which nothing dies soon. */
+/** Old packs are rewritten together, so that their extents fill packs that stay live for long. */
 const SWEEPS_PER_RETENTION = 4
 /** Bounds the delay that a sweep causes for one cut. */
 const SWEEP_BYTES_PER_CUT = 256 * 1024 * 1024

@@ -1,4 +1,5 @@
-// Reads ranges of pinned partitions on their leader, and uploads them together in a few packs.
+// Reads offset ranges on their leader, and uploads them in a few packs: objects with batches of many partitions. The
+// logs are pinned meanwhile, which protects the ranges from retention and compaction.
 import { crc32 } from 'node:zlib'
 import type { Clock } from '@streambus/base'
 import { turnKeeper } from '@streambus/base/scheduling'
@@ -34,7 +35,7 @@ export interface PackRange {
   readonly purgeLimit: number
 }
 
-/** Has an extent or a problem. The extents of a range follow each other from its start; they may not reach its end. */
+/** One uploaded extent of a range, or the error. A range's extents are contiguous from its start, and may end early. */
 export interface PackedRange {
   /** The index of the range in the request. */
   readonly range: number

@@ -19,7 +19,7 @@ export interface OffsetRange {
 /** A partition as one attempt sees it. `startOffset` is the first offset that no remote segment has. */
 export interface LogState extends Omit<PartitionEnd, 'clientStartOffset'> {
   readonly leaderEpoch: number
-  /** −1: none. */
+  /** The leader epoch of the last unclean election, or −1. */
   readonly uncleanEpoch: number
   readonly isCompacted: boolean
 }
@@ -38,15 +38,15 @@ export class PartitionBackup {
   #committedOffset = 0
   #leaderEpoch = -1
   /**
-   * No extent has a record whose tombstone is below. It is the log's purged offset when the first extent was planned,
-   * or 0 if another leader may have added extents since.
+   * No extent has a record whose tombstone is below this offset. It is the offset up to which the log had purged
+   * tombstones when the first extent was planned, or 0 if another leader may have added extents since.
    */
   #purgedOffset = 0
   /** A leader of the extents had purged tombstones or markers. */
   #isPurged = false
   #extents: readonly Extent[] = []
   #missing: readonly OffsetRange[] = []
-  /** As in the latest cut. */
+  /** The partition's entry in the latest cut. */
   #saved: CutPartition | null
   #unreadableCuts = 0
 
@@ -59,7 +59,7 @@ export class PartitionBackup {
     return this.#extents
   }
 
-  /** Ascending. */
+  /** The offset ranges that are not uploaded yet, in ascending order. */
   get missing(): readonly OffsetRange[] {
     return this.#missing
   }
@@ -99,7 +99,7 @@ export class PartitionBackup {
   }
 
   /** Whether the extents of this missing range are unlikely to be merged soon. */
-  isLasting({ fromOffset, untilOffset }: OffsetRange): boolean {
+  isLongLived({ fromOffset, untilOffset }: OffsetRange): boolean {
     return untilOffset < this.#endOffset || bytesFrom(this.#saved?.extents ?? [], fromOffset) >= SMALL_BYTES
   }
 
@@ -108,7 +108,7 @@ export class PartitionBackup {
     return Math.max(fromOffset, this.#purgedOffset)
   }
 
-  /** Moves the start and end to the log's, and makes everything missing that has to be uploaded for them. */
+  /** Takes over the log's start and end offsets, and adds the ranges that the next cut must upload to `missing`. */
   plan(state: LogState, packs: PackStates): void {
     const log = this.#unreadableCuts > 0 ? { ...state, lostOffset: state.endOffset } : state
     const hasGrown = log.endOffset > this.#endOffset
@@ -214,7 +214,7 @@ export class PartitionBackup {
     const dropped = new Set(this.#extents.filter(isDropped))
     if (dropped.size === 0) return
     const ranges = this.#extents.flatMap((extent, at) => {
-      // With the compaction gap before it, so that neighbors become one range.
+      // Include the preceding compaction gap, so that adjacent extents form one range.
       const fromOffset = dropped.has(this.#extents[at - 1] as Extent) ? this.#extents[at - 1]?.endOffset : undefined
       return dropped.has(extent) ? [{ fromOffset: fromOffset ?? extent.baseOffset, untilOffset: extent.endOffset }] : []
     })
@@ -222,7 +222,7 @@ export class PartitionBackup {
     this.#addMissing(ranges)
   }
 
-  /** `fromOffset` is in no extent. */
+  /** Marks everything from `fromOffset` on for upload. That offset must not lie inside an extent. */
   #dropFrom(fromOffset: number): void {
     this.#extents = this.#extents.filter(({ endOffset }) => endOffset <= fromOffset)
     this.#addMissing([{ fromOffset, untilOffset: this.#endOffset }])

@@ -14,27 +14,27 @@ const PING_MS = 1_000
 const PARTITIONS_PER_RPC = 2_000
 
 /** A partition as the metadata had it at one moment. */
-export interface LedPartition extends PartitionLeader<TopicImage> {
+export interface PartitionSnapshot extends PartitionLeader<TopicImage> {
   readonly uncleanEpoch: number
   readonly remote: RemoteLog | undefined
 }
 
-export interface EndedPartition extends LedPartition {
+export interface PartitionWithEnd extends PartitionSnapshot {
   readonly end: PartitionEnd
 }
 
-export interface Ends {
+export interface CutEnds {
   readonly atMs: number
   readonly brokerIds: readonly number[]
   readonly records: readonly MetadataRecord[]
   /** All but those of `__transaction_state`: no transaction is open after a restore. */
-  readonly partitions: readonly EndedPartition[]
+  readonly partitions: readonly PartitionWithEnd[]
 }
 
 export interface ReadEndsOptions {
   readonly term: ControllerTerm
   readonly attemptId: string
-  readonly backupOf: (partition: LedPartition) => Pick<EndQuery, 'keptOffset' | 'lastEpoch'>
+  readonly backupOf: (partition: PartitionSnapshot) => Pick<EndQuery, 'keptOffset' | 'lastEpoch'>
   /** Called in the turn in which the cut's metadata is read. */
   readonly onMetadata: () => void
 }
@@ -54,7 +54,7 @@ export async function checkLeaders({ image, clock, call }: ControllerTerm): Prom
 }
 
 /** Leaves the partitions pinned. Rejects if the ends may be inconsistent. */
-export async function readEnds(options: ReadEndsOptions): Promise<Ends> {
+export async function readEnds(options: ReadEndsOptions): Promise<CutEnds> {
   const { term } = options
   const atMs = Math.floor(term.clock.wallMs())
   const { metadata, ends } = await takeCut(cutRequests(options), partitionsOf(term.image))
@@ -63,7 +63,7 @@ export async function readEnds(options: ReadEndsOptions): Promise<Ends> {
 
 function cutRequests(
   options: ReadEndsOptions
-): CutRequests<LedPartition, EndedPartition, Pick<Ends, 'records' | 'brokerIds'>> {
+): CutRequests<PartitionSnapshot, PartitionWithEnd, Pick<CutEnds, 'records' | 'brokerIds'>> {
   const { term, attemptId } = options
   const { image, clock, call } = term
   const expired = new Error(`the leaders did not report their end offsets within ${CUT_HOLD.holdMsMax} ms`)
@@ -108,7 +108,7 @@ function cutRequests(
 async function holdCommits(
   { term, attemptId }: ReadEndsOptions,
   brokerId: number,
-  expected: readonly LedPartition[]
+  expected: readonly PartitionSnapshot[]
 ): Promise<readonly PendingCommit[]> {
   const { shards, pendingCommits } = await term.call(brokerId, 'holdForCut', attemptId)
   requireLoaded(expected, shards)
@@ -120,16 +120,16 @@ async function holdCommits(
 
 async function pinEnds(
   options: ReadEndsOptions,
-  partitions: readonly LedPartition[],
+  partitions: readonly PartitionSnapshot[],
   pendingCommits: PendingCommits
-): Promise<EndedPartition[]> {
+): Promise<PartitionWithEnd[]> {
   const { term, attemptId, backupOf } = options
-  const queryOf = (partition: LedPartition): EndQuery => {
+  const queryOf = (partition: PartitionSnapshot): EndQuery => {
     const { topic, index, leaderEpoch } = partition
     const committingProducerIds = pendingCommits.get(nameOf(partition))?.map(each => each.producerId) ?? []
     return { topicId: topic.id, index, leaderEpoch, committingProducerIds, ...backupOf(partition) }
   }
-  const requests: Promise<EndedPartition[]>[] = []
+  const requests: Promise<PartitionWithEnd[]>[] = []
   for (const [leader, led] of Map.groupBy(partitions, partition => partition.leaderId)) {
     for (let from = 0; from < led.length; from += PARTITIONS_PER_RPC) {
       const page = led.slice(from, from + PARTITIONS_PER_RPC)
@@ -141,7 +141,7 @@ async function pinEnds(
 }
 
 /** Throws if a partition has no leader. */
-function partitionsOf(image: MetadataImage): LedPartition[] {
+function partitionsOf(image: MetadataImage): PartitionSnapshot[] {
   const all = Array.from(image.topics()).flatMap(topic =>
     topic.partitions.map(({ leader, leaderEpoch, uncleanEpoch = -1 }, index) => {
       const remote = image.remote.logOf(topic.id, index)

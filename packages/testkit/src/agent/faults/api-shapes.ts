@@ -5,11 +5,11 @@ import type { ApiName } from '../../faults/api-names.ts'
 export type Struct = Readonly<Record<string, unknown>>
 
 export interface ApiShape {
-  /** By the name of a list in the response: the request's list that it has one entry for each entry of. */
+  /** Maps each list of the response to the request's list whose entries it mirrors. */
   readonly lists?: Readonly<Record<string, string | ((request: Struct) => readonly unknown[])>>
   /** The nested lists that lead to the request's topics. */
   readonly topics?: readonly string[]
-  /** The same in the response. Default: `topics`. */
+  /** The nested lists that lead to the response's topics. Default: `topics`. */
   readonly results?: readonly string[]
 }
 

@@ -10,7 +10,7 @@ export interface CoordinatorKey {
   readonly key: string
 }
 
-/** By this broker's metadata. */
+/** The state according to this broker's metadata. */
 export interface BrokerState {
   readonly nodeId: number
   readonly voters: readonly number[]
@@ -21,7 +21,7 @@ export interface BrokerState {
   }[]
 }
 
-/** By this broker's metadata. */
+/** The state according to this broker's metadata. */
 export interface PartitionState {
   readonly leader: number
   readonly partitionEpoch: number
@@ -29,7 +29,7 @@ export interface PartitionState {
   readonly isr: readonly number[]
   readonly isReassigning: boolean
   /** This broker serves the partition as its leader. */
-  readonly isLedHere: boolean
+  readonly isLocalLeader: boolean
 }
 
 export interface ClusterFaultCommands extends CoordinatorCommands {
@@ -73,8 +73,15 @@ export function clusterFaultCommands(context: AgentContext): ClusterFaultCommand
       const found = controller.image.topicByName(topic)?.partitions[partition]
       if (found === undefined) return null
       const { leader, partitionEpoch, replicas, isr, adding = [], removing = [] } = found
-      const isLedHere = typeof partitions.leader(topic, partition) !== 'string'
-      return { leader, partitionEpoch, replicas, isr, isReassigning: adding.length + removing.length > 0, isLedHere }
+      const isLocalLeader = typeof partitions.leader(topic, partition) !== 'string'
+      return {
+        leader,
+        partitionEpoch,
+        replicas,
+        isr,
+        isReassigning: adding.length + removing.length > 0,
+        isLocalLeader
+      }
     },
     async electFirst(topic, partition, replicas) {
       const { send } = admin()
@@ -127,10 +134,10 @@ function coordinatorCommands({ parts }: AgentContext): CoordinatorCommands {
         const group = shard.find(groupId)
         if (group?.type !== 'consumer' || group.epoch !== epoch) return { records: [], answer: true }
         // A static member that has left, with a negative epoch, sends no heartbeats.
-        const isUnaware = [...group.members.values()].some(
+        const hasUnrevoked = [...group.members.values()].some(
           member => member.memberEpoch >= 0 && member.assigned.size > 0
         )
-        if (isUnaware && !isForced) return { records: [], answer: false }
+        if (hasUnrevoked && !isForced) return { records: [], answer: false }
         const value = { epoch: epoch + 1, metadataHash: group.metadataHash }
         return { records: [{ kind: 'consumer-group', groupId, value }], answer: true }
       }),

@@ -1,4 +1,4 @@
-// The hooks and commands through which one broker follows the faults that the test process has armed.
+// The hooks and commands through which one broker applies the faults that the test process has armed.
 import type { Clock } from '@streambus/base'
 import { type Broker, type Config, type TestHooks, Unanswered } from '@streambus/broker'
 import { canReach, type FaultHost, type FaultState } from '../../faults/fault-state.ts'
@@ -85,7 +85,7 @@ export class FaultAgent {
     this.#requests.isIntercepted = state.isIntercepted
     if (state.logGeneration !== this.#logGeneration) this.#log = new BrokerRequestLog()
     this.#logGeneration = state.logGeneration
-    this.#links.cut(new Map([...state.addresses].filter(([other]) => !canReach(state, nodeId, other))))
+    this.#links.setUnreachable(new Map([...state.addresses].filter(([other]) => !canReach(state, nodeId, other))))
     const isFilled = state.fullDisks.some(nodeIds => nodeIds?.includes(nodeId) ?? true)
     if (isFilled === this.#disk.isFilled) return
     this.#disk.isFilled = isFilled

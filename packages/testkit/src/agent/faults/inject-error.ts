@@ -13,7 +13,7 @@ export interface Injection extends Omit<Failure, 'isPerTopic'> {
 }
 
 /** A request that names no topics has no place for a topic's error: Metadata for the brokers, or an idle ShareFetch. */
-export function canCarry(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
+export function canInjectError(request: Struct, { api, version, error }: Omit<Failure, 'isPerTopic'>): boolean {
   if (!(api === metadataApi || hasShareSession(api)) || !isTopicError(api.name, error)) return true
   return isForAllTopics(request, version) || entriesAt(request, ['topics']).length > 0
 }
@@ -62,8 +62,8 @@ function hasShareSession(api: AnyApi): boolean {
 }
 
 /**
- * What the handler gets instead of the request: it advances the session's epoch and adds all partitions to the session,
- * but acknowledges nothing of the rejected topics and acquires no records.
+ * Rewrites a share request so that an injected error keeps its session valid. The result advances the session's epoch
+ * and adds all partitions to the session, but acknowledges nothing of the rejected topics and acquires no records.
  */
 function withoutEffect(request: Struct, isRejected: (topic: unknown) => boolean): Struct {
   const topics = mapPartitions(request, 'topics', (partition, topic) =>

@@ -1,4 +1,4 @@
-// Cuts this broker's connections to the brokers on the other side of a network partition.
+// Closes this broker's connections to the brokers on the other side of a network partition.
 import { Socket } from 'node:net'
 import type { HookContext, TestHooks } from '@streambus/broker'
 
@@ -12,9 +12,10 @@ export class PeerLinks {
   /** A follower moves its socket's handle to another socket, so its leader closes the connection. By node id. */
   readonly #followers = new Map<number, HookContext['exchange']>()
 
-  cut(unreachable: ReadonlyMap<number, string>): void {
+  setUnreachable(unreachable: ReadonlyMap<number, string>): void {
     this.#unreachable = unreachable
-    for (const [socket, address] of this.#dialed) if (this.#isCut(address)) socket.destroy(unreachableError(address))
+    for (const [socket, address] of this.#dialed)
+      if (this.#isUnreachable(address)) socket.destroy(unreachableError(address))
     for (const [nodeId, exchange] of this.#followers) this.admitFollower(nodeId, exchange)
   }
 
@@ -30,7 +31,7 @@ export class PeerLinks {
     return {
       listen: (address, accept) => sockets.listen(address, accept),
       dial: address => {
-        if (this.#isCut(address)) return new Socket().destroy(unreachableError(address))
+        if (this.#isUnreachable(address)) return new Socket().destroy(unreachableError(address))
         const socket = sockets.dial(address)
         this.#dialed.set(socket, address)
         return socket.once('close', () => this.#dialed.delete(socket))
@@ -38,7 +39,7 @@ export class PeerLinks {
     }
   }
 
-  #isCut(address: string): boolean {
+  #isUnreachable(address: string): boolean {
     return [...this.#unreachable.values()].includes(address)
   }
 }

@@ -7,7 +7,7 @@ import { type FaultHost, matches, type Rule } from '../../faults/fault-state.ts'
 import type { LoggedRequest, RequestFilter } from '../../faults/types.ts'
 import { entriesAt, type Struct, shapeOf, type TopicNames, topicOf } from './api-shapes.ts'
 import { errorResponse } from './error-response.ts'
-import { bodyOf, canCarry, injectError, type Serve } from './inject-error.ts'
+import { bodyOf, canInjectError, injectError, type Serve } from './inject-error.ts'
 
 /** The client id of the testkit's own connections. */
 const TESTKIT_CLIENT_ID = 'streambus-testkit'
@@ -63,7 +63,7 @@ export class RequestFaults {
     const matching = this.rules.filter(
       rule =>
         matches(rule, entry) &&
-        (rule.kind !== 'error' || canCarry(request, { api, version: entry.version, error: rule.error }))
+        (rule.kind !== 'error' || canInjectError(request, { api, version: entry.version, error: rule.error }))
     )
     if (matching.length === 0 && !this.isIntercepted) return handler.handle(request, context)
     // Later requests of the connection must not overtake this one while the test process counts it.
@@ -133,7 +133,7 @@ export class RequestFaults {
 
   async #respond({ handler, request, failing, context }: Call, rules: readonly Rule[]): Promise<Answer<object>> {
     const common = { api: handler.api, version: context.apiVersion, names: this.#options.names }
-    // Never sent; the broker's metrics count it.
+    // This response is never sent, but the broker's metrics count it.
     if (rules.some(({ kind }) => kind === 'disconnect')) {
       return errorResponse(request, { ...common, error: 'NETWORK_EXCEPTION', isPerTopic: false })
     }
