@@ -21,9 +21,7 @@ export function modeOf(target: string): number {
   return fs.statSync(target).mode & 0o777
 }
 
-/**
- * Creates a directory with this mode and fsyncs its parent. An existing one, such as a mount point, is left unchanged.
- */
+/** Creates a directory with this mode and fsyncs its parent. An existing one, such as a mount point, is kept as is. */
 export function makeDirectory(target: string, mode: number): void {
   if (fs.existsSync(target)) return
   fs.mkdirSync(path.dirname(target), { recursive: true })

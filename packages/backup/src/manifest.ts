@@ -1,6 +1,5 @@
 // Reads and writes backup.json, which describes a backup and exists only if the backup is complete.
 import fs from 'node:fs'
-import path from 'node:path'
 import { crc32 } from 'node:zlib'
 import { BackupUsageError } from './errors.ts'
 import { syncPath } from './files.ts'

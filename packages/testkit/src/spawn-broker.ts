@@ -66,7 +66,7 @@ export class SpawnedBroker extends TestSetup {
   }
 
   /**
-   * Restarts the broker on the same ports and data, unless `stop` has removed that. Not while running or with `memory`.
+   * Restarts the broker on its ports and data, unless `stop` has removed the data. Not while running or with `memory`.
    */
   async start(): Promise<void> {
     await this.#setup.restart(this.#node)

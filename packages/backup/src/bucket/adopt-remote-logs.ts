@@ -1,7 +1,6 @@
 // Reconciles the remote logs in a broker's restored metadata with its local logs, and with the objects that the store
 // still has.
 import fs from 'node:fs'
-import path from 'node:path'
 import { openStore } from '@streambus/tiered-storage/open'
 import { BackupUsageError } from '../errors.ts'
 import type { CopiedMetadata, OnBytes, PartitionRemoteLog } from '../host.ts'
@@ -35,9 +34,7 @@ export function requireStoreOf(url: string, clusterId: string): Promise<string> 
   })
 }
 
-/**
- * Drops the remote segments that are newer than the backup or lost. Never writes to a store. Rejects with StoreError.
- */
+/** Drops the remote segments that are newer than the backup or lost. Only reads the stores. Rejects with StoreError. */
 export async function adoptRemoteLogs(
   all: readonly PartitionRemoteLog[],
   options: ReconcileOptions

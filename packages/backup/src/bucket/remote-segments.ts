@@ -1,5 +1,4 @@
 // Checks that the remote segments of a restored cluster are in the stores that their origins name.
-import { check } from '@streambus/client'
 import {
   type OpenStore,
   parseSegmentIndex,
@@ -8,7 +7,6 @@ import {
   segmentKey,
   verifySegmentObject
 } from '@streambus/tiered-storage'
-import { openStore } from '@streambus/tiered-storage/open'
 import type { PartitionRemoteLog, UrlsOfOrigin } from '../host.ts'
 import { nameOfLog, type RemoteCheck } from '../restore/saved-cluster.ts'
 import { asCorruption, forEachParallel } from './store-access.ts'
@@ -29,10 +27,7 @@ export interface OriginStores {
 
 export type SegmentCheck = OriginStores & Omit<RemoteCheck, 'plan'>
 
-/**
- * Resolves with a message for each missing or corrupt segment, and for each origin that denies access or no longer
- * exists.
- */
+/** Resolves with a message for each missing or corrupt segment, and for each inaccessible origin. */
 export async function checkRemoteLogs(logs: readonly PartitionRemoteLog[], check: SegmentCheck): Promise<string[]> {
   const messages: string[][] = []
   for (const [origin, segments] of segmentsByOrigin(logs)) {

@@ -1,9 +1,7 @@
 // Reads a cut of the continuous backup as the source of a restore. It never writes to a store.
 
-import { open } from 'node:fs/promises'
 import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
-import { check } from '@streambus/client'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
 import {
   type Cut,

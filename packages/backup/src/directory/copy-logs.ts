@@ -1,6 +1,5 @@
 // Copies log directories, even while their broker runs, so that another broker can start on the copy.
 import fs from 'node:fs'
-import path from 'node:path'
 import { setTimeout as pause, setImmediate } from 'node:timers/promises'
 import { nodeDisk } from '@streambus/base/node'
 import { METADATA_DIRECTORY, METADATA_LOG, parsePartitionDirectoryName } from '@streambus/storage-log'

@@ -1,7 +1,6 @@
 // The copy of one partition's directory, which can be brought up to date while its broker writes.
 import fs from 'node:fs'
 import { open } from 'node:fs/promises'
-import path from 'node:path'
 import { HEADER_BYTES, readSizeInBytes } from '@streambus/protocol/records'
 import { makeDirectory, modeOf, syncPath } from '../files.ts'
 import type { OnBytes } from '../host.ts'

@@ -1,7 +1,7 @@
 // Tiered partitions in the backup of one broker's files, which holds only their local segments.
 import fs from 'node:fs'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
-import { adoptRemoteLogs, type ReconciledRemoteLogs, type ReconcileOptions } from '../bucket/adopt-remote-logs.ts'
+import type { ReconciledRemoteLogs, ReconcileOptions } from '../bucket/adopt-remote-logs.ts'
 import { BackupUsageError } from '../errors.ts'
 import type { CopiedMetadata } from '../host.ts'
 import type { BrokerManifest } from '../manifest.ts'

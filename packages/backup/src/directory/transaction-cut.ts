@@ -1,7 +1,6 @@
 // Keeps transactions atomic in the copy of a running broker's files. All markers of a commit have the same timestamp,
 // so the copy waits for the markers up to one moment (the cut), and turns later commit markers into abort markers.
 import fs from 'node:fs'
-import path from 'node:path'
 import type { Clock } from '@streambus/base'
 import { lockHolder, nodeDisk } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
@@ -30,9 +29,7 @@ import type { Change, MirroredBatch } from './partition-mirror.ts'
 const ATTEMPTS_MAX = 20
 const MARKERS_MS_MAX = 3_000
 const POLL_MS = 5
-/**
- * The wall clock may lag the monotonic clock by this much through rounding. A larger lag means that it was set back.
- */
+/** The wall clock may lag the monotonic clock by this much through rounding. More means that it was set back. */
 const CLOCK_SLACK_MS = 2
 const COMMIT = 1
 /** Kafka's id of the transaction state PrepareCommit. */

@@ -1,5 +1,4 @@
 // Fetches partitions from their leaders into their copies, from all leaders at once.
-import path from 'node:path'
 import type { Clock, Disk } from '@streambus/base'
 import { groupByLeader, nameOf, RetriableCutError } from '../cut-protocol.ts'
 import type { OnBytes } from '../host.ts'
@@ -27,9 +26,7 @@ export interface CopyTarget {
   passes: number
 }
 
-/**
- * Files are named by topic id, because a topic name may be too long for a suffix, or differ from another only in case.
- */
+/** Files are named by topic id, because a topic name may be too long for a suffix, or differ only in case. */
 export function fileNameOf(topicId: string, index: number): string {
   return `${Buffer.from(topicId, 'base64url').toString('hex')}-${index}.batches`
 }
@@ -54,9 +51,7 @@ export class Copier {
     return [...this.#firstEnds].reduce((sum, [copy, end]) => sum + Math.max(0, end - copy.nextOffset), 0)
   }
 
-  /**
-   * Requests the high watermarks, as the offsets to copy up to. Discards the copies that no longer match their logs.
-   */
+  /** Requests the high watermarks, as the offsets to copy up to. Discards copies that no longer match the log. */
   async targets(partitions: readonly SourcePartition[]): Promise<CopyTarget[]> {
     const targets = await mapConcurrently([...groupByLeader(partitions)], async ([leaderId, led]) => {
       const bounds = await this.#options.source.bounds(leaderId, led)
@@ -83,10 +78,7 @@ export class Copier {
     return targets
   }
 
-  /**
-   * Copies exactly up to the targets. Rejects with RetriableCutError if compaction or retention has removed records
-   * first.
-   */
+  /** Copies exactly up to the targets. Rejects with RetriableCutError if compaction or retention interferes. */
   finish(targets: readonly CopyTarget[]): Promise<void> {
     return this.#copy(targets, true)
   }

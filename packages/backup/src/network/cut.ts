@@ -8,10 +8,7 @@ import type { ClusterMetadata, SourcePartition } from './source.ts'
 
 /** An attempt that has copied for so long was probably making progress, whatever ended it. */
 const PROGRESS_MS = 60_000
-/**
- * How many such attempts extend the retry timeout. Without a limit, producers could keep a failing backup running
- * forever.
- */
+/** How many such attempts extend the timeout. Producers could otherwise keep a failing backup running forever. */
 const LONG_ATTEMPTS_MAX = 5
 
 export interface CutOptions extends CopierOptions {

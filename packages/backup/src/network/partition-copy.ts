@@ -1,5 +1,4 @@
 // The record batches of one partition in a cluster backup: a file that grows as the backup fetches.
-import path from 'node:path'
 import { crc32 } from 'node:zlib'
 import type { Disk } from '@streambus/base'
 import {

@@ -1,5 +1,4 @@
 // Writes a cluster backup: the batches of all partitions up to a cut, the metadata, and what the manifest says of them.
-import path from 'node:path'
 import { crc32 } from 'node:zlib'
 import { replaceWhole, syncedFile } from '@streambus/base'
 import type { ClusterManifest, SavedPartition } from '../manifest.ts'

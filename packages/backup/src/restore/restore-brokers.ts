@@ -1,5 +1,4 @@
 // Turns a saved cluster into the log directories of the brokers of a new cluster.
-import path from 'node:path'
 import type { Clock, Disk, Prng } from '@streambus/base'
 import { LogDirectory, writeTopicId } from '@streambus/storage-log'
 import { CorruptBackupError } from '../errors.ts'

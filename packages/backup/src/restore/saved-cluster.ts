@@ -1,7 +1,4 @@
 // What a restore needs from its source: a cluster backup in a directory, or a cut in an object store.
-
-import { open } from 'node:fs/promises'
-import { check } from '@streambus/client'
 import { CorruptBackupError } from '../errors.ts'
 import type { OnBytes, RestorePlan } from '../host.ts'
 import type { SavedPartition } from '../manifest.ts'

@@ -1,7 +1,4 @@
 // Reads a cluster backup from its directory, and checks its files on the way.
-
-import { open } from 'node:fs/promises'
-import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { type Disk, readWhole } from '@streambus/base'

@@ -72,10 +72,7 @@ export class Stores {
     this.#options = options
   }
 
-  /**
-   * The cluster's verified store. Call it for each task: it is cheap, and the store can change. Rejects with
-   * StoreError.
-   */
+  /** The cluster's verified store. Call it for each task: it is cached, and can change. Rejects with StoreError. */
   async own(): Promise<OwnStore> {
     const own = await this.#checked()
     if (this.#options.isActiveController()) {

@@ -20,9 +20,7 @@ export interface Grant {
 
 /** MaxWaitMs while the capacity allows a long poll on every leader. */
 const IDLE_WAIT_MS = 500
-/**
- * MaxWaitMs when leaders outnumber the capacity and are polled in rotation. Also the poll interval of an idle leader.
- */
+/** MaxWaitMs when leaders outnumber the capacity and are polled in rotation. Also an idle leader's poll interval. */
 const ROTATION_MS = 100
 
 /**

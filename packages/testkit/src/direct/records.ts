@@ -16,9 +16,7 @@ const OPTIONS: Readonly<Record<keyof RecordsOptions, Rule>> = {
   as: oneOf('auto', 'string', 'buffer'),
   where: [value => typeof value === 'function', 'a function']
 }
-/**
- * `waitForRecords` retries on its own, so each read must fail early enough for the timeout message to name the cause.
- */
+/** `waitForRecords` retries on its own, so each read must fail in time for the timeout message to name the cause. */
 const ATTEMPT_TIMEOUT_MS = 200
 const RECORDS_SHOWN = 10
 const ONE_LINE = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxStringLength: 200, maxArrayLength: 10 }

@@ -29,9 +29,7 @@ export interface ByteRange {
   readonly until: number
 }
 
-/**
- * The injected faults of one disk. A process kill clears one-time faults, but not permanent ones such as bad sectors.
- */
+/** The injected faults of one disk. A process kill clears one-time faults, but not bad sectors. */
 export class Faults {
   #armed: Armed[] = []
   readonly #skippedSyncs: { path: string }[] = []

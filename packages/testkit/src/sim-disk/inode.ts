@@ -91,9 +91,7 @@ export class MemoryInode {
     if (position < this.#durableSize) this.#durable[position] = (this.#durable[position] as number) ^ mask
   }
 
-  /**
-   * Starts an fsync of the changes so far. `apply` makes them durable; `drop` marks them clean without writing them.
-   */
+  /** Starts an fsync of the changes so far. `apply` makes them durable; `drop` only marks them clean. */
   capture(): { apply(): void; drop(): void } {
     const until = this.#sequence.next
     return { apply: () => this.#settle(until, true), drop: () => this.#settle(until, false) }
