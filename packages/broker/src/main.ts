@@ -26,10 +26,10 @@ import { StartCancelled } from './server/startup/start-cancelled.ts'
 import { startFailure } from './server/startup/start-failure.ts'
 import { stopSignals } from './server/stop-signals.ts'
 
-/** How the process of a broker ends. Service managers go by it. */
+/** The exit codes of the broker process, which service managers rely on. */
 export const ExitCode = {
   ok: 0,
-  /** It could not start, or was ended by a second signal or a bug. */
+  /** Startup failed, or a second signal or a bug terminated the process. */
   failed: 1,
   config: 2,
   disk: 74
@@ -37,12 +37,12 @@ export const ExitCode = {
 
 const STDOUT = 1
 const STDERR = 2
-/** For output that its reader does not take, at the end. */
+/** How long the process waits at exit for stdout and stderr to drain. */
 const OUTPUT_PATIENCE_MS = 1_000
 
 export interface RunOptions {
   readonly configFile?: string
-  /** Settings by name; they win over environment and file. */
+  /** Settings by name. They override the environment and the config file. */
   readonly flags?: Readonly<Record<string, string>>
   /** Runs before the ready line. If it rejects, the broker shuts down and the start has failed. */
   readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal, addresses: Addresses) => Promise<void>
@@ -53,9 +53,8 @@ export interface RunOptions {
 }
 
 /**
- * Runs a broker until it is told to stop (SIGTERM, SIGINT, SIGQUIT, SIGHUP) and returns the process's exit code: 0
- * after a clean stop, 1 when the start failed, 2 for a wrong configuration. A second signal, a failed disk or a bug end
- * the process at once. Output that cannot be written changes nothing.
+ * Runs a broker until SIGTERM, SIGINT, SIGQUIT or SIGHUP, and returns an ExitCode. A second signal, a disk failure or a
+ * bug exits the process immediately. Write errors on stdout and stderr are ignored.
  */
 export async function runBroker(options: RunOptions): Promise<number> {
   collectYoungGarbage(`${process.execArgv.join(' ')} ${process.env['NODE_OPTIONS']}`)
@@ -118,7 +117,7 @@ async function serve(
   return ended instanceof Error ? ExitCode.failed : ExitCode.ok
 }
 
-/** Returns the exit code. */
+/** Prints why startup failed, and returns the exit code. */
 function notStarted(error: unknown, config: Config, errors: LineOutput): number {
   if (error instanceof StartCancelled) return ExitCode.ok
   errors.write(`${startFailure(error, config)}\n`)
@@ -129,7 +128,7 @@ interface Created {
   readonly config: Config
   readonly broker: Broker
   readonly log: Log
-  /** Resolves when it was taken out of its cluster; with an error if it forms a second one. */
+  /** Resolves when the broker is removed from its cluster; with an error if it has formed a second cluster. */
   readonly left: Promise<Error | undefined>
 }
 
@@ -151,10 +150,10 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
       err: error instanceof Error ? error : new Error(String(error))
     })
     try {
-      // The kernel may keep the process, and with it all that is open, for as long as a disk hangs.
+      // While a disk hangs, the kernel may keep the process alive and its sockets open.
       broker.disconnect()
     } finally {
-      // Not process.abort: the log line is written, and a core dump of the page cache helps nobody.
+      // Not process.abort: the error is already logged, and a core dump would add nothing.
       endProcess(code)
     }
   }
@@ -193,7 +192,7 @@ function logOptions({ values }: Config, errors: LineOutput): Omit<PinoLogOptions
   }
 }
 
-/** People sit at terminals; everything else reads JSON. */
+/** `auto` selects text for a terminal and JSON otherwise. */
 function logFormat(setting: 'auto' | 'json' | 'text'): LogFormat {
   const isTerminal = process.stderr.isTTY ?? false
   if (setting === 'json' || (setting === 'auto' && !isTerminal)) return 'json'
@@ -213,7 +212,7 @@ function warnOfNames({ logDirs }: Addresses, log: Log): void {
   }
 }
 
-/** Scripts read it: what is there keeps its form and its order, with the address of the admin port at the end. */
+/** Scripts parse this line, so its fields keep their format and order, with the admin address last. */
 function readyLine({ kafka, admin, logDirs }: Addresses): string {
   const text = ({ host, port }: { host: string; port: number }): string =>
     host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`

@@ -1,4 +1,4 @@
-// All metrics of one broker: collects computed values before a scrape, and renders and caches the answer.
+// All metrics of one broker: collects computed values before a scrape, and renders and caches the response.
 import { type Clock, unreachable } from '@streambus/base'
 import { buckets } from './buckets.ts'
 import { type Cells, catalogue, type MetricKey } from './catalogue.ts'
@@ -11,10 +11,10 @@ import { writeSnapshot } from './exposition/write.ts'
 import { Family } from './family.ts'
 import { stilled } from './still-cells.ts'
 
-/** Lines written in one turn of the event loop: 0.6 ms, and 5 ms when they are written for the first time. */
+/** The lines rendered per event loop turn: 0.6 ms, or 5 ms before their label strings are cached. */
 const LINES_PER_TURN = 2_500
 
-/** One scrape, prepared: the same numbers in whatever format it is asked for. */
+/** The values of one scrape, with their text in each format that has been requested. */
 interface Prepared {
   readonly takenMs: number
   readonly metrics: readonly MetricSnapshot[]
@@ -23,10 +23,10 @@ interface Prepared {
 
 /** The metrics of one broker. Brokers in one process have one each and share nothing. */
 export class BrokerMetrics {
-  /** Of what `render` gives unless it is asked for another format. */
+  /** The content type of the default format of `render`. */
   readonly contentType = CONTENT_TYPES.text
   readonly cells: Cells
-  /** False: all cells stay at zero, and nobody is to be asked for numbers. */
+  /** If false, all metrics stay at zero, and callers should not register collectors. */
   readonly isEnabled: boolean
   readonly #clock: Clock | null
   readonly #snapshots: Snapshots
@@ -36,10 +36,10 @@ export class BrokerMetrics {
   #preparing: Promise<Prepared> | null = null
   #refreshing: Promise<void> | null = null
   #cacheMs: () => number = () => 0
-  /** The last scrape, for who asks again soon. */
+  /** The last scrape, which is reused for the time given to `cacheFor`. */
   #cached: Prepared | null = null
 
-  /** `clock`: for long scrapes, which are then written in turns of the event loop. */
+  /** With a clock, long scrapes are rendered over several event loop turns. */
   constructor(clock: Clock | null = null, isEnabled = true) {
     this.isEnabled = isEnabled
     this.cells = createCells(isEnabled)
@@ -47,32 +47,33 @@ export class BrokerMetrics {
     this.#snapshots = new Snapshots(this.cells)
   }
 
-  /** Whether names of other software are served; asked at each scrape. */
+  /** `isServed` decides at each scrape whether the compatibility metric names are included. */
   serveCompatibility(isServed: () => boolean): void {
     this.#isCompatible = isServed
   }
 
-  /** `cacheMs`: for so long `expose` answers with what it has; asked at each scrape. Needs a clock. */
+  /** `cacheMs` returns how long `expose` reuses a scrape. Caching requires a clock. */
   cacheFor(cacheMs: () => number): void {
     this.#cacheMs = cacheMs
   }
 
   /**
-   * `collect` runs before each render and sets what is computed rather than counted. All collectors run in one
-   * turn of the event loop, so their gauges belong to one moment. Must not throw and must not block.
+   * Registers a collector, which sets computed gauges before each render. All collectors run in one event loop turn, so
+   * their values are consistent. A collector must not throw or block.
    */
   beforeRender(collect: () => void): void {
     this.#collectors.push(collect)
   }
 
-  /** `prepare` runs before the collectors of each render and may take many turns; its results are for a collector. */
+  /** Registers asynchronous work that completes before the collectors of each render run. */
   beforeCollect(prepare: () => Promise<void>): void {
     this.#preparations.push(prepare)
   }
 
   /**
-   * What an `Accept` header asks for, in pieces: 4 MB in one piece stop the event loop for 10 ms on their way out. Who
-   * asks again within the time of `cacheFor` gets the same array, whoever asked first and in whatever format.
+   * Renders a scrape in the format that the `Accept` header prefers. The text is split into pieces, because sending 4
+   * MB at once blocks the event loop for 10 ms. Within the cache time, all callers get the same values, and for the
+   * same format the same array.
    */
   async expose(
     accept: string | undefined
@@ -87,7 +88,7 @@ export class BrokerMetrics {
     return (await this.#pieces(format)).join('')
   }
 
-  /** All metrics at one moment, for who prints them in another way. Who asks while they are prepared gets the same. */
+  /** A snapshot of all metrics, for callers that format it themselves. Concurrent callers share one snapshot. */
   async snapshot(): Promise<readonly MetricSnapshot[]> {
     this.#preparing ??= this.#prepare()
     const prepared = this.#preparing
@@ -136,7 +137,7 @@ export class BrokerMetrics {
     this.#countSeries()
   }
 
-  /** `collect` with all that it takes many turns to compute, as for a scrape. Who asks meanwhile gets the same. */
+  /** Runs the `beforeCollect` work and then `collect`, as a scrape does. Concurrent callers share one run. */
   refresh(): Promise<void> {
     this.#refreshing ??= this.#refresh().finally(() => {
       this.#refreshing = null
@@ -144,7 +145,7 @@ export class BrokerMetrics {
     return this.#refreshing
   }
 
-  /** How many lines with a value a scrape has now. */
+  /** The number of series that a scrape would have now. */
   seriesCount(): number {
     let count = 0
     const isCompatible = this.#isCompatible()
@@ -162,7 +163,7 @@ export class BrokerMetrics {
   async #prepareAll(): Promise<void> {
     const startedMs = this.#clock?.monotonicMs() ?? 0
     await Promise.all(this.#preparations.map(prepare => prepare()))
-    // The turn in which the last of them was ready has done its share.
+    // Yield first, because the last preparation has already used this event loop turn.
     if (this.#clock !== null && this.#clock.monotonicMs() > startedMs) await turnOf(this.#clock)
   }
 
@@ -226,7 +227,7 @@ function createHolder(definition: Definition, create: (definition: Definition) =
     : new Family(definition.labels, () => create(definition), definition.childrenMax ?? limitOf(definition))
 }
 
-/** Those of topics and partitions are limited by who fills them, to settings of the broker. */
+/** Per-topic and per-partition families have no limit here: the broker limits them according to its settings. */
 function limitOf({ cardinality }: Definition): number | undefined {
   return cardinality === 'T' || cardinality === 'P' ? Number.POSITIVE_INFINITY : undefined
 }

@@ -4,7 +4,7 @@ const MIB = 1024 * KIB
 
 /** Every set of histogram bounds in use. Changing one breaks recorded series: add a new set instead. */
 export const buckets = {
-  /** Of the five histograms among the totals, whose buckets never change. */
+  /** The buckets of the five core histograms in catalogue/totals.ts, which never change. */
   seedSeconds: [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5],
   requestSeconds: [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
   diskSeconds: [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5],
@@ -17,8 +17,8 @@ export const buckets = {
 export type BucketSet = keyof typeof buckets
 
 /**
- * A bound as it stands in `le`: always a float ("1.0"). OpenMetrics parsers and Prometheus 3 store "1.0" whatever
- * was sent, Prometheus 2 keeps the spelling; one spelling avoids two identities for one series.
+ * Formats an `le` label, always as a float ("1.0"). OpenMetrics parsers and Prometheus 3 normalize to that form, while
+ * Prometheus 2 keeps the text as sent. Using one form avoids two identities for one series.
  */
 export function spellBound(bound: number): string {
   return Number.isInteger(bound) ? `${bound}.0` : String(bound)

@@ -86,5 +86,5 @@ export const sections: readonly { readonly title: string; readonly metrics: Read
 
 export type MetricKey = keyof typeof catalogue
 
-/** The cells of one broker, by the keys of the catalogue. */
+/** The metrics of one broker, by catalogue key. A cell is the counter, gauge, histogram or summary of one label set. */
 export type Cells = { readonly [Key in MetricKey]: CellOf<(typeof catalogue)[Key]> }

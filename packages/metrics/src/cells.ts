@@ -1,6 +1,6 @@
-// Counters, gauges, histograms and summaries: the objects that hold numbers between scrapes and are cheap to update.
-// Nothing here looks up a label, builds a string or allocates; exposition/ does that at scrape.
-/** Only grows. `add` must not be given a negative count: a falling counter reads as a restart. */
+// Cells: the counters, gauges, histograms and summaries that hold a metric's values between scrapes.
+// Updating a cell looks up no label, builds no string and allocates nothing; exposition/ does that at a scrape.
+/** Never pass a negative count to `add`: Prometheus treats a decrease as a restart. */
 export class Counter {
   value = 0
 
@@ -21,11 +21,10 @@ export class Gauge {
   }
 }
 
-/** One observation that can be looked up elsewhere: a trace, and the span in it that was observed. */
+/** Links one histogram observation to the trace and span that it came from. */
 export interface Exemplar {
-  /** As it was observed. */
   readonly value: number
-  /** In hexadecimal. */
+  /** Both ids are hexadecimal. */
   readonly traceId: string
   readonly spanId: string
   /** Wall time. */
@@ -35,10 +34,10 @@ export interface Exemplar {
 /** Counts per bucket, cumulated only at scrape. Bounds are inclusive upper bounds, ascending, without +Inf. */
 export class Histogram {
   readonly bounds: readonly number[]
-  /** One more than `bounds`: the last counts what is above every bound. */
+  /** Has one more element than `bounds`, for the +Inf bucket. */
   readonly counts: number[]
   sum = 0
-  /** The last of each bucket; null until there is one. */
+  /** The latest exemplar of each bucket. Allocated on first use. */
   #exemplars: (Exemplar | undefined)[] | null = null
 
   constructor(bounds: readonly number[]) {
@@ -58,7 +57,7 @@ export class Histogram {
     this.sum += value
   }
 
-  /** Keeps what was observed, beside `observe`, until another of its bucket comes. For the few that are traced. */
+  /** Replaces the exemplar of the value's bucket. Call in addition to `observe`, for traced requests. */
   setExemplar(exemplar: Exemplar): void {
     if (Number.isNaN(exemplar.value)) return
     this.#exemplars ??= []
@@ -83,7 +82,7 @@ export class Histogram {
   }
 }
 
-/** How many of the latest values the quantiles of a summary look at; Go's runtime keeps the same number of pauses. */
+/** The number of recent values that a summary's quantiles cover. Go's runtime keeps the same number of GC pauses. */
 export const SUMMARY_WINDOW = 256
 
 /** Count and sum of everything, quantiles of the latest values. For rare events only (garbage collections). */

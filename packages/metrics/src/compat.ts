@@ -1,10 +1,9 @@
 // Copies runtime metrics to the names that dashboards for other software expect.
 import type { Cells } from './catalogue.ts'
 
-/** Five seconds of the event loop's ticks. */
+/** Five seconds of event loop delay samples. */
 const WINDOW = 250
 
-/** Repeats what is known already under the names of other software. */
 export class Compatibility {
   readonly #cells: Cells
   readonly #delays: number[] = []

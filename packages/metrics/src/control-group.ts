@@ -1,29 +1,29 @@
 // Reads the memory and CPU limits of this process from its Linux control group.
-/** Reads a small file; null where there is none. */
+/** Reads a small file; null if it does not exist. */
 export type ReadFile = (path: string) => string | null
 
 const ROOT = '/sys/fs/cgroup'
-/** What version 1 says when there is no limit: the largest multiple of a page. */
+/** cgroup v1 reports "no limit" as a page-aligned value above this one. */
 const NO_LIMIT_V1 = 2 ** 62
 
 export interface ControlGroup {
-  /** Null: there is no limit. */
+  /** The memory and CPU limits are null if the cgroup has none. */
   readonly memoryBytesMax: number | null
   readonly cores: number | null
-  /** Null where nothing is told. */
+  /** Null if the kernel does not report throttling. */
   readonly throttledSeconds: number | null
 }
 
 interface Hierarchy {
-  /** Directories of the group and of those around it, the group first. */
+  /** The directories of the cgroup and its ancestors, innermost first. */
   readonly memory: readonly string[]
   readonly cpu: readonly string[]
   readonly isV2: boolean
 }
 
 /**
- * The control group of this process, version 2 or 1. A limit of a group around it holds as well. In a container the
- * root of the file system of groups often is the group itself, whatever its name.
+ * Reads this process's cgroup (v1 or v2). The limits of its ancestors apply too. In a container, the root of the cgroup
+ * file system is often the process's own cgroup, regardless of the path in /proc/self/cgroup.
  */
 export function readControlGroup(read: ReadFile): ControlGroup {
   const hierarchy = findHierarchy(read('/proc/self/cgroup') ?? '')
@@ -33,7 +33,7 @@ export function readControlGroup(read: ReadFile): ControlGroup {
   return {
     memoryBytesMax: smallest(memoryLimits),
     cores: smallest(coreLimits),
-    // The innermost group that can be seen: in a container the path of its own often leads nowhere.
+    // Uses the innermost visible cgroup, because in a container the process's own path often does not exist.
     throttledSeconds: cpu.map(directory => throttledSeconds(read, directory, isV2)).find(each => each !== null) ?? null
   }
 }

@@ -13,7 +13,7 @@ export type Unit = 'seconds' | 'bytes' | null
  */
 export type Scope = 'local' | 'cluster' | 'owner'
 
-/** 'seed' is a total, which never changes; 'compat' serves queries written for other runtimes. */
+/** 'seed' marks a core metric, whose name and type never change; 'compat' serves queries written for other runtimes. */
 export type Stability = 'seed' | 'stable' | 'compat'
 
 /**
@@ -35,13 +35,13 @@ export interface Definition<
   readonly stability: Stability
   readonly help: string
   readonly cardinality: Cardinality
-  /** Who feeds it. */
+  /** The source file that updates the metric; see owners.ts. */
   readonly owner: Owner
   /** Histograms only. */
   readonly buckets: BucketSet | null
   /** Label values of the zero that is served while the family has no child, so that a query is never empty. */
   readonly whenEmpty: readonly string[] | null
-  /** Cells at most; null: as many as a family has by default. */
+  /** The maximum number of label sets; null selects the default of Family. */
   readonly childrenMax: number | null
 }
 
@@ -127,8 +127,8 @@ export function summary(
 }
 
 /**
- * The same definitions with who feeds them. `D` is not bound to definitions, because that would tell the compiler to
- * take the label names inside as any strings; the catalogue as a whole is checked.
+ * Sets the owner of each definition. `D` is not constrained to definitions, because the compiler would then widen the
+ * label names to `string`. The catalogue as a whole is type-checked.
  */
 export function ownedBy<D extends object>(owner: Owner, definitions: D): D {
   const entries = Object.entries(definitions).map(([key, definition]) => [key, { ...definition, owner }])

@@ -1,7 +1,7 @@
 // The series of one metric with labels, limited in number; what is beyond the limit counts under `__other__`.
 import { assert } from '@streambus/base'
 
-/** The label value that takes over when a family is full, so that its sums stay right. */
+/** The label value for series beyond a family's limit, which keeps sums correct. */
 export const OVERFLOW_LABEL = '__other__'
 
 const CHILDREN_MAX = 500
@@ -12,13 +12,13 @@ export type LabelValues<Labels extends readonly string[]> = { readonly [Index in
 export interface Child<Cell> {
   readonly labels: Readonly<Record<string, string>>
   readonly cell: Cell
-  /** What stands before the values on its lines in a scrape; null until it was in one. */
+  /** The cached name and labels of each of the cell's lines; null before its first scrape. */
   prefixes: readonly string[] | null
 }
 
 /**
- * The cells of one metric with labels. Whoever observes asks for its child once and keeps it; `child` itself
- * is not for hot paths. Label values may come from clients: their number is limited.
+ * A metric with labels, which has one child per label set. `child` is too slow for hot paths, so callers keep its
+ * result. The number of children is limited, because label values may come from clients.
  */
 export class Family<Cell, Labels extends readonly string[] = readonly string[]> {
   readonly #labelNames: Labels
@@ -44,10 +44,7 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     return this.#overflow()
   }
 
-  /**
-   * What the first label stands for is gone, and its cells with it. `add` is to bring what each of them holds into the
-   * overflow child, so that the sum over all stays right.
-   */
+  /** Removes the children whose first label is `first`. `add` merges each into the overflow child, to keep the sum. */
   evict(first: string, add: (into: Cell, from: Cell) => void): void {
     const [name = ''] = this.#labelNames
     for (const [key, { labels, cell }] of this.#children) {
@@ -57,38 +54,36 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     }
   }
 
-  /** Forgets all children. For gauges that are written anew at each scrape; a counter would seem to restart. */
+  /** Removes all children. Use it only for gauges that each scrape rebuilds: a counter would seem to reset. */
   clear(): void {
     this.#children.clear()
   }
 
-  /** Forgets the child of these label values, if there is one. */
   remove(...values: LabelValues<Labels>): void {
     this.#children.delete(JSON.stringify(values))
   }
 
-  /** Forgets some children: what they stand for is gone. */
   removeWhere(isGone: (labels: Readonly<Record<string, string>>) => boolean): void {
     for (const [key, { labels }] of this.#children) if (isGone(labels)) this.#children.delete(key)
   }
 
-  /** An empty family for the same metric, to be filled over several turns while this one is served. */
+  /** Creates an empty copy, which can be filled over several event loop turns while this family is served. */
   blank(childrenMax = this.#childrenMax): Family<Cell, Labels> {
     return new Family(this.#labelNames, this.#create, childrenMax)
   }
 
-  /** Serves the children of `blank` in place of its own from now on; `blank` is not to be used any more. */
+  /** Replaces this family's children with those of `blank`, which must not be used afterwards. */
   become(blank: Family<Cell, Labels>): void {
     this.#children = blank.#children
     this.#droppedCount += blank.#droppedCount
   }
 
-  /** How often label values got no cell of their own. Never falls. */
+  /** How many times a label set was aggregated into the overflow child. Never decreases. */
   get droppedCount(): number {
     return this.#droppedCount
   }
 
-  /** For those who decide themselves what goes to the overflow child. */
+  /** Adds to `droppedCount`, for callers that apply a series limit themselves. */
   noteDropped(count: number): void {
     this.#droppedCount += count
   }

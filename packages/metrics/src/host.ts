@@ -11,7 +11,7 @@ export interface HostSources {
   readonly processors: number
 }
 
-/** Reads, before each scrape, what the operating system says of this process and of the limits it runs in. */
+/** Reads the process's resource usage and limits from the operating system before each scrape. */
 export function observeHost(metrics: BrokerMetrics, host: HostSources): void {
   metrics.beforeRender(() => {
     showProcess(metrics.cells, host.read)
@@ -40,7 +40,7 @@ function showPressure({ pressureStalled }: Cells, read: ReadFile): void {
   }
 }
 
-/** NaN where the text does not say. */
+/** NaN if the pattern does not match. */
 function numberIn(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1] ?? Number.NaN)
 }

@@ -3,10 +3,10 @@
 export type Awaited = 'security'
 
 export interface Source {
-  /** Below `packages/`; null while there is none. */
+  /** The path relative to `packages/`; null if the metric is not implemented. */
   readonly file: string | null
   readonly moment: string
-  /** Not null: nothing feeds these metrics before it is there. */
+  /** The unimplemented feature that the metric depends on, if any. */
   readonly awaits: Awaited | null
 }
 
@@ -14,10 +14,7 @@ function source(file: string | null, moment: string, awaits: Awaited | null = nu
   return { file, moment, awaits }
 }
 
-/**
- * Who feeds a metric: the source file in which its cell is set, below `packages/`, and the moment. Tests look for the
- * cell in that file, and the reference page of metrics is written from here.
- */
+/** The source file that updates each group of metrics, and when. Tests check it, and docs/METRICS.md uses it. */
 export const owners = {
   broker: source('broker/src/observability/bind-state.ts', 'at a scrape'),
   limits: source('broker/src/observability/bind-limits.ts', 'at a scrape'),

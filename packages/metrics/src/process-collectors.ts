@@ -40,7 +40,7 @@ export class ProcessCollectors {
     const { registry, cpuBefore } = (this.#loaded ??= load())
     const samples = new Map<string, readonly Sample[]>()
     for (const { name, values } of await registry.getMetricsAsJSON()) samples.set(name, values)
-    // NaN: this platform does not have it.
+    // A metric that this platform lacks is NaN.
     const valueOf = (name: string): number => samples.get(name)?.[0]?.value ?? Number.NaN
     const cells = this.#cells
     cells.processCpuUser.value = cpuBefore.user / 1e6 + valueOf('process_cpu_user_seconds_total')

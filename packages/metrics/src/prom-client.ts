@@ -1,5 +1,5 @@
-// Puts the metrics of a broker into a registry of prom-client, for a service that has one.
-// All series become objects at each scrape: with many thousands of them, scrape the admin port, which prints text.
+// Adds a broker's metrics to the prom-client registry of an embedding service.
+// Each scrape allocates an object per series, so with many thousands of series, scrape the admin port instead.
 import type { Metric, Registry, RegistryContentType } from 'prom-client'
 import type { BrokerMetrics } from './broker-metrics.ts'
 import { spellBound } from './buckets.ts'
@@ -8,9 +8,9 @@ import { type Cell, Histogram, Summary } from './cells.ts'
 import type { Definition } from './definition.ts'
 import { SUMMARY_QUANTILES } from './exposition/labels.ts'
 
-/** One line of a scrape, as prom-client has it. */
+/** One line of a scrape, in prom-client's representation. */
 export interface Sample {
-  /** When it differs from the name of the metric. */
+  /** Set if the sample's name differs from the metric's, as with `_bucket`. */
   readonly metricName?: string
   readonly labels: Readonly<Record<string, string>>
   readonly value: number
@@ -19,8 +19,8 @@ export interface Sample {
 type Collect = (name: string) => Promise<readonly Sample[]>
 
 /**
- * Registers all metrics, or those alone that are StreamBus's: `collectDefaultMetrics` of the registry's owner tells of
- * the process. Returns what takes them out again. Throws, and leaves the registry as it was, when a name is taken.
+ * Registers all metrics or, with 'own', only `streambus_*`, for registries that use `collectDefaultMetrics`. Returns a
+ * function that unregisters them. If a name is taken, it throws and leaves the registry unchanged.
  */
 export function registerIn(
   registry: Registry<RegistryContentType>,
@@ -67,7 +67,7 @@ export async function samplesOf(metrics: BrokerMetrics, name: string): Promise<S
 
 function familyOf({ name, help, type, labels }: Definition, collect: Collect): Metric {
   const family = {
-    // For OpenMetrics the registry takes the `_total` off, here, and puts it behind the samples.
+    // For OpenMetrics, the registry strips `_total` from this field and appends it to the samples.
     name,
     help,
     type,
@@ -77,13 +77,13 @@ function familyOf({ name, help, type, labels }: Definition, collect: Collect): M
       const values = await collect(name)
       return { name: family.name, help, type, values, aggregator: 'sum' }
     },
-    /** `registry.resetMetrics()` is for what its owner counts; a broker's counters go on. */
+    /** `registry.resetMetrics()` must not reset the broker's counters. */
     reset() {}
   }
   return family as unknown as Metric
 }
 
-/** In the order in which a snapshot has the numbers of a cell. */
+/** The names and labels of a cell's lines, in the order of the snapshot's values. */
 function linesOf(name: string, labels: Sample['labels'], cell: Cell): readonly Omit<Sample, 'value'>[] {
   const ends = [
     { metricName: `${name}_sum`, labels },

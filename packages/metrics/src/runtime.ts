@@ -17,7 +17,7 @@ const GC_KINDS: ReadonlyMap<number, string> = new Map([
   [constants.NODE_PERFORMANCE_GC_WEAKCB, 'weak_callbacks']
 ])
 
-/** What an entry of type 'gc' is; the general type of entries does not say so. */
+/** A performance entry of type 'gc'. Node's generic entry type omits `detail`. */
 interface Pause {
   readonly duration: number
   readonly detail?: { readonly kind?: number }

@@ -1,13 +1,13 @@
 // Divides the series allowed by `metrics.series.max` between share groups, consumer groups and partitions.
 import type { BrokerMetrics } from './broker-metrics.ts'
 
-/** Who fills up a scrape with series of single groups, topics and partitions; the first has precedence. */
+/** The kinds of series that share the budget, in order of priority. */
 const USERS = ['queues', 'groups', 'partitions'] as const
 export type SeriesUser = (typeof USERS)[number]
 
 /**
- * Shares out the room below `metrics.series.max`. Each user asks before a scrape how many series it may have, and says
- * afterwards how many it has; what users of less precedence have counts as room, because they ask anew.
+ * Divides `metrics.series.max`. Before a scrape, each kind of series reads its allowance, and afterwards reports its
+ * usage. Series of lower priority count as available, because their allowance is recomputed too.
  */
 export class SeriesBudget {
   readonly #metrics: BrokerMetrics
@@ -19,14 +19,14 @@ export class SeriesBudget {
     this.#seriesMax = seriesMax
   }
 
-  /** How many series `user` may have; below 0 when others have too many already. */
+  /** The number of series that `user` may have; negative if the others already exceed the limit. */
   roomFor(user: SeriesUser): number {
     let room = this.#seriesMax() - this.#metrics.seriesCount()
     for (const each of USERS.slice(USERS.indexOf(user))) room += this.#served.get(each) ?? 0
     return room
   }
 
-  /** `user` shows so many series from now on. */
+  /** Records how many series `user` has now. */
   serve(user: SeriesUser, seriesCount: number): void {
     this.#served.set(user, seriesCount)
   }

@@ -4,11 +4,11 @@ import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { OtherBrokers } from '../rpc/other-brokers.ts'
 import type { RpcName } from '../rpc/table.ts'
 
-/** Rows in one RPC. They share a connection with Raft's heartbeats, so a message stays below about 1 MB. */
+/** The rows per RPC. RPCs share a connection with Raft heartbeats, so a message stays below about 1 MB. */
 export const PAGE_ROWS = 4_000
 const ROW_TEXT_LENGTH = 256
 
-/** What a row with so much text counts as. Clients choose ids of up to 32 KiB, and commit metadata of 4 KiB. */
+/** The weight, in rows, of an entry with this much text. Ids can have 32 KiB, and commit metadata 4 KiB. */
 export function rowsOf(textLength: number): number {
   return 1 + Math.floor(textLength / ROW_TEXT_LENGTH)
 }

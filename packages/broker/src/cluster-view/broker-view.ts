@@ -17,7 +17,7 @@ export interface ListenerView {
   readonly host: string
   readonly port: number
   readonly isListening: boolean
-  /** It serves followers, not clients. Default: false. */
+  /** The listener serves followers, not clients. Default: false. */
   readonly isInterBroker?: boolean
   readonly connections: number
   readonly connectionsMax: number
@@ -30,7 +30,7 @@ export interface OpenPort {
   readonly port: number
   /** `TLS` or `none`. */
   readonly encryption: string
-  /** What every client has to present, or `none`. */
+  /** The credentials that clients must present, or `none`. */
   readonly authentication: string
 }
 
@@ -49,7 +49,7 @@ export interface LogView {
 
 export interface PartitionView {
   readonly index: number
-  /** −1: none. */
+  /** −1 if the partition has no leader. */
   readonly leader: number
   readonly leaderEpoch: number
   readonly replicas: readonly number[]
@@ -69,22 +69,22 @@ export interface TopicView {
 
 export interface LogDirectoryView {
   readonly path: string
-  /** It had no data before this start. Default: false. */
+  /** The directory was empty before this start. Default: false. */
   readonly isNew?: boolean
-  /** Bytes of data files in it, and of index files as `measureFiles` has last seen them. */
+  /** The size of the segments, plus that of the index files as of the last `measureFiles`. */
   readonly usedBytes: number
-  /** Null when the filesystem does not answer. */
+  /** Null if the file system's free space cannot be read. */
   readonly space: DiskSpace | null
   /** Why the directory cannot be used; null when it can. */
   readonly error: string | null
-  /** Why producers are refused, or fail, and what the operator should look at; null when there is nothing. */
+  /** Why writes to this directory are rejected or failing; null if they succeed. */
   readonly refusal: string | null
   readonly warning: string | null
-  /** A sync is overdue: whoever writes there may have to wait for as long. */
+  /** An fsync is overdue, so another write to this directory may block. */
   readonly isStalled: boolean
 }
 
-/** The check of the logs in a directory after an unclean stop. Of each log the last segment is checked. */
+/** The progress of log recovery in one directory after an unclean shutdown. Each log's last segment is checked. */
 export interface RecoveryView {
   readonly path: string
   readonly segments: number
@@ -93,7 +93,7 @@ export interface RecoveryView {
   readonly checkedBytes: number
 }
 
-/** A partition of this broker that exists and whose log cannot be used. */
+/** A partition whose log on this broker is unusable. */
 export interface OfflinePartition {
   readonly topic: string
   readonly index: number
@@ -101,7 +101,7 @@ export interface OfflinePartition {
 
 export interface ClusterSummary {
   readonly clusterId: string
-  /** Who leads the metadata; −1: none is known. */
+  /** The active controller; −1 if none is known. */
   readonly controllerId: number
   readonly brokers: readonly {
     readonly id: number
@@ -115,42 +115,42 @@ export interface ClusterSummary {
   readonly commitIndex: number
 }
 
-/** This broker's part in the quorum of the metadata. */
+/** This broker's state in the metadata quorum. */
 export interface QuorumView {
   readonly state: 'leader' | 'follower' | 'candidate' | 'observer' | 'unattached'
   readonly voters: number
-  /** Heard of lately, this broker included. */
+  /** The number of voters with recent contact, including this broker. */
   readonly votersReachable: number
-  /** Of the last entry in the log, and of the last that is applied; −1: there is none. */
+  /** The indexes of the last log entry and of the last applied entry; −1 if there is none. */
   readonly lastIndex: number
   readonly appliedIndex: number
   readonly entries: number
   readonly sizeBytes: number
-  /** Batches of entries that are not committed yet. */
+  /** The number of proposals that are not committed yet. */
   readonly pending: number
-  /** How long the oldest entry that is committed and not applied has been so; 0: there is none. */
+  /** How long the oldest committed entry has been waiting to be applied; 0 if none is waiting. */
   readonly lagMs: number
 }
 
-/** How the replicas of all partitions stand for this broker, by the metadata. */
+/** This broker's partition counts, according to the metadata. */
 export interface ReplicaCounts {
-  /** Partitions that this broker leads; of those, with fewer replicas in sync than there are or than they need. */
+  /** The partitions that this broker leads. The ISR counts below cover only those. */
   readonly led: number
   /**
    * Partitions led here whose log is unusable, plus those without a leader. The active controller counts the latter;
    * while there is none, every broker does.
    */
   readonly offline: number
-  /** Replicas here that can be read, but for some damaged records. */
+  /** Local replicas that are online but have corrupt records. */
   readonly damaged: number
   readonly underReplicated: number
   readonly underMinIsr: number
-  /** Replicated, and just enough of them in sync. */
+  /** Replicated partitions whose ISR size equals min.insync.replicas. */
   readonly atMinIsr: number
-  /** Partitions that name this broker first; how many of them it leads. */
+  /** The partitions whose preferred leader is this broker, and how many of them it leads. */
   readonly preferred: number
   readonly preferredLed: number
-  /** Partitions of which this broker has a replica that is not in sync, and that somebody else leads. */
+  /** The partitions with another leader in which this broker's replica is outside the ISR. */
   readonly behind: number
   /** The brokers with a replica outside the ISR, apart from offline partitions and replicas that are being added. */
   readonly laggingBrokers: ReadonlySet<number>
@@ -166,7 +166,7 @@ export interface PartitionHealth {
 
 export interface GroupDetails {
   readonly description: GroupDescription
-  /** Oldest first. */
+  /** The group's events, oldest first. */
   readonly events: readonly TimelineEvent[]
 }
 
@@ -179,36 +179,36 @@ export type TransactionView = Pick<
   'transactionalId' | 'state' | 'producerId' | 'producerEpoch' | 'timeoutMs' | 'partitions' | 'startedMs' | 'updatedMs'
 >
 
-/** What this broker coordinates of the groups: partitions of their internal topic. */
+/** Counts the __consumer_offsets partitions (shards) that this broker coordinates. */
 export interface CoordinatorView {
   readonly shards: number
   readonly loading: number
-  /** Their log cannot be read: the groups in them are not served. */
+  /** Shards whose log is unreadable, so that their groups are unavailable. */
   readonly failed: number
 }
 
-/** Numbers that the broker can give without building a list. */
+/** Totals that are cheap to compute. */
 export interface BrokerCounts {
   readonly topics: number
   readonly partitions: number
   readonly replicas: number
   /** Segments of the logs on this broker. */
   readonly segments: number
-  /** Requests decoded whose answer has not been handed to the socket. */
+  /** Decoded requests whose response has not been written to the socket. */
   readonly pendingRequests: number
-  /** Of deleted topics, what has files here still. */
+  /** Deleted topics and replicas that still have files on this broker. */
   readonly pendingDeletion: { readonly topics: number; readonly replicas: number }
 }
 
 /**
- * What metrics, health checks and the admin API may see of a running broker. Read only; every call answers for the
- * moment of the call, from `starting` on. Must not throw. What takes long is computed in turns, and is a promise.
+ * The read-only state of a broker, for metrics, health checks and the admin API. Methods return current values, work
+ * during startup and never throw. Expensive methods are asynchronous and time-sliced.
  */
 export interface BrokerView {
   readonly brokerId: number
   readonly rack: string | null
   readonly version: string
-  /** The commit of Git that runs; '' where it is not known. */
+  /** The Git commit of the running code; '' if unknown. */
   readonly revision: string
   readonly environment: string
   /** Comma separated: `broker`, `controller`. */
@@ -220,9 +220,9 @@ export interface BrokerView {
   counts(): BrokerCounts
   listeners(): readonly ListenerView[]
   logDirectories(): readonly LogDirectoryView[]
-  /** By log directory; of a start that had nothing to check, nothing. */
+  /** The recovery progress of each log directory. Empty if no log needed recovery. */
   recovery(): readonly RecoveryView[]
-  /** Looks at index files that were written since, in turns. */
+  /** Updates the sizes of the index files that were written since the last call. Time-sliced. */
   measureFiles(): Promise<void>
   offlinePartitions(): readonly OfflinePartition[]
   cluster(): ClusterSummary
@@ -244,7 +244,7 @@ export interface BrokerView {
   groups(): Promise<readonly GroupLagView[]>
   group(groupId: string): Promise<GroupView | null>
   groupDetails(groupId: string): Promise<GroupDetails | null>
-  /** Also of a group that this broker no longer coordinates. */
+  /** Also works for a group that this broker no longer coordinates. */
   groupEvents(groupId: string): readonly TimelineEvent[]
   /** The share groups that are coordinated here and loaded. */
   queues(): Promise<readonly QueueView[]>

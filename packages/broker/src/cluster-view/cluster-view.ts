@@ -27,17 +27,17 @@ export interface ClusterTransactions {
   readonly hanging: readonly HangingTransaction[]
 }
 
-/** Each method asks the brokers that own the data. None of them rejects because a broker is missing. */
+/** Each method queries the brokers that own the data. No method rejects because a broker is missing. */
 export interface ClusterView {
   /** Sorted by id; the lag is at most a few seconds old. */
   groups(): Promise<Gathered<readonly GroupLagView[]>>
   /** Null with missing brokers: the coordinator is unavailable. Null without: there is no such group. */
   group(groupId: string): Promise<Gathered<GroupView | null>>
-  /** The same without the lag, which is the expensive part. */
+  /** Like `group`, but without the lag, which is expensive to compute. */
   groupDetails(groupId: string): Promise<Gathered<GroupDetails | null>>
   /** The share groups, which `groups` omits. Sorted by id. */
   queues(): Promise<Gathered<readonly QueueView[]>>
-  /** Null as for `group`. */
+  /** A null value has the same meaning as for `group`. */
   queue(groupId: string): Promise<Gathered<QueueDetails | null>>
   /** Names of topics that do not exist are skipped. */
   topics(names: readonly string[]): Promise<Gathered<readonly ClusterTopic[]>>

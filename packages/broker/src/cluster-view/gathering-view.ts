@@ -21,7 +21,7 @@ const SLICE_MS = 5
 
 export interface GatheringViewOptions extends Pick<BrokerCallsOptions<ViewServices>, 'clock' | 'local' | 'others'> {
   readonly view: Pick<BrokerView, 'brokerId' | 'cluster' | 'topic'> & RemoteStatusView
-  /** False below the protocol version that has them: no broker has any, and some may lack the RPCs. */
+  /** False if the cluster's protocol version predates share groups, so that some brokers may lack their RPCs. */
   readonly hasShareGroups: () => boolean
 }
 
@@ -211,7 +211,7 @@ export class GatheringView implements ClusterView {
     return view.cluster().brokers.flatMap(({ id, isFenced }) => (isFenced && id !== view.brokerId ? [] : [id]))
   }
 
-  /** The metadata of one moment, for one request. */
+  /** Caches topic lookups, so that one request sees consistent metadata. */
   #lookup(): TopicLookup {
     const known = new Map<string, TopicView | null>()
     return {

@@ -3,7 +3,7 @@ import type { PartitionId } from '../partition-access/backlog/backlog.ts'
 import { PAGE_ROWS, rowsOf } from './broker-calls.ts'
 
 interface Placement {
-  /** −1: none. */
+  /** −1 if the partition has no leader. */
   readonly leader: number
   readonly replicas: readonly number[]
 }

@@ -45,7 +45,7 @@ import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import { type RemoteSource, type RemoteView, remoteLogViewOf, remoteViewOf } from './remote-view.ts'
 import { countPartitions, countReplicas, type Observer } from './replica-counts.ts'
 
-/** What exists only once the start has come that far. */
+/** The subsystems, which exist once the log directories are open. */
 export interface LocalParts {
   readonly controller: Commands
   readonly metadata: MetadataStore
@@ -55,7 +55,7 @@ export interface LocalParts {
   readonly partitions: PartitionSet
   readonly directories: readonly LogDirectory[]
   readonly failedDirectories: readonly { readonly path: string; readonly error: string }[]
-  /** Paths of those that had no data before this start. */
+  /** The paths of the log directories that were empty before this start. */
   readonly begun: ReadonlySet<string>
   readonly diskWatch: DiskWatch
   readonly coordinators: Coordinators
@@ -110,10 +110,9 @@ const NO_REPLICAS: ReplicaCounts = {
 }
 const NOTHING_YET: ClusterSummary = { clusterId: '', controllerId: -1, brokers: [], term: 0, commitIndex: 0 }
 
-/** Of one turn of the event loop. */
+/** The length of a time slice. */
 const MEASURE_MS = 5
 
-/** The read-only face of a broker for metrics, health and the admin API. */
 export class LocalView implements BrokerView {
   readonly brokerId: number
   readonly rack: string | null
@@ -140,7 +139,7 @@ export class LocalView implements BrokerView {
     this.startedMonotonicMs = options.startedMonotonicMs
   }
 
-  /** Null also while this broker may be fenced: its groups and leader logs would be stale, and its lag too low. */
+  /** The subsystems, or null while this broker may be fenced: its groups and logs would be stale, and lag too low. */
   get #authoritative(): LocalParts | null {
     return this.#parts?.peers.mayBeFenced() ? null : this.#parts
   }
@@ -206,7 +205,7 @@ export class LocalView implements BrokerView {
     return this.#parts?.coordinators.transactions.hanging() ?? []
   }
 
-  /** Asked from now on how far the check of the logs is. */
+  /** Sets the source of the log recovery progress. */
   recovering(progress: () => readonly RecoveryView[]): void {
     this.#recovery = progress
   }
@@ -275,12 +274,12 @@ export class LocalView implements BrokerView {
     if (this.#parts !== null) await runSliced(this.#options.clock, measureSteps(this.#parts), MEASURE_MS)
   }
 
-  /** Those of all partitions. */
+  /** The logs of all local replicas. */
   *logs(): IterableIterator<Log> {
     for (const { log } of this.#parts?.partitions.all() ?? []) yield log
   }
 
-  /** What waits in partitions. */
+  /** The numbers of delayed requests in each partition that this broker leads. */
   *waitCounts(): IterableIterator<Leadership['waitCounts']> {
     for (const { waitCounts } of this.#parts?.partitions.leaderships() ?? []) yield waitCounts
   }
@@ -363,7 +362,7 @@ export class LocalView implements BrokerView {
     return { name, id: topic.id, isInternal: INTERNAL_TOPICS.has(name), configs: explicitConfigs(topic), partitions }
   }
 
-  /** Asking a filesystem whose device is silent may block as long as the device is: then, what it said last. */
+  /** statfs can block while the device hangs, so a stalled directory reports its last result. */
   #spaceOf(path: string, isStalled: boolean): SpaceAnswer {
     const known = this.#spaces.get(path)
     if (isStalled && known !== undefined) return known
@@ -426,8 +425,8 @@ function spaceOf(disk: Disk, path: string): SpaceAnswer {
 }
 
 /**
- * Looks at the index files that were written since the last time: after a start all of them, later those of segments
- * that ended. A device that is silent may keep whoever asks it, so its files stay what they were.
+ * Measures the index files that were written since the last call: all of them after startup, later those of rolled
+ * segments. A stalled directory is skipped, because stat could block.
  */
 function* measureSteps(parts: LocalParts): Generator<void, void> {
   const { directories, quorum, diskWatch } = parts
@@ -442,7 +441,7 @@ function* measureSteps(parts: LocalParts): Generator<void, void> {
   }
 }
 
-/** What cannot be looked at stays what it was. */
+/** A file that cannot be measured keeps its previous size. */
 function* measured(files: IndexFiles): Generator<void, void> {
   try {
     yield* files.measureIndexFiles()

@@ -1,4 +1,4 @@
-// One broker's view of the object store: its state, the remote logs, the upload lag and the last cut.
+// The state of the object store: remote logs, upload lag and the last cut (restore point of the continuous backup).
 import type { MetadataImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
 import type { Replica } from '../replica/replica.ts'
@@ -23,7 +23,7 @@ export interface RequestCounts {
 export interface StoreView {
   /** `usable`, `checking`, `unconfigured`, or the kind of the StoreError that the last check failed with. */
   readonly state: string
-  /** Null: the broker has none, or the caller may not see it. */
+  /** Null if the broker has no store URL, or the ACLs hide it from the caller. */
   readonly url: string | null
   /** The error of the last check, which may contain the URL. */
   readonly problem: string | null
@@ -54,7 +54,7 @@ export interface RemoteReport extends StoreView {
 export interface BackupView {
   /** 0: the continuous backup is off. Null: unknown. */
   readonly intervalMs: number | null
-  /** Null: the store has no cut. */
+  /** The time of the backup's latest restore point; null if there is none. */
   readonly lastCutMs: number | null
   readonly ageMs: number | null
   readonly isOverdue: boolean
@@ -142,7 +142,7 @@ export function totalSize(sizes: readonly RemoteSize[]): RemoteSize {
   return { sizeBytes: sum('sizeBytes'), segments: sum('segments'), originSegments: sum('originSegments') }
 }
 
-/** All bytes and the longest time. Null if any part is unknown. */
+/** Sums the bytes and takes the longest time. Null if any lag is unknown. */
 export function totalLag(lags: readonly (UploadLag | null)[]): UploadLag | null {
   const total = { bytes: 0, ms: 0 }
   for (const lag of lags) {

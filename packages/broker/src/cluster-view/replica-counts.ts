@@ -8,8 +8,8 @@ export interface Observer {
   readonly nodeId: number
   readonly isController: boolean
   /**
-   * Set while this broker knows no active controller, so that no failover can be recorded: the brokers whose process
-   * has exited. Brokers that are merely silent do not count, because this broker may be the isolated one.
+   * The brokers whose process has exited. Set only while no active controller is known, so that no failover can be
+   * recorded. Brokers that merely time out do not count, because this broker may be the isolated one.
    */
   readonly exitedWithoutController?: ReadonlySet<number> | null
 }

@@ -42,9 +42,9 @@ export interface BrokerReport {
   readonly connections: number
   /** Null: metrics are disabled. */
   readonly traffic: Traffic | null
-  /** Empty unless they were requested. */
+  /** The health check results; empty unless they were requested. */
   readonly checks: readonly CheckResult[]
-  /** Partitions that it leads, and how many of those lack in-sync replicas. */
+  /** The partitions that the broker leads, and how many of those lack in-sync replicas. */
   readonly led: number
   readonly underReplicated: number
   readonly underMinIsr: number

@@ -37,7 +37,7 @@ export function visibleCluster(cluster: ClusterView, access: HttpAccess | undefi
   }
 }
 
-/** The same for a broker's own view. */
+/** Like `visibleCluster`, for one broker's own view. */
 export function visibleTo<View extends Partial<BrokerView>>(view: View, access: HttpAccess | undefined): View {
   if (access === undefined) return view
   const only = filtersOf(access)

@@ -3,14 +3,14 @@ import type { IncomingMessage } from 'node:http'
 import { type AdminResponse, failure, type Route } from './route.ts'
 
 export interface TokenCheck {
-  /** False: there are none. */
+  /** Whether any token or token file is configured. */
   readonly isConfigured: boolean
   accepts(authorization: string | undefined): boolean
 }
 
 const ASK_FOR_TOKEN = { 'WWW-Authenticate': 'Bearer realm="streambus"' }
 
-/** Null when a request may use a route; else what it is told. */
+/** Returns the error response if the request lacks a token that the route requires, otherwise null. */
 export function refusal(route: Route, tokens: TokenCheck, authorization: string | undefined): AdminResponse | null {
   const access = route.access ?? 'open'
   if (access === 'open' || (access === 'token-if-set' && !tokens.isConfigured)) return null
@@ -26,7 +26,7 @@ export function refusal(route: Route, tokens: TokenCheck, authorization: string 
   return { ...failure(401, 'unauthorized', message), headers: ASK_FOR_TOKEN }
 }
 
-/** Whether a caller may read records and change things; else why not. */
+/** Whether a caller may read records and make changes and, if not, why. */
 export type Trust = 'trusted' | 'token-needed' | 'only-local'
 
 const LOCAL_ADDRESS = /^(::ffff:)?127\.|^::1$/

@@ -7,8 +7,8 @@ const BODY_BYTES_MAX = 64 * 1024
 export type Body = { readonly value: unknown } | { readonly refusal: AdminResponse }
 
 /**
- * The JSON of a request. Asking for the content type is no formality: a foreign web page in the operator's
- * browser cannot send `application/json` here without a preflight request, which is refused.
+ * Reads a JSON request body. Requiring the content type prevents CSRF: a cross-site page cannot send `application/json`
+ * without a CORS preflight request, which this server rejects.
  */
 export async function readJson(request: IncomingMessage): Promise<Body> {
   if (!/^application\/json\b/i.test(request.headers['content-type'] ?? '')) {
@@ -25,7 +25,7 @@ export async function readJson(request: IncomingMessage): Promise<Body> {
   }
 }
 
-/** Null as soon as the body is longer than the limit. Rejects when the client goes away. */
+/** Resolves with null as soon as the body exceeds the limit. Rejects if the client disconnects. */
 export function readLimited(request: IncomingMessage, bytesMax: number): Promise<Buffer | null> {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer | null>()
   const chunks: Buffer[] = []

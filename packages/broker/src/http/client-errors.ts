@@ -8,7 +8,7 @@ import { correlationId } from './correlation-id.ts'
 import { recognise } from './foreign-protocol.ts'
 import { failure } from './route.ts'
 
-/** What Node gives for a request that its parser refused. */
+/** The error of Node's `clientError` event. */
 interface ClientError extends Error {
   readonly code?: string
   readonly rawPacket?: Buffer
@@ -19,12 +19,10 @@ const STATUS_LINES: ReadonlyMap<string, readonly [number, string]> = new Map([
   ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'Request Timeout']]
 ])
 
-/** For the answer to arrive. */
+/** How long the socket stays open so that the client can receive the response. */
 const LINGER_MS = 500
 
-/**
- * Connections whose bytes are not HTTP. Clients on the wrong port are told apart, so that the log can say where to go.
- */
+/** Responds to invalid HTTP. Kafka and TLS clients are detected, so that the log can explain their mistake. */
 export class ClientErrors {
   readonly #log: Log
   readonly #repeated: RepeatedLines
@@ -58,7 +56,7 @@ export class ClientErrors {
     }
     const [status, phrase] = STATUS_LINES.get(error.code ?? '') ?? [400, 'Bad Request']
     this.#metrics.cells.httpRequests.child('other', 'unmatched', String(status)).add(1)
-    // Also for Kafka clients: ours and librdkafka tell their user that this is an HTTP port.
+    // Kafka clients get this response too: our client and librdkafka then report that this is an HTTP port.
     const hint = `this port speaks HTTP/1.1; GET / lists what it serves; Kafka clients connect to ${this.#kafkaAddress()}`
     const { contentType, text } = failure(status, 'bad_request', hint)
     const head = [
@@ -69,7 +67,7 @@ export class ClientErrors {
       'Connection: close'
     ]
     socket.end(`${head.join('\r\n')}\r\n\r\n${text}`)
-    // Who does not close his end would keep the connection half open. Not at once: a reset can overtake the answer.
+    // The client might keep the connection half open. An immediate reset could overtake the response.
     const timer = this.#clock.after(LINGER_MS, () => socket.destroy())
     socket.once('close', () => timer.cancel())
   }

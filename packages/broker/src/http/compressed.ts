@@ -3,10 +3,10 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { nextTurn } from '@streambus/base/timers'
 
-/** Longer headers are not read to their end. */
+/** Further entries of the header are ignored. */
 const CODINGS_MAX = 32
 
-/** Whether an `Accept-Encoding` header takes gzip: who does not name it, or anything (`*`), gets what is plain. */
+/** Whether an `Accept-Encoding` header allows gzip, by name or with `*`. */
 export function takesGzip(acceptEncoding: string | undefined): boolean {
   let any = 0
   for (const coding of (acceptEncoding ?? '').split(',', CODINGS_MAX)) {
@@ -18,10 +18,7 @@ export function takesGzip(acceptEncoding: string | undefined): boolean {
   return any > 0
 }
 
-/**
- * Texts, compressed in another thread and only once for all who ask for the same one. Fast rather than small: a scrape
- * of 4 MB becomes a tenth of that in 30 ms.
- */
+/** Compresses a text in the thread pool, once for all clients. At the fastest level, 4 MB become 0.4 MB in 30 ms. */
 export class Compressed {
   readonly #known = new WeakMap<readonly string[], Promise<readonly Uint8Array[]>>()
 
@@ -33,7 +30,7 @@ export class Compressed {
 }
 
 async function compress(pieces: readonly string[]): Promise<readonly Uint8Array[]> {
-  // Loading takes 2 ms, which no start has to wait for.
+  // zlib is loaded on first use, which saves 2 ms at startup.
   const { constants, createGzip } = process.getBuiltinModule('node:zlib')
   const chunks: Uint8Array[] = []
   const gzip = createGzip({ level: constants.Z_BEST_SPEED })
@@ -43,7 +40,7 @@ async function compress(pieces: readonly string[]): Promise<readonly Uint8Array[
   return chunks
 }
 
-/** One in each turn of the event loop: to encode 4 MB at once stops it for 10 ms. */
+/** Encodes one piece per event loop turn: 4 MB at once would block the loop for 10 ms. */
 async function* runSliced(pieces: readonly string[]): AsyncGenerator<Buffer> {
   for (const piece of pieces) {
     yield Buffer.from(piece)

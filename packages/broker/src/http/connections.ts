@@ -2,12 +2,12 @@
 import type { Socket } from 'node:net'
 
 /**
- * The connections of the admin port, the one longest without a request first. There is always room for one more: else
- * whoever opens enough of them and keeps silent would make probes fail, and those restart the broker.
+ * The connections of the admin port, in LRU order. A new connection evicts an idle one. Otherwise a client with many
+ * idle connections could make liveness probes fail, and so get the broker restarted.
  */
 export class AdminConnections {
   readonly #max: number
-  /** Answers under way on each. */
+  /** The number of requests in flight on each connection. */
   readonly #busyBySocket = new Map<Socket, number>()
 
   constructor(max: number) {
@@ -18,7 +18,7 @@ export class AdminConnections {
     return this.#busyBySocket.size
   }
 
-  /** True: one was closed for it, the oldest that waits for no answer, or itself when all others do. */
+  /** Returns true if the limit closed a connection: the longest idle one, or the new one if none is idle. */
   add(socket: Socket): boolean {
     const isFull = this.#busyBySocket.size >= this.#max
     if (isFull) {
@@ -35,14 +35,14 @@ export class AdminConnections {
     return isFull
   }
 
-  /** `socket` speaks for a connection that was added as `accepted`. */
+  /** Replaces the TCP socket `accepted` with the TLS socket that wraps it. */
   replace(accepted: Socket, socket: Socket): void {
     if (!this.#busyBySocket.delete(accepted)) return void socket.destroy()
     this.#busyBySocket.set(socket, 0)
     socket.once('close', () => this.#busyBySocket.delete(socket))
   }
 
-  /** A request is being handled, until its answer is handed over. Not while its bytes still come: they may never. */
+  /** Marks the connection as busy. Call once the request is complete, because its body may never arrive. */
   began(socket: Socket): void {
     const busy = this.#busyBySocket.get(socket)
     if (busy !== undefined) this.#busyBySocket.set(socket, busy + 1)
@@ -51,7 +51,7 @@ export class AdminConnections {
   ended(socket: Socket): void {
     const busy = this.#busyBySocket.get(socket)
     if (busy === undefined) return
-    // Taken out and put in again, so that the map stays in order of use.
+    // Reinserting the key keeps the map in LRU order.
     this.#busyBySocket.delete(socket)
     this.#busyBySocket.set(socket, busy - 1)
   }

@@ -4,7 +4,7 @@ import { DETAILED_FAMILIES, type DetailedQuery } from '../observability/detailed
 import { nameFilter } from './name-filter.ts'
 import { type AdminResponse, failure } from './route.ts'
 
-/** Values of each parameter: every one is compared with every name. */
+/** The maximum number of values per parameter, because each value is compared with every name. */
 const VALUES_MAX = 100
 /** Maximum length of a value quoted in an error message. */
 const SHOWN_MAX = 100
@@ -15,7 +15,7 @@ type Parameter = (typeof PARAMETERS)[number]
 const FAMILIES = new Map(DETAILED_FAMILIES.map(key => [catalogue[key].name, key]))
 const CATALOGUE: readonly Definition[] = Object.values(catalogue)
 
-/** What `?family=…&topic=…&group=…` asks for; the refusal when it cannot be told. */
+/** Parses `?family=…&topic=…&group=…`. Returns an error response if the query is invalid. */
 export function detailedQuery(query: URLSearchParams): DetailedQuery | AdminResponse {
   const unknown = [...query.keys()].find(name => !(PARAMETERS as readonly string[]).includes(name))
   if (unknown !== undefined) {

@@ -3,23 +3,23 @@ import { type Clock, type Disk, DiskError, type DiskFile } from '@streambus/base
 
 const FILE = '.health'
 const FILE_BYTES = 32
-/** Whoever asks more often gets the last answer: nobody can keep the disk busy by asking for health. */
+/** A result is cached for this long, so that health requests cannot keep the disk busy. */
 const REUSE_MS = 1_000
-/** What a full disk says; that it is full is noticed elsewhere, by how much is free. */
+/** The errors of a full disk. They are ignored here, because the free space check reports it. */
 const SHORTAGE = new Set(['ENOSPC', 'EDQUOT'])
 
 interface Place {
   file: DiskFile | null
-  /** The write under way. */
+  /** The test write in flight. */
   running: Promise<DiskError | null> | null
   startedMs: number
   last: { readonly error: DiskError | null; readonly endedMs: number } | null
 }
 
 /**
- * A small durable write into a log directory, as every producer needs one. On a broker without traffic nothing else
- * would notice a device that is gone. At most one is under way in a directory: while it is, nothing more is written
- * there, because a write into a page that is on its way to a stuck device would block the event loop.
+ * Makes a small durable write in a log directory. On an idle broker, nothing else would detect a failed device. Each
+ * directory has at most one write in flight: writing to a page under writeback on a hung device would block the event
+ * loop.
  */
 export class DiskProbe {
   readonly #disk: Disk
@@ -32,7 +32,7 @@ export class DiskProbe {
     this.#clock = clock
   }
 
-  /** Resolves when the write is durable (null), or with what is wrong; never when the device does not answer. */
+  /** Resolves with null when the write is durable, or with the error. Never resolves if the device hangs. */
   probe(directory: string): Promise<DiskError | null> {
     if (this.#isClosed) return Promise.resolve(null)
     const place = this.#placeOf(directory)
@@ -44,13 +44,13 @@ export class DiskProbe {
     return place.running
   }
 
-  /** How long the write under way in a directory has taken, in ms; 0 when there is none. */
+  /** The age of the directory's test write in flight; 0 if there is none. */
   runningMs(directory: string, nowMs: number): number {
     const place = this.#places.get(directory)
     return place === undefined || place.running === null ? 0 : nowMs - place.startedMs
   }
 
-  /** Nothing is written any more. A file whose sync is under way is closed when that ends. */
+  /** Stops probing. A file with an fsync in flight is closed when the fsync completes. */
   close(): void {
     this.#isClosed = true
     for (const place of this.#places.values()) if (place.running === null) closeFile(place)
@@ -66,7 +66,7 @@ export class DiskProbe {
     const { promise, resolve } = Promise.withResolvers<DiskError | null>()
     try {
       place.file ??= this.#disk.open(`${directory}/${FILE}`, { create: true })
-      // Always the same bytes of the file, so that it needs room only once.
+      // Overwrites the same bytes each time, so the file never grows.
       const text = new Date(this.#clock.wallMs()).toISOString()
       place.file.write([Buffer.from(`${text.padEnd(FILE_BYTES - 1)}\n`)], 0)
       place.file.sync(resolve)

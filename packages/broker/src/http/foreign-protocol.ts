@@ -4,7 +4,7 @@ const FRAME_BYTES_MAX = 100 * 1024 * 1024
 const API_KEY_MAX = 100
 const API_VERSION_MAX = 30
 
-/** What bytes that are not HTTP most likely are: clients are often pointed at the wrong port. */
+/** Guesses the protocol of bytes that are not HTTP, because clients are often pointed at the wrong port. */
 export function recognise(firstBytes: Buffer): 'kafka' | 'tls' | 'unknown' {
   if (firstBytes.length >= 3 && firstBytes[0] === 0x16 && firstBytes[1] === 0x03) return 'tls'
   if (firstBytes.length < FRAME_BYTES_MIN) return 'unknown'

@@ -7,7 +7,7 @@ import { remoteProblems } from './remote-check.ts'
 
 const OK: CheckResult = { state: 'ok', message: '' }
 
-/** Free space below which no write can work, whatever the settings keep free. */
+/** Below this much free space the disk counts as full, regardless of the settings. */
 const FREE_BYTES_MIN = 64 * 1024
 /** How many partitions a message names. */
 const OFFLINE_NAMED = 5
@@ -54,7 +54,7 @@ function checkBroker(view: BrokerView): CheckResult {
   return status === 'running' ? OK : { state: 'error', message: `broker is ${status}`, isOutage: true }
 }
 
-/** `lost`: this directory cannot be used; the others may serve what is in them. */
+/** `lost` means that this directory is unusable, while other directories may still serve their partitions. */
 type DirectoryState = CheckResult['state'] | 'lost'
 
 async function checkStorage(sources: HealthSources): Promise<CheckResult> {
@@ -84,7 +84,7 @@ async function checkDirectory(
       message: `${path}: the disk is full, writes are rejected; free space or shorten retention`
     }
   }
-  // The warning is about that; another write would block the event loop.
+  // A test write to a stalled disk would block the event loop.
   if (isStalled) return warn(warning ?? `${path}: an fsync is stalled`)
   const written = await testWrite(path, sources)
   if (written.state !== 'ok') return written
@@ -92,7 +92,7 @@ async function checkDirectory(
   return space === null ? warn(`${path}: free space is unknown`) : OK
 }
 
-/** Does not wait for a device that hangs. */
+/** Waits at most SLOW_WRITE_MS, in case the device hangs. */
 async function testWrite(
   path: string,
   { disk, clock }: HealthSources

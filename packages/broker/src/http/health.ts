@@ -7,14 +7,14 @@ import type { Clock } from '@streambus/base'
  */
 export type CheckState = 'ok' | 'warning' | 'degraded' | 'error'
 
-/** From good to bad. */
+/** The states, from best to worst. */
 export const CHECK_STATES: readonly CheckState[] = ['ok', 'warning', 'degraded', 'error']
 
 export interface CheckResult {
   readonly state: CheckState
-  /** Empty when ok. */
+  /** Empty if the state is `ok`. */
   readonly message: string
-  /** Because of it no client at all can be served. Default: false. */
+  /** The problem prevents the broker from serving any client. Default: false. */
   readonly isOutage?: boolean
 }
 
@@ -39,16 +39,16 @@ export interface CheckReport extends TimedResult {
 export interface HealthReport {
   /** No check is in error. */
   readonly isHealthy: boolean
-  /** Some clients can be served, if only those that read. */
+  /** The broker can serve at least some clients, possibly only consumers. */
   readonly isServing: boolean
-  /** In the order of the checks. */
+  /** The results, in the order in which the checks were given. */
   readonly checks: readonly CheckReport[]
 }
 
 export interface HealthOptions {
   readonly checks: readonly HealthCheck[]
   readonly clock: Clock
-  /** For one check. The default is below 3 s, after which many readiness probes give up. */
+  /** The timeout of one check. The default is below 3 s, a common timeout of readiness probes. */
   readonly timeLimitMs?: () => number
   readonly onReport?: (report: CheckReport) => void
 }
@@ -61,7 +61,7 @@ const TIME_LIMIT_MS = 2_000
  */
 export class Health {
   readonly #options: HealthOptions
-  /** When the checks that are over their limit began. */
+  /** The start times of the checks that have timed out and are still running. */
   readonly #overdue = new Map<HealthCheck, number>()
   #running: Promise<HealthReport> | null = null
 

@@ -14,7 +14,7 @@ export interface HttpsOptions extends Omit<CertificateReloaderOptions, 'image' |
   readonly running: () => { readonly controller: { readonly image: MetadataImage } } | null
 }
 
-/** `listener`: for settings and metrics. */
+/** `listener` is the listener name in settings and metric labels. */
 export async function httpsOf(listener: string, options: HttpsOptions): Promise<AdminTls> {
   const image = (): MetadataImage | null => options.running()?.controller.image ?? null
   const probe = bindTls(options.metrics, options.log.named('net'), listener)

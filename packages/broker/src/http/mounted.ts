@@ -8,15 +8,15 @@ import type { AdminResponse } from './route.ts'
 
 export interface MountedRequest {
   readonly method: string
-  /** With its escapes, without the query. */
+  /** The path, still percent-encoded and without the query. */
   readonly path: string
   readonly query: URLSearchParams
   readonly accept: string | undefined
   readonly acceptEncoding: string | undefined
-  /** Empty when there is none. */
+  /** Empty if the request has no body. */
   readonly body: string
   readonly trust: Trust
-  /** The address that it comes from; empty when the client is gone. */
+  /** The client's IP address; empty if it has disconnected. */
   readonly client: string
   readonly caller: Caller
   /** The user, else the token, else the client certificate, else `User:ANONYMOUS`. */
@@ -25,7 +25,7 @@ export interface MountedRequest {
   readonly isAdmin: boolean
   /** The caller's ACLs. Missing: there is no authorizer. */
   readonly access?: HttpAccess | undefined
-  /** Aborted when the exchange is over: the client has its answer, or is gone. */
+  /** Aborted when the response is complete or the client disconnects. */
   readonly signal: AbortSignal
 }
 
@@ -33,16 +33,16 @@ export interface MountedApi {
   readonly bodyBytesMax: number
   owns(path: string): boolean
   handle(request: MountedRequest): Promise<AdminResponse>
-  /** An error in the form that its clients know. */
+  /** Builds an error response in this API's format. */
   refuse(status: number, message: string): AdminResponse
-  /** Whether a request on this route, which was not refused, has changed something. Default: it tells that itself. */
+  /** Whether an accepted request on this route is audited as a change. Default: the API audits its own changes. */
   isChange?(method: string, route: string): boolean
-  /** Whether a POST to this path only reads, so that it needs no more rights than a GET. */
+  /** Whether a POST to this path only reads, so that it needs the same permissions as a GET. */
   isLookup?(path: string): boolean
 }
 
 export const READING: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
-/** A foreign web page in somebody's browser cannot send these without asking first, which is refused. */
+/** Prevents CSRF: a cross-site page cannot send these content types without a CORS preflight, which is rejected. */
 const CONTENT_TYPE = /^application\/(octet-stream|([\w.+-]+\+)?json)\b/i
 
 type Given = 'path' | 'query' | 'signal' | 'caller' | 'principal' | 'isAdmin' | 'access'

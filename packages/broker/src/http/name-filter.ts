@@ -1,5 +1,5 @@
 // Matches names against a list of exact names and of prefixes that end with `*`.
-/** Whether a name is one of `wanted`: the same text, or begins with one that ends with `*`. All are without any. */
+/** Matches exact names, and prefixes that end with `*`. An empty list matches every name. */
 export function nameFilter(wanted: readonly string[]): (name: string) => boolean {
   if (wanted.length === 0) return () => true
   const exact = new Set(wanted)

@@ -1,10 +1,10 @@
 // Reads the `?limit=` parameter of admin requests that return lists.
 import { type AdminResponse, failure } from './route.ts'
 
-/** Elements on a page, and how many it has when nobody asks for fewer. */
+/** The maximum and default page size. */
 export const PAGE_LIMIT_MAX = 1_000
 
-/** `?limit=` as a number; the refusal when it is none from 1 to PAGE_LIMIT_MAX. */
+/** Parses `?limit=`. Returns an error response unless it is between 1 and PAGE_LIMIT_MAX. */
 export function pageLimit(query: URLSearchParams): number | AdminResponse {
   const text = query.get('limit')
   if (text === null) return PAGE_LIMIT_MAX

@@ -2,7 +2,7 @@
 import type { BrokerView } from '../cluster-view/broker-view.ts'
 import type { CheckResult } from './health.ts'
 
-/** Without a cut for this long and without remote segments, the operator has turned the feature off. */
+/** With no backup for this long and no remote segments, the operator has presumably turned the feature off. */
 const ABANDONED_MS = 24 * 3_600_000
 
 /**
@@ -25,7 +25,7 @@ export function remoteProblems(
     const message = `the object store is unusable (${state}): uploads, cuts and remote reads fail. See the broker log`
     return [{ state: 'degraded', message }]
   }
-  // Only the active controller takes cuts, and its log has the cause.
+  // Only the active controller runs the backup, and its log has the cause.
   if (!isOverdue || view.cluster().controllerId !== view.brokerId) return []
   const age = ageMs === null ? 'has no restorable cut' : `has had no cut for ${Math.round(ageMs / 1000)} s`
   return [{ state: 'warning', message: `the continuous backup ${age}. See the broker log` }]

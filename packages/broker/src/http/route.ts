@@ -5,12 +5,10 @@ import type { Operation } from '../security/acl/terms.ts'
 
 /** One request as routes see it: no sockets, no streams. */
 export interface AdminRequest {
-  /** From the pattern's `:name` parts, decoded. */
+  /** The decoded values of the path's `:name` segments. */
   readonly params: ReadonlyMap<string, string>
   readonly query: URLSearchParams
-  /** The `Accept` header. */
   readonly accept: string | undefined
-  /** The `Accept-Encoding` header. */
   readonly acceptEncoding: string | undefined
   /** The parsed JSON of a PUT; undefined otherwise. */
   readonly body: unknown
@@ -18,7 +16,7 @@ export interface AdminRequest {
   readonly caller: Caller
   /** The caller's ACLs. Missing: there is no authorizer. */
   readonly access?: HttpAccess | undefined
-  /** Aborted when the exchange is over: the client has its answer, or is gone. */
+  /** Aborted when the response is complete or the client disconnects. */
   readonly signal: AbortSignal
 }
 
@@ -26,12 +24,12 @@ export interface AdminResponse {
   readonly status: number
   readonly contentType: string
   readonly text: string
-  /** Sent instead of `text`, one in each turn of the event loop. */
+  /** A body that is sent instead of `text`, one piece per event loop turn. */
   readonly pieces?: readonly (string | Uint8Array)[]
-  /** Sent instead of `text`, as fast as the client takes it. */
+  /** A body that is streamed instead of `text`, with backpressure. */
   readonly stream?: AsyncIterable<Uint8Array | string>
   readonly headers?: Readonly<Record<string, string>>
-  /** The pattern of the path, from who has routes of its own. */
+  /** The matched path pattern, for metric labels. Set by mounted APIs, which do their own routing. */
   readonly route?: string
   /** What the request has changed, for the audit log: no secrets. */
   readonly changed?: Readonly<Record<string, string | null>>
@@ -39,35 +37,34 @@ export interface AdminResponse {
 
 export type AdminMethod = 'GET' | 'PUT'
 
-/** 'token': only with a bearer token, never without one configured. 'token-if-set': open while none is configured. */
+/** 'token' always requires a bearer token. 'token-if-set' requires one only if tokens are configured. */
 export type Access = 'open' | 'token' | 'token-if-set'
 
-/** One file in routes/ each. */
 export interface Route {
   readonly method: AdminMethod
   /** Segments of text or `:name`, which matches one segment. */
   readonly path: string
-  /** One line for people; `GET /` shows it. */
+  /** A one-line description, which `GET /` lists. */
   readonly summary: string
   /** Default 'open'. */
   readonly access?: Access
   /** What the ACLs have to allow on the cluster. Default: the route filters its response, or is open to probes. */
   readonly clusterOperation?: Operation
-  /** HEAD is refused: what GET does here costs too much for an answer without a body. */
+  /** Rejects HEAD, because the route is too expensive to run for a response without a body. */
   readonly hasNoHead?: true
-  /** Shows what may be secret: the audit log has each look at it, as it has each change. */
+  /** The response may contain secrets, so every request is audited. */
   readonly isAudited?: true
-  /** Served however many requests are under way: who is refused here restarts the broker. */
+  /** Exempts a liveness probe from the in-flight limit, because a rejection would get the broker restarted. */
   readonly isVital?: true
   handle(request: AdminRequest): AdminResponse | Promise<AdminResponse>
 }
 
-/** Indented: most readers of this port are people with curl. */
+/** The JSON is indented, because it is mostly read with curl. */
 export function json(status: number, body: unknown): AdminResponse {
   return { status, contentType: 'application/json; charset=utf-8', text: `${JSON.stringify(body, null, 2)}\n` }
 }
 
-/** `code` is for programs and stable; `message` tells a person what to do. */
+/** An error response. `code` is stable, for programs; `message` explains the remedy. */
 export function failure(status: number, code: string, message: string, details: object = {}): AdminResponse {
   return json(status, { error: code, message, ...details })
 }

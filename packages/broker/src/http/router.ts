@@ -12,10 +12,7 @@ interface Entry {
   readonly segments: readonly string[]
 }
 
-/**
- * Finds the route of a path. HEAD is served wherever GET is, unless the route has none. Throws for two routes with one
- * pattern.
- */
+/** HEAD is served wherever GET is, unless the route has `hasNoHead`. Throws if two routes have the same pattern. */
 export class Router {
   readonly routes: readonly Route[]
   readonly #entries: readonly Entry[]
@@ -43,7 +40,7 @@ export class Router {
   }
 }
 
-/** A slash at the end makes no difference. */
+/** Splits a path into segments, ignoring a trailing slash. */
 function split(path: string): string[] {
   const segments = path.split('/').slice(1)
   if (segments.at(-1) === '') segments.pop()

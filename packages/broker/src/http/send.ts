@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises'
 import { nextTurn } from '@streambus/base/timers'
 import type { AdminResponse } from './route.ts'
 
-/** A client that takes longer for a streamed answer is cut off: what it reads from may be large. */
+/** The time limit of a streamed response, whose source may hold much memory. */
 const STREAM_MS_MAX = 300_000
 
 type Pieces = NonNullable<AdminResponse['pieces']>
@@ -14,11 +14,11 @@ export interface Delivery {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly correlationId: string
-  /** No request follows on this connection. */
+  /** The connection is closed after this response. */
   readonly isLast: boolean
 }
 
-/** Sends an answer; resolves with the bytes of its body when the last of them is handed over, or the client is gone. */
+/** Sends a response. Resolves with the body size when the socket has accepted it or the client has disconnected. */
 export async function send(delivery: Delivery, answer: AdminResponse): Promise<number> {
   const { request, response, correlationId, isLast } = delivery
   const { stream, text, pieces, status, contentType, headers = {} } = answer
@@ -28,7 +28,7 @@ export async function send(delivery: Delivery, answer: AdminResponse): Promise<n
   response.setHeader('X-Content-Type-Options', 'nosniff')
   response.setHeader('X-Correlation-ID', correlationId)
   for (const [name, value] of Object.entries(headers)) response.setHeader(name, value)
-  // A body that was not read to its end cannot be followed by another request; a server that stops waits for none.
+  // The connection cannot be reused if the request body was not fully read, or if the server is stopping.
   if (!request.complete || isLast) response.setHeader('Connection', 'close')
   if (stream !== undefined) return sendStream(response, stream)
   if (pieces !== undefined && request.method !== 'HEAD') return sendPieces(response, pieces)
@@ -44,7 +44,7 @@ async function sendPieces(response: ServerResponse, pieces: Pieces): Promise<num
   for (const [at, piece] of pieces.entries()) {
     if (at > 0) await nextTurn()
     if (response.destroyed) break
-    // Encoded now: left to the socket, all that it has no room for would be encoded at once.
+    // Encode the piece now. Otherwise the socket would later encode all buffered strings in one turn.
     response.write(typeof piece === 'string' ? Buffer.from(piece) : piece)
   }
   response.end()
@@ -66,8 +66,7 @@ async function sendStream(response: ServerResponse, stream: AsyncIterable<Uint8A
   try {
     await pipeline(Readable.from(counted()), response, { signal: AbortSignal.timeout(STREAM_MS_MAX) })
   } catch {
-    // The client went away, was too slow, or the source failed half-way: the answer is cut short, and shows that by
-    // its missing last chunk.
+    // The client disconnected or timed out, or the source failed. The missing last chunk shows the truncation.
     response.destroy()
   }
   return bytes

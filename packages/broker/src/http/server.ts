@@ -24,34 +24,34 @@ import type { Tokens } from './tokens.ts'
 import { type AdminUsers, type Login, rightsOf } from './users.ts'
 
 const LIMITS = {
-  /** Beyond it the one longest without a request gives way. */
+  /** At this limit, the longest idle connection is closed. */
   connections: 256,
-  /** More than connections, because requests may be sent without waiting for answers. */
+  /** Higher than the connection limit, because clients may pipeline requests. */
   inFlight: 512,
   headerBytes: 16 * 1024,
   headersMs: 10_000,
   requestMs: 30_000,
   keepAliveMs: 75_000,
   idleMs: 90_000,
-  /** How often the times for headers and requests are looked at; Node's 30 s would make 40 s of 10 s. */
+  /** How often the header and request timeouts are checked. Node's default would stretch 10 s to 40 s. */
   checkMs: 1_000
 }
 
-/** What says that somebody may not do something, or has tried too often. */
+/** The HTTP statuses of denied and rate-limited requests. */
 const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429])
-/** From here on a status does not say whether something has changed. */
+/** After a 5xx status it is unknown whether a change took effect. */
 const FAILED = 500
 
 export type AdminLimits = Readonly<typeof LIMITS>
 
 export interface AdminServerOptions {
   readonly host: string
-  /** 0 takes a free port. */
+  /** 0 selects an ephemeral port. */
   readonly port: number
   readonly routes: readonly Route[]
-  /** Default: nothing but the routes. */
+  /** APIs that do their own routing. Default: none. */
   readonly mounted?: readonly MountedApi[]
-  /** For the log. Default: admin port. */
+  /** The server's name in log messages. Default: "admin port". */
   readonly title?: string
   readonly metrics: BrokerMetrics
   readonly clock: Clock
@@ -61,21 +61,20 @@ export interface AdminServerOptions {
   /** Default: there is no audit log. */
   readonly audit?: AuditEvents | null
   readonly tokens: Tokens
-  /** Default: nobody has to log in. */
+  /** Default: no login is required. */
   readonly users?: AdminUsers | null
   /** Default: there is no authorizer. */
   readonly accessOf?: ((caller: Subject) => HttpAccess) | null
-  /** Whether probes and Prometheus may request a path, whatever the ACLs say. Default: none. */
+  /** Whether a path is exempt from ACLs, for probes and Prometheus. Default: no path is. */
   readonly isOpen?: (path: string) => boolean
-  /** Default: it speaks without TLS. */
+  /** Default: plaintext HTTP. */
   readonly tls?: AdminTls | null
   /** Where Kafka clients should connect instead, for the log: `host:port`. */
   readonly kafkaAddress: () => string
-  /** Others than those that users are told, for tests. */
+  /** Overrides the documented limits, for tests. */
   readonly limits?: Partial<AdminLimits>
 }
 
-/** Where it listens. */
 export interface BoundHttp {
   readonly host: string
   readonly port: number
@@ -84,7 +83,7 @@ export interface BoundHttp {
 
 export interface AdminTls {
   readonly door: StreamDoor
-  /** What is answered without TLS all the same; for everything else clients are sent to https. */
+  /** Whether a path is also served in plaintext. Other plaintext requests are redirected to https. */
   readonly isOpen: (path: string) => boolean
   /** Whether the handshake used static settings that the metadata has since overridden. Default: never. */
   readonly isOutdated?: (socket: Socket) => boolean
@@ -100,13 +99,11 @@ interface Exchange {
   readonly id: string
   readonly startedMs: number
   isBeingHandled: boolean
-  /** Null: nobody had to log in, or nobody has. */
+  /** Null unless the request has gone through password authentication. */
   login: Login | null
 }
 
-/**
- * The HTTP server of the admin port: limits, correlation ids, metrics and errors; what is answered stands in routes/.
- */
+/** Handles limits, authentication, correlation ids, metrics and errors. The endpoints are in routes/. */
 export class AdminServer {
   readonly #options: AdminServerOptions
   readonly #router: Router
@@ -123,8 +120,8 @@ export class AdminServer {
     this.#limits = limits
     this.#connections = new AdminConnections(limits.connections)
     this.#router = new Router(options.routes)
-    // Not by import: that would evaluate every export of node:http, WebSocket among them, and with it load undici
-    // (25 ms and 11 MB, against 3 ms and 4 MB; Node 24).
+    // An import would evaluate every export of node:http, including WebSocket, which loads undici (25 ms and 11 MB
+    // instead of 3 ms and 4 MB, on Node 24).
     const { createServer } = process.getBuiltinModule('node:http')
     this.#server = createServer(
       {
@@ -152,7 +149,7 @@ export class AdminServer {
     })
   }
 
-  /** Open now, those that are half closed included. */
+  /** The number of open connections, including half-closed ones. */
   get connectionCount(): number {
     return this.#connections.count
   }
@@ -199,7 +196,7 @@ export class AdminServer {
     this.#server.once('error', reject)
     this.#server.listen({ host: this.#options.host, port: this.#options.port }, () => {
       this.#server.off('error', reject)
-      // Accept errors are the event loop's to retry; without a listener they would end the process.
+      // The event loop retries a failed accept, but without a listener the error would crash the process.
       this.#server.on('error', error => this.#reportAccept(error))
       const { address, port } = this.#server.address() as AddressInfo
       resolve({ host: address, port, isTls: this.#entrance !== null })
@@ -207,7 +204,7 @@ export class AdminServer {
     return promise
   }
 
-  /** Requests under way may finish within `graceMs`. Leaves no handle behind; fine when it never started. */
+  /** Requests in flight get `graceMs` to finish. Releases all handles, and is safe if the server never started. */
   async stop(graceMs: number): Promise<void> {
     this.#options.tls?.close()
     if (!this.#server.listening) return
@@ -220,7 +217,7 @@ export class AdminServer {
     timer.cancel()
   }
 
-  /** Closes port and connections before it returns. */
+  /** Synchronously closes the port and all connections. */
   disconnect(): void {
     this.#server.close()
     this.#server.closeAllConnections()
@@ -242,7 +239,7 @@ export class AdminServer {
     const found = this.#find(request.method ?? '', path)
     this.#count(1)
     const answer = await this.#answerOrFailure(found, query, exchange)
-    // Before it is sent: a client may have gone by then.
+    // Audit before sending, while the client's address is still available.
     this.#audit(exchange, found, answer)
     const isLast = !this.#server.listening
     const bodyBytes = await send({ request, response, correlationId: id, isLast }, answer)
@@ -251,7 +248,7 @@ export class AdminServer {
     this.#report(exchange, found, { ...answer, bodyBytes })
   }
 
-  /** The metric counts those of every server that reports to it. */
+  /** The gauge is shared by all HTTP servers of the broker. */
   #count(change: 1 | -1): void {
     const { httpRequestsInFlight } = this.#options.metrics.cells
     this.#underWay += change
@@ -270,7 +267,7 @@ export class AdminServer {
     } catch (error) {
       if (error instanceof AssertionError) throw error
       const path = clientText(parseTarget(request.url ?? '/').path)
-      // The client went away while it sent its body: nobody reads the answer, and nothing here is broken.
+      // A client that disconnects while it sends its body is not a server error.
       const isAborted = request.errored !== null
       if (!isAborted) {
         const fields = { event: 'admin_failed', correlation_id: id, path, err: error as Error }
@@ -340,7 +337,7 @@ export class AdminServer {
     return found.route.handle({ ...given, body })
   }
 
-  /** What the request may use, or what it is told. Tokens have all rights; without users nobody else needs any. */
+  /** Returns the caller's permissions, or an error response. A valid token has every permission. */
   async #enter(exchange: Exchange, route: Route | null): Promise<TokenCheck | AdminResponse> {
     const { request } = exchange
     const { users = null, tokens } = this.#options
@@ -360,7 +357,7 @@ export class AdminServer {
     return this.#options.accessOf?.({ principal: this.#principalOf(exchange), host })
   }
 
-  /** After the login. The principal is the user, else the token, else the client certificate. */
+  /** Call after authentication. The principal is the user, else the token, else the client certificate. */
   #principalOf({ request: { headers, socket }, login }: Exchange): string {
     if (login !== null) return `User:${login.user}`
     if (this.#options.tokens.accepts(headers.authorization)) return TOKEN_PRINCIPAL
@@ -375,7 +372,7 @@ export class AdminServer {
     return token === null ? { client_host } : { client_host, token }
   }
 
-  /** Tells of what was refused, of changes, and of looks at what may be secret. */
+  /** Audits denials, changes and reads of sensitive data. */
   #audit(exchange: Exchange, found: Target, { status, route = '', changed = {} }: AdminResponse): void {
     const { request, id, isBeingHandled, login } = exchange
     const isRefused = REFUSALS.has(status)
@@ -384,7 +381,7 @@ export class AdminServer {
     const visit = {
       caller: this.#callerOf(exchange),
       method: clientText(request.method ?? ''),
-      // What is not served may be a secret that got into the wrong place.
+      // An unknown path is not recorded, because it may contain a misplaced secret.
       path: found.kind === 'unknown' ? 'unmatched' : clientText(parseTarget(request.url ?? '/').path),
       status,
       correlationId: id
@@ -409,7 +406,7 @@ export class AdminServer {
   ): void {
     const { metrics, clock, log } = this.#options
     const durationMs = clock.monotonicMs() - startedMs
-    // Templates and known methods only: what clients choose must not become label values.
+    // Only route patterns and known methods become label values, never client input.
     const route = found.kind === 'route' ? found.route.path : (pattern ?? 'unmatched')
     const method = route === 'unmatched' ? 'other' : (request.method ?? '')
     metrics.cells.httpRequests.child(method, route, String(status)).add(1)
@@ -418,7 +415,7 @@ export class AdminServer {
     metrics.cells.httpResponseSize.observe(bodyBytes)
     if (!log.isEnabled('debug')) return
     const { path, query } = parseTarget(request.url ?? '')
-    // Of what is not served here nothing is written, and of a query the names only: either may hold a secret.
+    // Unknown paths and query values are not logged, because they may contain secrets.
     const names = [...new Set(query.keys())].join(',')
     log.debug('admin request', {
       event: 'admin_request',
@@ -443,7 +440,7 @@ function isAudited(found: Target, method = '', answered: string): boolean {
   return found.kind === 'route' && (found.route.method !== 'GET' || found.route.isAudited === true)
 }
 
-/** Also for browsers: who types the address without https gets there. */
+/** Redirects a plaintext request to https. */
 function toHttps({ headers: { host = '' }, url = '' }: IncomingMessage): AdminResponse {
   const answer = failure(307, 'tls_needed', 'this port requires TLS: use https')
   if (!/^[\w.:[\]-]+$/.test(host) || !url.startsWith('/')) return answer
@@ -462,7 +459,7 @@ function parseTarget(target: string): { readonly path: string; readonly query: U
   return { path: target.slice(0, mark), query: new URLSearchParams(target.slice(mark + 1)) }
 }
 
-/** Aborted when the answer is complete or the connection closed. */
+/** Aborted when the response is complete or the connection closes. */
 function untilOver(response: ServerResponse): AbortSignal {
   const controller = new AbortController()
   response.once('close', () => controller.abort())

@@ -3,7 +3,7 @@ import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Clock } from '@streambus/base'
 
-/** What speaks TLS with a client. */
+/** Performs the server side of a TLS handshake. */
 export interface StreamDoor {
   openStream(
     accepted: Socket,
@@ -14,17 +14,17 @@ export interface StreamDoor {
 export interface TlsEntranceOptions {
   readonly door: StreamDoor
   readonly clock: Clock
-  /** From the connection to the end of the handshake. */
+  /** The time limit from accepting a connection to completing its handshake. */
   readonly limitMs: number
-  /** `socket` speaks for `accepted` from now on. */
+  /** Called after the handshake, with the TLS socket that wraps `accepted`. */
   readonly onEntered: (accepted: Socket, socket: Socket) => void
   readonly onRefused: (accepted: Socket, reason: string) => void
 }
 
-/** A TLS connection begins with it; no method of HTTP does. */
+/** The first byte of a TLS handshake. No HTTP method starts with it. */
 const HANDSHAKE = 0x16
 
-/** Takes the place of what `server` does with new connections. To be made before anybody else listens for them. */
+/** Intercepts the server's `connection` event. Create it before adding other listeners for that event. */
 export class TlsEntrance {
   readonly #options: TlsEntranceOptions
   readonly #serve: (socket: Socket) => void
@@ -46,7 +46,7 @@ export class TlsEntrance {
     return this.#principals.get(socket)
   }
 
-  /** Ends connections that are no requests yet: the server does not know them. */
+  /** Closes the connections that have not been passed to the HTTP server yet. */
   close(): void {
     for (const socket of this.#waiting) socket.destroy()
   }

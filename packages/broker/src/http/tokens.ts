@@ -3,28 +3,28 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import { type Clock, type Disk, DiskError, decodeText, TextError } from '@streambus/base'
 
 const FILE_BYTES_MAX = 64 * 1024
-/** A file that changes is noticed after this time. */
+/** How often the token file is reloaded. */
 const REREAD_MS = 5_000
 
 export interface TokensOptions {
   readonly listed: readonly string[]
-  /** One token a line, beside those that are listed; empty lines and lines that begin with # do not count. */
+  /** A file with further tokens, one per line. Empty lines and lines that begin with # are ignored. */
   readonly filePath: string | null
-  /** What a token looks like. */
+  /** The syntax of a valid token. */
   readonly format: { readonly pattern: RegExp; readonly allowed: string }
   readonly disk: Disk
   readonly clock: Clock
-  /** A file that could be read before cannot be read now: none of its tokens is accepted. */
+  /** Called when reloading the file fails. None of its tokens is accepted then. */
   readonly onProblem: (problem: string) => void
 }
 
 interface Known {
   readonly digest: Buffer
-  /** `admin.tokens 1`, `admin.tokens.file line 3`: says which one it is, and nothing of it. */
+  /** Identifies the token without revealing it: `admin.tokens 1`, `admin.tokens.file line 3`. */
   readonly place: string
 }
 
-/** Who may use what the admin port does not show everybody. Keeps digests only: no token is in a log or an error. */
+/** The bearer tokens of the admin port. Tokens are compared by digest, and never appear in logs or errors. */
 export class Tokens {
   readonly #options: TokensOptions
   readonly #listed: readonly Known[]
@@ -36,12 +36,12 @@ export class Tokens {
     this.#listed = options.listed.map((token, i) => ({ digest: digest(token), place: `admin.tokens ${i + 1}` }))
   }
 
-  /** False: nobody may. */
+  /** Whether any token or token file is configured. */
   get isConfigured(): boolean {
     return this.#listed.length > 0 || this.#options.filePath !== null
   }
 
-  /** What is wrong with the file, as a sentence for the operator; null when nothing is. For the start. */
+  /** Loads the token file at startup. Returns a message for the operator if it is unusable, otherwise null. */
   problem(): string | null {
     const { filePath } = this.#options
     return filePath === null ? null : this.#read(filePath)
@@ -51,7 +51,7 @@ export class Tokens {
     return this.placeOf(authorization) !== null
   }
 
-  /** Where the token stands; null: it is none. Takes the same time for all of a length, whichever it resembles. */
+  /** Where the presented token is configured; null if it is invalid. The comparison takes constant time. */
   placeOf(authorization: string | undefined): string | null {
     const token = /^Bearer +(\S+)$/i.exec(authorization ?? '')?.[1]
     this.#reread()
@@ -70,7 +70,7 @@ export class Tokens {
     if (problem !== null) onProblem(problem)
   }
 
-  /** Null, or what is wrong; then the file counts as empty. */
+  /** Loads the token file. On failure it returns the problem, and the file counts as empty. */
   #read(path: string): string | null {
     this.#readMs = this.#options.clock.monotonicMs()
     this.#fromFile = []
@@ -108,7 +108,7 @@ function readText(disk: Disk, path: string): { readonly text: string } | { reado
   }
 }
 
-/** Comments may be in any code page. What is wrong with the text is not said: that would show some of it. */
+/** Comments may use any encoding. Decoding errors are not reported, because they would quote the file. */
 function textOf(bytes: Buffer): string {
   try {
     return decodeText(bytes)

@@ -5,40 +5,40 @@ import type { Clock } from '@streambus/base'
 import type { TokenCheck } from './access.ts'
 import { type AdminResponse, failure, type Route } from './route.ts'
 
-/** From what shows little to what shows everything. */
+/** The roles, from least to most privileged. */
 export const ROLES = ['read', 'operate', 'admin'] as const
 export type Role = (typeof ROLES)[number]
 
-/** Who has shown a password is known for so long: checking it takes milliseconds. */
+/** A successful login is cached for this long, because checking a password takes milliseconds. */
 const KNOWN_MS = 60_000
 const KNOWN_MAX = 1_000
 /** Maximum failed logins per address and minute. */
 const FAILURES_MAX = 10
 const FAILURES_MS = 60_000
 const ADDRESSES_MAX = 10_000
-/** What restarts brokers, and must not need a password for it. */
+/** The paths of liveness and readiness probes, which must work without a password. */
 const PROBES = /^\/(health|ready)(\/|$)/
 const RUNBOOKS = /^\/runbooks(\/|$)/
 const METRICS = /^\/metrics$/
 
-/** What anybody may ask for, without a login and without TLS. */
+/** Whether a path is served without a login and without TLS. */
 export function isOpenPath(path: string, isMetricsOpen: boolean): boolean {
   return PROBES.test(path) || RUNBOOKS.test(path) || (isMetricsOpen && METRICS.test(path))
 }
 
-/** What became of a request's name and password. */
+/** The result of HTTP Basic authentication. */
 export interface Login {
-  /** As it was given; null: it was not. */
+  /** The username that the client sent, if any. */
   readonly user: string | null
-  /** `admin.users` has it, whether or not the password is right. */
+  /** The username is in `admin.users`, even if the password is wrong. */
   readonly isUser: boolean
-  /** The role, or what the caller is told instead. */
+  /** The user's role, or the error response. */
   readonly result: Role | AdminResponse
 }
 
 export interface AdminUsersOptions {
   readonly roles: ReadonlyMap<string, Role>
-  /** Null: there is no such user. */
+  /** Verifies a password. Resolves with null if the user does not exist. */
   readonly check: (user: string, password: string) => Promise<boolean | null>
   readonly isMetricsOpen: boolean
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -73,7 +73,7 @@ export class AdminUsers {
     if (known !== undefined && nowMs < known.untilMs) return known.role
     if (this.#hasToWait(address, nowMs)) return WAIT
     const role = await this.#roleBy(credentials)
-    // Others may have failed meanwhile: who tries many at once must not learn more by that.
+    // Check again, so that concurrent guesses cannot bypass the limit on failed logins.
     if (this.#hasToWait(address, nowMs)) return WAIT
     if (role === null) {
       this.#failed(address, nowMs)
@@ -125,7 +125,7 @@ const WAIT: AdminResponse = {
   headers: { 'Retry-After': '60' }
 }
 
-/** What a role may use, in the terms of those who have a token. */
+/** Presents a role as a TokenCheck, which passes if the role may use the route. */
 export function rightsOf(role: Role, route: Route | null): TokenCheck {
   const least: Role = route?.access === 'token' ? 'admin' : 'operate'
   const isEnough = ROLES.indexOf(role) >= ROLES.indexOf(least)

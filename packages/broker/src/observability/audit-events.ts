@@ -14,14 +14,14 @@ import { CHANGES, type ChangeContext, type ChangeWords, refusedText, type Wish }
 import { clientText } from './log.ts'
 
 /**
- * Whoever has shown no name can come with thousands, from thousands of addresses. At most about 200 lines a minute are
- * theirs: that leaves a log of 1 GiB more than a week.
+ * Unauthenticated clients can try thousands of usernames from thousands of addresses. They cause at most about 200
+ * lines a minute, so an audit log of 1 GiB lasts more than a week.
  */
 const STRANGERS = { tellMax: 100, alikeMax: 10 }
 const NAMED = { tellMax: 1_000, alikeMax: 1_000 }
-/** Asked for by a setting. */
+/** The limits for allowed operations, which `audit.log.allowed` enables. */
 const ALLOWED = { tellMax: 10_000, alikeMax: 10_000 }
-/** Fields of requests that name something. Values of settings and passwords are in others. */
+/** Request fields that hold resource names. Config values and passwords are in other fields. */
 const NAMES = /^(name|topic|topicNames|groupId|groupsNames|resourceName|principal|entityName|feature|transactionalId)$/
 /** Maximum number of change texts per line. */
 const TEXTS_MAX = 100
@@ -32,34 +32,33 @@ const OBJECTS_MAX = 1_000
 export interface AuditEventsOptions {
   readonly write: (event: string, outcome: string, fields: AuditFields) => void
   readonly clock: Pick<Clock, 'after'>
-  /** Also what clients were allowed to do. */
+  /** Whether allowed operations are audited too. */
   readonly withAllowed: boolean
   /** Whether the value of a setting may be shown. */
   readonly isShown: ChangeContext['isShown']
 }
 
-/** A client that has not proved who it is. */
 export interface FailedAuthentication {
   readonly listener: string
   readonly host: string
   readonly connectionId: number
   readonly mechanism: string
-  /** As the client has given it; null: it has given none. */
+  /** The username that the client sent, if any. */
   readonly user: string | null
-  /** There is such a user. */
+  /** Whether that user exists. */
   readonly isUser: boolean
   readonly reason: string
 }
 
-/** Who has sent a request to the admin port: a user, or whoever has a token, if either was asked for. */
+/** The sender of an admin request: its address and, if it authenticated, its user or token. */
 export type Caller = Readonly<{
   client_host: string
   user?: string
-  /** Which one, by its place: never the token. */
+  /** Where the token is configured, such as `admin.tokens 1`. Never the token itself. */
   token?: string
 }>
 
-/** A request to the admin port that was refused, or has done more than to read. */
+/** An admin request that was denied, changed something or read sensitive data. */
 export interface AdminVisit {
   readonly caller: Caller
   readonly method: string
@@ -68,17 +67,17 @@ export interface AdminVisit {
   readonly correlationId: string
 }
 
-/** A request that wants to change something. */
+/** An administrative Kafka request that is in flight. */
 interface Begun {
   readonly api: string
   readonly words: ChangeWords
   readonly what: readonly string[]
   readonly wishes: readonly Wish[]
-  /** It only asks whether it could be done. */
+  /** The request has `validateOnly` set. */
   readonly isTrial: boolean
 }
 
-/** Each event is a call of its own: no level of the log, and no limit of its lines, keeps one out. */
+/** Audit events bypass the broker log, so neither its level nor its rate limits can drop them. */
 export class AuditEvents implements AccessProbe {
   readonly #options: AuditEventsOptions
   readonly #strangers: Repetitions
@@ -116,7 +115,7 @@ export class AuditEvents implements AccessProbe {
     })
   }
 
-  /** `log`, and with it the audit log, which has clients that were sent away before they gave a name. */
+  /** Wraps `log` so that connections which are closed before they authenticate are audited too. */
   doors(log: ConnectionLog): ConnectionLog {
     return {
       ...log,
@@ -131,7 +130,7 @@ export class AuditEvents implements AccessProbe {
     }
   }
 
-  /** `isUser`: the name is that of a user, whether or not it was proved. */
+  /** Audits a denied admin request. `isUser`: the username exists, even if the password was wrong. */
   adminRefused({ caller, method, path, status, correlationId }: AdminVisit, isUser: boolean): void {
     const { client_host, ...who } = caller
     this.#strangers.note('admin_refused', 'denied', {
@@ -142,7 +141,7 @@ export class AuditEvents implements AccessProbe {
     })
   }
 
-  /** Something was changed, or looked at that holds secrets. `details`: what, without any secret. */
+  /** Audits a change, or a read of sensitive data. `details` must contain no secrets. */
   adminActed({ caller, method, path, status, correlationId }: AdminVisit, details: AuditFields): void {
     const { client_host, ...who } = caller
     const isDone = status < 400
@@ -154,7 +153,7 @@ export class AuditEvents implements AccessProbe {
     })
   }
 
-  /** `what` in a few words, such as 'offset moved'. */
+  /** `what` is a short description of the change, such as 'offset moved'. */
   consoleChanged(what: string, fields: AuditFields): void {
     this.#options.write('console_change', 'done', { what, ...fields })
   }
@@ -192,7 +191,7 @@ export class AuditEvents implements AccessProbe {
     }
   }
 
-  /** Writes what is held back. */
+  /** Writes the pending counts of repeated events. */
   stop(): void {
     for (const repetitions of [this.#strangers, this.#named, this.#allowed]) repetitions.flush()
   }
@@ -212,7 +211,7 @@ export class AuditEvents implements AccessProbe {
       ...(Math.max(wishes.length, results.length) === OBJECTS_MAX && { incomplete: true })
     }
     const isDone = errors.length === 0
-    // Of what was refused as a whole the beginning is enough.
+    // If the whole request was rejected, the first line is enough.
     const isWhole = !isDone && answer !== null && ![...verdicts.values()].includes(0)
     const end = isWhole ? 1 : changes.length
     const write = this.#writerFor(principal !== ANONYMOUS && !isWhole && !isTrial)
@@ -225,7 +224,9 @@ export class AuditEvents implements AccessProbe {
     }
   }
 
-  /** What somebody with a name has changed is told each time. What was refused, anybody can repeat without end. */
+  /**
+   * Every change by an authenticated principal is written. Other events are aggregated, since clients can flood them.
+   */
   #writerFor(isToldEachTime: boolean): Repetitions['note'] {
     if (!isToldEachTime) return this.#named.note.bind(this.#named)
     return (event, outcome, { common, own, id }) => this.#options.write(event, outcome, { ...common, ...own, ...id })
@@ -236,10 +237,10 @@ export class AuditEvents implements AccessProbe {
   }
 }
 
-/** By what a client should have said who it is; null: that was not why its connection ended. */
+/** The mechanism with which the client failed to authenticate. Null if the connection closed for another reason. */
 function missingProof({ authentication = null }: Session, { reason, detail }: ConnectionEnd): string | null {
   if (reason === 'tls') return isAboutClient(detail) ? 'TLS' : null
-  // Who has chosen a mechanism has failed with it, which was told then.
+  // If the client had chosen a mechanism, its failure has already been audited.
   const hasNotTried = authentication?.isPending === true && authentication.mechanism === null
   return reason === 'policy' && hasNotTried ? 'none' : null
 }
@@ -260,7 +261,7 @@ function errorOf(key: string, value: unknown): string | null {
   return key === 'errorCode' && value !== 0 ? errorByCode(Number(value)).name : null
 }
 
-/** What `read` finds in a message, each once. Of a very long one only the beginning is looked at. */
+/** The distinct strings that `read` extracts from a message. Only the start of a very large message is scanned. */
 function textsIn(message: object, read: (key: string, value: unknown) => string | null): readonly string[] {
   const texts = new Set<string>()
   const open: unknown[] = [message]

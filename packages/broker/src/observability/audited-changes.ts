@@ -58,23 +58,23 @@ import { ruleText } from '../security/acl/words.ts'
 import { SCRAM_CODES } from '../security/sasl/scram-credential.ts'
 
 export interface ChangeContext {
-  /** As it is before the request. */
+  /** The metadata before the request is applied. */
   readonly image: Pick<MetadataImage, 'scramUsers' | 'topicById'>
   /** Whether the value of a setting may be shown. */
   readonly isShown: (setting: string) => boolean
 }
 
-/** One thing that a request asks for. The key is what the answer calls it by: a name, or its place. */
+/** One change in a request. The key, a name or an index, identifies its result in the response. */
 export type Wish = readonly [key: string | number, text: string]
 
-/** What the answer says of one of them. */
+/** The response's error code for one requested change. */
 export type Verdict = readonly [key: string | number, errorCode: number]
 
 export interface ChangeWords {
   wishes(request: object, context: ChangeContext): Iterable<Wish>
-  /** Nothing for requests that succeed or fail as a whole: those have one error. */
+  /** Empty for APIs whose response has only a top-level error code. */
   verdicts(answer: object): Iterable<Verdict>
-  /** What has happened, where the request alone does not say it. */
+  /** Effects that only the response shows, such as the ACLs that a filter has deleted. */
   results(answer: object): Iterable<string>
 }
 
@@ -103,7 +103,7 @@ function* partitionVerdicts(
   }
 }
 
-/** Kafka's codes for what settings belong to. */
+/** Kafka's config resource types. */
 const CONFIG_OWNERS: ReadonlyMap<number, string> = new Map([
   [2, 'topic'],
   [4, 'broker'],
@@ -374,7 +374,7 @@ const updateFeatures = words<UpdateFeaturesRequest>(({ featureUpdates }) =>
 const voter = (what: string): ChangeWords =>
   words<AddRaftVoterRequest | RemoveRaftVoterRequest>(({ voterId }) => [[voterId, `broker ${voterId}: ${what}`]])
 
-/** Requests that change what others see, by Kafka's names. Whoever is refused one is in the audit log by that, too. */
+/** The audited APIs, by name. Rejected requests are audited too. */
 export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
   ['CreateTopics', createTopics],
   ['DeleteTopics', deleteTopics],
@@ -401,7 +401,7 @@ export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
   ],
   ['AddRaftVoter', voter('added as a voter')],
   ['RemoveRaftVoter', voter('removed as a voter')],
-  // It changes nothing, but discloses credentials.
+  // ExportMetadata changes nothing, but discloses credentials.
   [
     'ExportMetadata',
     words<ExportMetadataRequest>(({ includeRecords }) => [
@@ -411,7 +411,7 @@ export const CHANGES: ReadonlyMap<string, ChangeWords> = new Map([
   ['HoldCommits', words<HoldCommitsRequest>(({ release }) => [[0, `backup: commits ${release ? 'released' : 'held'}`]])]
 ])
 
-/** `text: refused, ERROR`, for parts of a request that were. */
+/** Appends the error name to the description of a rejected change. */
 export function refusedText(text: string, errorCode: number): string {
   return errorCode === 0 ? text : `${text}: rejected, ${errorByCode(errorCode).name}`
 }

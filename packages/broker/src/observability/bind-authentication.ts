@@ -11,7 +11,7 @@ export interface AuthenticationReports {
   readonly audit: AuditEvents | null
 }
 
-/** Where the client is. */
+/** The connection that is authenticating. */
 export interface Visitor {
   readonly listener: string
   readonly host: string
@@ -20,12 +20,12 @@ export interface Visitor {
   readonly isUser: (name: string) => boolean
 }
 
-/** The same number from every broker. */
+/** Every broker reports the cluster-wide number of SCRAM users. */
 export function bindScramUsers(metrics: BrokerMetrics, count: () => number): void {
   metrics.beforeRender(() => metrics.cells.scramUsers.set(count()))
 }
 
-/** One probe for each connection of a listener that asks for names. */
+/** Creates the probe for one connection of a SASL listener. */
 export function bindAuthentication(
   { cells }: BrokerMetrics,
   { log, repeated, audit }: AuthenticationReports,

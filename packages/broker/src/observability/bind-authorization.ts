@@ -11,7 +11,7 @@ export interface AuthorizationReports {
   readonly image: Pick<MetadataImage, 'acls'>
 }
 
-/** Each denied client is named once a minute for each thing that it may not do. */
+/** A denial is logged once a minute for each combination of principal, host, operation and resource. */
 export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image }: AuthorizationReports): AccessProbe {
   const { cells } = metrics
   metrics.beforeRender(() => cells.acls.set(image.acls.size))

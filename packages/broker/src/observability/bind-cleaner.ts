@@ -6,11 +6,10 @@ import type { Leadership } from '../replica/leadership.ts'
 import type { CleanerProbe } from '../replica/log-dirs/cleaner/cleaner-probe.ts'
 import type { Log } from './log.ts'
 
-/** Connects the log cleaner to the metrics and to the operator's log. */
 export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): CleanerProbe {
   const [read, written, reclaimed] = ['read', 'written', 'reclaimed'].map(stage => cells.compactionBytes.child(stage))
   const countRemoved = removedCounter(cells.compactionRecordsRemoved)
-  // Before the first round: otherwise an alert on its age would fire at once.
+  // Starts at the current time, or an alert on the timestamp's age would fire before the first compaction.
   cells.compactionLastSuccess.set(clock.wallMs() / 1000)
   return {
     started: () => cells.compactionInProgress.set(1),

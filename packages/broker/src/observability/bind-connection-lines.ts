@@ -5,7 +5,7 @@ import type { Session } from '../security/session.ts'
 import { clientText, type Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
-/** Lines about the connections of a listener: those that the broker closed always, all at level debug. */
+/** Logs the connections that the broker closes or rejects and, at debug level, all others. */
 export function bindConnectionLines(listener: string, log: Log, repeated: RepeatedLines): ConnectionLog {
   return {
     opened({ connectionId, host, port }) {
@@ -14,7 +14,7 @@ export function bindConnectionLines(listener: string, log: Log, repeated: Repeat
       log.debug('client connected', { ...fields, client_port: port })
     },
     closed(session, end) {
-      // What happens every day, and at every stop; whoever wants to see it sets the level.
+      // Disconnects by the client are routine.
       if (end.detail === CLOSED_BY_PEER) {
         if (log.isEnabled('debug'))
           log.debug('client disconnected', { event: 'client_disconnected', ...whoOf(session, end) })
@@ -22,7 +22,7 @@ export function bindConnectionLines(listener: string, log: Log, repeated: Repeat
       }
       const fields = { event: 'connection_closed', ...whoOf(session, end), ...requestFields(session, end), listener }
       const line = { log, level: 'info', message: 'connection closed by the broker', fields } as const
-      // A client that cannot come in comes again and again.
+      // A client whose TLS handshake fails keeps reconnecting.
       if (end.reason === 'tls') repeated.remind(`close-tls ${session.host} ${end.detail}`, line)
       else repeated.write('close', line)
     },

@@ -3,7 +3,7 @@ import type { BrokerMetrics, Counter } from '@streambus/metrics'
 import type { ConnectionProbe, RejectReason } from '../net/connection-probe.ts'
 import type { NetworkErrorReason, OrderlyEnd } from '../net/pipeline/exchange.ts'
 
-// Records, so that a new reason does not compile until it is named here. Each is served at zero from the start.
+// The label value of each reason. The Record type makes a missing reason a compile error.
 const REJECT_REASONS: Record<RejectReason, string> = {
   'connections-max': 'max_connections',
   'connections-per-ip': 'per_ip',

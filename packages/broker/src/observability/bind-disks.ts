@@ -4,7 +4,7 @@ import type { DiskWatchProbe } from '../replica/log-dirs/disk-watch.ts'
 import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
-/** Connects the disk watch to the metrics and to the operator's log. Every series is served at zero from the start. */
+/** Reports stalled and full disks. Every series starts at zero. */
 export function bindDisks(
   { cells }: BrokerMetrics,
   operator: { readonly log: Log; readonly repeated: RepeatedLines },
@@ -17,7 +17,7 @@ export function bindDisks(
     cells.logDirectorySpaceLow.child(path)
     for (const reason of ['stall', 'space', 'full']) cells.logDirectoryRefusing.child(path, reason)
   }
-  // Two of them are one to who looks at the series: the room that was kept is in use, or writes fail.
+  // The reason `full` covers two states: the disk reserve is in use, or writes fail.
   const full = new Map<string, { isRefused: boolean; isFailing: boolean }>()
   const showFull = (path: string, change: { isRefused?: boolean; isFailing?: boolean }): void => {
     const state = { isRefused: false, isFailing: false, ...full.get(path), ...change }
@@ -29,7 +29,7 @@ export function bindDisks(
     stalled(path, runningMs) {
       cells.logDirectoryStalls.child(path).add(1)
       const fields = { event: 'disk_stalled', log_dir: path, running_ms: Math.round(runningMs) }
-      // A disk that is slow all day stalls all day: one line a minute tells it.
+      // A slow disk stalls repeatedly, so this is logged once a minute.
       repeated.remind(`stalled ${path}`, {
         log,
         level: 'warn',

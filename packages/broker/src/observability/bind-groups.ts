@@ -13,7 +13,6 @@ export interface GroupSinks {
   readonly clock: Clock
 }
 
-/** Connects the groups to the metrics, to their timelines and to the operator's log. */
 export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupSinks): GroupProbe {
   return {
     rebalanceStarted(group, generation, reason) {
@@ -27,7 +26,7 @@ export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupS
       log.info('rebalance completed', { event: 'rebalance_ended', group, generation, reason, took_ms: tookMs })
     },
     member(group, kind, { memberId, instanceId, clientId }) {
-      // At zero from the first member on, so that the first one lost is seen as a rise.
+      // The series starts at zero with the first member, so that Prometheus sees the first expiration as an increase.
       const expirations = cells.consumerGroupHeartbeatExpirations.child(group)
       if (kind === 'expired') expirations.add(1)
       timelines.add(group, clock.wallMs(), { kind, memberId, instanceId, clientId })
@@ -55,7 +54,7 @@ export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupS
   }
 }
 
-/** Connects the shards' loading to the metrics and to the operator's log. */
+/** Reports the loading of __consumer_offsets partitions. */
 export function bindGroupHosts({ cells }: BrokerMetrics, log: Log): HostProbe {
   return {
     loaded(partition, tookMs, records) {

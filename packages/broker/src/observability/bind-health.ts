@@ -5,7 +5,7 @@ import { isReady } from './readiness.ts'
 
 const STATE_NUMBERS = { ok: 1, warning: 0.5, degraded: 0.5, error: 0 } as const
 
-/** What the health checks report: one run of one check. */
+/** The result of one run of one health check. */
 export interface CheckOutcome {
   readonly name: string
   readonly state: keyof typeof STATE_NUMBERS
@@ -14,11 +14,10 @@ export interface CheckOutcome {
 
 export interface HealthBinding {
   readonly onReport: (outcome: CheckOutcome) => void
-  /** From now on the checks run before each scrape, so that it shows what they say now. */
+  /** Runs the checks before each scrape, so that their metrics are current. */
   runBeforeScrapes(run: () => Promise<{ readonly isServing: boolean }>): void
 }
 
-/** Connects the health checks to the metrics. */
 export function bindHealth(metrics: BrokerMetrics, view: BrokerView): HealthBinding {
   const { healthCheckStatus, healthCheckDuration, ready } = metrics.cells
   let isServing = false

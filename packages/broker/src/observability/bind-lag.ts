@@ -15,7 +15,6 @@ export interface LagBinding {
   readonly budget: SeriesBudget
 }
 
-/** Computes before each scrape, in turns, how far every group has come. */
 export function bindLag(metrics: BrokerMetrics, { view, clock, groupsMax, budget }: LagBinding): void {
   let served: readonly GroupLagView[] | null = null
   let ready: LagSeries | null = null

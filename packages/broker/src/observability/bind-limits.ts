@@ -1,7 +1,7 @@
 // Shows configured limits and the memory of buffer pools as metrics.
 import type { BrokerMetrics } from '@streambus/metrics'
 
-/** Settings that alerts divide by. */
+/** The settings that alert rules compare usage with. */
 const LIMITS = [
   'max.connections',
   'max.connections.per.ip',
@@ -17,12 +17,11 @@ const LIMITS = [
 ] as const
 
 export interface LimitSources {
-  /** In force now. */
+  /** The effective settings, dynamic ones included. */
   readonly settings: () => Readonly<Record<(typeof LIMITS)[number], number>>
   readonly pools: readonly { readonly takenBytes: number; readonly idleBytes: number }[]
 }
 
-/** Shows, before each scrape, limits and the memory of the pools that some of them bound. */
 export function bindLimits(metrics: BrokerMetrics, { settings, pools }: LimitSources): void {
   const { configValue, bufferPool } = metrics.cells
   const limits = LIMITS.map(name => ({ name, cell: configValue.child(name) }))

@@ -4,13 +4,12 @@ import type { BrokerMetrics } from '@streambus/metrics'
 const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
 
 export interface LogLineCounter {
-  /** A line was written. */
   written(level: string): void
-  /** A repeated line was left out. */
+  /** The rate limit dropped a repeated line. */
   suppressed(): void
 }
 
-/** Counts the lines of the log; every level is served at zero from the start. */
+/** Counts log lines by level. Every series starts at zero. */
 export function bindLogLines({ cells }: BrokerMetrics): LogLineCounter {
   for (const level of LEVELS) cells.logMessages.child(level)
   return {

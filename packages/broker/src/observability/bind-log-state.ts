@@ -2,22 +2,21 @@
 import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 
-/** What is looked at of a log. */
+/** The fields of a partition log that the metrics read. */
 export interface LogState {
   readonly logEndOffset: number
   readonly durableEndOffset: number
-  /** −1: all is durable. */
+  /** The time of the oldest write that is not fsynced; −1 if everything is fsynced. */
   readonly unsyncedSinceMs: number
   readonly producerCount: number
 }
 
 export interface LogSources {
   readonly logs: () => Iterable<LogState>
-  /** Segment files that are open. */
+  /** The number of open segment files. */
   readonly openFiles: () => number
 }
 
-/** Looks, before each scrape, at every log. */
 export function bindLogState(metrics: BrokerMetrics, { logs, openFiles }: LogSources, clock: Clock): void {
   const { cells } = metrics
   metrics.beforeRender(() => {

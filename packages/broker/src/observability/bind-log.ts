@@ -5,10 +5,10 @@ import { LogCorrupt, type LogProbe } from '@streambus/storage-log'
 import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
-/** What storage takes longer for is a line of its own. */
+/** A disk operation that takes longer than this is logged. */
 export const SLOW_STORAGE_MS = 1_000
 
-/** Tells of storage that was slow; `path` where it is known. */
+/** Returns a function that logs a slow disk operation. */
 export function slowStorage(log: Log, repeated: RepeatedLines): (op: string, ms: number, path?: string) => void {
   return (op, ms, path) => {
     const fields = { event: 'slow_storage', op, duration_ms: Math.round(ms), ...(path === undefined ? {} : { path }) }
@@ -16,11 +16,11 @@ export function slowStorage(log: Log, repeated: RepeatedLines): (op: string, ms:
   }
 }
 
-/** Connects the logs of partitions and of the metadata to the metrics and to the operator's log. */
+/** Reports the I/O, recovery and corruption of partition logs and of the metadata log. */
 export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLines): LogProbe {
   const slow = slowStorage(log, repeated)
   const flushes = { append: cells.logFlushes.child('append'), limit: cells.logFlushes.child('limit') }
-  // At zero from the start, so that the first one is seen as a rise.
+  // The series start at zero, so that Prometheus sees the first event as an increase.
   const rebuilds = { missing: cells.indexRebuilds.child('missing'), wrong: cells.indexRebuilds.child('wrong') }
   return {
     opened: (durationMs, directory) => cells.recoveryDuration.child(parentOf(directory)).observe(durationMs / 1000),
@@ -114,7 +114,7 @@ function bindDamage(
   }
 }
 
-/** Tells of partitions that cannot be served because of what is wrong with their log. */
+/** Reports a partition that goes offline because its log is unusable. */
 export function bindOffline(
   { cells }: BrokerMetrics,
   log: Log
@@ -128,7 +128,7 @@ export function bindOffline(
 
 type Corruption = 'partition' | 'range' | 'hole' | 'small_file'
 
-/** At zero from the start, so that the first one is seen as a rise. */
+/** The series start at zero, so that Prometheus sees the first event as an increase. */
 function corruptionCounters({ logCorruptions }: Cells): Record<Corruption, Counter> {
   return {
     partition: logCorruptions.child('partition'),

@@ -33,7 +33,7 @@ const EVENTS: readonly ControllerEvent[] = [
   'change_remote_store'
 ]
 
-/** Connects the controller to the metrics, and shows before each scrape how far the metadata has come. */
+/** Reports controller events, and updates the gauges of the metadata quorum before each scrape. */
 export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): ControllerProbe {
   const { cells } = metrics
   const [commit, apply] = [cells.raftCommit.child(GROUP), cells.raftApply.child(GROUP)]
@@ -72,7 +72,7 @@ export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'clu
   }
 }
 
-/** Connects the metadata quorum to the metrics and the log. */
+/** Reports the elections and snapshots of the metadata quorum. */
 export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
   const elections = cells.raftElections.child(GROUP, 'won')
   for (const op of ['write', 'send', 'load']) cells.raftSnapshots.child(GROUP, op)

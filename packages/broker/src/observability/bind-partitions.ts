@@ -6,7 +6,7 @@ import type { PartitionProbe, TopicProbe } from '../replica/partition-probe.ts'
 import { type TopicCells, TopicSeries } from './topic-series.ts'
 import type { TopicSlots } from './topic-slots.ts'
 
-/** What is wrong with batches; other errors are not about what is in them. */
+/** The `reason` label for each batch validation error. */
 const INVALID: Partial<Record<ErrorName, string>> = {
   CORRUPT_MESSAGE: 'corrupt',
   INVALID_RECORD: 'invalid_record',
@@ -18,7 +18,7 @@ const INVALID: Partial<Record<ErrorName, string>> = {
   INVALID_PRODUCER_EPOCH: 'producer_epoch'
 }
 
-/** Connects the data path to the metrics. `slots`: which topics have series of their own. */
+/** Counts produced and fetched records. `slots` decides which topics have their own series. */
 export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): PartitionProbe {
   const series = new TopicSeries(cells, slots)
   const acks = new Map([-1, 0, 1].map(value => [value, cells.produceAcks.child(value === -1 ? 'all' : String(value))]))
@@ -43,7 +43,7 @@ export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): Par
   }
 }
 
-/** The cells of all topics together; those with labels looked up once, at zero from the start. */
+/** The broker-wide counters. Labelled series are looked up once, and start at zero. */
 class SharedCells {
   readonly cells: Cells
   readonly batches: Readonly<Record<string, Counter>>
@@ -69,9 +69,9 @@ class BoundTopic implements TopicProbe {
   readonly #series: TopicSeries
   readonly #slots: TopicSlots
   readonly #name: string
-  /** Null until there is something to count: an idle topic takes no slot from a busy one. */
+  /** Null until the topic has traffic, so that an idle topic takes no slot from a busy one. */
   #own: TopicCells | null = null
-  /** Of the slots, when it asked for one. */
+  /** The generation of TopicSlots in which `#own` was looked up. */
   #edition = 0
   #isGone = false
 
@@ -115,7 +115,7 @@ class BoundTopic implements TopicProbe {
     const { cells } = this.#shared
     cells.messagesConsumed.value += records
     cells.bytesConsumed.value += bytes
-    // Clocks of producers may be ahead of ours.
+    // The producer's clock may be ahead of the broker's.
     if (ageMs !== -1) cells.endToEndLatency.observe(Math.max(0, ageMs) / 1000)
     const { messagesOut, bytesOut } = this.#topic()
     messagesOut.value += records

@@ -23,7 +23,7 @@ export interface QueueEventsOptions {
   readonly clock: Clock
   readonly log: Log
   readonly repeated: RepeatedLines
-  /** Pairs of group and topic with their own series. */
+  /** The maximum number of (group, topic) pairs with their own series. */
   readonly pairsMax: () => number
 }
 
@@ -45,7 +45,7 @@ export class QueueEvents implements ShareProbe {
     options.metrics.beforeRender(() => this.#removeUnused())
   }
 
-  /** Also counted while metrics are disabled. */
+  /** The job totals of a share partition, which are counted even while metrics are disabled. */
   totalsOf(name: QueueName): JobTotals {
     return { ...(this.#totals.get(keyOf(name)) ?? NO_TOTALS) }
   }

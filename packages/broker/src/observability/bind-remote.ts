@@ -8,7 +8,7 @@ import type { Log, LogFields, LogLevel } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
 
 const OPERATIONS = ['put', 'get', 'list', 'delete'] as const
-/** Conditional writes and lookups of the owner file end like this on a healthy store. */
+/** Conditional writes and lookups of the owner file have these outcomes on a healthy store. */
 const EXPECTED_OUTCOMES: ReadonlySet<StoreRequest['outcome']> = new Set(['ok', 'not-found', 'exists'])
 
 /** For each task: the lines for a failure and for the recovery. */
@@ -46,11 +46,11 @@ export class RemoteMonitor implements RemoteProbe {
   readonly #log: Log
   readonly #repeated: RepeatedLines
   readonly #cacheReads: Readonly<Record<'hit' | 'miss', { add(count: number): void }>>
-  /** Separate from the metrics, which can be disabled. */
+  /** Request counts for the admin API. They are separate from the metrics, which can be disabled. */
   readonly #requests = OPERATIONS.map(operation => ({ operation, count: 0, failed: 0, bytes: 0 }))
   /** The tasks whose last logged line is a failure, each with the partition that it was about. */
   readonly #failing = new Map<Task, string>()
-  /** Undefined until the first check ends. */
+  /** The error of the last store check. Undefined until the first check completes. */
   #problem: StoreError | null | undefined
 
   constructor({ url, metrics: { cells }, log, repeated }: RemoteMonitorOptions) {
@@ -166,7 +166,7 @@ export class RemoteMonitor implements RemoteProbe {
       this.#failing.set(task, nameOf(partition))
   }
 
-  /** Another partition's upload says nothing about the one that failed. */
+  /** Logs a recovery. An upload counts only if it belongs to the partition that failed. */
   #succeeded(task: Task, partition?: ProbedPartition): void {
     if (this.#failing.get(task) !== nameOf(partition)) return
     this.#failing.delete(task)

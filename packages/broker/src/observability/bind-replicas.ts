@@ -2,7 +2,6 @@
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { BrokerView } from '../cluster-view/broker-view.ts'
 
-/** Shows, before each scrape, how the replicas stand as far as the metadata tells. */
 export function bindReplicas(metrics: BrokerMetrics, view: Pick<BrokerView, 'replicas' | 'offlinePartitions'>): void {
   const { cells } = metrics
   metrics.beforeRender(() => {

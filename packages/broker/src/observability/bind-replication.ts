@@ -4,7 +4,7 @@ import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../
 
 const GROUP = 'metadata'
 
-/** Connects replication to the metrics; `state` is asked before each scrape. */
+/** Reports replication and Raft traffic. `state` is read before each scrape. */
 export function bindReplication(metrics: BrokerMetrics, state: () => ReplicationState): ReplicationProbe {
   const { cells } = metrics
   metrics.beforeRender(() => showPeers(metrics, state()))
@@ -43,7 +43,7 @@ function bindTraffic({ cells }: BrokerMetrics): QuorumTrafficProbe {
   }
 }
 
-/** Anew each time: a broker that has left must not stay at its last lag. */
+/** Rebuilds the per-peer gauges, so that a removed broker does not keep its last lag. */
 function showPeers({ cells }: BrokerMetrics, { peers, members, reassigning }: ReplicationState): void {
   const { replicaMaxLagMessages, replicaMaxLagSeconds, raftPeerLag, raftPeerContact } = cells
   for (const family of [replicaMaxLagMessages, replicaMaxLagSeconds]) family.clear()

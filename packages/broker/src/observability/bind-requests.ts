@@ -9,7 +9,7 @@ import { compileErrorWalk, type ErrorWalk } from './error-walk.ts'
 import { NumberRows } from './number-rows.ts'
 import { ownMsOf, type Phase, restPhaseOf } from './request-phases.ts'
 
-/** What an API is to the metrics. */
+/** The parts of a Kafka API definition that the metrics need. */
 export interface MeasuredApi {
   readonly key: number
   readonly name: string
@@ -17,7 +17,7 @@ export interface MeasuredApi {
   readonly response: { readonly fields: readonly FieldSpec[] }
 }
 
-/** The settings that divide good from bad. */
+/** The latency thresholds for slow requests and SLOs. */
 export interface RequestLimits {
   readonly 'slow.request.ms': number
   readonly 'slo.produce.latency.ms': number
@@ -25,16 +25,13 @@ export interface RequestLimits {
 }
 
 export interface RequestBinding {
-  /** Those that have a handler; a request of another is a bug. */
+  /** The APIs that have a handler. Reporting a request of any other API is a bug. */
   readonly apis: Iterable<MeasuredApi>
-  /** In force now. */
+  /** The effective settings, dynamic ones included. */
   readonly limits: () => RequestLimits
-  /** Hears of requests that waited. */
+  /** Receives the wait times of delayed requests. */
   readonly waits: WaitProbe
-  /**
-   * Hears, before anybody else is told that it finished, of each request whose answer has error codes: the first of
-   * all, and the first that is the broker's fault (0: none is).
-   */
+  /** Called for a response with errors, before other probes see `finished`. `serverError` is 0 if there is none. */
   readonly onError?: (request: RequestTrack, first: number, ours: number) => void
 }
 
@@ -57,7 +54,7 @@ export function isFromBroker({ session }: RequestTrack): boolean {
   return typeof session.brokerId === 'number'
 }
 
-/** Those with histograms of their own by phase: six phases of 18 lines each. */
+/** The APIs with their own phase histograms, which cost 18 series for each of the six phases. */
 const HOT: ReadonlySet<string> = new Set(['Produce', 'Fetch', 'OffsetCommit'])
 
 const PARSE_ERRORS: Record<ParseErrorReason, string> = {
@@ -67,14 +64,14 @@ const PARSE_ERRORS: Record<ParseErrorReason, string> = {
 }
 
 interface Level {
-  /** The contract's histogram of all its requests. */
+  /** The core latency histogram of produce or fetch requests. */
   readonly latency: Histogram
   readonly available: { readonly good: Counter; readonly bad: Counter }
   readonly fast: { readonly good: Counter; readonly bad: Counter }
   readonly goodMs: (limits: RequestLimits) => number
 }
 
-/** The cells of one phase of an API. */
+/** The metrics of one request phase of one API. */
 class PhaseCells {
   readonly #time: Counter
   readonly #seconds: Histogram
@@ -91,18 +88,18 @@ class PhaseCells {
   }
 }
 
-/** The cells of one API; all there before its first request, but for versions and errors that nobody has seen. */
+/** The metrics of one API. Series by version and by error are created on first use, all others in advance. */
 class ApiCells {
   readonly duration: Histogram
   readonly inFlight: Gauge
   readonly failures: Counter
   readonly slow: Counter
-  /** Parts of answers, by whether this broker is to blame for them. */
+  /** Counts the per-topic, per-partition or per-group results in responses. `bad` means a server error. */
   readonly results: { readonly good: Counter; readonly bad: Counter }
   readonly requestSize: Histogram
   readonly responseSize: Histogram
   readonly restPhase: Phase
-  /** Taken by their names where the code stands: a look-up by a name that changes costs more than the rest. */
+  /** Access these with literal property names: a computed key costs more than the update itself. */
   readonly phases: Readonly<Record<Phase, PhaseCells>>
   readonly waitsAs: WaitOperation | null
   readonly walk: ErrorWalk
@@ -111,12 +108,12 @@ class ApiCells {
   readonly #cells: BrokerMetrics['cells']
   readonly #versions: (Counter | undefined)[] = []
   readonly #errors = new Map<number, { readonly counter: Counter; readonly errorClass: ErrorClass }>()
-  /** Of the last answer: the first error code, and the first that is the broker's fault; 0: none. */
+  /** The first error code and the first server error code of the last response; 0 if it had none. */
   firstError = 0
   serverError = 0
-  /** That answer is about the whole request, which was not looked into. */
+  /** The last response had a top-level error, so the request was rejected as a whole. */
   isRefused = false
-  /** Its parts. */
+  /** The numbers of good and bad results in the last response. */
   goodCount = 0
   badCount = 0
 
@@ -158,7 +155,7 @@ class ApiCells {
     return (this.#versions[version] ??= this.#cells.requestVersions.child(this.#name, String(version)))
   }
 
-  /** Counts the error codes of an answer, and its parts. True when there was an error. */
+  /** Counts the error codes and the results of a response. Returns whether it has an error. */
   judge(answer: object): boolean {
     this.goodCount = 0
     this.badCount = 0
@@ -186,7 +183,7 @@ class ApiCells {
   }
 }
 
-/** The cells of all APIs, indexed by API key so that a request needs no lookup by name. */
+/** The metrics of all APIs, indexed by API key so that a request needs no lookup by name. */
 class ApiTable {
   readonly #cells: BrokerMetrics['cells']
   readonly #bySlot: ApiCells[] = []
@@ -217,7 +214,6 @@ class ApiTable {
   }
 }
 
-/** Connects the pipeline to the metrics. */
 export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onError }: RequestBinding): RequestProbe {
   const { cells } = metrics
   const table = new ApiTable(cells, apis)
@@ -280,7 +276,7 @@ function noteEnded(api: ApiCells, slot: number, request: RequestTrack, rows: Num
   numbers[at + 9] = api.badCount
 }
 
-/** The numbers of a request as `noteEnded` has put them into a row. */
+/** Adds a row that `bufferFinished` has written to the metrics. */
 function countEnded(api: ApiCells, numbers: Float64Array, at: number): void {
   const column = (index: number): number => numbers[at + index] as number
   const [localMs, parkedMs, restMs] = [column(3), column(4), column(5)]
@@ -297,7 +293,7 @@ function countEnded(api: ApiCells, numbers: Float64Array, at: number): void {
   const [goodCount, badCount] = [column(8), column(9)]
   api.level?.available.good.add(goodCount)
   api.level?.available.bad.add(badCount)
-  // What has no parts is one.
+  // A response without nested results counts as one result.
   api.results.good.add(goodCount + badCount === 0 ? 1 : goodCount)
   api.results.bad.add(badCount)
 }
@@ -312,7 +308,7 @@ function judgeTime(api: ApiCells, request: RequestTrack, limits: RequestLimits):
   else bad.add(1)
 }
 
-/** A member of a group waits until its answer is there; after a long poll comes work. */
+/** JoinGroup and SyncGroup wait until their response is ready. A long poll's wait excludes the read that follows. */
 function reportWait(waits: WaitProbe, api: ApiCells, request: RequestTrack): void {
   if (api.waitsAs === null) return
   const { handledMs, parkedMs, readyMs, waitResult } = request

@@ -9,7 +9,6 @@ const MESSAGES: Readonly<Record<ClockStep, string>> = {
   off: 'the wall clock is far ahead of the last shutdown: retention ignores the gap until the new time has persisted'
 }
 
-/** Connects the retention clock to the metrics and to the operator's log. */
 export function bindRetentionClock({ cells }: BrokerMetrics, log: Log): RetentionClockProbe {
   const steps = {
     forward: cells.retentionClockSteps.child('forward'),
@@ -28,7 +27,7 @@ export function bindRetentionClock({ cells }: BrokerMetrics, log: Log): Retentio
   }
 }
 
-/** Never throws: a wall clock may say anything. */
+/** Never throws, even if the wall clock is outside the range of Date. */
 function isoTime(ms: number): string {
   return Math.abs(ms) <= 8.64e15 ? new Date(ms).toISOString() : String(ms)
 }

@@ -2,22 +2,20 @@
 import type { BrokerMetrics, Cells } from '@streambus/metrics'
 import type { SocketTotals } from '../net/listener.ts'
 
-/** Clients choose these names: only the most frequent get a series. */
+/** Clients choose their software names, so only the most frequent names get a series. */
 const SOFTWARE_MAX = 50
 
 export interface SocketSources {
   readonly listeners: () => Iterable<{
     readonly name: string
     readonly isEncrypted: boolean
-    /** Default: false. */
     readonly isInterBroker?: boolean
     readonly listener: { sockets(): SocketTotals }
   }>
-  /** Memory of frames that have begun to arrive. */
+  /** The memory held by partly received requests. */
   readonly inputBytes: () => number
 }
 
-/** Looks, before each scrape, at every connection. */
 export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: SocketSources): void {
   const { cells } = metrics
   metrics.beforeRender(() => {

@@ -6,7 +6,7 @@ import type { BrokerStatus, BrokerView, LogDirectoryView } from '../cluster-view
 /** The numbers of the states in `streambus_broker_status`. */
 const STATUS_NUMBERS: Record<BrokerStatus, number> = { stopped: 0, starting: 1, running: 2, stopping: 3 }
 
-/** Sets, before each scrape, what is computed rather than counted. */
+/** Updates the gauges of the broker's status, cluster, storage and recovery before each scrape. */
 export function bindState(metrics: BrokerMetrics, view: BrokerView, clock: Clock): void {
   metrics.beforeCollect(() => view.measureFiles())
   metrics.beforeRender(() => {
@@ -53,7 +53,7 @@ function collectCluster(cells: Cells, view: BrokerView): void {
   cells.activeController.set(isLeader)
   cells.raftTerm.set(term)
   cells.raftCommitIndex.set(commitIndex)
-  // The cluster id is learned during the start: the line before that must not stay.
+  // The cluster id is unknown early in startup, and the series without it must be removed.
   cells.brokerInfo.clear()
   cells.brokerInfo.child(String(view.brokerId), clusterId, view.rack ?? '', view.roles).set(1)
 }

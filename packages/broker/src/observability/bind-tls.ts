@@ -3,14 +3,14 @@ import type { BrokerMetrics } from '@streambus/metrics'
 import type { TlsProbe } from '../net/tls-probe.ts'
 import type { Log } from './log.ts'
 
-/** One probe per listener. */
+/** Creates the probe for one TLS listener. */
 export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): TlsProbe {
   const results = {
     success: cells.tlsHandshakes.child(listener, 'success'),
     failure: cells.tlsHandshakes.child(listener, 'failure')
   }
   const duration = cells.tlsHandshakeDuration.child(listener)
-  // From zero on: a rate does not see the first one of a series that begins with it.
+  // The series start at zero, so that Prometheus sees the first event as an increase.
   const reloads = { success: cells.tlsReloads.child('success'), failure: cells.tlsReloads.child('failure') }
   return {
     ended(result, tookMs) {

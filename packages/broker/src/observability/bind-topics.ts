@@ -16,11 +16,10 @@ export interface TopicBinding {
   readonly clock: Clock
 }
 
-/** Brings, before each scrape and in turns, the gauges of topics and partitions up to date. */
 export function bindTopics(metrics: BrokerMetrics, { view, slots, budget, clock }: TopicBinding): void {
   const series = new PartitionSeries(metrics.cells, slots, view.brokerId)
   metrics.beforeCollect(async () => {
-    // In one turn: until it is over nobody counts for a topic that is not counted any more.
+    // Done synchronously, so that no request is counted in a series that has just been removed.
     for (const topic of slots.revise()) foldTopic(metrics.cells, topic)
     const update = series.update(view.topicNames(), name => view.topic(name), budget.roomFor('partitions'))
     await runSliced(clock, update, SLICE_MS)

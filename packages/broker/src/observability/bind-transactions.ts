@@ -20,7 +20,7 @@ const STATES: readonly TransactionState[] = [
 ]
 const REASONS: readonly AbortReason[] = ['client', 'timeout', 'fenced', 'coordinator']
 
-/** Connects the transaction coordinator to the metrics; `counts` is asked before each scrape. */
+/** Reports the transaction coordinator's events. `counts` is read before each scrape. */
 export function bindTransactions(metrics: BrokerMetrics, counts: () => TransactionCounts): TransactionProbe {
   const { cells } = metrics
   for (const reason of REASONS) cells.transactionAborts.child(reason)
@@ -51,7 +51,7 @@ export function bindTransactions(metrics: BrokerMetrics, counts: () => Transacti
   }
 }
 
-/** Connects the shards' loading to the metrics and to the operator's log. */
+/** Reports the loading of __transaction_state partitions. */
 export function bindTransactionHosts({ cells }: BrokerMetrics, log: Log): HostProbe {
   return {
     loaded(partition, tookMs, records) {

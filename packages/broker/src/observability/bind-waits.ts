@@ -1,18 +1,17 @@
 // Records in the metrics how many requests wait, for how long, and how their wait ends.
 import type { BrokerMetrics, Counter, Histogram } from '@streambus/metrics'
 
-/** What a request waits for on purpose or for want of something. */
+/** The kinds of delayed requests, which Kafka keeps in its purgatories. */
 export type WaitOperation = 'produce' | 'fetch' | 'share_fetch' | 'join' | 'sync'
 
-/** Hears of waits. */
 export interface WaitProbe {
-  /** Expired: time was up before there was what was waited for. */
+  /** `expired` means that the request timed out before its condition was met. */
   waited(operation: WaitOperation, waitedMs: number, result: 'satisfied' | 'expired'): void
 }
 
 export const SILENT_WAIT_PROBE: WaitProbe = { waited() {} }
 
-/** Whoever of these is in flight between two turns of the event loop waits. */
+/** A request of these APIs that is still in flight between two event loop turns counts as delayed. */
 const APIS: Record<WaitOperation, string> = {
   produce: 'Produce',
   fetch: 'FetchConsumer',
@@ -30,10 +29,7 @@ interface WaitCells {
 
 type InPartition = { readonly fetch: number; readonly produce: number }
 
-/**
- * Connects the waits of requests to the metrics. All series are served at zero from the start. `inPartitions`: how many
- * wait in each of them now.
- */
+/** Reports delayed requests. `inPartitions` yields the number of requests that wait on each partition. */
 export function bindWaits(metrics: BrokerMetrics, inPartitions: () => Iterable<InPartition> = () => []): WaitProbe {
   const { cells } = metrics
   const by = Object.fromEntries(

@@ -35,7 +35,7 @@ const ISR_EXPANDED: PartitionEvent = {
 interface Aggregate {
   readonly partitions: Set<string>
   readonly brokers: Set<number>
-  /** A controlled shutdown does not explain it. */
+  /** The change was not caused by a controlled shutdown. */
   isFailure: boolean
 }
 

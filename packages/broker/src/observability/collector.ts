@@ -2,17 +2,17 @@
 import type { OTLPExporterBase, OTLPExporterError } from '@opentelemetry/otlp-exporter-base'
 import type { ReadableSpan, SpanExporter } from '@opentelemetry/sdk-trace'
 
-/** What OTLP asks for when an exporter is not told otherwise. */
+/** The OTLP default path for traces. */
 const TRACES_PATH = '/v1/traces'
 const TIMEOUT_MS = 10_000
 const NOT_FOUND = 404
 
-/** What became of one batch: so many spans were taken, and why the others were not. */
+/** Receives the result of one export: the number of accepted spans, and why the others were rejected. */
 export type Sent = (taken: number, error: Error | null) => void
 
 /**
- * An endpoint is where the collector's API begins, as for every OpenTelemetry SDK. Some collectors have an address of
- * their own for spans, and people give that: it is the second choice.
+ * The URLs to try, in order. As in every OpenTelemetry SDK, the endpoint is a base URL. Operators sometimes configure
+ * the full traces URL of their collector instead, so the endpoint itself is the fallback.
  */
 export function addressesOf(endpoint: string): readonly string[] {
   const url = new URL(endpoint)
@@ -23,7 +23,7 @@ export function addressesOf(endpoint: string): readonly string[] {
   return path === '' ? [base.href] : [base.href, url.href]
 }
 
-/** `begin` is called for each batch, and what it returns once the batch's end is known. */
+/** `begin` is called for each batch, and returns the callback for that batch's result. */
 export async function openCollector(endpoint: string, begin: (count: number) => Sent): Promise<SpanExporter> {
   const [{ OTLPExporterBase: Exporter }, http, { ProtobufTraceSerializer, TraceExporterMetricsHelper }] =
     await Promise.all([
@@ -31,7 +31,7 @@ export async function openCollector(endpoint: string, begin: (count: number) => 
       import('@opentelemetry/otlp-exporter-base/node-http'),
       import('@opentelemetry/otlp-transformer')
     ])
-  // The exporter says that a batch was taken also when some of its spans were not; the answer is read just before.
+  // The exporter reports a partial success as a success, so the rejected spans are read from the response.
   let refusal: { readonly count: number; readonly message: string } | null = null
   const serializer: typeof ProtobufTraceSerializer = {
     serializeRequest: spans => ProtobufTraceSerializer.serializeRequest(spans),

@@ -1,4 +1,4 @@
-// Computes the metric series for /metrics/detailed, for every topic, partition and group that is asked for.
+// Computes the series of /metrics/detailed for every requested topic, partition and group.
 import type { Clock } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
 import { catalogue, Listing, type MetricKey } from '@streambus/metrics'
@@ -16,13 +16,13 @@ const BY_TOPIC = [...TOPIC_GAUGES, ...PARTITION_GAUGES, ...REMOTE_TOPIC_GAUGES].
 const BY_GROUP = [...GROUP_GAUGES, ...GROUP_TOPIC_GAUGES, ...GROUP_PARTITION_GAUGES].map(({ key }) => key)
 const BY_QUEUE = [...QUEUE_GAUGES, ...QUEUE_TOPIC_GAUGES].map(({ key }) => key)
 
-/** What is computed when it is asked for, and so is known of every topic, partition and group. */
+/** The families that are computed on demand, and are therefore available for every topic, partition and group. */
 export const DETAILED_FAMILIES: readonly MetricKey[] = [...BY_TOPIC, ...BY_GROUP, ...BY_QUEUE]
 
 export interface DetailedQuery {
-  /** Of DETAILED_FAMILIES. */
+  /** A subset of DETAILED_FAMILIES. */
   readonly families: ReadonlySet<MetricKey>
-  /** Hold for families with such a label only. */
+  /** Each filter applies only to the families that have its label. */
   readonly isTopicWanted: (topic: string) => boolean
   readonly isGroupWanted: (group: string) => boolean
 }
@@ -33,7 +33,7 @@ export interface DetailedOptions {
   readonly seriesMax: number
 }
 
-/** The series of some families, whatever limits /metrics has, computed in turns; null: more than `seriesMax`. */
+/** Computes the requested series in time slices, without the limits of /metrics. Null if they exceed `seriesMax`. */
 export async function detailedSeries(
   { view, clock, seriesMax }: DetailedOptions,
   query: DetailedQuery
@@ -61,7 +61,7 @@ class DetailedSeries {
     return [...this.#listings.values()]
   }
 
-  /** There are more than may be; the rest has not been looked at. */
+  /** The series limit was exceeded, and the listings are incomplete. */
   get isTooMany(): boolean {
     return this.#count > this.#seriesMax
   }
@@ -71,7 +71,7 @@ class DetailedSeries {
     if (this.#asksFor(BY_GROUP)) yield* this.#listGroups(groups)
   }
 
-  /** Whether groups have to be asked how far they are: that takes a while. */
+  /** Whether the query needs consumer lag, which is slow to compute. */
   get needsGroups(): boolean {
     return this.#asksFor(BY_GROUP)
   }

@@ -1,10 +1,7 @@
 // Classifies Kafka error codes as the broker's fault, the client's fault or retriable.
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 
-/**
- * Whose fault an error code is: 'server' is something this broker owes its clients, 'retriable' what clients settle on
- * their own by trying again or asking elsewhere, 'client' the rest.
- */
+/** 'server': the broker is at fault. 'retriable': clients recover by retrying. 'client': all other errors. */
 export type ErrorClass = 'server' | 'client' | 'retriable'
 
 const SERVER: ReadonlySet<ErrorName> = new Set([
@@ -17,13 +14,13 @@ const SERVER: ReadonlySet<ErrorName> = new Set([
   'BROKER_NOT_AVAILABLE'
 ] satisfies ErrorName[])
 
-/** Final by Kafka's table, and yet part of how group members work. */
+/** Kafka does not mark these errors as retriable, but they are a normal part of the group protocol. */
 const SETTLED_BY_CLIENTS: ReadonlySet<ErrorName> = new Set([
   'REBALANCE_IN_PROGRESS',
   'MEMBER_ID_REQUIRED'
 ] satisfies ErrorName[])
 
-/** Its fault lies with who sent the batch, although a producer may try again. */
+/** CORRUPT_MESSAGE is retriable, but it is the producer's fault. */
 const CLIENT: ReadonlySet<ErrorName> = new Set(['CORRUPT_MESSAGE'] satisfies ErrorName[])
 
 export function classOf(code: number): { readonly name: string; readonly errorClass: ErrorClass } {

@@ -1,16 +1,16 @@
 // Finds all error codes in a response.
 import type { FieldSpec } from '@streambus/protocol'
 
-/** Gets every error code of an answer; `isNested`: that of a topic, a partition, a group, not of the whole. */
+/** Receives each error code of a response. `isNested` is false for the top-level code. */
 export type ErrorVisitor = (code: number, isNested: boolean) => void
 
-/** Goes through an answer. Fields may be left out, as encoders allow. */
+/** Visits the error codes of a response. Fields may be missing, as the encoders allow. */
 export type ErrorWalk = (answer: object, visit: ErrorVisitor) => void
 
 type Struct = Readonly<Record<string, unknown>>
 type Step = (struct: Struct, visit: ErrorVisitor) => void
 
-/** Finds out once, from the table of an answer, where its error codes are. What has none is not walked. */
+/** Compiles a response schema into a function that visits only the fields that contain error codes. */
 export function compileErrorWalk(fields: readonly FieldSpec[]): ErrorWalk {
   const step = compile(fields, false)
   return step === null ? () => {} : (answer, visit) => step(answer as Struct, visit)

@@ -69,7 +69,6 @@ export const GROUP_PARTITION_GAUGES: readonly LagGauge<PartitionLagView>[] = [
   }
 ]
 
-/** What a group has in each of its topics. */
 export function topicLagsOf({ group, partitions }: GroupLagView): readonly GroupTopicLag[] {
   const byTopic = Map.groupBy(partitions, ({ topic }) => topic)
   return [...byTopic].map(([topic, all]) => ({ group: group.groupId, topic, ...sumOf(all) }))

@@ -12,29 +12,29 @@ import {
   topicLagsOf
 } from './lag-gauges.ts'
 
-/** Series of a group, of one of its topics, of one of its partitions. */
+/** The number of series for each group, each of its topics and each of its partitions. */
 const PER_GROUP = GROUP_GAUGES.length - 1 + STATUSES.length
 const PER_TOPIC = GROUP_TOPIC_GAUGES.length
 const PER_PARTITION = GROUP_PARTITION_GAUGES.length
 
 export interface LagSeriesLimits {
-  /** Groups with series of their own; those with the most lag. */
+  /** The maximum number of groups with their own series. Groups with more lag have priority. */
   readonly groupsMax: number
-  /** Series of groups, topics and partitions together; there is always room for the groups. */
+  /** The limit for group, topic and partition series together. Group series are created even beyond it. */
   readonly seriesMax: number
 }
 
-/** Everything beyond a limit: lags are summed, and the other values are the worst one's. */
+/** Aggregates the entries beyond a series limit: lags are summed, and other values are the worst entry's. */
 class Rest {
   count = 0
-  /** Null: unknown, because a part is. */
+  /** Null if the lag of any entry is unknown. */
   lag: number | null = 0
   #lagSeconds = 0
   #isAgeKnown = true
   #headroomSeconds = Number.POSITIVE_INFINITY
   #newlyLostRecords = 0
 
-  /** These three report a problem in a known part even while another one is unknown. */
+  /** These three getters report a problem in one entry even while another entry is unknown. */
   get lagSeconds(): number | null {
     return this.#isAgeKnown || this.#lagSeconds > 0 ? this.#lagSeconds : null
   }
@@ -62,13 +62,13 @@ class Rest {
 }
 
 /**
- * The gauges of consumer groups: filled over several turns beside those that are served, then shown all at once. What
- * is beyond a limit goes to the label `__other__`, so that sums over a metric are those of all groups.
+ * The gauges of consumer groups. They are filled in time slices as a second copy, which then replaces the served one.
+ * Entries beyond a limit get the label `__other__`, so that the sum of a metric covers all groups.
  */
 export class LagSeries {
   readonly #cells: Cells
   readonly #limits: LagSeriesLimits
-  /** What is filled, by what is served. */
+  /** Maps each served family to the copy that is being filled. */
   readonly #blanks = new Map<Family<Gauge>, Family<Gauge>>()
   readonly #groups: Cells['consumerGroups']
   readonly #members: Cells['consumerGroupMembers']
@@ -105,7 +105,6 @@ export class LagSeries {
     this.#committed = this.#renew(cells.consumerGroupCommittedOffset)
   }
 
-  /** How many there are. */
   get seriesCount(): number {
     let count = 0
     for (const blank of this.#blanks.values()) count += blank.size
@@ -128,7 +127,7 @@ export class LagSeries {
     yield* this.#addPartitions(own, rest)
   }
 
-  /** In place of those that were served; in one go. */
+  /** Atomically replaces the served series. */
   show(): void {
     for (const [served, blank] of this.#blanks) served.become(blank)
     this.#cells.consumerGroupsTotal.set(this.#groupCount)
@@ -224,7 +223,7 @@ export class LagSeries {
   }
 }
 
-/** The most lag first. Ties go by id, so that the same groups keep their series. */
+/** Sorts by descending lag, then by group id so that the same groups keep their series. */
 function byLag(a: GroupLagView, b: GroupLagView): number {
   return (
     b.knownLag - a.knownLag || b.unknownPartitions - a.unknownPartitions || (a.group.groupId < b.group.groupId ? -1 : 1)

@@ -3,7 +3,6 @@ import { resolve } from 'node:path'
 import type { Clock } from '@streambus/base'
 import type { Log } from './log.ts'
 
-/** Says when the broker began and ended, so that whoever has only its log knows. The version is in every line. */
 export class LifecycleLines {
   readonly #log: Log
   readonly #clock: Clock
@@ -17,7 +16,6 @@ export class LifecycleLines {
     this.#createdMs = clock.monotonicMs()
   }
 
-  /** Clients can connect. */
   started(at: {
     readonly kafka: readonly string[]
     readonly admin: string | null

@@ -1,9 +1,9 @@
 // Interface of the broker's log, and its log levels.
-/** From talkative to quiet. */
+/** The log levels, from most to least verbose. */
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 
-/** Names in snake_case. No secrets, ever: nothing is taken out again later. Strings are cut to a safe length. */
+/** Field names are snake_case. Never pass secrets: nothing is redacted. Long strings are truncated. */
 export type LogFields = Readonly<Record<string, string | number | boolean | null | undefined | Error>>
 
 /** One line per call, written before the call returns. Never throws. */
@@ -19,15 +19,15 @@ export interface Log {
   named(logger: string): Log
 }
 
-/** Levels at run time. A logger without a level of its own follows the root. */
+/** Changes log levels at run time. A logger without its own level inherits the root level. */
 export interface LogControl {
   readonly rootLevel: LogLevel
-  /** Levels of loggers that have one of their own. */
+  /** The per-logger overrides of the root level. */
   readonly loggerLevels: ReadonlyMap<string, LogLevel>
-  /** Loggers that there are, with or without a level of their own. */
+  /** The names of all loggers, with or without an override. */
   readonly loggerNames: ReadonlySet<string>
   setLevel(level: LogLevel): void
-  /** `null` makes the logger follow the root again. False: too many loggers have levels of their own. */
+  /** A null level removes the override. Returns false if there are too many overrides. */
   setLoggerLevel(logger: string, level: LogLevel | null): boolean
 }
 
@@ -49,7 +49,7 @@ export function isLogLevel(text: string): text is LogLevel {
 /** Long enough for every name that Kafka allows (topics: 249). */
 const TEXT_LENGTH_MAX = 256
 
-/** A string that a client chose, fit for a log line and a terminal: control characters replaced, length limited. */
+/** Sanitizes a client-supplied string for logs and terminals: replaces control characters and limits the length. */
 export function clientText(text: string, lengthMax = TEXT_LENGTH_MAX): string {
   const cut = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
   return cut.replace(/\p{Cc}|\p{Bidi_Control}/gu, '\u{fffd}')

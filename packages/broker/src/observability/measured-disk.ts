@@ -16,18 +16,18 @@ import type { RepeatedLines } from './repeated-lines.ts'
 const TIMED = ['open', 'rename', 'unlink', 'sync', 'sync_directory'] as const
 type Timed = (typeof TIMED)[number]
 
-/** What is asked to find out whether it is there. */
+/** Errors that callers expect when they test for a file or a lock. They are not counted. */
 const EXPECTED: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ELOCKED'])
 
 export interface MeasuredDiskOptions {
   readonly clock: Clock
-  /** Hears how long each operation took that is timed here. */
+  /** Called with the duration of each timed operation. */
   readonly onTimed?: (op: string, ms: number, path: string) => void
 }
 
 /**
- * A disk that counts what fails, and times what may wait for the device on the event loop. Reads and writes are not
- * timed here: their logs do that, a batch at a time. Nothing else of the disk changes, errors included.
+ * A Disk that counts errors and times the operations that can block the event loop. Reads and writes are not timed
+ * here, because the partition logs time them per batch. Results and errors pass through unchanged.
  */
 export class MeasuredDisk implements Disk {
   readonly #disk: Disk
@@ -91,7 +91,7 @@ export class MeasuredDisk implements Disk {
   }
 }
 
-/** The disk that the broker uses: measured, and told of where it is slow, unless metrics are off. */
+/** Wraps `disk` so that it is measured and slow operations are logged, unless metrics are disabled. */
 export function measuredDisk(
   disk: Disk,
   parts: {
@@ -115,7 +115,7 @@ class DiskGauge {
   readonly #clock: Clock
   readonly #onTimed: (op: string, ms: number, path: string) => void
   readonly #times: Record<Timed, Histogram>
-  /** Syncs that do not block the event loop. */
+  /** The number of asynchronous fsyncs in flight. */
   readonly #syncs: Gauge
 
   constructor(metrics: BrokerMetrics, { clock, onTimed = () => {} }: MeasuredDiskOptions) {
@@ -125,7 +125,7 @@ class DiskGauge {
     const { storageIo, storageErrors, storageInFlight } = metrics.cells
     this.#syncs = storageInFlight.child('sync')
     this.#times = Object.fromEntries(TIMED.map(op => [op, storageIo.child(op)])) as Record<Timed, Histogram>
-    // At zero from the start, so that the first one is seen as a rise.
+    // The series start at zero, so that Prometheus sees the first event as an increase.
     storageErrors.child('write', 'ENOSPC')
     for (const op of ['read', 'write', 'fdatasync']) storageErrors.child(op, 'EIO')
   }
@@ -139,7 +139,7 @@ class DiskGauge {
     return result
   }
 
-  /** For one that does not block the event loop: what is to hear of its end instead of `done`. */
+  /** Counts an asynchronous fsync as in flight, and returns the callback to use instead of `done`. */
   syncBegun(done: (error: DiskError | null) => void): (error: DiskError | null) => void {
     this.#syncs.value++
     return error => {
@@ -175,7 +175,7 @@ class MeasuredFile implements DiskFile {
     this.#gauge = gauge
   }
 
-  // Every batch passes here: no closure.
+  // This is the hot path of every batch, so it allocates no closure.
   write(parts: readonly Uint8Array[], position: number): void {
     try {
       this.#file.write(parts, position)

@@ -20,14 +20,14 @@ export interface NotableOptions {
   readonly limits: () => NotableLimits
   readonly lines: RequestLines
   readonly topicNames: TopicNames
-  /** Null: nothing is traced, and nothing is read for it. */
+  /** Null if tracing is disabled. */
   readonly spans: SpanSink | null
   readonly prng: Prng
-  /** Of each trace that is sent, when its request is over. */
+  /** Called for each exported trace, after its request has completed. */
   readonly traced: (track: RequestTrack, root: TracedRoot) => void
 }
 
-/** Names a trace and its root. */
+/** Identifies a trace and its root span. */
 export interface TracedRoot {
   readonly traceId: string
   readonly spanId: string
@@ -38,14 +38,14 @@ interface Api {
   readonly restPhase: Phase
 }
 
-/** Kept with a request until its answer has left. */
+/** The state that is attached to a request until its response has been sent. */
 class Note {
   readonly isSampled: boolean
   subject: RequestSubject
   isSlow = false
-  /** Of the answer, whosever fault it is. */
+  /** The name of the response's error, of any class. */
   errorType: string | null = null
-  /** The same if it is the broker's. */
+  /** The name of the response's error if it is a server error. */
   error: string | null = null
 
   constructor(isSampled: boolean, subject: RequestSubject) {
@@ -59,8 +59,8 @@ class Note {
 }
 
 /**
- * Requests that somebody may want to look at: slow ones and failed ones get a log line; with tracing, both and a share
- * of all become spans, made from their times after the fact. What is not notable costs some comparisons.
+ * Logs slow and failed requests. With tracing, they and a sample of all other requests become spans, which are built
+ * afterwards from the recorded timestamps. Any other request costs only a few comparisons.
  */
 export class NotableRequests implements RequestProbe {
   readonly #options: NotableOptions
@@ -84,12 +84,12 @@ export class NotableRequests implements RequestProbe {
 
   started(track: RequestTrack, request: object): void {
     const { spans, limits, topicNames } = this.#options
-    // Without traces its names are read when it turns out to be notable: most are not.
+    // Without tracing, the topic and group are extracted only if the request turns out to be slow or failed.
     if (spans === null) track.note = request
     else track.note = new Note(this.#sampler.takes(limits()['tracing.sample.ratio']), subjectOf(request, topicNames))
   }
 
-  /** Comes before `finished`: codes of the answer, the first one and the first that is the broker's fault, or 0. */
+  /** Called before `finished` with the response's first error code and its first server error code, or 0. */
   erred(track: RequestTrack, first: number, ours: number): void {
     const { spans, lines } = this.#options
     if (ours === 0 && spans === null && !lines.wantsAll) return
@@ -115,7 +115,7 @@ export class NotableRequests implements RequestProbe {
     }
   }
 
-  /** The handler threw, so there is no answer. */
+  /** The handler threw, so there is no response. */
   failed(track: RequestTrack): void {
     const note = this.#noteOf(track)
     note.error = note.errorType = 'UNKNOWN_SERVER_ERROR'
@@ -144,7 +144,7 @@ export class NotableRequests implements RequestProbe {
     if (lines.wantsAll) lines.all(story)
   }
 
-  /** The id of the trace; null when there is none. */
+  /** Exports the request's spans. Returns the trace id, or null if nothing was exported. */
   #trace(track: RequestTrack, note: Note, phases: readonly PhaseSpan[]): string | null {
     const { spans, prng, traced } = this.#options
     if (spans === null) return null
@@ -164,14 +164,14 @@ export class NotableRequests implements RequestProbe {
     }
     const traceId = hex(prng, 16)
     const spanIds = specs.map(() => hex(prng, 8))
-    // Of a trace that nobody will find neither logs nor metrics speak.
+    // Logs and exemplars must not refer to a dropped trace.
     if (!spans.emit(specs, { traceId, spanIds })) return null
     traced(track, { traceId, spanId: spanIds[0] ?? '' })
     return traceId
   }
 }
 
-/** Several probes as one. */
+/** Returns a probe that forwards every call to both probes. */
 export function bothProbes(first: RequestProbe, second: RequestProbe): RequestProbe {
   return {
     surplus(surplus) {

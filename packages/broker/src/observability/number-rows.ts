@@ -1,13 +1,13 @@
-// Rows of numbers that wait until many of them are counted at once.
+// Buffers per-request measurements and adds them to the metrics in batches.
 
 const ROWS = 256
 
 /**
- * Each metric has memory of its own, which a request finds cold. A row of numbers lies beside the last one, and when
- * its turn comes, the metrics are still warm from the row before.
+ * Updating a dozen metrics per request misses the CPU cache for each of them. Rows are contiguous in memory, and while
+ * a batch is flushed, the metrics stay in the cache from one row to the next.
  */
 export class NumberRows {
-  /** A row begins where `next` says. */
+  /** The buffered rows. `next` returns the index at which to write a row. */
   readonly numbers: Float64Array
   readonly #width: number
   readonly #count: (numbers: Float64Array, at: number) => void
@@ -19,7 +19,7 @@ export class NumberRows {
     this.#count = count
   }
 
-  /** Where the numbers of the next row belong, all of them. */
+  /** Reserves a row and returns its start index. The caller must write every column. */
   next(): number {
     if (this.#end === this.numbers.length) this.count()
     const at = this.#end
@@ -27,7 +27,7 @@ export class NumberRows {
     return at
   }
 
-  /** To be called before anybody reads the metrics. */
+  /** Flushes the buffered rows. Call before the metrics are read. */
   count(): void {
     for (let at = 0; at < this.#end; at += this.#width) this.#count(this.numbers, at)
     this.#end = 0

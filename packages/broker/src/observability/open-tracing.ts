@@ -8,7 +8,7 @@ import type { SpanProbe } from './span-queue.ts'
 import { tracingFailure } from './tracing-packages.ts'
 
 export interface TracingOptions {
-  /** Of OTLP over HTTP; empty: no tracing. */
+  /** The OTLP/HTTP endpoint. Empty disables tracing. */
   readonly endpoint: string
   readonly version: string
   readonly environment: string
@@ -20,19 +20,19 @@ export interface TracingOptions {
   readonly repeated: RepeatedLines
 }
 
-/** What OTLP calls that of which spans are parts; metrics are scraped, logs are read from where they are written. */
+/** The OTLP signal type. Metrics and logs are not exported over OTLP. */
 const SIGNAL = 'traces'
 const REASON_LENGTH_MAX = 500
 const RESULTS = ['exported', 'dropped', 'failed', 'left_out'] as const
 
-/** Null when tracing is off. Rejects with what to install when OpenTelemetry is missing. */
+/** Null if tracing is disabled. Rejects with installation instructions if OpenTelemetry is missing. */
 export async function openTracing(options: TracingOptions): Promise<SpanSink | null> {
   const { endpoint, version, environment, brokerId, clusterId, clock, metrics, log, repeated } = options
-  // At zero from the start, so that the first one is seen as a rise.
+  // The series start at zero, so that Prometheus sees the first event as an increase.
   const [exported, dropped, failed, leftOut] = RESULTS.map(result => metrics.cells.otelSpans.child(result))
   const exports = bindExports(metrics)
   if (endpoint === '') return null
-  // Without its path: some collectors are told apart, and guarded, by one that nobody can guess.
+  // The URL's path is not logged, because some collectors use it as a secret.
   const collector = new URL(endpoint).origin
   const sink = await openSpanExporter({
     endpoint,
@@ -40,7 +40,7 @@ export async function openTracing(options: TracingOptions): Promise<SpanSink | n
     resource: {
       'service.name': 'streambus',
       'service.version': version,
-      // Of a single broker the id is always 0.
+      // Includes the cluster id, because the node id of a single broker is always 0.
       'service.instance.id': `${clusterId}-${brokerId}`,
       'deployment.environment.name': environment,
       'streambus.cluster.id': clusterId
@@ -53,7 +53,7 @@ export async function openTracing(options: TracingOptions): Promise<SpanSink | n
       ...exports,
       failed(count, error) {
         failed?.add(count)
-        // Not the error itself: it holds the whole answer of the collector, whatever that says.
+        // Only the message is logged: the error object holds the collector's whole response.
         const reason = clientText(error?.message ?? 'unknown', REASON_LENGTH_MAX)
         const fields = { event: 'spans_not_exported', collector, count, reason, status: statusOf(error) }
         repeated.remind('spans', { log, level: 'warn', message: 'failed to export spans', fields })
@@ -78,7 +78,7 @@ function bindExports({ cells }: BrokerMetrics): Pick<SpanProbe, 'waiting' | 'exp
   }
 }
 
-/** The HTTP status that the collector answered with; undefined: it did not. */
+/** The HTTP status of the collector's response, if there was one. */
 function statusOf(error: Error | null): number | undefined {
   const code = error !== null && 'code' in error ? error.code : undefined
   return typeof code === 'number' ? code : undefined

@@ -2,17 +2,17 @@
 import type { Cells, Gauge, MetricKey } from '@streambus/metrics'
 import type { PartitionView, TopicView } from '../cluster-view/broker-view.ts'
 
-/** The metrics that are gauges with these labels. */
+/** The keys of the gauges that have this number of labels. */
 type GaugeWith<Arity extends readonly string[]> = {
   [Key in MetricKey]: Cells[Key] extends { child(...labels: { [I in keyof Arity]: string }): Gauge } ? Key : never
 }[MetricKey]
 
-/** One gauge of something that there are many of. */
+/** The definition of one per-topic or per-partition gauge. */
 interface Row<Key, View> {
   readonly key: Key
   /** NaN: the local log is offline. Null: no series, because this broker has no replica. */
   readonly of: (view: View, brokerId: number) => number | null
-  /** What several have together; null where that would mean nothing. */
+  /** How values are aggregated under `__other__`. Null if an aggregate would be meaningless. */
   readonly together: 'sum' | 'max' | null
 }
 
@@ -75,7 +75,7 @@ export function sumsOf(topic: TopicView): TopicSums {
   return { topic, sizeBytes, lastAppendMs }
 }
 
-/** What those have together that have no gauges of their own, in the order of `rows`. */
+/** Aggregates the topics or partitions that have no series of their own. `values` is in the order of `rows`. */
 export class Rest<View> {
   readonly #rows: readonly Row<unknown, View>[]
   readonly values: number[]

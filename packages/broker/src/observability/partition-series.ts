@@ -4,16 +4,16 @@ import type { PartitionView, TopicView } from '../cluster-view/broker-view.ts'
 import { PARTITION_GAUGES, Rest, sumsOf, TOPIC_GAUGES, type TopicSums } from './partition-gauges.ts'
 import type { TopicSlots } from './topic-slots.ts'
 
-/** In the order of TOPIC_GAUGES, and by partition in the order of PARTITION_GAUGES. */
+/** The gauges of one topic, in the order of TOPIC_GAUGES and, for each partition, of PARTITION_GAUGES. */
 interface OwnGauges {
   readonly topic: readonly Gauge[]
   readonly partitions: (Gauge | undefined)[][]
 }
 
 /**
- * The gauges of topics and partitions. They are made when there is room and kept while there is, so a scrape only sets
- * numbers; those of what is gone end with the next scrape. Topics come first; then the partitions of the topics that
- * have a slot, in the order of names, as far as the room reaches. What is left has the label `__other__`.
+ * The gauges of topics and partitions. They are reused across scrapes, and removed at the first scrape after their
+ * topic is deleted. Topics with a slot get series, and so do their partitions, in name order until the series budget is
+ * used up. The remainder is aggregated under `__other__`.
  */
 export class PartitionSeries {
   readonly #cells: Cells
@@ -28,12 +28,12 @@ export class PartitionSeries {
     this.#brokerId = brokerId
   }
 
-  /** How many the last update has left. */
+  /** The number of series after the last update. */
   get seriesCount(): number {
     return this.#seriesCount
   }
 
-  /** Brings all up to date; one topic per step. `room`: how many series there may be. */
+  /** Updates all gauges, one topic per step. `budget` is the maximum number of series. */
   *update(names: readonly string[], find: (name: string) => TopicView | null, room: number): Generator<void, void> {
     this.#end(names)
     const rests = { topics: new Rest(TOPIC_GAUGES), partitions: new Rest(PARTITION_GAUGES) }
@@ -61,7 +61,7 @@ export class PartitionSeries {
     this.#seriesCount = this.#families().reduce((sum, { size }) => sum + size, 0)
   }
 
-  /** How many of its partitions have gauges of their own. */
+  /** The number of the topic's partitions whose series fit in the budget. */
   #fits({ partitions }: TopicView, room: number): number {
     return Math.min(partitions.length, Math.max(0, Math.floor(room / PARTITION_GAUGES.length)))
   }
@@ -110,7 +110,7 @@ export class PartitionSeries {
     }
   }
 
-  /** Of topics that are there no more, or are not to have series any more. */
+  /** Removes the series of topics that were deleted or have lost their slot. */
   #end(names: readonly string[]): void {
     const present = new Set(names)
     const ended = new Set([...this.#own.keys()].filter(name => !present.has(name) || !this.#slots.has(name)))

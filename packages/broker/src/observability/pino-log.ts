@@ -4,25 +4,25 @@ import { type DestinationStream, type Logger, pino } from 'pino'
 import { LOG_LEVELS, type Log, type LogControl, type LogFields, type LogLevel } from './log.ts'
 import { textLine } from './text-lines.ts'
 
-/** Longer than any stack that helps; a field must not fill the disk. */
+/** Long enough for any useful stack trace, but a single field must not fill the disk. */
 const FIELD_LENGTH_MAX = 8_192
 const LOGGER_LEVELS_MAX = 100
 const RANKS: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3, fatal: 4 }
 
-/** Lines for people are made for a terminal: with colours, unless somebody does not want them. */
+/** The text formats are meant for a terminal. */
 export type LogFormat = 'json' | 'text' | 'coloured text'
 
 export interface PinoLogOptions {
   readonly level: LogLevel
-  /** A file descriptor (2: stderr, so that stdout holds the ready line only), or where lines go in a test. */
+  /** A file descriptor, or a sink for lines. The broker logs to stderr, so that stdout has only the ready line. */
   readonly destination: number | { write(line: string): void }
-  /** Default: JSON, for machines. */
+  /** Default: JSON. */
   readonly format?: LogFormat
   readonly clock: Clock
   readonly version: string
   readonly environment: string
   readonly brokerId: number
-  /** Asked for each line: unknown (null) until the metadata is loaded. */
+  /** Called for each line. Returns null until the cluster id is known. */
   readonly clusterId: () => string | null
   /** Called for each line written, for the metrics. */
   readonly onLine?: (level: LogLevel) => void
@@ -33,7 +33,7 @@ export function createPinoLog(options: PinoLogOptions): { readonly log: Log; rea
   const { clock, version, environment, brokerId, clusterId } = options
   const logger = pino(
     {
-      // Levels are decided in `Levels`: pino's children would keep the level they were born with.
+      // `Levels` does the filtering, because pino's child loggers keep the level that they were created with.
       level: 'debug',
       messageKey: 'message',
       base: { service: 'streambus', version, environment, broker_id: brokerId },
@@ -50,7 +50,7 @@ export function createPinoLog(options: PinoLogOptions): { readonly log: Log; rea
 function openDestination(destination: PinoLogOptions['destination']): DestinationStream {
   if (typeof destination !== 'number') return destination
   const stream = pino.destination({ fd: destination, sync: true })
-  // A reader of the log that went away (EPIPE) or a full disk must not end the broker.
+  // A closed pipe (EPIPE) or a full disk must not crash the broker.
   stream.on('error', () => {})
   return stream
 }
@@ -69,14 +69,14 @@ class Levels implements LogControl {
   readonly loggerLevels = new Map<string, LogLevel>()
   readonly loggerNames = new Set<string>()
   rootLevel: LogLevel
-  /** Another one after each change. */
+  /** Incremented by each level change, so that loggers can cache their threshold. */
   version = 0
 
   constructor(rootLevel: LogLevel) {
     this.rootLevel = rootLevel
   }
 
-  /** Place of the least level that is written among all levels. */
+  /** The index in LOG_LEVELS of the lowest level that the logger writes. */
   thresholdOf(logger: string): number {
     return LOG_LEVELS.indexOf(this.loggerLevels.get(logger) ?? this.rootLevel)
   }
@@ -118,7 +118,7 @@ class PinoLog implements Log {
 
   isEnabled(level: LogLevel): boolean {
     const { levels } = this.#sink
-    // Asked for every request, so that those at debug cost nothing while nobody wants them.
+    // The threshold is cached, because every request checks whether debug logging is enabled.
     if (this.#version !== levels.version) {
       this.#version = levels.version
       this.#threshold = levels.thresholdOf(this.#name)

@@ -2,8 +2,8 @@
 import type { BrokerView } from '../cluster-view/broker-view.ts'
 
 /**
- * Whether clients are sent here: not before the start is complete, not from the request to stop on, and not while none
- * could be served. A broker that refuses producers is needed by consumers, and by those who make room.
+ * Readiness, for /ready and `streambus_ready`: the broker is running and can serve at least some clients. A broker that
+ * rejects producers stays ready, because consumers need it, and so do the requests that free disk space.
  */
 export function isReady(view: BrokerView, isServing: boolean): boolean {
   return isServing && view.status() === 'running'

@@ -8,7 +8,7 @@ function lagOf(logs: Logs, unit: 'bytes' | 'ms', divisor = 1): number | null {
   return lag && lag[unit] / divisor
 }
 
-/** Each takes the partitions of a topic that this broker leads. Null: unknown, so there is no series. */
+/** Each gauge covers the partitions of a topic that this broker leads. An unknown value (null) has no series. */
 export const REMOTE_TOPIC_GAUGES = [
   { key: 'remoteSize', of: (logs: Logs) => totalSize(logs).sizeBytes },
   { key: 'remoteSegments', of: (logs: Logs) => totalSize(logs).segments },

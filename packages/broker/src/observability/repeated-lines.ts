@@ -1,8 +1,8 @@
-// Limits log lines that could repeat without end, and reports how many were left out.
+// Rate-limits log lines that clients or lasting failures can repeat, and reports how many were suppressed.
 import type { Clock, Timer } from '@streambus/base'
 import type { Log, LogFields, LogLevel } from './log.ts'
 
-/** Of one call site. The disk must outlast whoever makes the broker write. */
+/** The limit for each call site, so that no client can fill the disk with log lines. */
 const LINES_PER_SECOND = 10
 const SECOND_MS = 1_000
 const REMIND_MS = 60_000
@@ -16,14 +16,14 @@ export interface RepeatedLine {
 }
 
 /**
- * Lines that can come in any number. The first word of a key names the call site: each writes ten lines a second at
- * most, and then one that says how many were left out.
+ * The first word of a key identifies the call site. Each call site writes at most ten lines a second, followed by one
+ * line with the number of suppressed lines.
  */
 export class RepeatedLines {
   readonly #clock: Clock
   readonly #onSuppressed: () => void
   readonly #remindersMax: number
-  /** Few: the first words of our own keys. */
+  /** This map stays small, because the first word of a key never comes from a client. */
   readonly #sites = new Map<string, Site>()
   readonly #reminders = new Map<string, Reminder>()
 
@@ -33,15 +33,15 @@ export class RepeatedLines {
     this.#remindersMax = remindersMax
   }
 
-  /** For what happened: to a request, to a connection. */
+  /** Logs a single event, such as a failed request or a closed connection. */
   write(key: string, line: RepeatedLine): void {
     if (!line.log.isEnabled(line.level)) return
     this.#siteOf(key).write(line)
   }
 
   /**
-   * For a state that lasts, such as a full disk: one line a minute for each key, and the next one says how many were
-   * left out. Keys that clients choose are fine, their number is limited. Returns whether the line is due.
+   * Logs a lasting condition, such as a full disk, once a minute per key, with the number of suppressed lines. Keys may
+   * contain client input, because their number is limited. Returns whether the line was due.
    */
   remind(key: string, line: RepeatedLine): boolean {
     if (!line.log.isEnabled(line.level)) return false
@@ -54,14 +54,14 @@ export class RepeatedLines {
     }
     const suppressed = known?.suppressed ?? 0
     this.#siteOf(key).write(suppressed > 0 ? { ...line, fields: { ...line.fields, suppressed } } : line)
-    // Taken out first, so that the map stays in order of age and the oldest key makes room.
+    // Deleting the key first keeps the map ordered by age, so that the oldest key is evicted.
     this.#reminders.delete(key)
     if (this.#reminders.size >= this.#remindersMax) this.#dropOldest()
     this.#reminders.set(key, { line, untilMs: nowMs + REMIND_MS, suppressed: 0 })
     return true
   }
 
-  /** Writes what is still held back, and plans nothing more. For the end of the process. */
+  /** Writes the pending counts of suppressed lines and cancels all timers. Called at shutdown. */
   flush(): void {
     while (this.#reminders.size > 0) this.#dropOldest()
     for (const site of this.#sites.values()) site.flush()
@@ -131,7 +131,7 @@ class Site {
   }
 }
 
-/** In the words and the place of what was left out, so that whoever looks for that finds this. */
+/** Reuses the logger, message and event of the suppressed lines, so that a search for them also finds the count. */
 function writeSuppressed({ log, level, message, fields }: RepeatedLine, suppressed: number): void {
   const event = fields?.['event']
   log.write(level, message, event === undefined ? { suppressed } : { event, suppressed })

@@ -14,7 +14,7 @@ const COPY_RESTARTED =
   'the leader may lack tombstones for the records copied so far. Until the replica is in the ISR, avoid restarts, ' +
   'reassignments and leader elections of the partition; a higher follower.replication.throttled.rate shortens the copy'
 
-/** Of connections between brokers that come to nothing: the metadata then have no leader, for no visible reason. */
+/** Logs failed inter-broker TLS handshakes. Without this line, the quorum would lack a leader for no visible reason. */
 export function peerLines(log: Log, repeated: RepeatedLines) {
   return (peer: string, error: NodeJS.ErrnoException): void => {
     const why = /WRONG_VERSION|PACKET_LENGTH/.test(error.code ?? '') ? 'it does not use TLS' : error.message
@@ -24,7 +24,7 @@ export function peerLines(log: Log, repeated: RepeatedLines) {
   }
 }
 
-/** Of elections that a person has allowed, and may have forgotten about. */
+/** Logs unclean elections, since the operator may have forgotten that they are enabled. */
 export function uncleanElectionLines(log: Log, repeated: RepeatedLines) {
   return (topic: string, partition: number, leader: number): void => {
     const fields = { event: 'unclean_election', topic, partition, leader }
@@ -42,7 +42,7 @@ export function violationLines(log: Log, repeated: RepeatedLines) {
   }
 }
 
-/** Lines of replicas that follow, and of those that lead and cannot be read. */
+/** Logs truncations, resyncs and corruption of this broker's replicas. */
 export function replicationLines(log: Log, repeated: RepeatedLines): ReplicationEvents {
   const about = ({ topic, index: partition }: Replica) => ({ topic, partition })
   return {

@@ -5,21 +5,21 @@ import type { RepeatedLines } from './repeated-lines.ts'
 import type { PhaseSpan } from './request-phases.ts'
 import type { RequestSubject } from './request-spans.ts'
 
-/** What is known of a request when its answer has left, or cannot. */
+/** A request whose response has been sent, or that gets no response. */
 export interface RequestStory {
   readonly apiName: string
   readonly track: RequestTrack
   readonly subject: Pick<RequestSubject, 'topic' | 'partition' | 'groupId'>
   readonly phases: readonly PhaseSpan[]
-  /** Without what it waited for on purpose. */
+  /** The request's latency without intentional waits, such as long polls and rebalances. */
   readonly ownMs: number
-  /** Kafka's name of what went wrong; null: nothing. */
+  /** The Kafka error name, or null on success. */
   readonly error: string | null
-  /** Of the trace that was sent; null: there is none. */
+  /** Null if no trace was exported for the request. */
   readonly traceId: string | null
 }
 
-/** What clients settle by trying again, and what comes and goes with every start: no reason to wake somebody. */
+/** Transient errors that clients retry and that every restart causes. They are logged as warnings. */
 const PASSING: ReadonlySet<string> = new Set([
   'COORDINATOR_NOT_AVAILABLE',
   'REQUEST_TIMED_OUT',
@@ -27,15 +27,14 @@ const PASSING: ReadonlySet<string> = new Set([
   'NOT_ENOUGH_REPLICAS_AFTER_APPEND'
 ])
 
-/** Clients choose their names. */
+/** Limits the remembered software names, which clients choose. */
 const SOFTWARE_MAX = 100
 
-/** Lines about requests of clients: slow ones, those that the broker failed, and at level debug all. */
 export class RequestLines {
   readonly #log: Log
   readonly #repeated: RepeatedLines
 
-  /** Client software that a line has named. */
+  /** The client software whose trailing bytes have already been logged. */
   readonly #surplusOf = new Set<string>()
 
   constructor(log: Log, repeated: RepeatedLines) {
@@ -43,7 +42,7 @@ export class RequestLines {
     this.#repeated = repeated
   }
 
-  /** Whether every request is a line of its own now. */
+  /** Whether every request is logged. */
   get wantsAll(): boolean {
     return this.#log.isEnabled('debug')
   }
@@ -52,7 +51,7 @@ export class RequestLines {
     this.#log.debug('request', { event: 'request', ...fieldsOf(story) })
   }
 
-  /** Once for each client software: all its requests are like that, and it does no harm. */
+  /** Logs trailing bytes once per client software: they are harmless, and all its requests have them. */
   surplus({ api, byteCount, software }: Surplus): void {
     const name = software === null ? 'unknown' : clientText(`${software.name} ${software.version}`)
     if (this.#surplusOf.has(name) || this.#surplusOf.size === SOFTWARE_MAX) return

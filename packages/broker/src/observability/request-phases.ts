@@ -2,39 +2,43 @@
 import type { RequestTrack } from '../net/pipeline/request-probe.ts'
 
 /**
- * Parts of a request's time. queue: until its turn on the connection came; local: the handler's own work; commit: until
- * what it wrote was committed; remote: what it waited for on purpose; response_queue: behind earlier answers of its
- * connection; send: until the socket had taken the answer.
+ * The phases of a request's latency:
+ * - queue: behind earlier requests of the connection;
+ * - local: the handler's own work;
+ * - commit: until the written records are committed;
+ * - remote: intentional waits, such as long polls and rebalances;
+ * - response_queue: behind earlier responses of the connection;
+ * - send: until the socket has accepted the response.
  */
 const PHASES = ['queue', 'local', 'commit', 'remote', 'response_queue', 'send'] as const
 export type Phase = (typeof PHASES)[number]
 
-/** What the time means between the end of a handler's own work and its answer, except what the handler calls parked. */
+/** The phase that gets the time from the handler's return to its response, excluding `parkedMs`. Default: commit. */
 const REST_PHASES: Readonly<Record<string, Phase>> = { Fetch: 'local', JoinGroup: 'remote', SyncGroup: 'remote' }
 
 export function restPhaseOf(apiName: string): Phase {
   return REST_PHASES[apiName] ?? 'commit'
 }
 
-/** The time that counts against a request: without what it waited on purpose. */
+/** The request's latency without intentional waits, such as long polls and rebalances. */
 export function ownMsOf({ receivedMs, handledMs, parkedMs, readyMs }: RequestTrack, restPhase: Phase): number {
   return restPhase === 'remote' ? handledMs - receivedMs : readyMs - receivedMs - parkedMs
 }
 
 export interface PhaseSpan {
   readonly phase: Phase
-  /** Monotonic. */
+  /** Both times are monotonic. */
   readonly startMs: number
   readonly endMs: number
 }
 
-/** The phases in order; those without a duration are left out. `sent`: null where there was no answer. */
+/** The request's non-empty phases, in order. `sent` is null if there was no response. */
 export function phasesOf(
   { arrivedMs, receivedMs, handledMs, parkedMs, readyMs }: RequestTrack,
   restPhase: Phase,
   sent: { readonly flushedMs: number; readonly sentMs: number } | null
 ): readonly PhaseSpan[] {
-  // Long polls wait first and read then; everything else that is parked, too.
+  // A parked request, such as a long poll, waits first and does its remaining work afterwards.
   const resumedMs = handledMs + parkedMs
   const spans: PhaseSpan[] = [
     { phase: 'queue', startMs: arrivedMs, endMs: receivedMs },

@@ -3,33 +3,33 @@ import type { RequestTrack } from '../net/pipeline/request-probe.ts'
 import type { PhaseSpan } from './request-phases.ts'
 import type { TraceContext } from './trace-context.ts'
 
-/** What a span says; the first of a list is the root, the others are its children. Monotonic times. */
+/** The data of one span, with monotonic times. The first span of a list is the root, and the others its children. */
 export interface SpanSpec {
   readonly name: string
   readonly startMs: number
   readonly endMs: number
   readonly attributes: Readonly<Record<string, string | number>>
-  /** The producers' spans whose records are meant: a batch has many, so they are linked, not parents. */
+  /** The producers' spans. They are links rather than parents, because a batch has many records. */
   readonly links: readonly TraceContext[]
-  /** Kafka's name of what the broker did wrong; null: nothing, or its client did. */
+  /** The Kafka name of a server error. Null on success and for client errors. */
   readonly error: string | null
 }
 
-/** What was in a request, as far as spans tell it. */
+/** The topic, partition and group of a request, for its spans and log lines. */
 export interface RequestSubject {
-  /** The first of its topics; null: it has none, or only an id. */
+  /** The request's first topic. Null if it has none, or the topic id is unknown. */
   readonly topic: string | null
-  /** −1: not of a single one. */
+  /** −1 unless the request has exactly one partition. */
   readonly partition: number
-  /** Of that partition: what the batch got, or is read from; −1: unknown. */
+  /** The base offset of the produced batch, or the fetch offset; −1 if unknown. */
   readonly offset: number
-  /** Records of all its batches, or of those in the answer; −1: unknown. */
+  /** The number of records produced or fetched; −1 if unknown. */
   readonly messageCount: number
   readonly groupId: string | null
   readonly link: TraceContext | null
 }
 
-/** Operations as OpenTelemetry's messaging conventions name them; other requests go by their API. */
+/** Operation names from OpenTelemetry's messaging conventions. Other requests use their API name. */
 const OPERATIONS: Readonly<Record<string, { readonly name: string; readonly type: string }>> = {
   Produce: { name: 'publish', type: 'send' },
   Fetch: { name: 'fetch', type: 'receive' },
@@ -43,13 +43,13 @@ export interface RequestSpans {
   readonly track: RequestTrack
   readonly subject: RequestSubject
   readonly phases: readonly PhaseSpan[]
-  /** Kafka's name of what was the broker's fault; null: nothing. */
+  /** The Kafka name of a server error. Null on success and for client errors. */
   readonly error: string | null
-  /** The same, also of what was the client's. */
+  /** The Kafka name of any error, client errors included. */
   readonly errorType: string | null
 }
 
-/** The spans of one request: itself, and a child for each of its phases. Times and texts only; nothing is kept. */
+/** Builds a root span for the request and a child span for each phase. The spans retain no request data. */
 export function spansOf({ apiName, track, subject, phases, error, errorType }: RequestSpans): readonly SpanSpec[] {
   const startMs = phases[0]?.startMs ?? track.arrivedMs
   // A handler that threw at once has no phases and was never ready.

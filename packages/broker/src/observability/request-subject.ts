@@ -5,7 +5,7 @@ import { producerContext } from './record-context.ts'
 import type { RequestSubject } from './request-spans.ts'
 import type { TraceContext } from './trace-context.ts'
 
-/** Of a request that was not looked at. */
+/** The subject of a request that names no topic or group. */
 export const NOTHING: RequestSubject = {
   topic: null,
   partition: -1,
@@ -15,7 +15,7 @@ export const NOTHING: RequestSubject = {
   link: null
 }
 
-/** The name of a topic by its id; undefined: there is none. */
+/** Looks up a topic name by topic id. */
 export type TopicNames = (topicId: string) => string | undefined
 
 interface PartitionShape {
@@ -35,14 +35,14 @@ interface TopicShape {
   readonly partitions?: readonly (PartitionShape | number)[]
 }
 
-/** The parts of decoded requests that are looked at. */
+/** The fields that are read from a decoded request of any API. */
 interface Shape {
   readonly groupId?: string
   readonly topicData?: readonly TopicShape[]
   readonly topics?: readonly TopicShape[] | null
 }
 
-/** What a request is about by its names and numbers; looks at no bytes, so it may be asked when they are gone. */
+/** Extracts the topic, partition and group. Reads no record bytes, so it is safe after the buffer was released. */
 export function namesOf(request: object, topicNames: TopicNames): RequestSubject {
   const { groupId = null, topicData, topics } = request as Shape
   const [first, second] = topicData ?? topics ?? []
@@ -55,8 +55,8 @@ export function namesOf(request: object, topicNames: TopicNames): RequestSubject
 }
 
 /**
- * The same and what is in its records, read while its bytes are there: what is noticed of a request may be known only
- * after its answer. Costs well under a microsecond for a produce request of one batch.
+ * Like `namesOf`, plus the record count and the trace context, which must be read while the request buffer is valid.
+ * Takes well under a microsecond for a produce request with one batch.
  */
 export function subjectOf(request: object, topicNames: TopicNames): RequestSubject {
   const names = namesOf(request, topicNames)
@@ -82,8 +82,8 @@ interface AnswerShape {
 }
 
 /**
- * With what only the answer knows, if it was about one partition: the offset that a batch got, and how many records a
- * consumer gets. The bytes of the answer must still be there.
+ * For a request with one partition, adds the produced batch's offset or the number of fetched records. The response
+ * buffers must still be valid.
  */
 export function withAnswer(subject: RequestSubject, answer: object): RequestSubject {
   if (subject.partition < 0) return subject
@@ -92,7 +92,7 @@ export function withAnswer(subject: RequestSubject, answer: object): RequestSubj
   if (produced !== undefined) return { ...subject, offset: produced.errorCode ? -1 : (produced.baseOffset ?? -1) }
   const [fetched] = response?.partitions ?? []
   if (fetched === undefined || fetched.records === undefined) return subject
-  // What is read while the answer leaves is counted by nobody yet.
+  // Records that are read from the file while the response is sent cannot be counted yet.
   if (fetched.records !== null && !Buffer.isBuffer(fetched.records)) return subject
   return { ...subject, messageCount: fetched.records === null ? 0 : countRecords(fetched.records) }
 }

@@ -6,24 +6,24 @@ import type { SpanSpec } from './request-spans.ts'
 import { SPANS_WAITING_MAX, type SpanProbe, SpanQueue } from './span-queue.ts'
 import type { TraceContext } from './trace-context.ts'
 
-/** Where spans go. Nothing of it throws. */
+/** The destination of spans. No method throws. */
 export interface SpanSink {
-  /** False: too many are waiting, so they were dropped, all of them. */
+  /** Returns false if the queue is full, in which case all these spans are dropped. */
   emit(spans: readonly SpanSpec[], ids: SpanIds): boolean
-  /** Counts spans that were not made, because there would be too many. */
+  /** Counts spans that were skipped because of the rate limit. */
   leaveOut(count: number): void
-  /** Sends what is queued, as far as that goes within `graceMs`; what is left then counts as failed. */
+  /** Exports the queued spans. Those that remain after `graceMs` count as failed. */
   close(graceMs: number): Promise<void>
 }
 
 export interface SpanIds {
   readonly traceId: string
-  /** One for each span, the root's first. */
+  /** One id for each span, starting with the root. */
   readonly spanIds: readonly string[]
 }
 
 export interface SpanExporterOptions {
-  /** Of OTLP over HTTP. */
+  /** The OTLP/HTTP endpoint. */
   readonly endpoint: string
   readonly resource: Readonly<Record<string, string>>
   readonly version: string
@@ -34,10 +34,7 @@ export interface SpanExporterOptions {
 const BATCH_MAX = 512
 const DELAY_MS = 1_000
 
-/**
- * Sends spans to an OpenTelemetry collector. The SDK is loaded by this call, and only by it: who does not trace does
- * not pay for it.
- */
+/** Only this function loads the OpenTelemetry SDK, so it costs nothing while tracing is disabled. */
 export async function openSpanExporter(options: SpanExporterOptions): Promise<SpanSink> {
   const [{ ROOT_CONTEXT, SpanKind, SpanStatusCode, TraceFlags, trace }, sdk, resources] = await Promise.all([
     import('@opentelemetry/api'),
@@ -47,7 +44,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
   const { probe, clock } = options
   const queue = new SpanQueue(probe)
   const exporter = await openCollector(options.endpoint, count => queue.send(count, clock))
-  // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES: what people say of their broker counts more than what it knows.
+  // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the broker's own attributes.
   const said = resources.detectResources({ detectors: [resources.envDetector] })
   const toLink = ({ traceId, spanId, isSampled }: TraceContext): Link => ({
     context: { traceId, spanId, traceFlags: isSampled ? TraceFlags.SAMPLED : TraceFlags.NONE, isRemote: true }
@@ -92,7 +89,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
     },
     leaveOut: count => probe.leftOut(count),
     async close(graceMs) {
-      // What goes wrong is told to the probe, batch by batch.
+      // Export failures have already been reported to the probe, batch by batch.
       const sent = provider.shutdown().catch(() => {})
       await within(sent, graceMs, clock)
       queue.close(graceMs)
@@ -107,7 +104,7 @@ async function within(work: Promise<void>, limitMs: number, clock: Clock): Promi
   timer.cancel()
 }
 
-/** Ids are made before the spans, for logs and exemplars. */
+/** Gives the SDK ids that were generated in advance, because logs and exemplars need them too. */
 class PresetIds {
   #traceId = ''
   #spanId = ''

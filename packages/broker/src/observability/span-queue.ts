@@ -2,24 +2,24 @@
 import type { Clock } from '@streambus/base'
 import type { Sent } from './collector.ts'
 
-/** What becomes of spans. */
+/** Receives the outcome of spans, for the metrics. */
 export interface SpanProbe {
   exported(count: number): void
-  /** Too many were waiting. */
+  /** The export queue was full. */
   dropped(count: number): void
   failed(count: number, error: Error | null): void
-  /** They were not made: too many requests of their kind in that second. */
+  /** The spans exceeded the rate limit for slow or failed requests. */
   leftOut(count: number): void
-  /** So many wait or are on their way now. */
+  /** The number of spans that are queued or being exported. */
   waiting(count: number): void
-  /** One batch was sent, well or not. */
+  /** The export of one batch has succeeded or failed. */
   exportEnded(durationMs: number, isTaken: boolean): void
 }
 
-/** Spans that wait, about 8 MB: those of some seconds in which requests are as slow or failing as is traced at all. */
+/** The capacity of the export queue: about 8 MB, or several seconds of slow and failed requests at the rate limit. */
 export const SPANS_WAITING_MAX = 8_192
 
-/** How many spans wait or are on their way, and what becomes of them; each is counted once. */
+/** Counts the spans that are queued or being exported, and reports each span's outcome exactly once. */
 export class SpanQueue {
   readonly #probe: SpanProbe
   #waiting = 0
@@ -38,7 +38,7 @@ export class SpanQueue {
     return true
   }
 
-  /** So many are sent as one batch; the result is to be called once it is known what became of them. */
+  /** Starts timing the export of a batch. Returns the callback for its result. */
   send(count: number, clock: Pick<Clock, 'monotonicMs'>): Sent {
     const startedMs = clock.monotonicMs()
     return (taken, error) => {

@@ -1,7 +1,7 @@
 // Formats JSON log lines for a person at a terminal: time, level, message and the useful fields.
 import { clientText } from './log.ts'
 
-/** The same in every line, or of use to machines only. */
+/** Fields that are not printed as name=value: they are constant, shown elsewhere, or useful only to machines. */
 const HIDDEN: ReadonlySet<string> = new Set([
   'level',
   'timestamp',
@@ -17,7 +17,7 @@ const HIDDEN: ReadonlySet<string> = new Set([
   'pid',
   'node_version'
 ])
-/** Why a start failed is the last thing that the process says, in a sentence of its own. */
+/** This event is omitted, because the process prints the cause of a failed start when it exits. */
 const SAID_AT_THE_END = 'broker_not_started'
 
 const COLOURS: Readonly<Record<string, number>> = { debug: 90, info: 32, warn: 33, error: 31, fatal: 31 }
@@ -28,11 +28,11 @@ interface LoggedError {
   readonly type?: string
   readonly message?: string
   readonly stack?: string
-  /** Of the system: it says where the trouble is, and no line of ours does. */
+  /** The system error code. It explains the failure better than a stack trace would. */
   readonly code?: string
 }
 
-/** Ends with a line end; empty for what a person is told in another way. */
+/** Returns the line with a trailing newline, or '' for an omitted event. */
 export function textLine(json: string, isColoured: boolean): string {
   const line = JSON.parse(json) as Readonly<Record<string, unknown>>
   if (line['event'] === SAID_AT_THE_END) return ''
@@ -55,7 +55,7 @@ function valueText(value: unknown): string {
   return clientText(/[\s"=]/.test(text) ? JSON.stringify(text) : text, Number.POSITIVE_INFINITY)
 }
 
-/** The stack is for bugs: with it, a full disk or a lost connection would look like one. */
+/** System errors are printed without a stack trace, which would make a full disk look like a bug. */
 function errorText(error: LoggedError | undefined): string {
   if (error === undefined) return ''
   const { type = 'Error', message = '', stack = '', code } = error
@@ -63,7 +63,7 @@ function errorText(error: LoggedError | undefined): string {
   return lines.map(line => `\n    ${clientText(line.trim(), Number.POSITIVE_INFINITY)}`).join('')
 }
 
-/** On the clock of whoever reads: `18:51:52.135`. */
+/** The time in the local time zone: `18:51:52.135`. */
 function localTime(iso: string): string {
   const time = new Date(iso)
   const offsetMs = time.getTimezoneOffset() * 60_000

@@ -4,12 +4,11 @@ interface Pattern {
 }
 
 export interface ChoiceTexts {
-  /** `metrics.topics.include` and `metrics.topics.exclude`: each holds for whole names. */
+  /** `metrics.topics.include` and `metrics.topics.exclude`. Each pattern must match the whole name. */
   readonly include: string
   readonly exclude: string
 }
 
-/** Which topics may have series of their own, by patterns that may change while the broker runs. */
 export class TopicChoice {
   readonly #texts: () => ChoiceTexts
   readonly #compile: (text: string) => Pattern
@@ -17,7 +16,7 @@ export class TopicChoice {
   #include: Pattern
   #exclude: Pattern
 
-  /** `texts`: in force now. `compile` must take every text that the settings take. */
+  /** `texts` returns the current settings. `compile` must accept every pattern that the settings accept. */
   constructor(texts: () => ChoiceTexts, compile: (text: string) => Pattern) {
     this.#texts = texts
     this.#compile = compile
@@ -27,12 +26,12 @@ export class TopicChoice {
     this.#exclude = compile(exclude)
   }
 
-  /** By the patterns that were in force when `renew` was last called. */
+  /** Tests the topic against the patterns as of the last `reload`. */
   has(topic: string): boolean {
     return this.#include.matches(topic) && !this.#exclude.matches(topic)
   }
 
-  /** Takes over patterns that have changed; true when some have. */
+  /** Recompiles the patterns if their settings have changed, and returns whether they have. */
   renew(): boolean {
     const { include, exclude } = this.#texts()
     if (include === this.#current.include && exclude === this.#current.exclude) return false

@@ -2,25 +2,25 @@
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { Log } from './log.ts'
 
-/** What is remembered of a topic to tell what has changed of it. */
+/** The previous state of a topic, for detecting changes. */
 interface Seen {
   readonly id: string
   readonly partitions: number
   readonly configs: ReadonlyMap<string, string>
 }
 
-/** Lines about topics that come, go and change, whoever caused it. Not limited: each costs a durable record. */
+/** Logs created, deleted and changed topics. No rate limit is needed, as each line costs a durable metadata record. */
 export class TopicLines {
   readonly #log: Log
   readonly #seen = new Map<string, Seen>()
 
-  /** Of the topics that are there says nothing. */
+  /** Topics that already exist in `image` are not logged. */
   constructor(log: Log, image: MetadataImage) {
     this.#log = log
     for (const topic of image.topics()) this.#seen.set(topic.name, seenOf(topic))
   }
 
-  /** After each change of the metadata, with the names of the topics that it was about. */
+  /** Called after each metadata change, with the names of the topics that it affected. */
   changed(names: Iterable<string>, image: MetadataImage): void {
     for (const name of names) this.#changed(name, this.#seen.get(name), image.topicByName(name))
   }
@@ -28,7 +28,7 @@ export class TopicLines {
   #changed(name: string, before: Seen | undefined, topic: TopicImage | undefined): void {
     if (topic === undefined) this.#seen.delete(name)
     else this.#seen.set(name, seenOf(topic))
-    // Deleted and created anew within one change, too.
+    // One metadata change can delete a topic and recreate it.
     const isSame = before?.id === topic?.id
     if (before !== undefined && !isSame) {
       this.#log.info('topic deleted', { event: 'topic_deleted', topic: name, topic_id: before.id })

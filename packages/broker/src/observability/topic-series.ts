@@ -5,7 +5,7 @@ import type { TopicSlots } from './topic-slots.ts'
 
 type Api = 'Produce' | 'FetchConsumer'
 
-/** The counters of one topic, or of all that have none of their own. */
+/** The counters of one topic, or of `__other__`. */
 export class TopicCells {
   readonly messagesIn: Counter
   readonly bytesIn: Counter
@@ -40,10 +40,9 @@ export class TopicCells {
 }
 
 /**
- * The counters of topics. What a topic counts goes to series of its own while it has a slot, else to `__other__`. The
- * series of a deleted topic end, and `__other__` takes over what they have counted in the same scrape: their sum never
- * falls, which is dearer to who adds up counters than the rise that `rate` sees of `__other__` then. Who wants the
- * traffic of the broker has totals with cells of their own, which know neither.
+ * The per-topic counters. A topic has its own series while it has a slot, and counts under `__other__` otherwise. When
+ * a topic is deleted, its counts move to `__other__` in the same scrape. So the sum never decreases, at the cost of a
+ * spike in the rate of `__other__`. The broker-wide totals are separate counters, and are not affected.
  */
 export class TopicSeries {
   readonly #cells: Cells
@@ -55,7 +54,7 @@ export class TopicSeries {
     this.#slots = slots
   }
 
-  /** Where the topic counts from now on. */
+  /** The topic's own counters if it gets a slot, otherwise those of `__other__`. */
   cellsOf(topic: string): TopicCells {
     if (this.#slots.claim(topic)) return new TopicCells(this.#cells, topic)
     if (!this.#slots.isLeftOut(topic)) for (const family of topicCounters(this.#cells)) family.noteDropped(1)
@@ -66,14 +65,14 @@ export class TopicSeries {
     return (this.#other ??= new TopicCells(this.#cells, OVERFLOW_LABEL))
   }
 
-  /** The topic was deleted. */
+  /** Removes the series of a deleted topic. */
   end(topic: string): void {
     this.#slots.release(topic)
     foldTopic(this.#cells, topic)
   }
 }
 
-/** The topic has no series of its own any more: `__other__` takes over what it has counted. */
+/** Removes the topic's counters and adds their values to `__other__`. */
 export function foldTopic(cells: Cells, topic: string): void {
   for (const family of topicCounters(cells)) family.evict(topic, (rest, its) => rest.add(its.value))
 }

@@ -2,8 +2,8 @@
 import type { TopicChoice } from './topic-choice.ts'
 
 /**
- * Which topics have series of their own: of those that are chosen the first that come, at most as many as the limit
- * says. Others share the label `__other__`, until one that has a slot is deleted or is chosen no more.
+ * A slot entitles a topic to its own series. Topics that pass the filter get slots on a first-come basis. The others
+ * share the label `__other__` until a topic with a slot is deleted or filtered out.
  */
 export class TopicSlots {
   readonly #limit: () => number
@@ -12,14 +12,14 @@ export class TopicSlots {
   readonly #taken = new Set<string>()
   #edition = 0
 
-  /** `limit`: `metrics.topics.max`, in force now. Internal topics never get a slot. `choice`: null: all others may. */
+  /** `limit` returns `metrics.topics.max`. Internal topics never get a slot. A null filter admits all others. */
   constructor(limit: () => number, isInternal: (topic: string) => boolean, choice: TopicChoice | null = null) {
     this.#limit = limit
     this.#isInternal = isInternal
     this.#choice = choice
   }
 
-  /** Grows when the choice changes: whoever has claimed asks again then. */
+  /** Incremented when the filter changes. Callers must then claim their slots again. */
   get edition(): number {
     return this.#edition
   }
@@ -40,12 +40,12 @@ export class TopicSlots {
     this.#taken.delete(topic)
   }
 
-  /** On purpose, and not for want of room. */
+  /** Whether the topic is internal or filtered out, as opposed to beyond the limit. */
   isLeftOut(topic: string): boolean {
     return this.#isInternal(topic) || this.#choice?.has(topic) === false
   }
 
-  /** Takes over a choice that has changed. Returns the topics that have lost their slots. */
+  /** Applies a changed filter. Returns the topics that have lost their slots. */
   revise(): readonly string[] {
     if (this.#choice?.renew() !== true) return []
     this.#edition++

@@ -1,16 +1,13 @@
 // Limits how many traces of each kind are made per second, so that the collector keeps up.
-/** Enough to see what is slow; some six spans each, so that a collector of the usual size keeps up. */
+/** Enough to diagnose slow requests. At about six spans per trace, a typical collector keeps up. */
 const TRACES_PER_SECOND = 100
 
-/**
- * How many traces of a kind are made each second: when everything is slow, the first of each second, and no queue that
- * overflows and drops whatever happens to come then.
- */
+/** Admits the first traces of each second, so that a burst of slow requests cannot overflow the export queue. */
 export class TraceBudget {
   #secondMs = Number.NEGATIVE_INFINITY
   #left = 0
 
-  /** `nowMs`: monotonic. */
+  /** `nowMs` is monotonic. */
   takes(nowMs: number): boolean {
     if (nowMs - this.#secondMs >= 1000) {
       this.#secondMs = nowMs

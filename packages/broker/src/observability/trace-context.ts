@@ -1,5 +1,5 @@
 // Parses traceparent headers (W3C Trace Context).
-/** What a traceparent header says (W3C Trace Context). Ids are lower-case hexadecimal. */
+/** The content of a traceparent header (W3C Trace Context). Ids are lower-case hexadecimal. */
 export interface TraceContext {
   /** 32 digits, not all zero. */
   readonly traceId: string
@@ -8,13 +8,13 @@ export interface TraceContext {
   readonly isSampled: boolean
 }
 
-/** Bytes of a header of version 00. */
+/** The length of a version 00 header. */
 export const TRACEPARENT_BYTES = 55
 
 const FORM = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/
 const UNKNOWN_VERSION = 'ff'
 
-/** Null for what the recommendation calls invalid. Longer ones of later versions are read as far as they are known. */
+/** Null for an invalid header. The additional fields of later versions are ignored. */
 export function parseTraceparent(text: string): TraceContext | null {
   const match = FORM.exec(text)
   if (match === null) return null

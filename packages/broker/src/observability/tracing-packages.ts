@@ -1,8 +1,8 @@
 // The packages that tracing needs, and the sentence that says so when they are not installed.
 
 /**
- * More than half of all that StreamBus would install, so the installed package leaves it to those who trace. The
- * versions are those of this package's manifest; a test compares them.
+ * The optional packages for tracing. They are not installed by default, because they would more than double the
+ * installed size. A test compares the versions with this package's manifest.
  */
 export const TRACING_PACKAGES: Readonly<Record<string, string>> = {
   '@opentelemetry/api': '1.10.0',
@@ -12,7 +12,7 @@ export const TRACING_PACKAGES: Readonly<Record<string, string>> = {
   '@opentelemetry/sdk-trace': '3.1.0'
 }
 
-/** Says what to install when the reason is that it is not; any other reason as it is. */
+/** Turns a missing OpenTelemetry package into installation instructions. Returns any other error unchanged. */
 export function tracingFailure(error: unknown): unknown {
   const { code, message } = error as NodeJS.ErrnoException
   if (code !== 'ERR_MODULE_NOT_FOUND' || !message.includes('@opentelemetry/')) return error

@@ -14,7 +14,7 @@ import type { TopicNames } from './request-subject.ts'
 export interface WatchOptions {
   readonly metrics: BrokerMetrics
   readonly apis: readonly MeasuredApi[]
-  /** In force now. */
+  /** The effective settings, dynamic ones included. */
   readonly settings: () => RequestLimits & {
     readonly 'node.id': number
     readonly environment: string
@@ -31,16 +31,16 @@ export interface WatchOptions {
   readonly repeated: RepeatedLines
 }
 
-/** A collector that does not answer holds up the end of the process for so long. */
+/** The longest that an unresponsive collector can delay a shutdown. */
 const SPANS_GRACE_MS = 2_000
 
 export interface RequestWatch {
   readonly probe: RequestProbe
-  /** Sends what is left of the traces: for two seconds at most, not at all when the stop is not clean. */
+  /** Flushes the queued spans for up to two seconds. An unclean shutdown does not wait. */
   close(end: { readonly isClean: boolean }): Promise<void>
 }
 
-/** All that is noticed of requests: metrics, the slow-request log, traces. Nothing while metrics are off. */
+/** While metrics are disabled, requests are neither measured, logged nor traced. */
 export async function watchRequests(options: WatchOptions): Promise<RequestWatch> {
   const { metrics, apis, settings: limits, waits, prng, log, repeated, topicNames } = options
   if (!metrics.isEnabled) return { probe: SILENT_REQUEST_PROBE, close: async () => {} }

@@ -18,12 +18,12 @@ import type { AppendRequest, PartitionWriter, ProducerPosition, ProducerRequest 
 import { type PeerCall, PeerReader, PeerWriter } from './peer-access.ts'
 import type { Router } from './router.ts'
 
-/** Both cover two RPC timeouts, which is longer than the failover of a broker that hangs. */
+/** The read and write timeouts each cover two RPC timeouts, which is longer than the failover of a hung broker. */
 const READ_TIMEOUT_MS = 12_000
 export const WRITE_TIMEOUT_MS = 15_000
 /** A write also waits for an election that compares logs. */
 export const WRITE_LEADERLESS_MS = 2_000
-/** Reads, and separately appends, in flight to one peer. */
+/** The limit of reads, and separately of appends, in flight to one peer. */
 const PEER_REQUESTS_MAX = 4
 
 type Topics = Pick<MetadataImage, 'topicByName'>
@@ -79,7 +79,7 @@ export class ClusterReader implements PartitionReader {
     return brokerId === this.#options.nodeId ? this.#local : new PeerReader(this.#options.peer(brokerId))
   }
 
-  /** During a rolling upgrade. A follower outside the ISR could present a part of the log as all of it. */
+  /** The local replica to read if the leader runs an older release. It must be in the ISR, or it may lack records. */
   #fallback(
     outcome: unknown,
     { topic, partition }: Pick<ReadRequest, 'topic' | 'partition'>,

@@ -6,7 +6,7 @@ import type { InFlightLimit } from './in-flight-limit.ts'
 
 const BACKOFF_MS_MIN = 25
 const BACKOFF_MS_MAX = 400
-/** Keys in one request. */
+/** The maximum number of keys in one request. */
 const KEYS_MAX = 500
 
 /** KAFKA_STORAGE_ERROR is final: a full disk or a corrupt batch outlasts any request. */
@@ -31,11 +31,11 @@ export interface Route<Key> {
   /** The broker id according to the current metadata. LEADER_NOT_AVAILABLE is retried for `leaderlessMs`. */
   readonly locate: (key: Key) => Outcome<number>
   readonly timeoutMs: number
-  /** Default: 0. An ordinary failover has no leaderless period, so the partition is probably offline. */
+  /** Default: 0. An ordinary failover has no leaderless period, so a leaderless partition is probably offline. */
   readonly leaderlessMs?: number
   /** False: an attempt that may have taken effect is not repeated. Default: true. */
   readonly isIdempotent?: boolean
-  /** Default: none. */
+  /** The limit of concurrent requests to a broker. Default: unlimited. */
   readonly limitOf?: (brokerId: number) => InFlightLimit | null
 }
 

@@ -1,7 +1,7 @@
 // Ends the process immediately, even when a disk operation never finishes.
 /**
- * Ends the process at once with `code`, whatever its threads do. `process.exit` waits for the thread pool, and so for
- * ever for a sync that a dead device never ends; replacing the image of the process does not wait.
+ * Exits immediately. `process.exit` waits for the thread pool, which is forever if an fsync hangs on a dead device.
+ * Replacing the process image with execve does not wait.
  */
 export function endProcess(code: number): never {
   if (process.platform !== 'win32') process.execve?.(process.execPath, ['node', '-e', `process.exit(${code})`], {})

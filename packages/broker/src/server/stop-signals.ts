@@ -7,14 +7,14 @@ const SAME_SIGNAL_MS = 500
 /** Windows delivers only SIGINT (Ctrl-C), SIGBREAK (Ctrl-Break) and SIGHUP (the console window is closed). */
 const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGBREAK'] as const
 
-/** What of `process` is used. */
+/** The part of `process` that delivers signals. */
 export interface SignalSource {
   on(signal: (typeof SIGNALS)[number], listener: () => void): unknown
 }
 
 /**
- * Aborted by the first signal; `force` is called for a second one. SIGHUP comes when a terminal or an SSH session is
- * closed, from the kernel and from the shell: nobody is impatient then, so it never forces.
+ * The first signal aborts the result, and a second one calls `force`. SIGHUP never forces an exit: when a terminal or
+ * an SSH session closes, both the kernel and the shell send it.
  */
 export function stopSignals(source: SignalSource, clock: Clock, force: () => void): AbortSignal {
   const controller = new AbortController()

@@ -1,7 +1,6 @@
 // Defines the metrics of log compaction.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// Finished rounds are streambus_compactions_total.
 
 const seconds = { unit: 'seconds' } as const
 const bytes = { unit: 'bytes' } as const

@@ -1,7 +1,7 @@
 // Defines the metrics of consumer groups: members, lag, committed offsets and rebalances.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// Consumer groups, from the broker that coordinates them. What has a partition or a topic among its labels is capped.
+// Each group is reported by its coordinator. The numbers of per-topic and per-partition series are capped.
 
 const owner = { scope: 'owner' } as const
 const group = { ...owner, labels: ['group'], cardinality: 'G' } as const
@@ -79,7 +79,7 @@ export const groupMetrics = {
     consumerGroupRebalances: counter(
       'streambus_consumer_group_rebalances_total',
       'Rebalances started, by reason.',
-      // As many groups as other counters have room for, with a dozen reasons each.
+      // The default limit of 500 groups, with a dozen reasons each.
       { ...owner, labels: ['group', 'reason'], cardinality: 'G', childrenMax: 6_000, whenEmpty: ['', ''] }
     ),
     consumerGroupRebalance: histogram(

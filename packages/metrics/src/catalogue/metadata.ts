@@ -1,7 +1,7 @@
 // Defines the metrics of the controller and the metadata quorum.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// The controller and the log of the metadata. `group` is the quorum: "metadata".
+// The `group` label is the Raft group, which is always "metadata".
 
 const cluster = { scope: 'cluster' } as const
 const event = { labels: ['event'], unit: 'seconds', buckets: 'requestSeconds' } as const

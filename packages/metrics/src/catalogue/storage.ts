@@ -1,7 +1,6 @@
 // Defines the metrics of partition logs and their files.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
-// The logs of partitions and their files.
 
 const seconds = { unit: 'seconds' } as const
 const bytes = { unit: 'bytes' } as const

@@ -7,13 +7,10 @@ export const CONTENT_TYPES: Record<Format, string> = {
   openmetrics: 'application/openmetrics-text; version=1.0.0; charset=utf-8'
 }
 
-/** Longer headers are not read to their end. */
+/** Further entries of the header are ignored. */
 const RANGES_MAX = 32
 
-/**
- * What an `Accept` header prefers. OpenMetrics only where it is named, in a version that we write, and preferred to
- * text: who says nothing is a person with curl.
- */
+/** Selects OpenMetrics only if the header prefers a supported version of it. The default is text, which suits curl. */
 export function negotiate(accept: string | undefined): Format {
   let openmetrics = 0
   let text = -1

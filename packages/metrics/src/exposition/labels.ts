@@ -2,22 +2,21 @@
 import { spellBound } from '../buckets.ts'
 import { type Cell, Histogram, Summary } from '../cells.ts'
 
-/** The quantiles of Go's own summary. */
+/** The quantiles of Go's go_gc_duration_seconds. */
 export const SUMMARY_QUANTILES = [0, 0.25, 0.5, 0.75, 1] as const
 
 const NEEDS_ESCAPE = /[\\"\p{Cc}]/u
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '"': '\\"' }
 
-/** The same in both formats. */
+/** Escapes a label value. Both exposition formats have the same rules. */
 export function escapeLabel(value: string): string {
   if (!NEEDS_ESCAPE.test(value)) return value
   return visible(value).replace(/[\\\n"]/g, character => ESCAPES[character] as string)
 }
 
 /**
- * Label values come from clients, and a group may be called `g\0`: control characters are spelled out (`\x00`), but for
- * the newline, which the formats know. A backslash that was there already and looks like the beginning of that is
- * spelled out as well, so that two values never become one.
+ * Label values come from clients, so control characters are written as `\x00`, except for the newline, which the
+ * formats can escape. A literal backslash that looks like such an escape is escaped too, to keep values distinct.
  */
 function visible(value: string): string {
   const unambiguous = value.replace(/\\(?=x[0-9a-f]{2})/g, '\\x5c')
@@ -33,7 +32,7 @@ export function labelText(labels: Readonly<Record<string, string>>): string {
   return text
 }
 
-/** What stands before the value on each line of a cell, in the order in which the snapshot reads its numbers. */
+/** The name and labels for each line of a cell, in the order of the snapshot's values. */
 export function prefixesOf(name: string, labels: string, cell: Cell): readonly string[] {
   const plain = labels === '' ? '' : `{${labels}}`
   if (cell instanceof Histogram) {

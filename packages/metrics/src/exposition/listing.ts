@@ -5,10 +5,10 @@ import type { Definition } from '../definition.ts'
 import type { Child } from '../family.ts'
 import type { MetricSnapshot } from './snapshot.ts'
 
-/** Stands for the kind of all cells of a listing, whose numbers are beside them. */
+/** A placeholder that gives every series its type. The values are in `Listing.values`. */
 const GAUGE = new Gauge()
 
-/** Numbers of a gauge that have no cells, because they are computed for one answer only. */
+/** The series of a gauge that is computed for a single response, and therefore has no cells. */
 export class Listing implements MetricSnapshot {
   readonly definition: Definition
   readonly series: Child<Cell>[] = []

@@ -12,17 +12,17 @@ const NO_LABELS: Readonly<Record<string, string>> = {}
 /** One metric at one moment. */
 export interface MetricSnapshot {
   readonly definition: Definition
-  /** Whose the values are: each has as many in turn as its cell has lines. */
+  /** Each entry owns the next elements of `values`, one for each line that its cell renders. */
   readonly series: readonly Child<Cell>[]
   readonly values: readonly number[]
-  /** By the place of their value; null: none has one. */
+  /** The exemplars by index in `values`; null if there are none. */
   readonly exemplars: ReadonlyMap<number, Exemplar> | null
 }
 
-/** Reads cells: nothing but numbers is collected, so that one turn of the event loop is enough for very many. */
+/** Takes snapshots. It copies only numbers, so one event loop turn suffices even for very many series. */
 export class Snapshots {
   readonly #cells: Cells
-  /** Metrics without labels, and the zeros of those that have no series yet. */
+  /** The single series of each unlabelled metric, and the zero placeholder of each empty family. */
   readonly #alone = new Map<MetricKey, Child<Cell>>()
 
   constructor(cells: Cells) {
@@ -53,7 +53,7 @@ export class Snapshots {
   }
 }
 
-/** So that a query finds something before there is something. */
+/** The placeholder series of an empty family, so that queries return zero instead of no data. */
 function zeroOf({ name, labels, whenEmpty, buckets: set }: Definition): Child<Cell> {
   assert(labels.length === whenEmpty?.length, `${name}: one value per label`)
   const pairs = Object.fromEntries(labels.map((label, at) => [label, whenEmpty[at] as string]))

@@ -4,20 +4,17 @@ import type { Format } from './format.ts'
 import { labelText, prefixesOf } from './labels.ts'
 import type { MetricSnapshot } from './snapshot.ts'
 
-/** A trace and a span id as the exemplar's rules want them: short, and nothing to escape. */
+/** Exemplar ids must be short and need no escaping. */
 const TRACE_ID = /^[0-9a-f]{1,32}$/
 const SPAN_ID = /^[0-9a-f]{1,16}$/
 
-/**
- * The text of a scrape, in pieces of about `linesPerPiece` lines; between two of them others may have their turn, as
- * the snapshot does not change.
- */
+/** Renders a snapshot in pieces of about `linesPerPiece` lines. The caller may yield between pieces. */
 export function* writeSnapshot(
   metrics: readonly MetricSnapshot[],
   format: Format,
   linesPerPiece: number
 ): Generator<string, void> {
-  // Joined at once: a string that grows by each line is copied as a whole later, when its turn is long over.
+  // Uses join, because V8 would flatten a concatenated string later, outside this time slice.
   let parts: string[] = []
   let lines = 0
   for (const metric of metrics) {
@@ -46,7 +43,7 @@ export function* writeSnapshot(
   yield parts.join('')
 }
 
-/** OpenMetrics names a counter without the `_total` of its samples, and wants units told. */
+/** The HELP and TYPE lines. OpenMetrics drops a counter's `_total` suffix there, and adds a UNIT line. */
 function headOf({ definition: { name, type, unit, help } }: MetricSnapshot, format: Format): string {
   if (format === 'text') return `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n`
   const family = type === 'counter' ? name.replace(/_total$/, '') : name
@@ -63,7 +60,7 @@ function spellValue(value: number): string {
   return value === Number.NEGATIVE_INFINITY ? '-Inf' : String(value)
 }
 
-/** Empty for ids that are not hexadecimal: nobody could look them up, and OpenMetrics limits how long they may be. */
+/** Empty for ids that are not hexadecimal: they identify no trace, and OpenMetrics limits an exemplar's length. */
 function spellExemplar({ value, traceId, spanId, timeMs }: Exemplar): string {
   if (!TRACE_ID.test(traceId) || !SPAN_ID.test(spanId)) return ''
   return ` # {trace_id="${traceId}",span_id="${spanId}"} ${spellValue(value)} ${timeMs / 1000}`

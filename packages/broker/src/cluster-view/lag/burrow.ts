@@ -1,5 +1,5 @@
-// Judges by Burrow's rules whether a group keeps up, falls behind or has stopped.
-/** From good to bad, as Burrow orders them. */
+// Evaluates Burrow's consumer lag rules: whether a group keeps up, falls behind or has stopped.
+/** Burrow's statuses, from best to worst. */
 const STATUSES = ['OK', 'WARN', 'STOP', 'STALL', 'REWIND'] as const
 
 export type LagStatus = (typeof STATUSES)[number]
@@ -8,19 +8,19 @@ export type LagStatus = (typeof STATUSES)[number]
 export interface CommitSample {
   readonly offset: number
   readonly timeMs: number
-  /** The lag right after it; null when it was read back from the log of commits, long after it was made. */
+  /** The lag right after the commit. Null if the commit was replayed from __consumer_offsets. */
   readonly lag: number | null
 }
 
 export interface StatusQuestion {
-  /** The window, oldest first. */
+  /** The window of recent commits, oldest first. */
   readonly commits: readonly CommitSample[]
   /** High watermarks of the last minutes. */
   readonly recentEndOffsets: readonly number[]
   /** High watermark − committed offset. */
   readonly currentLag: number
   readonly nowMs: number
-  /** A lag that counts as none. Default 0, as in Burrow. */
+  /** Lag up to this value counts as zero. Default: 0, as in Burrow. */
   readonly allowedLag?: number
 }
 
@@ -48,7 +48,7 @@ export function statusOf(question: StatusQuestion): LagStatus {
   return lagNeverFalls(commits) ? 'WARN' : 'OK'
 }
 
-/** The worst of a group's partitions; OK without any. */
+/** The worst of the statuses; OK if there are none. */
 export function worstOf(statuses: Iterable<LagStatus>): LagStatus {
   let worst = 0
   for (const status of statuses) worst = Math.max(worst, STATUSES.indexOf(status))
@@ -61,7 +61,7 @@ function hasStopped({ commits, nowMs }: StatusQuestion): boolean {
   return nowMs - lastMs > lastMs - firstMs
 }
 
-/** Only the first step back is looked at. */
+/** Only the first backward commit in the window is considered. */
 function hasRewound(commits: readonly CommitSample[]): boolean {
   const at = commits.findIndex(({ offset }, i) => offset < (commits[i - 1]?.offset ?? Number.NEGATIVE_INFINITY))
   if (at < 0) return false

@@ -12,7 +12,7 @@ import { fromLeaders, partitionIn, type TopicLookup } from '../leader-requests.t
 
 /** Below the timeout of `describeGroups`, so that a hung leader costs only its own partitions. */
 const TIMEOUT_MS = 2_500
-/** Log reading for one remote request. Several coordinators may be waiting for the same leader. */
+/** The time that a remote leader may spend reading logs for one request. Several coordinators may be waiting for it. */
 const REMOTE_BUDGET_MS = 500
 
 export interface BacklogServices {
@@ -27,7 +27,7 @@ export interface ClusterBacklogsOptions extends Omit<BrokerCallsOptions<BacklogS
 
 /** Every result is null while the partition has no leader, or its leader does not respond. */
 export class ClusterBacklogs {
-  /** What this broker serves to the others. */
+  /** The RPC handlers that serve the other brokers. */
   readonly services: BacklogServices
   readonly #options: ClusterBacklogsOptions
   readonly #brokers: BrokerCalls<BacklogServices>
@@ -62,7 +62,7 @@ export class ClusterBacklogs {
     )
   }
 
-  /** Without waiting; null unless this broker is the leader. */
+  /** Returns the offsets synchronously if this broker is the leader, otherwise null. */
   localBounds(id: PartitionId): PartitionBounds | null {
     return this.#options.local.bounds(id)
   }

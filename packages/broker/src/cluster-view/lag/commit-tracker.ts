@@ -8,7 +8,7 @@ import type { ClusterBacklogs } from './cluster-backlogs.ts'
 import type { CommitWindow } from './commit-window.ts'
 import { CommitWindows } from './commit-windows.ts'
 
-/** Pairs of group and partition that have a window. */
+/** The maximum number of (group, partition) pairs with a commit window. */
 const WINDOWS_MAX = 100_000
 /** Commits to partitions with a remote leader are collected this long, for one RPC per leader. */
 const BATCH_MS = 200
@@ -16,10 +16,10 @@ const BATCH_MS = 200
 /** One or more consecutive commits of a group for a partition. */
 interface Advance {
   readonly id: GroupPartition
-  /** The offset before the first of them; null: there was none. */
+  /** The committed offset before the first of these commits, if there was one. */
   readonly fromOffset: number | null
   readonly toOffset: number
-  /** Monotonic time of the first of them. */
+  /** The monotonic time of the first of these commits. */
   readonly atMs: number
 }
 

@@ -4,13 +4,13 @@ import type { CommitSample } from './burrow.ts'
 const FIELDS = 3
 
 export interface CommitWindowOptions {
-  /** Commits kept; Burrow's default is 10. 24 bytes each. */
+  /** The number of commits kept, at 24 bytes each. Burrow's default is 10. */
   readonly commitsMax: number
-  /** Commits that follow one another sooner share a place; Burrow's `min-distance`. */
+  /** Commits closer together than this share one entry (Burrow's `min-distance`). */
   readonly minDistanceMs: number
 }
 
-/** A full window is at least so wide, however often the group commits: Kafka's auto.commit.interval.ms is 5 s. */
+/** The minimum time span of a full window, however often the group commits. Clients auto-commit every 5 s. */
 export const WINDOW_WIDTH_MS = 60_000
 
 const COMMITS_MAX = 10
@@ -25,7 +25,7 @@ export const COMMIT_WINDOW_DEFAULTS: CommitWindowOptions = {
 /** The last commits of one group for one partition, in the order in which they were made. Fixed size. */
 export class CommitWindow {
   readonly #options: CommitWindowOptions
-  /** A ring of offset, time, lag; NaN: no lag. */
+  /** A ring buffer of (offset, time, lag). A lag of NaN is unknown. */
   readonly #ring: Float64Array
   #count = 0
   #next = 0
@@ -40,9 +40,9 @@ export class CommitWindow {
   }
 
   /**
-   * A commit too soon after the last one replaces it but keeps its time, as in Burrow: otherwise a group that commits
-   * often would never have more than one place in its window. Of the lags that share a place the smallest stays: who
-   * had read everything for a moment is not behind.
+   * A commit within `minDistanceMs` replaces the last entry but keeps its time, as in Burrow. Otherwise a group that
+   * commits often would never get a second entry. The entry keeps the smaller lag, because a group that caught up even
+   * briefly is not falling behind.
    */
   add({ offset, timeMs, lag }: CommitSample): void {
     const { commitsMax, minDistanceMs } = this.#options
@@ -88,7 +88,7 @@ export class CommitWindow {
     return this.#allReadMs
   }
 
-  /** Oldest first. */
+  /** The commits, oldest first. */
   commits(): CommitSample[] {
     const { commitsMax } = this.#options
     const commits: CommitSample[] = []
@@ -102,7 +102,7 @@ export class CommitWindow {
   }
 }
 
-/** NaN counts as none. */
+/** The minimum of two numbers, ignoring NaN. */
 function smallerOf(a: number, b: number): number {
   return a < b || Number.isNaN(b) ? a : b
 }

@@ -4,14 +4,14 @@ import type { CommitSample } from './burrow.ts'
 import { COMMIT_WINDOW_DEFAULTS, CommitWindow, type CommitWindowOptions } from './commit-window.ts'
 
 export interface CommitWindowsOptions {
-  /** Pairs of group and partition. */
+  /** The maximum number of (group, partition) pairs with a commit window. */
   readonly windowsMax: number
   readonly window?: CommitWindowOptions
 }
 
 /**
- * The windows of all groups. When there is no room, pairs that are new get none: one that goes by age would be that of
- * a group which has stopped committing, and that is the one to be told of.
+ * The commit windows of all groups. At the limit, new partitions get no window. Evicting the oldest window instead
+ * would hide the groups that have stopped committing, which matter most.
  */
 export class CommitWindows {
   readonly #max: number
@@ -28,7 +28,7 @@ export class CommitWindows {
     return this.#count
   }
 
-  /** To be told of every commit, in order. False: there is no room for this pair. */
+  /** Call for every commit, in order. Returns false if the window limit has been reached. */
   add(of: GroupPartition, commit: CommitSample): boolean {
     const window = this.find(of) ?? this.#create(of)
     window?.add(commit)
@@ -39,7 +39,7 @@ export class CommitWindows {
     return this.#groups.get(group)?.get(keyOf(topic, partition)) ?? null
   }
 
-  /** The offset was deleted or has expired. */
+  /** Call when the offset is deleted or expires. */
   forget({ group, topic, partition }: GroupPartition): void {
     const windows = this.#groups.get(group)
     if (windows?.delete(keyOf(topic, partition)) !== true) return
@@ -47,7 +47,7 @@ export class CommitWindows {
     if (windows.size === 0) this.#groups.delete(group)
   }
 
-  /** The group was deleted, or is coordinated elsewhere. */
+  /** Call when the group is deleted or moves to another coordinator. */
   forgetGroup(group: string): void {
     this.#count -= this.#groups.get(group)?.size ?? 0
     this.#groups.delete(group)
@@ -63,7 +63,7 @@ export class CommitWindows {
   }
 }
 
-/** No topic has a colon in its name. */
+/** The key is unambiguous, because topic names have no colons. */
 function keyOf(topic: string, partition: number): string {
   return `${topic}:${partition}`
 }

@@ -12,9 +12,9 @@ import { deletedLag, noteIfAllRead, type Pair, pairLag } from './pair-lag.ts'
 import { LagSamples, trendOf } from './trend.ts'
 
 const SLICE_MS = 5
-/** Thousands of moving groups must not make a scrape time out. */
+/** The time budget keeps thousands of active groups from making a scrape time out. */
 const FULL: MeasureOptions = { withAges: true, budgetMs: 2_000 }
-/** For the trend, every few seconds. */
+/** The cheap measurement that is taken every few seconds for the trend. */
 const RECORDS_ONLY: MeasureOptions = { withAges: false, budgetMs: 200 }
 /** Callers within this time share one result. */
 const YOUNG_MS = 1_000
@@ -38,7 +38,7 @@ interface Measured extends Snapshot {
 }
 
 interface Round {
-  /** The shards that were loaded when it began. */
+  /** The coordinator shards that were loaded when the round began. */
   readonly shards: WeakSet<GroupShard>
   readonly views: readonly GroupLagView[]
 }
@@ -92,7 +92,7 @@ export class GroupLag implements GroupListener {
     this.#commits.stop()
   }
 
-  /** Up to a second old, but with every shard that is loaded now, and without the groups that have left since. */
+  /** The result may be a second old, but covers exactly the shards that are loaded now, and omits removed groups. */
   async all(): Promise<readonly GroupLagView[]> {
     const { shards, views } = await this.#round.get()
     if (!Array.from(this.#options.shards()).every(shard => shards.has(shard))) {

@@ -30,16 +30,16 @@ export interface PartitionLagView extends GroupPartition {
   readonly status: LagStatus | null
 }
 
-/** Several partitions together. A number is unknown if it is unknown in any of them. */
+/** The totals of several partitions. A total is unknown if it is unknown for any partition. */
 export interface LagSum {
   readonly lag: number | null
   /** The lag of the partitions whose lag is known: a lower bound. */
   readonly knownLag: number
   readonly unknownPartitions: number
   readonly hiddenOffsets: number | null
-  /** The worst partition's. */
+  /** The highest lag in seconds of any partition. */
   readonly lagSeconds: number | null
-  /** These three report a problem in a known partition even while another one is unknown. */
+  /** These three fields report a problem in one partition even while another partition is unknown. */
   readonly newlyLostRecords: number | null
   readonly headroomSeconds: number | null
   readonly status: LagStatus | null
@@ -47,7 +47,7 @@ export interface LagSum {
 
 export type GroupSummary = Pick<Group, 'groupId' | 'type' | 'stateName' | 'protocolName' | 'protocolTypeName'>
 
-/** The offsets and members are of one moment; the partitions' ends were read right after it. */
+/** The offsets and members are one snapshot. The end offsets were read right after it. */
 export interface GroupLagView extends LagSum {
   readonly group: GroupSummary
   readonly memberCount: number

@@ -1,7 +1,7 @@
 // Determines from recent samples whether a group's lag grows or shrinks, and how fast.
 const FIELDS = 2
 
-/** Chance alone gives a slope of twice its standard error in one window of twenty. */
+/** A slope is significant above two standard errors, which noise alone reaches in 5 % of the windows. */
 const ERRORS_MIN = 2
 
 export type LagDirection = 'growing' | 'steady' | 'shrinking'
@@ -12,12 +12,12 @@ export interface LagSample {
 }
 
 export interface Trend {
-  /** Slope of the line of least squares: positive while the lag grows. */
+  /** The least-squares slope: positive while the lag grows. */
   readonly recordsPerSecond: number
   readonly direction: LagDirection
 }
 
-/** The last samples of one lag. Fixed size. */
+/** A ring buffer of one group's recent lag samples. */
 export class LagSamples {
   readonly #max: number
   readonly #ring: Float64Array
@@ -37,7 +37,7 @@ export class LagSamples {
     this.#count = Math.min(this.#max, this.#count + 1)
   }
 
-  /** Oldest first. */
+  /** The samples, oldest first. */
   samples(): LagSample[] {
     return Array.from({ length: this.#count }, (_, i) => {
       const at = ((this.#next + this.#max - this.#count + i) % this.#max) * FIELDS
@@ -47,9 +47,9 @@ export class LagSamples {
 }
 
 /**
- * Where a lag is going. Steady: the line changes by less than one record over the window, or by no more than the
- * scatter of the samples explains (twice the standard error of the slope), so that a group that commits in large steps
- * does not seem to fall behind and catch up in turn. Null without two moments to compare. Pure.
+ * Fits a line to the samples. The lag is steady if the line changes by less than one record, or if its slope is within
+ * two standard errors, so that a group that commits in large steps does not flap between growing and shrinking. Null
+ * unless the samples have at least two distinct times.
  */
 export function trendOf(samples: readonly LagSample[]): Trend | null {
   const meanMs = mean(samples.map(({ timeMs }) => timeMs))
@@ -64,7 +64,7 @@ export function trendOf(samples: readonly LagSample[]): Trend | null {
   const perMs = covariance / spread
   let scatter = 0
   for (const { timeMs, lag } of samples) scatter += (lag - meanLag - perMs * (timeMs - meanMs)) ** 2
-  // Two points are always on a line: nothing is known of their scatter.
+  // The standard error needs at least three samples.
   const error = samples.length > 2 ? Math.sqrt(scatter / (samples.length - 2) / spread) : 0
   const times = samples.map(({ timeMs }) => timeMs)
   const change = perMs * (Math.max(...times) - Math.min(...times))

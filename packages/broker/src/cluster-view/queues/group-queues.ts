@@ -31,7 +31,7 @@ interface Snapshot extends Omit<QueueView, 'partitions'> {
 }
 
 interface Round {
-  /** The shards that were loaded when it began. */
+  /** The coordinator shards that were loaded when the round began. */
   readonly shards: WeakSet<GroupShard>
   readonly views: readonly QueueView[]
 }
@@ -47,7 +47,7 @@ export class GroupQueues {
     this.#round = new SharedResult({ clock: options.clock, youngMs: YOUNG_MS, compute: () => this.#computeRound() })
   }
 
-  /** Up to a second old, but with every shard that is loaded now, and without the groups that have left since. */
+  /** The result may be a second old, but covers exactly the shards that are loaded now, and omits removed groups. */
   async all(): Promise<readonly QueueView[]> {
     const { shards, views } = await this.#round.get()
     if (Array.from(this.#options.shards()).every(shard => shards.has(shard)))

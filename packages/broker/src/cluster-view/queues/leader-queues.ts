@@ -11,7 +11,7 @@ import type { JobTotals, QueueMeasure } from './queue-view.ts'
 
 /** A share partition that takes longer to load is reported as unknown. The load continues. */
 const LOAD_MS = 1_500
-/** Log reading for one request. */
+/** The time that one request may spend reading logs. */
 const BUDGET_MS = 500
 const SLICE_MS = 5
 

@@ -9,7 +9,7 @@ export interface JobCounts {
   /** Waiting for the time in their delay header. */
   readonly delayed: number
   readonly backingOff: number
-  /** Waiting for an earlier job with the same key, for an open transaction, or for room in a full share partition. */
+  /** Jobs that wait for an earlier job with the same key, an open transaction, or capacity in the share partition. */
   readonly blocked: number
   readonly deadLettersPending: number
 }
@@ -73,7 +73,7 @@ export interface QueueDetails extends QueueView {
   readonly settings: readonly QueueSetting[] | null
 }
 
-/** Several partitions together. A value is unknown if it is unknown in any of them. */
+/** The totals of several partitions. A total is unknown if it is unknown for any partition. */
 export interface QueueSum {
   readonly jobs: JobCounts | null
   readonly backlog: number | null

@@ -3,14 +3,14 @@ import type { Profiler } from 'node:inspector'
 import type { Clock } from '@streambus/base'
 import { elapsed } from './elapsed.ts'
 
-/** V8's own default; costs a few per cent of a busy event loop. */
+/** V8's default sampling interval, which costs a few percent of a busy event loop. */
 const SAMPLE_US = 1_000
-/** Elements of a list that are written in one part. */
+/** The number of array elements that are serialized in one chunk. */
 const PART = 2_000
 
-/** Where the event loop spends its time during `ms`, or until `signal` is aborted. */
+/** Records a CPU profile for `ms`, or until `signal` is aborted. */
 export async function profileCpu(clock: Clock, ms: number, signal: AbortSignal): Promise<Profiler.Profile> {
-  // Loaded only when it is asked for.
+  // The inspector is loaded on first use.
   const { Session } = process.getBuiltinModule('node:inspector/promises')
   const session = new Session()
   session.connect()
@@ -26,7 +26,7 @@ export async function profileCpu(clock: Clock, ms: number, signal: AbortSignal):
   }
 }
 
-/** The profile as a .cpuprofile file, in parts, so that a long one does not stop the event loop. */
+/** Serializes a .cpuprofile file in chunks, so that a long profile does not block the event loop. */
 export async function* cpuProfileText(profile: Profiler.Profile): AsyncGenerator<string> {
   const { startTime, endTime, nodes, samples = [], timeDeltas = [] } = profile
   yield `{"startTime":${startTime},"endTime":${endTime}`

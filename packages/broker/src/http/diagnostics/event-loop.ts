@@ -6,7 +6,7 @@ const TICK_MS = 10
 
 export interface EventLoopReport {
   readonly ticks: number
-  /** How late the ticks were. */
+  /** How late the timers fired. */
   readonly delayMs: {
     readonly min: number
     readonly mean: number
@@ -17,7 +17,7 @@ export interface EventLoopReport {
   }
 }
 
-/** Watches for `ms`, at most a minute: 100 numbers a second are kept. Leaves no timer behind. */
+/** Measures the event loop delay for `ms`. It stores 100 samples a second, so `ms` should be at most a minute. */
 export async function watchEventLoop(clock: Clock, ms: number, signal: AbortSignal): Promise<EventLoopReport> {
   const delays: number[] = []
   const plan = (): Timer => {

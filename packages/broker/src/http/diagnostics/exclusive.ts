@@ -1,14 +1,14 @@
 // Ensures that only one diagnosis runs at a time.
-/** At most one of several things at a time. */
+/** A non-blocking lock that allows one diagnostic at a time. */
 export class Exclusive {
   #current: string | null = null
 
-  /** What is under way; null: nothing. */
+  /** The name of the running diagnostic, or null. */
   get current(): string | null {
     return this.#current
   }
 
-  /** Null while something else is under way, else what ends it; ending twice is fine. */
+  /** Returns an idempotent release function, or null if the lock is held. */
   enter(name: string): (() => void) | null {
     if (this.#current !== null) return null
     this.#current = name

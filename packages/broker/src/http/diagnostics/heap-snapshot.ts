@@ -2,12 +2,12 @@
 import { getHeapSnapshot } from 'node:v8'
 
 /**
- * Everything on the heap as a .heapsnapshot file. Stops the event loop while it is taken, about a second for 100 MiB;
- * needs about as much memory again until it is sent. Holds all that is in memory: records, settings, tokens.
+ * Streams a .heapsnapshot file. Taking it blocks the event loop for about a second per 100 MiB, and doubles the memory
+ * usage until it is sent. It contains everything on the heap, including records, settings and tokens.
  */
 export function heapSnapshot(signal: AbortSignal): AsyncIterable<Uint8Array> {
   const snapshot = getHeapSnapshot()
-  // Nobody may have begun to read it.
+  // The client may disconnect before the stream is read.
   signal.addEventListener('abort', () => snapshot.destroy(), { once: true })
   return snapshot
 }

@@ -9,7 +9,7 @@ export interface ClusterReport {
   readonly missing: readonly { readonly isFenced: boolean }[]
 }
 
-/** A value that lacks the part of some broker is NaN, which graphs show as a gap. */
+/** A value is NaN if a broker's contribution is missing. Graphs show NaN as a gap. */
 export class ClusterSampler {
   #previous: ClusterReport['reports'] = []
   #previousMs = 0

@@ -13,7 +13,7 @@ export interface GuardedStoreOptions {
   readonly directory: string
   readonly clock: Clock
   readonly log: Log
-  /** Why the disk must not be written to; null: it may be. */
+  /** Why the disk must not be written to; null if it is writable. */
   readonly diskProblem: () => string | null
   /** Runs after each open, before any other work. */
   readonly onOpen: (store: HistoryStore) => Promise<void>
@@ -40,7 +40,7 @@ export class GuardedStore {
     return result
   }
 
-  /** Like `read`. False: the store is unavailable. */
+  /** Queues `work` like `read`. Resolves with false if the store is unavailable. */
   async write(work: (store: HistoryStore) => Promise<void>): Promise<boolean> {
     const { diskProblem, log, directory } = this.#options
     const problem = diskProblem()
@@ -64,7 +64,7 @@ export class GuardedStore {
   async #attempt<T>(work: (store: HistoryStore) => Promise<T>): Promise<T | null> {
     const { clock, diskProblem } = this.#options
     if (this.#isClosed || clock.monotonicMs() < this.#retryMs) return null
-    // Opening writes, too.
+    // Opening the database also writes to the disk.
     const mayOpen = diskProblem() === null
     if (mayOpen && clock.monotonicMs() - this.#openedMs > REOPEN_MS) await this.#closeStore()
     if (!mayOpen && this.#store === null) return null

@@ -29,7 +29,7 @@ export interface ArchiveOptions extends Omit<GuardedStoreOptions, 'onOpen'> {
   readonly isStalled: () => boolean
 }
 
-/** No method rejects. */
+/** The on-disk history. Its methods never reject. */
 export class HistoryArchive implements Archive {
   readonly #options: ArchiveOptions
   readonly #store: GuardedStore

@@ -41,7 +41,7 @@ export class HistoryRecorder {
     await this.#archive?.close(isClean)
   }
 
-  /** Schedules the next sample. An unhandled rejection would end the broker, which no graph is worth. */
+  /** Runs `step` and schedules the next sample. Errors are logged, as an unhandled rejection would crash the broker. */
   async #run(step: () => Promise<void>): Promise<void> {
     const { clock, log } = this.#options
     await step().catch((error: Error) => {

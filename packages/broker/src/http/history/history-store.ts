@@ -31,7 +31,7 @@ const CLUSTER_COLUMNS: readonly SeriesName[] = [
   'diskFree'
 ]
 const LAG_COLUMNS = ['max', 'max'] as const
-/** Groups per hour. Those with the most lag get a place first. */
+/** The maximum number of groups stored per hour. Groups with more lag have priority. */
 export const GROUPS_MAX = 2_000
 /** Clients choose group ids of up to 32 KiB. A longer one has no stored history. */
 const GROUP_ID_LENGTH_MAX = 512

@@ -1,4 +1,4 @@
-// GET /api/v1/diagnostics/…: shows what the event loop and the heap of the running broker are busy with.
+// GET /api/v1/diagnostics/…: event loop delay, heap statistics, CPU profiles and heap snapshots.
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Clock } from '@streambus/base'
 import type { Log } from '../../observability/log.ts'
@@ -15,7 +15,7 @@ export interface DiagnosticsOptions {
   readonly clock: Clock
   readonly log: Log
   readonly brokerId: number
-  /** No snapshot is taken of a larger heap. */
+  /** The largest heap for which a snapshot is allowed. */
   readonly heapSnapshotBytesMax: () => number
 }
 
@@ -25,7 +25,7 @@ interface Diagnosis {
   run(request: AdminRequest): AdminResponse | Promise<AdminResponse>
 }
 
-/** What the event loop and the heap are busy with: behind a token, one at a time, none for longer than a minute. */
+/** Diagnostics require a token, run one at a time, and last at most a minute. */
 export function diagnosticsRoutes(options: DiagnosticsOptions): readonly Route[] {
   const exclusive = new Exclusive()
   const diagnoses = [eventLoop(options), heap(), cpuProfile(options), snapshot(options)]
@@ -46,7 +46,7 @@ function route({ name, summary, run }: Diagnosis, exclusive: Exclusive, log: Log
       const leave = exclusive.enter(name)
       if (leave === null)
         return failure(409, 'diagnosis_under_way', `${current} is in progress; retry when it has finished`)
-      // Also when the answer fails or nobody takes it.
+      // The signal also fires if the response fails or the client disconnects.
       request.signal.addEventListener('abort', leave, { once: true })
       if (request.signal.aborted) leave()
       const { caller, correlationId } = request

@@ -35,10 +35,10 @@ export interface AdminRoutesOptions {
   readonly clock: Clock
   readonly log: Log
   readonly logControl: LogControl
-  /** Default: none are listed. */
+  /** The broker's open ports. Default: none are listed. */
   readonly ports?: () => readonly OpenPort[]
   readonly heapSnapshotBytesMax: () => number
-  /** What a browser gets at `/`, by its `Accept-Encoding`. Default: the list that programs get. */
+  /** The console page that a browser gets at `/`. Default: the JSON list of routes. */
   readonly page?: (acceptEncoding: string | undefined) => Promise<AdminResponse>
 }
 
@@ -54,7 +54,6 @@ const FILTERED_ROUTES = [
   transactionsRoute
 ]
 
-/** Every route of the admin port. */
 export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
   const { view, cluster, health, metrics, clock, log, logControl } = options
   const routes: readonly Route[] = [
@@ -88,7 +87,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
   return [home, ...routes]
 }
 
-/** Before all logs are open, an empty list would say that there is nothing. */
+/** Responds with 503 during startup, when an empty list would wrongly suggest an empty cluster. */
 function onceStarted(view: BrokerView, route: Route): Route {
   return {
     ...route,
@@ -100,7 +99,7 @@ function onceStarted(view: BrokerView, route: Route): Route {
   }
 }
 
-/** Browsers name HTML among what they accept; curl and other programs do not. */
+/** Browsers accept text/html and get the console. Other clients get the list of routes. */
 function homeRoute({ view, page }: AdminRoutesOptions, routes: () => readonly Route[]): Route {
   return {
     method: 'GET',

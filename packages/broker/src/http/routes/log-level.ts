@@ -44,7 +44,7 @@ export function putLogLevelRoute(control: LogControl, log: Log): Route {
 }
 
 interface Change {
-  /** Null: the root. */
+  /** Null selects the root logger. */
   readonly logger: string | null
   readonly level: LogLevel | null
 }

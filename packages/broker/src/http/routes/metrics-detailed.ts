@@ -8,23 +8,23 @@ import { detailedQuery } from '../detailed-query.ts'
 import { type AdminResponse, failure, type Route } from '../route.ts'
 import { metricsAreOff } from './metrics.ts'
 
-/** Series of one answer: about 10 MB of text, and 30 MB of memory until they are sent. */
+/** The series limit of one response: about 10 MB of text, and 30 MB of memory until it is sent. */
 const DETAILED_SERIES_MAX = 100_000
-/** Answers at a time: as many as a pair of Prometheus servers needs. */
+/** The limit of concurrent detailed requests: enough for a pair of Prometheus servers. */
 const ANSWERS_MAX = 2
-/** Fewer than of /metrics: none of them has been written before. */
+/** Lower than for /metrics, because the label strings of these series are not cached. */
 const LINES_PER_TURN = 1_000
 const RETRY_AFTER = { 'Retry-After': '1' }
 
 export interface DetailedSources {
   readonly view: Pick<BrokerView, 'brokerId' | 'topicNames' | 'topic' | 'groups' | 'queues'>
   readonly clock: Clock
-  /** metrics.enabled */
+  /** The setting `metrics.enabled`. */
   readonly isEnabled: boolean
   readonly seriesMax?: number
 }
 
-/** Whole families that /metrics limits, as far as they are asked for; computed and written in turns. */
+/** Serves the requested families without the series limits of /metrics. The work is time-sliced. */
 export function metricsDetailedRoute(sources: DetailedSources): Route {
   const { view, clock, isEnabled, seriesMax = DETAILED_SERIES_MAX } = sources
   let answers = 0

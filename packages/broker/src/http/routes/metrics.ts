@@ -3,13 +3,13 @@ import type { BrokerMetrics } from '@streambus/metrics'
 import { Compressed, takesGzip } from '../compressed.ts'
 import { type AdminResponse, failure, type Route } from '../route.ts'
 
-/** A scrape that fails, as it does for any path that is not served, shows as `up == 0` with this status. */
+/** The status 404 fails the scrape, so Prometheus reports `up == 0`. */
 export function metricsAreOff(): AdminResponse {
   const message = 'metrics are disabled because metrics.enabled is false; set it to true and restart the broker'
   return failure(404, 'metrics_off', message)
 }
 
-/** OpenMetrics for who asks for it, such as Prometheus; text 0.0.4 for all others. Compressed for who takes that. */
+/** Negotiates OpenMetrics or text format 0.0.4, and gzip. */
 export function metricsRoute(metrics: BrokerMetrics): Route {
   const compressed = new Compressed()
   const vary = { Vary: 'Accept, Accept-Encoding' }

@@ -9,7 +9,7 @@ const STATUSES: Record<CheckState, string> = {
   error: 'unhealthy'
 }
 
-/** Every check as a service. Degraded is worth a look and stays 200. */
+/** Lists every health check as a service. A degraded broker still responds with 200. */
 export function monitoringHealthRoute(health: Health): Route {
   return {
     method: 'GET',

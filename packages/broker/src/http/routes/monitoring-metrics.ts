@@ -7,10 +7,7 @@ import { metricsAreOff } from './metrics.ts'
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 
-/**
- * What a person or a script without Prometheus asks for. Every number is that of a metric at the same moment; sizes are
- * powers of 1024.
- */
+/** For scripts and operators without Prometheus. All values come from one collection; MB and GB are powers of 1024. */
 export function monitoringMetricsRoute(metrics: BrokerMetrics, view: BrokerView): Route {
   return {
     method: 'GET',
@@ -90,7 +87,7 @@ function sum(family: Cells['activeResources' | 'connectionsThrottled' | 'consume
   return total
 }
 
-/** Of a single group: groups beyond the limit of series are added up, and each of them lags less than the others. */
+/** The highest lag of any group. `__other__` is skipped: it sums the groups with the least lag. */
 function maxLag({ consumerGroupLag, consumerGroupLagUnknownPartitions }: Cells): number | null {
   if (sum(consumerGroupLagUnknownPartitions) > 0) return null
   let highest = 0

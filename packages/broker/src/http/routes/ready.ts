@@ -6,9 +6,9 @@ import type { Health, HealthReport } from '../health.ts'
 import { type AdminResponse, isAsked, json, type Route } from '../route.ts'
 
 /**
- * Says what `streambus_ready` says, and why. With `?synced=1` not before the replicas of this broker have been in sync
- * once since its start: whoever stops one broker after the other waits for that. It does not wait for those that nobody
- * leads, or brokers that are started one by one would wait for each other.
+ * Reports `streambus_ready`, with the reason. For rolling restarts, `?synced=1` also waits until this broker's replicas
+ * have been in the ISR once since startup. Leaderless partitions are ignored, or brokers that are started one by one
+ * would wait for each other.
  */
 export function readyRoute(health: Health, view: BrokerView, path: '/ready' | '/health/ready'): Route {
   let wasInSync = false
@@ -18,7 +18,7 @@ export function readyRoute(health: Health, view: BrokerView, path: '/ready' | '/
     summary: 'readiness: 200 while clients are served, 503 otherwise; ?synced=1 also until replicas are in sync',
     async handle({ query }) {
       const status = view.status()
-      // Known without a look at the disks, which are busy then.
+      // Skips the health checks, because the disks are busy during startup and shutdown.
       if (status !== 'running') return json(503, { status: 'not ready', reason: status, ...recoveryOf(view) })
       if (isAsked(query.get('synced')) && !wasInSync) {
         const { behind } = view.replicas()
@@ -50,7 +50,7 @@ function answer(report: HealthReport, view: BrokerView): AdminResponse {
   return json(200, report.isHealthy ? { status: 'ready' } : { status: 'degraded', checks })
 }
 
-/** How far the check of the logs after an unclean stop is. */
+/** The progress of log recovery after an unclean shutdown. */
 export function recoveryOf(view: BrokerView): object {
   const directories = view.recovery()
   if (view.status() !== 'starting' || directories.length === 0) return {}

@@ -4,7 +4,6 @@ import type { ClusterTopic, ClusterView } from '../../cluster-view/cluster-view.
 import { PAGE_LIMIT_MAX, pageLimit } from '../page-limit.ts'
 import { json, type Route } from '../route.ts'
 
-/** Topics in the order of their names, a page at a time. */
 export function topicsRoute({ view, cluster }: { readonly view: BrokerView; readonly cluster: ClusterView }): Route {
   return {
     method: 'GET',

@@ -7,9 +7,9 @@ import { isEnding, isTransactionState } from '../../coordinator/transaction/tran
 import { PAGE_LIMIT_MAX, pageLimit } from '../page-limit.ts'
 import { failure, json, type Route } from '../route.ts'
 
-/** On every page, and so no more than so many. */
+/** Hanging transactions are repeated on every page, so their number is limited. */
 const HANGING_MAX = 100
-/** Producers date their records, and some mean nanoseconds. */
+/** The largest valid Date. Producers set record timestamps, and some send nanoseconds. */
 const DATE_MS_MAX = 8.64e15
 
 export function transactionsRoute({ cluster, clock }: { readonly cluster: ClusterView; readonly clock: Clock }): Route {

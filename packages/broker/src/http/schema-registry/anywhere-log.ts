@@ -14,7 +14,7 @@ import { incarnationOf, readBatches, type SchemaPage, type SchemaTopic } from '.
 
 /** A deleted schema stays valid for this long on the brokers that do not lead the topic. */
 const FRESH_MS = 1_000
-/** Producers wait for these reads. */
+/** The timeout is short, because produce requests wait for these reads. */
 const READ_TIMEOUT_MS = 5_000
 
 /** The leader of `_schemas`. `here`: this broker, or the topic does not exist. `offline`: it has no leader. */
@@ -29,18 +29,18 @@ export type AskSchemas = (
 
 export interface AnywhereLogOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** The topic as its leader sees it. */
+  /** The local replica, which is used while this broker is the leader. */
   readonly own: SchemaTopic
   readonly place: () => SchemaPlace
   /** Throws SchemaLogError if the broker is not running, or if the topic's configuration makes it unusable. */
   readonly reader: () => Pick<PartitionReader, 'read'>
-  /** For a leader of a release without the PartitionReader's RPCs. */
+  /** The fallback for a leader whose release lacks the PartitionReader's RPCs. */
   readonly ask: AskSchemas
 }
 
 export class AnywhereLog implements SchemaLog {
   readonly #options: AnywhereLogOptions
-  /** From the leader's last response. */
+  /** The end of the log according to the leader's last response. */
   #seen = { incarnation: '', endOffset: 0 }
   #seenMs = Number.NEGATIVE_INFINITY
 

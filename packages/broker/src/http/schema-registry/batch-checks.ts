@@ -21,18 +21,18 @@ const AT_ONCE_MS_MAX = 20
 const DECOMPRESSED_BYTES_MAX = 16 * 1024 * 1024
 /** The length of a time slice. */
 const TURN_MS = 5
-/** Record errors in one response, which should not be larger than its request. */
+/** Limits the record errors in one response, which should not be larger than its request. */
 const ERRORS_MAX = 1000
 
 export interface BatchChecksOptions {
   readonly clock: Clock
-  /** Null while the registry has something to read first, or is not loaded. */
+  /** Null until the registry is loaded and has caught up with `_schemas`. */
   readonly checkNow: () => RecordCheck | null
   /** False: a schema that `checkNow` does not know may have been registered at another broker a moment ago. */
   readonly isLatest: () => boolean
   /** Rejects when the registry cannot be used. */
   readonly check: () => Promise<RecordCheck>
-  /** Validates large and costly records. Null: the event loop does. */
+  /** Validates large and costly records. If null, they are validated on the event loop. */
   readonly worker: { run(task: SchemaTask): Promise<readonly string[]> } | null
   readonly probe: BatchChecksProbe
 }

@@ -7,13 +7,12 @@ import type { SchemaApi, SchemaProbe } from './schema-api.ts'
 
 const TYPES = ['AVRO', 'JSON', 'PROTOBUF']
 
-/** Connects the schema registry to the metrics and to the operator's log. */
 export function bindSchemas(
   { cells }: BrokerMetrics,
   log: Log,
   repeated: RepeatedLines
 ): SchemaProbe & BatchChecksProbe {
-  // The topic is read again after each leader change.
+  // Each conflict is logged once, although the topic is replayed after every leader change.
   const conflicts = new Set<string>()
   const checked = (isValid: boolean): void => {
     cells.schemaValidations.add(1)
@@ -57,7 +56,7 @@ export function bindSchemas(
   }
 }
 
-/** Counts before each scrape. */
+/** Updates the numbers of schemas and subjects before each scrape. */
 export function observeSchemas(metrics: BrokerMetrics, api: Pick<SchemaApi, 'count'>): void {
   const { schemas, schemaSubjects, schemaRegistryLeader } = metrics.cells
   let counted: Awaited<ReturnType<SchemaApi['count']>> = null

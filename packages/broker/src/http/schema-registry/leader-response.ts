@@ -5,7 +5,10 @@ import type { SchemaTopic } from './topic-log.ts'
 
 const NOT_FOUND = 404
 
-/** Only a miss costs a round trip to the controller: deserializers treat 404 as final, and retry 503. */
+/**
+ * Keeps a new or deposed leader of `_schemas` from denying a registration that another leader has acknowledged. Only a
+ * 404 costs a round trip to the controller: deserializers treat 404 as final, and retry 503.
+ */
 export async function handleAsLeader(
   topic: Pick<SchemaTopic, 'awaitEnd' | 'isEndKnown' | 'isComplete'>,
   api: Pick<SchemaApi, 'handle'>,

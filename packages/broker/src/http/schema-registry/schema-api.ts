@@ -18,14 +18,13 @@ import type { AnywhereLog } from './anywhere-log.ts'
 /** The first segments of the registry's paths: the admin port serves other paths too. */
 const PATHS = /^\/(schemas|subjects|compatibility|config|mode|contexts|v1)(\/|$)/
 
-/** What the registry reports. */
 export interface SchemaProbe extends RegistryProbe {
   answered(route: string, status: number, durationMs: number): void
   /** A record of the topic cannot be read, and is skipped. */
   damaged(offset: number, error: Error): void
   conflict(conflict: IdConflict): void
   bug(error: Error): void
-  /** Its topic cannot be read. */
+  /** The schemas could not be counted, because `_schemas` is unreadable. */
   uncounted(error: Error): void
 }
 
@@ -131,7 +130,7 @@ export class SchemaApi {
     }
   }
 
-  /** Null while something has to be loaded or read first. */
+  /** Null until the registry is loaded and has caught up with `_schemas`. */
   recordCheckNow(): RecordCheck | null {
     return this.#options.topic.isFresh ? (this.#registry?.recordCheckNow() ?? null) : null
   }
@@ -156,7 +155,7 @@ export class SchemaApi {
   }
 }
 
-/** Such a request is served from stored text. */
+/** Whether the request can be served from stored text, without parsing a schema. */
 function isPlainRead({ method, query }: RegistryRequest): boolean {
   return (method === 'GET' || method === 'HEAD') && !query.has('format')
 }

@@ -85,7 +85,7 @@ export class TopicLocator {
     if (controller.image.topicByName(SCHEMAS_TOPIC) !== undefined) return null
     const configs = new Map([
       ['cleanup.policy', 'compact'],
-      // Whatever the cluster's default: a leader without the last records would assign their ids again.
+      // Overrides the cluster's default: a leader without the last records would reuse their schema ids.
       ['unclean.leader.election.enable', 'false']
     ])
     const topic = { name: SCHEMAS_TOPIC, partitionCount: 1, replicationFactor: -1, assignments: null, configs }

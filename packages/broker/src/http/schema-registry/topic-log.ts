@@ -110,7 +110,7 @@ export class SchemaTopic implements SchemaLog {
     if (offset >= endOffset) return { incarnation, endOffset, records, nextOffset: offset }
     try {
       const read = replica.read({ fromOffset: offset, untilOffset: endOffset, bytesMax: READ_BYTES, minOneBatch: true })
-      // The buffer goes back to its pool.
+      // Keys and values are copied, because the read buffer returns to its pool.
       const keep = (bytes: Uint8Array | null): Uint8Array | null => (bytes === null ? null : Buffer.from(bytes))
       const onRecord = (record: StoredRecord): void =>
         void records.push({ ...record, key: keep(record.key), value: keep(record.value) })
@@ -187,7 +187,7 @@ export function checkCompacted({ isCompacted }: { readonly isCompacted: boolean 
   if (!isCompacted) throw new SchemaLogError('it must have cleanup.policy=compact')
 }
 
-/** With the leader epoch: after an unclean election the same offsets may hold other records. */
+/** Identifies one history of the log. It includes the leader epoch, since an unclean election can replace records. */
 export function incarnationOf(topicId: string, leaderEpoch: number): string {
   return `${topicId}:${leaderEpoch}`
 }

@@ -62,7 +62,7 @@ const api = new RegistryApi(
       compatibilityChecked: report('compatibilityChecked'),
       schemaLookedUp: report('schemaLookedUp')
     },
-    // The event loop serves the routes that show these.
+    // The routes that return these two values are served by the main thread.
     clusterId: () => '',
     version: ''
   },

@@ -40,7 +40,7 @@ export interface Backlog {
   readonly isEstimate: boolean
 }
 
-/** A partition's offsets, for judging a commit. */
+/** A partition's offsets, for computing the lag at a commit. */
 export interface PartitionBounds extends Pick<Backlog, 'logStartOffset' | 'dayAgoStartOffset' | 'endOffset'> {
   /** Only transaction markers follow this offset; 0: unknown. */
   readonly dataEndOffset: number

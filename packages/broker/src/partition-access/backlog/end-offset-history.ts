@@ -7,12 +7,12 @@ export interface EndOffsets {
 }
 
 /**
- * Where one partition ended at some moments, for all groups that read it: says when a record can have been appended,
- * how fast the partition grows, and what Burrow calls the broker's offsets. Fixed size: of older samples every other
- * one is dropped when there is no room, so that the past gets coarser with its distance instead of ending.
+ * Samples of one partition's end offsets, shared by all groups. They give bounds on a record's append time, the growth
+ * rate, and Burrow's "broker offsets". When the buffer is full, every second older sample is dropped, so that the
+ * distant past loses resolution but is still covered.
  */
 export class EndOffsetHistory {
-  /** Time in ms, log end, high watermark; all three ascend. */
+  /** Triples of (time in ms, log end offset, high watermark). All three ascend. */
   readonly #samples: Float64Array
   readonly #max: number
   #count = 0
@@ -28,7 +28,7 @@ export class EndOffsetHistory {
     return this.#count
   }
 
-  /** To be called at a steady pace, with wall time. What a step back of clock or log contradicts is dropped. */
+  /** Call periodically with the wall time. Drops the samples that a backward clock step or a truncation invalidates. */
   add(timeMs: number, { logEndOffset, highWatermark }: EndOffsets): void {
     while (this.#count > 0 && this.#contradicts(timeMs, logEndOffset, highWatermark)) this.#count--
     if (this.#isIdle(logEndOffset, highWatermark)) this.#count--
@@ -37,13 +37,13 @@ export class EndOffsetHistory {
     this.#count++
   }
 
-  /** The last moment known at which the log ended at or before `offset`; −Infinity when there is none. */
+  /** A lower bound on the append time of the record at `offset`; −Infinity if unknown. */
   appendedAfterMs(offset: number): number {
     for (let i = this.#count - 1; i >= 0; i--) if (this.#at(i, 1) <= offset) return this.#at(i, 0)
     return Number.NEGATIVE_INFINITY
   }
 
-  /** The first moment known at which the log ended behind `offset`; Infinity when there is none. */
+  /** An upper bound on the append time of the record at `offset`; Infinity if unknown. */
   appendedBeforeMs(offset: number): number {
     for (let i = 0; i < this.#count; i++) if (this.#at(i, 1) > offset) return this.#at(i, 0)
     return Number.POSITIVE_INFINITY
@@ -75,7 +75,7 @@ export class EndOffsetHistory {
     return this.#at(last, 0) > timeMs || this.#at(last, 1) > logEndOffset || this.#at(last, 2) > highWatermark
   }
 
-  /** The last two say the same as the new one, which then takes the place of the second. */
+  /** Whether the last two samples have these offsets, in which case the new sample replaces the last one. */
   #isIdle(logEndOffset: number, highWatermark: number): boolean {
     for (let i = this.#count - 1; i >= this.#count - 2; i--) {
       if (i < 0 || this.#at(i, 1) !== logEndOffset || this.#at(i, 2) !== highWatermark) return false
@@ -83,7 +83,7 @@ export class EndOffsetHistory {
     return true
   }
 
-  /** Every other one of the older half goes, never the first. */
+  /** Drops every second sample of the older half, but never the first sample. */
   #thin(): void {
     const half = this.#max >> 1
     let to = 0

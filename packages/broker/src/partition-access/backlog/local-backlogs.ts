@@ -26,7 +26,7 @@ import { UnreadAges, type UnreadQuestion } from './unread-ages.ts'
 const SLICE_MS = 5
 /** Limit for counting one backlog. In a long backlog of transactions, the next measurement continues the count. */
 const COUNT_MS = 200
-/** Pairs of group and partition whose oldest unread record is cached. */
+/** The maximum number of (group, partition) pairs whose oldest unread record is cached. */
 const CACHED_MAX = 100_000
 /** A cached record is dropped when no coordinator has needed it for one to two such periods. */
 const CACHE_PERIOD_MS = 300_000
@@ -188,7 +188,7 @@ export class LocalBacklogs {
     // Records that were deleted meanwhile are still inside the measured range.
     if (unread === null || clientLogStart !== logStartOffset) return 'records'
     const { record, nextOffset, untilOffset } = unread
-    // The search may be an earlier one, which says nothing about the records appended since.
+    // A cached search does not cover the records that were appended since.
     if (nextOffset >= endOffset && (record !== null || nextOffset >= untilOffset)) return 'nothing'
     const isOpen = lastStableOffset < highWatermark && nextOffset >= lastStableOffset
     return isOpen && record !== null ? 'open-transaction' : 'records'

@@ -1,29 +1,26 @@
 // Counts the records between a committed offset and the end of its partition.
 export interface PartitionOffsets {
-  /** What the group has committed: the offset of the next record it wants; −1: nothing yet. */
+  /** The offset of the next record that the group will consume; −1 if it has not committed. */
   readonly committedOffset: number
   readonly logStartOffset: number
-  /**
-   * The high watermark, whatever the group's isolation level: Kafka's tools ask for the latest offset without one, and
-   * the coordinator does not know it.
-   */
+  /** The high watermark, as in Kafka's tools. The coordinator does not know the group's isolation level. */
   readonly endOffset: number
 }
 
 export interface PartitionLag {
   /**
-   * From what was committed, or from the log start where that is later, to the end; never negative. Counts offsets, so
-   * gaps of compaction and transaction markers count as well. When nothing else is left, PairLags makes it 0: a client
-   * that commits "last record + 1" stays behind a trailing marker for ever.
+   * The offsets from the committed offset, or the log start if that is later, to the end. This includes compaction gaps
+   * and transaction markers. LocalBacklogs subtracts them: a client that commits "last record + 1" would otherwise stay
+   * behind a trailing marker forever.
    */
   readonly records: number
-  /** Those between what was committed and the log start: they were not read and never can be. Not in `records`. */
+  /** The offsets below the log start that were deleted before the group read them. Not part of `records`. */
   readonly lostRecords: number
-  /** Committed above the end: the topic was created again or truncated, and the group will be reset. `records` is 0. */
+  /** The committed offset is above the end, because the topic was recreated or truncated. `records` is 0. */
   readonly isAboveEnd: boolean
 }
 
-/** How many records a group is behind in one partition; null when it has committed nothing there. Pure. */
+/** A group's lag in one partition; null if it has no committed offset there. */
 export function lagOf({ committedOffset, logStartOffset, endOffset }: PartitionOffsets): PartitionLag | null {
   if (committedOffset < 0) return null
   const records = Math.max(0, endOffset - Math.max(committedOffset, logStartOffset))

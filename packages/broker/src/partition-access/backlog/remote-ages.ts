@@ -7,7 +7,7 @@ import { ageMsOf } from './unread-ages.ts'
 const DOWNLOAD_WAIT_MS = 30_000
 
 export interface RemoteAge {
-  /** Null: unknown. */
+  /** Null if the age is unknown. */
   readonly seconds: number | null
   readonly isEstimate: boolean
 }
@@ -25,7 +25,7 @@ interface Search {
   result: { readonly timestamp: number } | { readonly endOffset: number } | 'loading' | null
 }
 
-/** Downloads one chunk for a group that stands still. For one that moves, it estimates from the index. */
+/** Downloads one chunk for a group whose offset is unchanged. For an advancing group, it estimates from the index. */
 export class RemoteAges {
   #current = new WeakMap<Replica, Map<string, Search>>()
   #previous = this.#current

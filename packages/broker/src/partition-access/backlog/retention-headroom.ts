@@ -2,9 +2,9 @@
 import type { LogConfig, RetainedSegment } from '@streambus/storage-log'
 
 export interface HeadroomQuestion {
-  /** Ascending, with the active one at the end. */
+  /** The segments in offset order, ending with the active segment. */
   readonly segments: readonly RetainedSegment[]
-  /** As in force: `retentionMs` and `retentionBytes` are −1 for a topic that is only compacted. */
+  /** The effective config. `retentionMs` and `retentionBytes` are −1 for a topic that is only compacted. */
   readonly config: Pick<LogConfig, 'retentionMs' | 'retentionBytes' | 'segmentMs' | 'segmentBytes'>
   readonly logStartOffset: number
   readonly committedOffset: number
@@ -12,20 +12,17 @@ export interface HeadroomQuestion {
   readonly unreadOffset: number | null
   /** Measured growth of the log. */
   readonly bytesPerSecond: number
-  /** By the clock that retention goes by. */
+  /** The current time according to the retention clock. */
   readonly nowMs: number
 }
 
 /**
- * Seconds until retention may delete the next record that the group has not read. Records go with their whole segment,
- * segments from the oldest on: so it is when that segment and every older one is due, by time (its newest record is
- * older than `retention.ms`), by size (behind it there are `retention.bytes`), or because it lies below the log start.
- * The active segment goes in the same way; but while there are writes it gets newer, until it ends by `segment.ms` or
- * because it is full.
+ * Seconds until retention may delete the group's next unread record. Retention deletes whole segments, oldest first, so
+ * the record's segment and all older ones must be due: by `retention.ms`, by `retention.bytes`, or because they are
+ * below the log start offset. While there are writes, the active segment starts to age only when it rolls.
  *
- * Infinity: never, as things are now (no retention, nothing unread, or only a size that is not reached without writes).
- * 0: due now, or records that were not read are gone already. Retention looks every few minutes, so records live a
- * little longer than this says. Pure.
+ * Infinity: never, at the current write rate. 0: the segment is due, or unread records are already deleted. Retention
+ * runs every few minutes, so records survive slightly longer than this estimate.
  */
 export function retentionHeadroomSeconds(question: HeadroomQuestion): number {
   const { segments, logStartOffset, committedOffset, unreadOffset, nowMs } = question
@@ -53,7 +50,7 @@ function dueAt(segment: RetainedSegment, question: HeadroomQuestion, bytesBehind
   return Math.min(byTime, bySize)
 }
 
-/** While there are writes, the newest record is from the moment in which the segment ends. */
+/** While there are writes, the active segment's newest record will date from the time at which it rolls. */
 function activeDueMs(segment: RetainedSegment, question: HeadroomQuestion): number {
   const { config, nowMs, bytesPerSecond } = question
   const { retentionMs, retentionBytes, segmentMs, segmentBytes } = config

@@ -7,7 +7,7 @@ interface Mark {
 const DAY_MS = 86_400_000
 const HOUR_MS = 3_600_000
 
-/** An entry for each hour. A day has up to an hour more. */
+/** Samples the log start offset hourly for a day (up to 25 hours), to distinguish recent losses from old ones. */
 export class StartOffsetHistory {
   #marks: readonly [Mark, ...Mark[]]
 
@@ -15,7 +15,7 @@ export class StartOffsetHistory {
     this.#marks = [{ timeMs, logStartOffset }]
   }
 
-  /** To be called at a steady pace, with wall time. A step back of the clock makes the day begin again. */
+  /** Call periodically with the wall time. A backward clock step restarts the day. */
   add(timeMs: number, logStartOffset: number): void {
     const [first, ...later] = this.#marks
     const last = later.at(-1) ?? first

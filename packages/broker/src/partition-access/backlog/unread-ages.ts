@@ -1,31 +1,31 @@
 // Finds the age of the oldest record that a group has not read.
-/** What a partition has found out about the oldest unread record; handed back to it, nothing is searched twice. */
+/** The result of a search for the oldest unread record. Passing it to the next search avoids rereading the log. */
 export interface FoundUnread {
   /** The search began here. */
   readonly fromOffset: number
-  /** Null: there is none below `nextOffset`. */
+  /** Null if there is no unread record below `nextOffset`. */
   readonly record: { readonly offset: number; readonly timestamp: number } | null
   /** Where the search ended. */
   readonly nextOffset: number
-  /** Where it was to end: the high watermark. */
+  /** The upper limit of the search: the high watermark at that time. */
   readonly untilOffset: number
 }
 
-/** A partition with its log; `Found` is what it knows itself by. */
+/** A partition whose log can be searched. `Found` is the type of its search results. */
 export interface ReadPartition<Found extends FoundUnread = FoundUnread> {
   readonly highWatermark: number
   /**
-   * The first record in [fromOffset, high watermark) that a consumer can be handed. `earlier` itself when that still
-   * holds; null when the records cannot be read now.
+   * Finds the first record in [fromOffset, high watermark) that a consumer would receive. Returns `earlier` if that
+   * result is still valid, and null if the log cannot be read now.
    */
   findUnread(fromOffset: number, earlier: Found | null, withAborted?: boolean): Found | null
 }
 
-/** When a record was appended, as far as the broker knows without believing its timestamp. */
+/** Bounds on a record's append time that do not depend on its timestamp. */
 export interface AppendTimes {
-  /** −Infinity: unknown. */
+  /** The lower bound; −Infinity if unknown. */
   appendedAfterMs(offset: number): number
-  /** Infinity: unknown. */
+  /** The upper bound; Infinity if unknown. */
   appendedBeforeMs(offset: number): number
 }
 
@@ -45,17 +45,16 @@ interface Entry<Found> {
 }
 
 export interface UnreadAgesOptions {
-  /** Pairs of group and partition that are remembered; for others the record is looked up each time. */
+  /** The maximum number of (group, partition) pairs whose oldest unread record is cached. */
   readonly entriesMax: number
 }
 
 /**
- * How old the oldest record is that a group has not read. Unread is what a consumer would be handed between the
- * committed offset and the high watermark: no marker, no record of an aborted transaction, nothing deleted or compacted
- * away. So a group that has read everything is 0 s behind whatever its lag in offsets says, and stays at 0 on an idle
- * topic. Records of open transactions count: nobody knows yet that they will be aborted, and someone waits for them.
+ * Finds the age of the oldest record between a group's committed offset and the high watermark. Markers, aborted
+ * records and deleted records do not count, so a group that has read everything is 0 s behind, regardless of its offset
+ * lag. Records of open transactions do count, because consumers are waiting for them.
  *
- * The record is looked up again only when the committed offset has passed it or it has gone.
+ * The record is cached until the committed offset passes it or it is deleted.
  */
 export class UnreadAges<Found extends FoundUnread = FoundUnread> {
   readonly #options: UnreadAgesOptions
@@ -75,7 +74,7 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
     return this.#groups.size
   }
 
-  /** Null when it is not known now: the record cannot be read, or a long search goes on at the next call. */
+  /** Null if the record cannot be read, or if a long search will continue in the next call. */
   secondsOf(question: UnreadQuestion<Found>): number | null {
     const { group, partition, committedOffset, nowMs } = question
     if (committedOffset >= partition.highWatermark) return 0
@@ -89,14 +88,14 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
     return ageMsOf(record.timestamp, { nowMs, beforeMs: current.beforeMs }) / 1000
   }
 
-  /** What the last look at this group has found; null: nothing is known of what follows its offset. */
+  /** The group's cached search result; null if it does not cover the committed offset. */
   foundFor({ group, partition, committedOffset }: Omit<UnreadQuestion<Found>, 'nowMs' | 'times'>): Found | null {
     const unread = this.#groups.get(group)?.get(partition)?.unread
     if (unread === undefined || committedOffset < unread.fromOffset || committedOffset > unread.nextOffset) return null
     return unread
   }
 
-  /** How far a search has come that has not ended: the next call goes on there. Null: there is none. */
+  /** The offset at which an unfinished search will resume; null if no search is unfinished. */
   searchedTo({ group, partition }: Pick<UnreadQuestion<Found>, 'group' | 'partition'>): number | null {
     const unread = this.#groups.get(group)?.get(partition)?.unread
     const isOver = unread === undefined || unread.record !== null || unread.nextOffset >= unread.untilOffset
@@ -104,8 +103,8 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
   }
 
   /**
-   * The same without reading anything: exact while what was found is still unread, else how long ago the one at the
-   * committed offset can have been appended. Null when nothing is known of it.
+   * Estimates the age without reading the log. It is exact while the cached record is still unread, and otherwise the
+   * upper bound from the append times. Null if neither is available.
    */
   estimateOf({ group, partition, committedOffset, nowMs, times }: UnreadQuestion<Found>): number | null {
     if (committedOffset >= partition.highWatermark) return 0
@@ -119,7 +118,7 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
     return afterMs === Number.NEGATIVE_INFINITY ? null : Math.max(0, nowMs - afterMs) / 1000
   }
 
-  /** Forgets what was not asked for since the last call: groups, partitions and offsets that are gone. */
+  /** Evicts the entries that were not used since the previous call. */
   endRound(): void {
     for (const [group, partitions] of this.#groups) {
       for (const [partition, entry] of partitions) {
@@ -136,7 +135,7 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
     const { group, partition, nowMs, times } = question
     const { record } = unread
     const isSame = before !== null && record !== null && before.unread.record?.offset === record.offset
-    // What is known of a record is known best when it has just become the oldest one.
+    // Keep the record's first bound on its append time, because the samples lose resolution as they age.
     const beforeMs = isSame ? before.beforeMs : record === null ? 0 : times.appendedBeforeMs(record.offset)
     const entry = { unread, beforeMs: Math.min(beforeMs, nowMs), round: this.#round }
     if (before === null && this.#count >= this.#options.entriesMax) return entry
@@ -147,10 +146,7 @@ export class UnreadAges<Found extends FoundUnread = FoundUnread> {
   }
 }
 
-/**
- * The age of a record: by its timestamp, which on most topics is the producer's. One from the future, or without a
- * timestamp, is as old as its append must be; never negative.
- */
+/** A record's age by its timestamp. The append time `beforeMs` replaces a missing or later timestamp. */
 export function ageMsOf(timestamp: number, { nowMs, beforeMs }: { nowMs: number; beforeMs: number }): number {
   const latest = Math.min(beforeMs, nowMs)
   return Math.max(0, nowMs - (timestamp < 0 ? latest : Math.min(timestamp, latest)))

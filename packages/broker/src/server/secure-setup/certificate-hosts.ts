@@ -3,13 +3,13 @@ import { X509Certificate } from 'node:crypto'
 import fs from 'node:fs'
 import { isIP } from 'node:net'
 
-/** In their order; none where there is no certificate, or none that can be read. */
+/** The DNS names and IP addresses that a certificate covers. Empty if the file is missing or unreadable. */
 export function certificateHosts(file: string): readonly string[] {
   const names = certificateIn(file)?.subjectAltName?.split(', ') ?? []
   return names.flatMap(name => {
     const [, kind, host = ''] = /^(DNS|IP Address):(.+)$/.exec(name) ?? []
     if (kind === undefined) return []
-    // All groups are written out there: 0:0:0:0:0:0:0:1.
+    // Compresses the IPv6 address, which the certificate spells out in full: 0:0:0:0:0:0:0:1.
     return isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host
   })
 }

@@ -1,4 +1,4 @@
-// The directory with keys and passwords that `streambus start --secure` makes.
+// The directory of the keys and passwords that `streambus start --secure` generates.
 
-/** Inside the first log directory, so that it persists with the data. */
+/** The directory is inside the first log directory, so that it persists with the data. */
 export const SECURE_DIRECTORY = '.secure'

@@ -61,7 +61,7 @@ export interface FileWish {
   readonly nowMs: number
   /** Issue a new broker certificate even if one exists, keeping its names. */
   readonly isRenewal: boolean
-  /** For the client settings. Default: the one that they have, or SCRAM-SHA-512. */
+  /** The SASL mechanism for the client config files. Default: their current one, or SCRAM-SHA-512. */
   readonly mechanism?: string | undefined
 }
 
@@ -101,7 +101,7 @@ export async function makeFiles(wish: FileWish): Promise<readonly string[]> {
   return made
 }
 
-/** Client settings contain absolute paths, which change after a restore. */
+/** The client config files contain absolute paths, which change after a restore. */
 function findAgain(files: SecureFiles, write: Write, wanted: string | undefined): void {
   const all = [files.password, files.clientProperties, files.kcat]
   if (!all.every(file => fs.existsSync(file))) return

@@ -11,7 +11,7 @@ const YOUNG_BYTES_MAX = 8 * 1024 * 1024
 /** With much RAM, V8 would let the old generation reach four times its live size between two major GCs. */
 const HEAP_GROWTH_PERCENT = 50
 
-/** For broker processes. Explicit values in Node's options take precedence. */
+/** Sets the GC flags of a broker process. Explicit values in Node's options take precedence. */
 export function collectYoungGarbage(nodeOptions: string): void {
   if (availableParallelism() <= LONE_COLLECTOR_CORES_MAX) setFlagsFromString('--no-parallel-scavenge')
   if (!/semi[-_]space/.test(nodeOptions)) limitYoungBytes()

@@ -60,16 +60,16 @@ export async function identified(config: Config, options: IdentityOptions): Prom
 interface Search extends IdentityOptions {
   /** The identity in the log directories. */
   readonly own: MetaProperties | null
-  /** Null: neither configured nor stored. */
+  /** Null if the node id is neither configured nor stored. */
   readonly nodeId: number | null
 }
 
-/** For a broker with seeds and without metadata. */
+/** Finds the cluster of a broker that has seeds (`cluster.join`) but no metadata yet. */
 async function joinOrCreate(config: Config, search: Search): Promise<Config> {
   const { disk, clock, prng, log, nodeId, cancelled = null } = search
   const { values, cluster } = config
   const { seedSetting = 'cluster.join' } = cluster
-  // The other new brokers rely on this one's vote.
+  // Fail before contacting the other new brokers, which would rely on this broker's vote.
   checkLogDirs(disk, values)
   await checkPorts(config, clock)
   const { sockets = await peerSockets(config, search) } = search

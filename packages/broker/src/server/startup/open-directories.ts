@@ -26,7 +26,7 @@ import { MountCheck } from '../../replica/log-dirs/mount-check.ts'
 export interface ClaimedDirectories {
   readonly home: MetadataHome
   readonly clusterId: string
-  /** By path. */
+  /** The id of each log directory, by path. */
   readonly directoryIds: ReadonlyMap<string, string>
   /** Former ids of the metadata directory. The metadata may still assign partitions to them. */
   readonly formerIds: readonly string[]

@@ -18,7 +18,7 @@ export interface BoundPorts {
 
 export interface PortSources {
   readonly controller: { readonly image: MetadataImage }
-  /** The address is empty while the cluster port is not open. */
+  /** The address is empty while the inter-broker port is not open. */
   readonly peers: { readonly address: string }
 }
 

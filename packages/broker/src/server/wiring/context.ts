@@ -44,7 +44,7 @@ export interface BrokerOptions {
   readonly logChecker?: LogChecker
   /** Whether the schema registry parses and compares schemas in a worker thread. Default: on the event loop. */
   readonly hasSchemaThread?: boolean
-  /** Pass them if the log has a hook that counts its lines. Default: the broker creates them. */
+  /** Pass the metrics if the logger already counts its lines in them. Default: the broker creates them. */
   readonly metrics?: BrokerMetrics
   /** The inter-broker transport. Default: TCP. */
   readonly sockets?: Sockets

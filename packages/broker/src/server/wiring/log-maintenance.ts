@@ -42,9 +42,9 @@ export interface LogMaintenance {
   readonly retentionClock: RetentionClock
   readonly housekeeping: Housekeeping
   readonly cleaner: LogCleaner
-  /** Called once, when the partitions are open. */
+  /** Call once, after the partitions have been opened. */
   start(): void
-  /** After a time skip: resolves when retention and compaction have run on every replica. */
+  /** For tests that advance the clock: resolves when retention and compaction have run on every replica. */
   catchUp(): Promise<void>
   /** Resolves when the running work has finished. */
   stop(): Promise<void>

@@ -19,12 +19,9 @@ import { peerLines, replicationLines } from '../../observability/replication-lin
 import { listenText, machineAddress } from '../startup/identity.ts'
 import type { TestHooks } from './test-hooks.ts'
 
-/** An idle follower fetches twice a second. With a shorter session timeout, the controller fences one that hangs. */
+/** An idle follower fetches twice a second. With a shorter session timeout, the controller fences a hung follower. */
 const FOLLOWER_SILENCE_MS_MIN = 1_000
-/**
- * [replica.fetch.response.max.bytes] and [replica.fetch.max.bytes]. A response, including its headers, fits in a
- * reusable 8 MiB buffer.
- */
+/** Kafka's replica.fetch.response.max.bytes. A response, including its headers, fits in a reusable 8 MiB buffer. */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024 - 64 * 1024
 const PARTITION_BYTES_MAX = 3 * 1024 * 1024
 

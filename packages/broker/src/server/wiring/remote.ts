@@ -45,7 +45,7 @@ export class RemoteStorage {
   readonly reader: RemoteReader
   readonly uploader: Uploader
   readonly #backup: ContinuousBackup
-  /** For the broker's view. */
+  /** The state of the object store, for BrokerView. */
   readonly source: RemoteSource
   readonly #probe: RemoteMonitor
   readonly #check: StoreCheck

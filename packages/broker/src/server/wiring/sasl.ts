@@ -27,7 +27,7 @@ export interface SaslOptions extends AuthenticationReports {
   readonly image: MetadataImage
 }
 
-/** The authentication of a new connection. */
+/** Creates the SASL state machine of a new connection. */
 export type Authenticate = (session: Session) => Authentication
 
 /** Rejects with a message for the operator. */

@@ -40,11 +40,11 @@ export interface SchemaServiceOptions extends TopicLocatorOptions {
 }
 
 export class SchemaService {
-  /** For the admin port, beside its own routes. */
+  /** The REST API, for mounting on the admin port. */
   readonly mounted: MountedApi
   /** Handles requests without HTTP. */
   readonly route: SchemaRoute
-  /** For topics whose records need a schema. */
+  /** Validates produced batches on topics that require a schema. */
   readonly checks: BatchChecks
   /** Decodes records for the console. */
   readonly recordReader: SchemaApi['recordReader']
@@ -106,7 +106,7 @@ export class SchemaService {
     }
   }
 
-  /** For the other brokers of a cluster. */
+  /** The RPC handlers that serve the other brokers. */
   services(): Services {
     const page = async (fromOffset: number): Promise<unknown> => {
       await this.#topic.local.awaitEnd()
@@ -155,7 +155,7 @@ export class SchemaService {
     this.#validator?.stop()
   }
 
-  /** Closes port and connections before it returns. */
+  /** Synchronously closes the port and all connections. */
   disconnect(): void {
     this.#server?.disconnect()
     this.#worker?.stop()

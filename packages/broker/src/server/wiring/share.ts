@@ -10,7 +10,7 @@ import { StateClient } from '../../share/state-client.ts'
 import type { DataAccess } from './data-access.ts'
 import { createDeadLetterSink, type DeadLetterSinkOptions } from './dead-letters.ts'
 
-/** The pages of one write, which is one batch of the coordinator's log. */
+/** The size limit of one share state write, which becomes one batch in the coordinator's log. */
 const WRITE_BYTES_MAX = 128 * 1024
 
 export interface ShareOptions extends DeadLetterSinkOptions {
