@@ -2,14 +2,12 @@
 import { type Clock, unreachable } from '@streambus/base'
 import { buckets } from './buckets.ts'
 import { type Cells, catalogue, type MetricKey } from './catalogue.ts'
-import { type Cell, Counter, Gauge, Histogram, Summary } from './cells.ts'
+import { type Cell, Counter, Gauge, Histogram, Summary, stilled } from './cells.ts'
 import type { Definition } from './definition.ts'
-import { CONTENT_TYPES, type Format, negotiate } from './exposition/format.ts'
 import { SUMMARY_QUANTILES } from './exposition/labels.ts'
 import { type MetricSnapshot, Snapshots } from './exposition/snapshot.ts'
-import { writeSnapshot } from './exposition/write.ts'
+import { CONTENT_TYPES, type Format, negotiate, writeSnapshot } from './exposition/write.ts'
 import { Family } from './family.ts'
-import { stilled } from './still-cells.ts'
 
 /** The lines rendered per event loop turn: 0.6 ms, or 5 ms before their label strings are cached. */
 const LINES_PER_TURN = 2_500
@@ -244,5 +242,36 @@ function createCell({ type, buckets: set }: Definition): Cell {
       return new Summary()
     default:
       return unreachable(type)
+  }
+}
+
+/** The kinds of series that share the budget, in order of priority. */
+const USERS = ['queues', 'groups', 'partitions'] as const
+export type SeriesUser = (typeof USERS)[number]
+
+/**
+ * Divides `metrics.series.max`. Before a scrape, each kind of series reads its allowance, and afterwards reports its
+ * usage. Series of lower priority count as available, because their allowance is recomputed too.
+ */
+export class SeriesBudget {
+  readonly #metrics: BrokerMetrics
+  readonly #seriesMax: () => number
+  readonly #served = new Map<SeriesUser, number>()
+
+  constructor(metrics: BrokerMetrics, seriesMax: () => number) {
+    this.#metrics = metrics
+    this.#seriesMax = seriesMax
+  }
+
+  /** The number of series that `user` may have; negative if the others already exceed the limit. */
+  roomFor(user: SeriesUser): number {
+    let room = this.#seriesMax() - this.#metrics.seriesCount()
+    for (const each of USERS.slice(USERS.indexOf(user))) room += this.#served.get(each) ?? 0
+    return room
+  }
+
+  /** Records how many series `user` has now. */
+  serve(user: SeriesUser, seriesCount: number): void {
+    this.#served.set(user, seriesCount)
   }
 }

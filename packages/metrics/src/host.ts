@@ -1,7 +1,6 @@
 // Updates the host metrics from /proc and /sys before each scrape.
 import type { BrokerMetrics } from './broker-metrics.ts'
 import type { Cells } from './catalogue.ts'
-import { type ReadFile, readControlGroup } from './control-group.ts'
 
 const RESOURCES = ['cpu', 'io', 'memory'] as const
 
@@ -43,4 +42,85 @@ function showPressure({ pressureStalled }: Cells, read: ReadFile): void {
 /** NaN if the pattern does not match. */
 function numberIn(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1] ?? Number.NaN)
+}
+
+/** Reads a small file; null if it does not exist. */
+export type ReadFile = (path: string) => string | null
+
+const ROOT = '/sys/fs/cgroup'
+/** cgroup v1 reports "no limit" as a page-aligned value above this one. */
+const NO_LIMIT_V1 = 2 ** 62
+
+export interface ControlGroup {
+  /** The memory and CPU limits are null if the cgroup has none. */
+  readonly memoryBytesMax: number | null
+  readonly cores: number | null
+  /** Null if the kernel does not report throttling. */
+  readonly throttledSeconds: number | null
+}
+
+interface Hierarchy {
+  /** The directories of the cgroup and its ancestors, innermost first. */
+  readonly memory: readonly string[]
+  readonly cpu: readonly string[]
+  readonly isV2: boolean
+}
+
+/**
+ * Reads this process's cgroup (v1 or v2). The limits of its ancestors apply too. In a container, the root of the cgroup
+ * file system is often the process's own cgroup, regardless of the path in /proc/self/cgroup.
+ */
+export function readControlGroup(read: ReadFile): ControlGroup {
+  const hierarchy = findHierarchy(read('/proc/self/cgroup') ?? '')
+  const { memory, cpu, isV2 } = hierarchy
+  const memoryLimits = memory.map(directory => memoryLimit(read, directory, isV2))
+  const coreLimits = cpu.map(directory => coreLimit(read, directory, isV2))
+  return {
+    memoryBytesMax: smallest(memoryLimits),
+    cores: smallest(coreLimits),
+    // Uses the innermost visible cgroup, because in a container the process's own path often does not exist.
+    throttledSeconds: cpu.map(directory => throttledSeconds(read, directory, isV2)).find(each => each !== null) ?? null
+  }
+}
+
+function findHierarchy(text: string): Hierarchy {
+  const rows = text.split('\n').map(line => line.split(':'))
+  const pathOf = (controller: string): string =>
+    rows.find(([, controllers = '']) => controllers.split(',').includes(controller))?.[2] ?? '/'
+  const isV2 = !rows.some(([, controllers = '']) => controllers.split(',').includes('memory'))
+  if (isV2) {
+    const own = rows.find(([number]) => number === '0')?.[2] ?? '/'
+    return { memory: outwards(ROOT, own), cpu: outwards(ROOT, own), isV2 }
+  }
+  return { memory: outwards(`${ROOT}/memory`, pathOf('memory')), cpu: outwards(`${ROOT}/cpu`, pathOf('cpu')), isV2 }
+}
+
+function outwards(root: string, path: string): string[] {
+  const names = path.split('/').filter(name => name !== '' && name !== '..')
+  return Array.from({ length: names.length + 1 }, (_, at) => [root, ...names.slice(0, names.length - at)].join('/'))
+}
+
+function memoryLimit(read: ReadFile, directory: string, isV2: boolean): number | null {
+  const text = read(`${directory}/${isV2 ? 'memory.max' : 'memory.limit_in_bytes'}`)
+  const bytes = Number(text?.trim() || Number.NaN)
+  return Number.isFinite(bytes) && bytes < NO_LIMIT_V1 ? bytes : null
+}
+
+function coreLimit(read: ReadFile, directory: string, isV2: boolean): number | null {
+  const [quota, period] = isV2
+    ? (read(`${directory}/cpu.max`) ?? '').trim().split(' ')
+    : [read(`${directory}/cpu.cfs_quota_us`)?.trim(), read(`${directory}/cpu.cfs_period_us`)?.trim()]
+  const cores = Number(quota || Number.NaN) / Number(period || Number.NaN)
+  return Number.isFinite(cores) && cores > 0 ? cores : null
+}
+
+function throttledSeconds(read: ReadFile, directory: string, isV2: boolean): number | null {
+  const text = read(`${directory}/cpu.stat`) ?? ''
+  const found = isV2 ? /^throttled_usec (\d+)$/m.exec(text) : /^throttled_time (\d+)$/m.exec(text)
+  return found === null ? null : Number(found[1]) / (isV2 ? 1e6 : 1e9)
+}
+
+function smallest(limits: readonly (number | null)[]): number | null {
+  const known = limits.filter(limit => limit !== null)
+  return known.length === 0 ? null : Math.min(...known)
 }

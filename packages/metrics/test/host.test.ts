@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { createBrokerMetrics } from '../src/broker-metrics.ts'
-import { readControlGroup } from '../src/control-group.ts'
-import { observeHost } from '../src/host.ts'
+import { observeHost, readControlGroup } from '../src/host.ts'
 
 function files(contents: Readonly<Record<string, string>>): (path: string) => string | null {
   return path => contents[path] ?? null

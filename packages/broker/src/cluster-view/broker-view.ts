@@ -256,3 +256,7 @@ export interface BrokerView {
   /** Transactions that are open in a partition here and that no coordinator knows. */
   hangingTransactions(): readonly HangingTransaction[]
 }
+
+export function clientListeners<T extends { readonly isInterBroker?: boolean }>(listeners: readonly T[]): T[] {
+  return listeners.filter(({ isInterBroker = false }) => !isInterBroker)
+}

@@ -1,16 +1,21 @@
 // Implements ClusterView by gathering the reports of the brokers that own each part.
-
 import { SharedResult, turnKeeper } from '@streambus/base/scheduling'
 import { TIMELINE_LIMITS, type TimelineEvent } from '../coordinator/group/timeline.ts'
 import { partitionFor } from '../coordinator/runtime/coordinator-runtime.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic-names.ts'
-import { BrokerCalls, type BrokerCallsOptions } from './broker-calls.ts'
+import { BrokerCalls, type BrokerCallsOptions, fromLeaders, ownersOf, type TopicLookup } from './broker-calls.ts'
 import type { BrokerView, GroupDetails, GroupView, TopicView } from './broker-view.ts'
-import type { ClusterTopic, ClusterTransactions, ClusterView, Gathered } from './cluster-view.ts'
+import {
+  type ClusterTopic,
+  type ClusterTransactions,
+  type ClusterView,
+  type Gathered,
+  type RemoteStatus,
+  type RemoteStatusView,
+  remoteStatusOf
+} from './cluster-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
-import { fromLeaders, ownersOf, type TopicLookup } from './leader-requests.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
-import { type RemoteStatus, type RemoteStatusView, remoteStatusOf } from './remote-status.ts'
 import type { BrokerReport, CoordinatorPage, ViewServices } from './view-services.ts'
 
 /** A coordinator may itself wait for a slow leader, and a health check for a slow disk. */

@@ -18,26 +18,26 @@ import type { Leadership } from '../replica/leadership.ts'
 import type { DiskWatch } from '../replica/log-dirs/disk-watch.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
-import type {
-  BrokerCounts,
-  BrokerStatus,
-  BrokerView,
-  ClusterSummary,
-  CoordinatorView,
-  GroupDetails,
-  GroupView,
-  ListenerView,
-  LogDirectoryView,
-  LogView,
-  OfflinePartition,
-  PartitionHealth,
-  PartitionView,
-  QuorumView,
-  RecoveryView,
-  ReplicaCounts,
-  TopicView
+import {
+  type BrokerCounts,
+  type BrokerStatus,
+  type BrokerView,
+  type ClusterSummary,
+  type CoordinatorView,
+  clientListeners,
+  type GroupDetails,
+  type GroupView,
+  type ListenerView,
+  type LogDirectoryView,
+  type LogView,
+  type OfflinePartition,
+  type PartitionHealth,
+  type PartitionView,
+  type QuorumView,
+  type RecoveryView,
+  type ReplicaCounts,
+  type TopicView
 } from './broker-view.ts'
-import { clientListeners } from './client-listeners.ts'
 import type { GroupLag } from './lag/group-lag.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import type { GroupQueues } from './queues/group-queues.ts'

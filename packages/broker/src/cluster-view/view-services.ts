@@ -3,8 +3,14 @@ import type { TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
 import type { PartitionId } from '../partition-access/backlog/backlog.ts'
 import { PAGE_ROWS, rowsOf } from './broker-calls.ts'
-import type { BrokerView, GroupDetails, GroupView, LogView, TransactionView } from './broker-view.ts'
-import { clientListeners } from './client-listeners.ts'
+import {
+  type BrokerView,
+  clientListeners,
+  type GroupDetails,
+  type GroupView,
+  type LogView,
+  type TransactionView
+} from './broker-view.ts'
 import type { GroupLagView } from './lag/lag-view.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import { type RemoteReport, remoteReportOf } from './remote-view.ts'

@@ -1,5 +1,8 @@
-// Reads the JSON body of an admin request, up to a size limit.
-import type { IncomingMessage } from 'node:http'
+// Reads request bodies up to a size limit, and sends response bodies whole, streamed or gzipped.
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { Readable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { nextTurn } from '@streambus/base/timers'
 import { type AdminResponse, failure } from './route.ts'
 
 const BODY_BYTES_MAX = 64 * 1024
@@ -42,4 +45,116 @@ export function readLimited(request: IncomingMessage, bytesMax: number): Promise
   request.once('end', () => resolve(Buffer.concat(chunks)))
   request.once('error', reject)
   return promise
+}
+
+/** The time limit of a streamed response, whose source may hold much memory. */
+const STREAM_MS_MAX = 300_000
+
+type Pieces = NonNullable<AdminResponse['pieces']>
+
+export interface Delivery {
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+  readonly correlationId: string
+  /** The connection is closed after this response. */
+  readonly isLast: boolean
+}
+
+/** Sends a response. Resolves with the body size when the socket has accepted it or the client has disconnected. */
+export async function send(delivery: Delivery, answer: AdminResponse): Promise<number> {
+  const { request, response, correlationId, isLast } = delivery
+  const { stream, text, pieces, status, contentType, headers = {} } = answer
+  response.statusCode = status
+  response.setHeader('Content-Type', contentType)
+  response.setHeader('Cache-Control', 'no-store')
+  response.setHeader('X-Content-Type-Options', 'nosniff')
+  response.setHeader('X-Correlation-ID', correlationId)
+  for (const [name, value] of Object.entries(headers)) response.setHeader(name, value)
+  // The connection cannot be reused if the request body was not fully read, or if the server is stopping.
+  if (!request.complete || isLast) response.setHeader('Connection', 'close')
+  if (stream !== undefined) return sendStream(response, stream)
+  if (pieces !== undefined && request.method !== 'HEAD') return sendPieces(response, pieces)
+  const bytes = pieces === undefined ? Buffer.byteLength(text) : lengthOf(pieces)
+  response.setHeader('Content-Length', bytes)
+  response.end(request.method === 'HEAD' ? undefined : text)
+  return request.method === 'HEAD' ? 0 : bytes
+}
+
+async function sendPieces(response: ServerResponse, pieces: Pieces): Promise<number> {
+  const bytes = lengthOf(pieces)
+  response.setHeader('Content-Length', bytes)
+  for (const [at, piece] of pieces.entries()) {
+    if (at > 0) await nextTurn()
+    if (response.destroyed) break
+    // Encode the piece now. Otherwise the socket would later encode all buffered strings in one turn.
+    response.write(typeof piece === 'string' ? Buffer.from(piece) : piece)
+  }
+  response.end()
+  return bytes
+}
+
+function lengthOf(pieces: Pieces): number {
+  return pieces.reduce<number>((bytes, piece) => bytes + Buffer.byteLength(piece), 0)
+}
+
+async function sendStream(response: ServerResponse, stream: AsyncIterable<Uint8Array | string>): Promise<number> {
+  let bytes = 0
+  async function* counted(): AsyncGenerator<Uint8Array | string> {
+    for await (const part of stream) {
+      bytes += Buffer.byteLength(part)
+      yield part
+    }
+  }
+  try {
+    await pipeline(Readable.from(counted()), response, { signal: AbortSignal.timeout(STREAM_MS_MAX) })
+  } catch {
+    // The client disconnected or timed out, or the source failed. The missing last chunk shows the truncation.
+    response.destroy()
+  }
+  return bytes
+}
+
+/** Further entries of the header are ignored. */
+const CODINGS_MAX = 32
+
+/** Whether an `Accept-Encoding` header allows gzip, by name or with `*`. */
+export function takesGzip(acceptEncoding: string | undefined): boolean {
+  let any = 0
+  for (const coding of (acceptEncoding ?? '').split(',', CODINGS_MAX)) {
+    const [name = '', ...parameters] = coding.split(';').map(part => part.trim().toLowerCase())
+    const quality = Number(parameters.find(parameter => parameter.startsWith('q='))?.slice(2) ?? '1')
+    if (name === 'gzip' || name === 'x-gzip') return quality > 0
+    if (name === '*') any = quality
+  }
+  return any > 0
+}
+
+/** Compresses a text in the thread pool, once for all clients. At the fastest level, 4 MB become 0.4 MB in 30 ms. */
+export class Compressed {
+  readonly #known = new WeakMap<readonly string[], Promise<readonly Uint8Array[]>>()
+
+  of(pieces: readonly string[]): Promise<readonly Uint8Array[]> {
+    let compressed = this.#known.get(pieces)
+    if (compressed === undefined) this.#known.set(pieces, (compressed = compress(pieces)))
+    return compressed
+  }
+}
+
+async function compress(pieces: readonly string[]): Promise<readonly Uint8Array[]> {
+  // zlib is loaded on first use, which saves 2 ms at startup.
+  const { constants, createGzip } = process.getBuiltinModule('node:zlib')
+  const chunks: Uint8Array[] = []
+  const gzip = createGzip({ level: constants.Z_BEST_SPEED })
+  await pipeline(Readable.from(runSliced(pieces)), gzip, async function keep(source: AsyncIterable<Uint8Array>) {
+    for await (const chunk of source) chunks.push(chunk)
+  })
+  return chunks
+}
+
+/** Encodes one piece per event loop turn: 4 MB at once would block the loop for 10 ms. */
+async function* runSliced(pieces: readonly string[]): AsyncGenerator<Buffer> {
+  for (const piece of pieces) {
+    yield Buffer.from(piece)
+    await nextTurn()
+  }
 }

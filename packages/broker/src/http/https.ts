@@ -1,11 +1,10 @@
 // Terminates TLS on the admin port and the schema registry's port.
-
 import type { BrokerMetrics } from '@streambus/metrics'
 import { dynamicLayers } from '../config/dynamic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { CertificateReloader, type CertificateReloaderOptions, hasTlsSettings } from '../net/certificate-reloader.ts'
-import { bindTls } from '../observability/bind-tls.ts'
-import type { Log } from '../observability/log.ts'
+import type { Log } from '../observability/logs/log.ts'
+import { bindTls } from '../observability/metrics/security.ts'
 import type { AdminTls } from './server.ts'
 
 export interface HttpsOptions extends Omit<CertificateReloaderOptions, 'image' | 'probe'>, Pick<AdminTls, 'isOpen'> {

@@ -1,6 +1,6 @@
 // Mounts an API with its own paths, methods and errors on the admin port: the schema registry or the console.
 import type { IncomingMessage } from 'node:http'
-import type { Caller } from '../observability/audit-events.ts'
+import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 import { type TokenCheck, type Trust, trustOf } from './access.ts'
 import { readLimited } from './body.ts'

@@ -1,5 +1,6 @@
-// Types for the routes of the admin port, their requests and their responses.
-import type { Caller } from '../observability/audit-events.ts'
+// The routes of the admin port: their request and response types, shared helpers, and lookup by method and path.
+import { assert, type Prng } from '@streambus/base'
+import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 import type { Operation } from '../security/acl/terms.ts'
 
@@ -77,4 +78,94 @@ export function timestamp(wallMs: number): string {
 /** Whether a query flag such as `?verbose=1` is set. */
 export function isAsked(flag: string | null): boolean {
   return flag !== null && flag !== '0' && flag !== 'false'
+}
+
+/** The maximum and default page size. */
+export const PAGE_LIMIT_MAX = 1_000
+
+/** Parses `?limit=`. Returns an error response unless it is between 1 and PAGE_LIMIT_MAX. */
+export function pageLimit(query: URLSearchParams): number | AdminResponse {
+  const text = query.get('limit')
+  if (text === null) return PAGE_LIMIT_MAX
+  const limit = /^\d{1,4}$/.test(text) ? Number(text) : 0
+  if (limit >= 1 && limit <= PAGE_LIMIT_MAX) return limit
+  return failure(400, 'invalid_limit', `limit must be a whole number from 1 to ${PAGE_LIMIT_MAX}`)
+}
+
+/** Letters, digits and common separators, which are safe in headers, log lines and queries. */
+const ACCEPTED = /^[A-Za-z0-9._:-]{1,64}$/
+
+/** The caller's correlation id if it is valid, otherwise a new one of 8 hexadecimal digits. */
+export function correlationId(header: string | readonly string[] | undefined, prng: Prng): string {
+  if (typeof header === 'string' && ACCEPTED.test(header)) return header
+  return prng.u32().toString(16).padStart(8, '0')
+}
+
+export type Found =
+  | { readonly kind: 'route'; readonly route: Route; readonly params: ReadonlyMap<string, string> }
+  | { readonly kind: 'wrong-method'; readonly allow: readonly string[] }
+  | { readonly kind: 'unknown' }
+
+interface Entry {
+  readonly route: Route
+  readonly segments: readonly string[]
+}
+
+/** HEAD is served wherever GET is, unless the route has `hasNoHead`. Throws if two routes have the same pattern. */
+export class Router {
+  readonly routes: readonly Route[]
+  readonly #entries: readonly Entry[]
+
+  constructor(routes: readonly Route[]) {
+    this.routes = routes
+    this.#entries = routes.map(route => ({ route, segments: split(route.path) }))
+    const patterns = new Set(routes.map(({ method, path }) => `${method} ${path.replace(/:[^/]+/g, ':')}`))
+    assert(patterns.size === routes.length, 'each route has its own pattern')
+  }
+
+  find(method: string, path: string): Found {
+    const segments = split(path)
+    const wanted = method === 'HEAD' ? 'GET' : method
+    const allow = new Set<string>()
+    for (const { route, segments: pattern } of this.#entries) {
+      const params = match(pattern, segments)
+      if (params === null) continue
+      const isRefused = method === 'HEAD' && route.hasNoHead === true
+      if (route.method === wanted && !isRefused) return { kind: 'route', route, params }
+      allow.add(route.method)
+      if (route.method === 'GET' && route.hasNoHead !== true) allow.add('HEAD')
+    }
+    return allow.size > 0 ? { kind: 'wrong-method', allow: [...allow] } : { kind: 'unknown' }
+  }
+}
+
+/** Splits a path into segments, ignoring a trailing slash. */
+function split(path: string): string[] {
+  const segments = path.split('/').slice(1)
+  if (segments.at(-1) === '') segments.pop()
+  return segments
+}
+
+function match(pattern: readonly string[], segments: readonly string[]): Map<string, string> | null {
+  if (pattern.length !== segments.length) return null
+  const params = new Map<string, string>()
+  for (const [index, expected] of pattern.entries()) {
+    const actual = segments[index] as string
+    if (!expected.startsWith(':')) {
+      if (expected !== actual) return null
+      continue
+    }
+    const value = decode(actual)
+    if (value === null) return null
+    params.set(expected.slice(1), value)
+  }
+  return params
+}
+
+function decode(segment: string): string | null {
+  try {
+    return decodeURIComponent(segment)
+  } catch {
+    return null
+  }
 }

@@ -3,20 +3,23 @@ import { readProducerId } from '@streambus/protocol/records'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
-import { DataAccessError, type Outcome } from './access-error.ts'
-import { InFlightLimit } from './in-flight-limit.ts'
-import { readReplica, replicaOffsets } from './local-reader.ts'
-import type {
-  OffsetsRequest,
-  PartitionBatches,
-  PartitionOffsets,
-  PartitionReader,
-  ReadOptions,
-  ReadRequest
-} from './partition-reader.ts'
-import type { AppendRequest, PartitionWriter, ProducerPosition, ProducerRequest } from './partition-writer.ts'
+import { readReplica, replicaOffsets } from './local-access.ts'
+import {
+  type AppendRequest,
+  DataAccessError,
+  type OffsetsRequest,
+  type Outcome,
+  type PartitionBatches,
+  type PartitionOffsets,
+  type PartitionReader,
+  type PartitionWriter,
+  type ProducerPosition,
+  type ProducerRequest,
+  type ReadOptions,
+  type ReadRequest
+} from './partition-access.ts'
 import { type PeerCall, PeerReader, PeerWriter } from './peer-access.ts'
-import type { Router } from './router.ts'
+import { InFlightLimit, type Router } from './router.ts'
 
 /** The read and write timeouts each cover two RPC timeouts, which is longer than the failover of a hung broker. */
 const READ_TIMEOUT_MS = 12_000

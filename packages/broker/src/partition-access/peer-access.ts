@@ -1,15 +1,21 @@
 // The PartitionReader and PartitionWriter for another broker, and the RPC handlers that serve them.
 import type { ErrorName } from '@streambus/protocol'
 import type { RpcHandlers, RpcName, RpcRequest, RpcResponse } from '../rpc/table.ts'
-import { asOutcome, DataAccessError, type Outcome, unwrap } from './access-error.ts'
-import type {
-  OffsetsRequest,
-  PartitionBatches,
-  PartitionOffsets,
-  PartitionReader,
-  ReadRequest
-} from './partition-reader.ts'
-import type { AppendRequest, PartitionWriter, ProducerPosition, ProducerRequest } from './partition-writer.ts'
+import {
+  type AppendRequest,
+  asOutcome,
+  DataAccessError,
+  type OffsetsRequest,
+  type Outcome,
+  type PartitionBatches,
+  type PartitionOffsets,
+  type PartitionReader,
+  type PartitionWriter,
+  type ProducerPosition,
+  type ProducerRequest,
+  type ReadRequest,
+  unwrap
+} from './partition-access.ts'
 
 /** Batches share the connection with Raft, whose send queue holds 64 MiB. */
 export const PEER_BATCH_BYTES_MAX = 12 * 1024 * 1024

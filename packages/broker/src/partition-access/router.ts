@@ -1,8 +1,7 @@
 // Sends requests to the broker that leads a partition or coordinates a key, and retries them across a failover.
 import type { Clock } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
-import { asOutcome, DataAccessError, type Outcome, unwrap } from './access-error.ts'
-import type { InFlightLimit } from './in-flight-limit.ts'
+import { asOutcome, DataAccessError, type Outcome, unwrap } from './partition-access.ts'
 
 const BACKOFF_MS_MIN = 25
 const BACKOFF_MS_MAX = 400
@@ -138,3 +137,25 @@ export class Router {
 }
 
 const STOPPING = new DataAccessError('BROKER_NOT_AVAILABLE', 'this broker is starting or shutting down')
+
+/** Limits concurrent requests; the others wait in arrival order. */
+export class InFlightLimit {
+  readonly #waiting: (() => void)[] = []
+  #free: number
+
+  constructor(count: number) {
+    this.#free = count
+  }
+
+  async run<T>(request: () => Promise<T>): Promise<T> {
+    if (this.#free > 0) this.#free--
+    else await new Promise<void>(resolve => void this.#waiting.push(resolve))
+    try {
+      return await request()
+    } finally {
+      const next = this.#waiting.shift()
+      if (next === undefined) this.#free++
+      else next()
+    }
+  }
+}

@@ -4,11 +4,10 @@ import { runSliced } from '@streambus/base/scheduling'
 import type { Commands } from '../controller/controller.ts'
 import type { Coordinators } from '../coordinator/coordinators.ts'
 import type { TopicImage } from '../metadata/image.ts'
-import { ClusterEventLog } from '../observability/cluster-event-log.ts'
-import type { Log } from '../observability/log.ts'
-import { TopicLines } from '../observability/topic-lines.ts'
+import { ClusterEventLog, TopicLines } from '../observability/logs/cluster-events.ts'
+import type { Log } from '../observability/logs/log.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
-import { stepsUnless } from './startup/start-cancelled.ts'
+import { stepsUnless } from './startup/start-failure.ts'
 
 export interface MetadataPublisherOptions {
   readonly clock: Clock

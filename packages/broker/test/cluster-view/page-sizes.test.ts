@@ -1,6 +1,6 @@
 // A message above 64 MiB resets the connection that also carries Raft's heartbeats.
 import { expect, test } from 'vitest'
-import { fromLeaders } from '../../src/cluster-view/leader-requests.ts'
+import { fromLeaders } from '../../src/cluster-view/broker-calls.ts'
 import { viewServices } from '../../src/cluster-view/view-services.ts'
 import { FakeBrokerView, groupLag } from '../observability/fake-broker-view.ts'
 

@@ -1,7 +1,7 @@
 import { gunzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Compressed, takesGzip } from '../../src/http/compressed.ts'
+import { Compressed, takesGzip } from '../../src/http/body.ts'
 
 test('what was compressed is what was given, and done once for all who ask for the same', async () => {
   await fc.assert(

@@ -1,6 +1,6 @@
 import type { Prng } from '@streambus/base'
 import { describe, expect, it } from 'vitest'
-import { correlationId } from '../../src/http/correlation-id.ts'
+import { correlationId } from '../../src/http/route.ts'
 
 const prng: Prng = { u32: () => 0xab, bytes: count => new Uint8Array(count) }
 

@@ -1,7 +1,7 @@
 import { apis, encodeRequestFrame } from '@streambus/protocol'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { recognise } from '../../src/http/foreign-protocol.ts'
+import { recognise } from '../../src/http/client-errors.ts'
 
 describe('recognise', () => {
   it('tells the first request of a Kafka client, at every version of ApiVersions', () => {

@@ -1,8 +1,8 @@
 import { createBrokerMetrics, RuntimeMonitor } from '@streambus/metrics'
 import { expect, test } from 'vitest'
 import type { AdminRequest } from '../../src/http/route.ts'
-import { monitoringMetricsRoute } from '../../src/http/routes/monitoring-metrics.ts'
-import { bindState } from '../../src/observability/bind-state.ts'
+import { monitoringMetricsRoute } from '../../src/http/routes/metrics.ts'
+import { bindState } from '../../src/observability/metrics/broker.ts'
 import { FakeBrokerView } from '../observability/fake-broker-view.ts'
 import { ManualClock } from '../observability/manual-clock.ts'
 

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { json, type Route } from '../../src/http/route.ts'
-import { Router } from '../../src/http/router.ts'
+import { json, type Route, Router } from '../../src/http/route.ts'
 
 function route(method: 'GET' | 'PUT', path: string): Route {
   return { method, path, summary: '', handle: () => json(200, {}) }

@@ -2,8 +2,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import net from 'node:net'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ADMIN_TOKEN } from '../../src/config/settings/admin.ts'
+import { send } from '../../src/http/body.ts'
 import { json, type Route } from '../../src/http/route.ts'
-import { send } from '../../src/http/send.ts'
 import { Tokens } from '../../src/http/tokens.ts'
 import { heldRoute, type RunningServer, startServer, TOKEN } from './running-server.ts'
 
@@ -406,8 +406,8 @@ describe('stop', () => {
     const options = { host: '127.0.0.1', port: other.port, routes: [], kafkaAddress: () => '' }
     const { metrics } = other
     const { nodeClock, nodePrng } = await import('@streambus/base/node')
-    const { SILENT_LOG } = await import('../../src/observability/log.ts')
-    const { RepeatedLines } = await import('../../src/observability/repeated-lines.ts')
+    const { SILENT_LOG } = await import('../../src/observability/logs/log.ts')
+    const { RepeatedLines } = await import('../../src/observability/logs/repeated-lines.ts')
     const shared = {
       metrics,
       clock: nodeClock,

@@ -1,9 +1,9 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
 import type { TransactionState } from '../../src/coordinator/transaction/transaction-probe.ts'
-import { bindLogLines } from '../../src/observability/bind-log-lines.ts'
-import { bindReplication } from '../../src/observability/bind-replication.ts'
-import { bindTransactions } from '../../src/observability/bind-transactions.ts'
+import { bindLogLines } from '../../src/observability/metrics/broker.ts'
+import { bindReplication } from '../../src/observability/metrics/cluster.ts'
+import { bindTransactions } from '../../src/observability/metrics/coordinators.ts'
 import type { PeerState } from '../../src/replica/replication-probe.ts'
 
 test('transactions by state and by how they ended', () => {

@@ -1,6 +1,6 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
-import { bindCleaner } from '../../src/observability/bind-cleaner.ts'
+import { bindCleaner } from '../../src/observability/metrics/storage.ts'
 import { capturedLog } from './captured-log.ts'
 import { ManualClock } from './manual-clock.ts'
 

@@ -1,7 +1,7 @@
 import { createBrokerMetrics, OVERFLOW_LABEL } from '@streambus/metrics'
 import { expect, test } from 'vitest'
 import { GroupTimelines } from '../../src/coordinator/group/timeline.ts'
-import { bindGroups } from '../../src/observability/bind-groups.ts'
+import { bindGroups } from '../../src/observability/metrics/coordinators.ts'
 import { capturedLog } from './captured-log.ts'
 import { ManualClock } from './manual-clock.ts'
 

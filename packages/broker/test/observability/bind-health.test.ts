@@ -1,6 +1,6 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
-import { bindHealth } from '../../src/observability/bind-health.ts'
+import { bindHealth } from '../../src/observability/metrics/broker.ts'
 import { FakeBrokerView } from './fake-broker-view.ts'
 
 test('checks run before each scrape, and streambus_ready follows them and the life of the broker', async () => {

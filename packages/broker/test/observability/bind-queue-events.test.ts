@@ -1,8 +1,8 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
-import { QueueEvents } from '../../src/observability/bind-queue-events.ts'
-import { type Log, SILENT_LOG } from '../../src/observability/log.ts'
-import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
+import { type Log, SILENT_LOG } from '../../src/observability/logs/log.ts'
+import { RepeatedLines } from '../../src/observability/logs/repeated-lines.ts'
+import { QueueEvents } from '../../src/observability/metrics/queues.ts'
 import { ManualClock } from './manual-clock.ts'
 
 const FIRST = { groupId: 'g', topic: 't', partition: 0 }

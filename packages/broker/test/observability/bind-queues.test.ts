@@ -1,7 +1,7 @@
 import { createBrokerMetrics, SeriesBudget } from '@streambus/metrics'
 import { expect, test } from 'vitest'
 import { NO_TOTALS, type QueueView } from '../../src/cluster-view/queues/queue-view.ts'
-import { bindQueues } from '../../src/observability/bind-queues.ts'
+import { bindQueues } from '../../src/observability/metrics/queues.ts'
 
 /** One topic for each number: so many ready jobs, as many seconds old. Null: its leader is down. */
 function queue(groupId: string, ...readyCounts: readonly (number | null)[]): QueueView {

@@ -1,6 +1,6 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
-import { bindQuotas } from '../../src/observability/bind-quotas.ts'
+import { bindQuotas } from '../../src/observability/metrics/security.ts'
 import { QuotaTable } from '../../src/security/quota/quota-table.ts'
 
 test('waits because of quotas are counted and measured', async () => {

@@ -2,8 +2,7 @@ import { createBrokerMetrics } from '@streambus/metrics'
 import { apiByKey, Errors } from '@streambus/protocol'
 import { describe, expect, it } from 'vitest'
 import type { RequestTrack } from '../../src/net/pipeline/request-probe.ts'
-import { bindRequests, type MeasuredApi } from '../../src/observability/bind-requests.ts'
-import { bindWaits } from '../../src/observability/bind-waits.ts'
+import { bindRequests, bindWaits, type MeasuredApi } from '../../src/observability/metrics/requests.ts'
 
 const LIMITS = { 'slow.request.ms': 1_000, 'slo.produce.latency.ms': 100, 'slo.fetch.latency.ms': 50 }
 

@@ -1,8 +1,8 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
 import type { SocketTotals } from '../../src/net/listener.ts'
-import { bindLimits } from '../../src/observability/bind-limits.ts'
-import { bindSockets } from '../../src/observability/bind-sockets.ts'
+import { bindLimits } from '../../src/observability/metrics/broker.ts'
+import { bindSockets } from '../../src/observability/metrics/connections.ts'
 
 function totals(changes: Partial<SocketTotals>): { sockets(): SocketTotals } {
   const none = { connections: 0, backpressured: 0, throttled: 0, outputBytes: 0, queuedAnswers: 0, software: [] }

@@ -1,6 +1,6 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { describe, expect, it } from 'vitest'
-import { bindState } from '../../src/observability/bind-state.ts'
+import { bindState } from '../../src/observability/metrics/broker.ts'
 import { directory, FakeBrokerView } from './fake-broker-view.ts'
 import { ManualClock } from './manual-clock.ts'
 

@@ -1,7 +1,7 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
-import { bindTls } from '../../src/observability/bind-tls.ts'
-import { SILENT_LOG } from '../../src/observability/log.ts'
+import { SILENT_LOG } from '../../src/observability/logs/log.ts'
+import { bindTls } from '../../src/observability/metrics/security.ts'
 
 test('handshakes, open connections and certificates are shown by listener', () => {
   const metrics = createBrokerMetrics()

@@ -1,6 +1,5 @@
 // A log that keeps its lines in memory, for tests.
-import type { LogFields, LogLevel } from '../../src/observability/log.ts'
-import { type Log, SILENT_LOG } from '../../src/observability/log.ts'
+import { type Log, type LogFields, type LogLevel, SILENT_LOG } from '../../src/observability/logs/log.ts'
 
 export interface Line {
   readonly level: LogLevel

@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../../src/metadata/image.ts'
-import { ClusterEventLog } from '../../src/observability/cluster-event-log.ts'
+import { ClusterEventLog } from '../../src/observability/logs/cluster-events.ts'
 import { capturedLog } from './captured-log.ts'
 
 const HEALTHY = { leader: 3, leaderEpoch: 0, partitionEpoch: 0, replicas: [3, 1, 2], isr: [3, 1, 2] }

@@ -1,8 +1,7 @@
 import { apis, Errors, type FieldSpec } from '@streambus/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { classOf } from '../../src/observability/error-class.ts'
-import { compileErrorWalk } from '../../src/observability/error-walk.ts'
+import { classOf, compileErrorWalk } from '../../src/observability/metrics/response-errors.ts'
 
 /** Any value of a message as far as structures and error codes go, with fields left out and nulls in it. */
 function valueOf(fields: readonly FieldSpec[]): fc.Arbitrary<Record<string, unknown>> {

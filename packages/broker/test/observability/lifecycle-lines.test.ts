@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { LifecycleLines } from '../../src/observability/lifecycle-lines.ts'
+import { LifecycleLines } from '../../src/observability/logs/lifecycle.ts'
 import { capturedLog } from './captured-log.ts'
 import { ManualClock } from './manual-clock.ts'
 

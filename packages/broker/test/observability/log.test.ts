@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { clientText } from '../../src/observability/log.ts'
+import { clientText } from '../../src/observability/logs/log.ts'
 
 describe('clientText', () => {
   it('replaces what could move a cursor, hide text or forge a line', () => {

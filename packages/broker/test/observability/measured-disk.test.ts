@@ -2,7 +2,7 @@ import { DiskError } from '@streambus/base'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { MeasuredDisk } from '../../src/observability/measured-disk.ts'
+import { MeasuredDisk } from '../../src/observability/metrics/measured-disk.ts'
 import { ManualClock } from './manual-clock.ts'
 
 function setup() {

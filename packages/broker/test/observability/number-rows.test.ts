@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { NumberRows } from '../../src/observability/number-rows.ts'
+import { NumberRows } from '../../src/observability/metrics/requests.ts'
 
 test('each row is counted once, in its turn, however many come between two looks', () => {
   fc.assert(

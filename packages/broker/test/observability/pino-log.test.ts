@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { LogLevel } from '../../src/observability/log.ts'
-import { createPinoLog } from '../../src/observability/pino-log.ts'
+import type { LogLevel } from '../../src/observability/logs/log.ts'
+import { createPinoLog } from '../../src/observability/logs/pino-log.ts'
 import { ManualClock } from './manual-clock.ts'
 
 function setup() {

@@ -1,8 +1,8 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { bindLogLines } from '../../src/observability/bind-log-lines.ts'
-import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
+import { RepeatedLines } from '../../src/observability/logs/repeated-lines.ts'
+import { bindLogLines } from '../../src/observability/metrics/broker.ts'
 import { capturedLog } from './captured-log.ts'
 import { ManualClock } from './manual-clock.ts'
 

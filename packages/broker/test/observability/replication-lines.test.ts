@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { RepeatedLines } from '../../src/observability/repeated-lines.ts'
-import { replicationLines, uncleanElectionLines } from '../../src/observability/replication-lines.ts'
+import { RepeatedLines } from '../../src/observability/logs/repeated-lines.ts'
+import { replicationLines, uncleanElectionLines } from '../../src/observability/logs/replication.ts'
 import { newReplica } from '../replica/replication/replicas.ts'
 import { capturedLog } from './captured-log.ts'
 

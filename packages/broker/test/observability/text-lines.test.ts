@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createPinoLog, type LogFormat } from '../../src/observability/pino-log.ts'
+import { createPinoLog, type LogFormat } from '../../src/observability/logs/pino-log.ts'
 import { ManualClock } from './manual-clock.ts'
 
 function written(format: LogFormat) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { MetadataState } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { TopicLines } from '../../src/observability/topic-lines.ts'
+import { TopicLines } from '../../src/observability/logs/cluster-events.ts'
 import { capturedLog } from './captured-log.ts'
 
 test('topics that come, change and go have a line each; those that were there have none', () => {

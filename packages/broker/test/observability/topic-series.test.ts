@@ -3,10 +3,8 @@ import { Errors } from '@streambus/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { patternOfSetting } from '../../src/config/name-pattern.ts'
-import { bindPartitions } from '../../src/observability/bind-partitions.ts'
-import { TopicChoice } from '../../src/observability/topic-choice.ts'
-import { foldTopic } from '../../src/observability/topic-series.ts'
-import { TopicSlots } from '../../src/observability/topic-slots.ts'
+import { TopicChoice, TopicSlots } from '../../src/observability/metrics/topic-slots.ts'
+import { bindPartitions, foldTopic } from '../../src/observability/metrics/traffic.ts'
 import type { TopicProbe } from '../../src/replica/partition-probe.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', '__internal'] as const

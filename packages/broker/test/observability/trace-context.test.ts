@@ -1,9 +1,8 @@
 import { type BatchOptions, RecordBatchBuilder } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { RatioSampler } from '../../src/observability/ratio-sampler.ts'
-import { producerContext } from '../../src/observability/record-context.ts'
-import { parseTraceparent } from '../../src/observability/trace-context.ts'
+import { parseTraceparent, producerContext } from '../../src/observability/traces/trace-context.ts'
+import { RatioSampler } from '../../src/observability/traces/tracing.ts'
 
 const TRACE_ID = '0af7651916cd43dd8448eb211c80319c'
 const SPAN_ID = 'b7ad6b7169203331'

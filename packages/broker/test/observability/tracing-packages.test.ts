@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import { expect, test } from 'vitest'
-import { TRACING_PACKAGES, tracingFailure } from '../../src/observability/tracing-packages.ts'
+import { TRACING_PACKAGES, tracingFailure } from '../../src/observability/traces/tracing.ts'
 
 test('who traces without OpenTelemetry reads what to install, in the versions that are tested', () => {
   const manifest = fs.readFileSync(new URL('../../package.json', import.meta.url), 'utf8')

@@ -1,11 +1,11 @@
 // Reads during a rolling upgrade, when a leader does not have the PartitionReader's RPCs.
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { AnywhereLog } from '../../src/http/schema-registry/anywhere-log.ts'
 import type { SchemaTopic } from '../../src/http/schema-registry/topic-log.ts'
-import { DataAccessError } from '../../src/partition-access/access-error.ts'
+import { AnywhereLog } from '../../src/http/schema-registry/topic-reader.ts'
 import { type ClusterAccessOptions, ClusterReader } from '../../src/partition-access/cluster-access.ts'
-import { LocalReader } from '../../src/partition-access/local-reader.ts'
+import { LocalReader } from '../../src/partition-access/local-access.ts'
+import { DataAccessError } from '../../src/partition-access/partition-access.ts'
 import { Router } from '../../src/partition-access/router.ts'
 import type { FollowerReader } from '../../src/replica/follower-reader.ts'
 

@@ -1,8 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { asOutcome, DataAccessError } from '../../src/partition-access/access-error.ts'
-import { InFlightLimit } from '../../src/partition-access/in-flight-limit.ts'
-import { Router } from '../../src/partition-access/router.ts'
+import { asOutcome, DataAccessError } from '../../src/partition-access/partition-access.ts'
+import { InFlightLimit, Router } from '../../src/partition-access/router.ts'
 
 const LOST = new DataAccessError('NETWORK_EXCEPTION', 'lost', true)
 const NO_LEADER = new DataAccessError('LEADER_NOT_AVAILABLE', 'no leader')

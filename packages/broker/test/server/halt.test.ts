@@ -9,7 +9,7 @@ test.skipIf(process.platform === 'win32')(
     onTestFinished(() => directory.remove())
     const pipe = `${directory.path}/never-written`
     execFileSync('mkfifo', [pipe])
-    const module = new URL('../../src/server/halt.ts', import.meta.url).href
+    const module = new URL('../../src/server/stop-signals.ts', import.meta.url).href
     const script = `
     import fs from 'node:fs'
     import { endProcess } from ${JSON.stringify(module)}

@@ -1,4 +1,4 @@
-// Defines the metrics of requests by API: duration, phases, errors, sizes and service levels.
+// Defines the metrics of requests: duration, phases, errors, sizes, SLOs and delayed requests.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
 const seconds = { unit: 'seconds' } as const
@@ -73,4 +73,29 @@ export const requestMetrics = ownedBy('requests', {
     'Good and bad events for SLOs. Availability: partition results without a server error, also for acks=0. Latency: requests within slo.produce.latency.ms or slo.fetch.latency.ms. Follower fetches are excluded.',
     { labels: ['sli', 'outcome'] }
   )
+})
+
+const operation = { labels: ['operation'] } as const
+
+export const waitMetrics = ownedBy('waits', {
+  purgatorySize: gauge(
+    'streambus_purgatory_size',
+    'Delayed client requests that are waiting now, by operation.',
+    operation
+  ),
+  purgatoryWatchKeys: gauge(
+    'streambus_purgatory_watch_keys',
+    'Watch keys of delayed requests, one for each partition that can complete one. Fetch sessions keep theirs between requests.',
+    operation
+  ),
+  purgatoryCompleted: counter(
+    'streambus_purgatory_completed_total',
+    'Delayed requests that completed (satisfied) or timed out (expired).',
+    { labels: ['operation', 'result'] }
+  ),
+  purgatoryWait: histogram('streambus_purgatory_wait_seconds', 'Time that delayed requests waited.', {
+    unit: 'seconds',
+    ...operation,
+    buckets: 'requestSeconds'
+  })
 })

@@ -1,5 +1,5 @@
-// Defines the metrics of the Node.js process, its event loop and garbage collector.
-import { counter, gauge, histogram, ownedBy } from '../definition.ts'
+// Defines the metrics of the Node.js process, its event loop, its garbage collector and its host.
+import { counter, gauge, histogram, ownedBy, summary } from '../definition.ts'
 
 // The process and its runtime, under the names that Prometheus client libraries use. They describe the whole
 // process: brokers that share one process report the same numbers.
@@ -59,3 +59,73 @@ export const runtimeMetrics = {
     })
   })
 }
+
+/** Linux only; NaN where the value is not available. */
+export const hostMetrics = ownedBy('host', {
+  processVirtualMemoryMax: gauge(
+    'process_virtual_memory_max_bytes',
+    'Virtual memory limit; +Inf if unlimited. See streambus_memory_limit_bytes.',
+    bytes
+  ),
+  processIo: counter(
+    'streambus_process_io_bytes_total',
+    'Bytes that this process has read from and written to storage.',
+    {
+      ...bytes,
+      labels: ['direction']
+    }
+  ),
+  memoryLimit: gauge(
+    'streambus_memory_limit_bytes',
+    "Memory available to this process: its cgroup limit, or else the machine's memory.",
+    bytes
+  ),
+  cpuLimit: gauge(
+    'streambus_cpu_limit_cores',
+    "CPU cores available to this process: its cgroup quota, or else the machine's cores."
+  ),
+  cpuThrottled: counter(
+    'streambus_cpu_throttled_seconds_total',
+    'Time for which the cgroup was throttled by its CPU quota.',
+    seconds
+  ),
+  pressureStalled: counter(
+    'streambus_pressure_stalled_seconds_total',
+    'Time in which some task on this machine was stalled on a resource (PSI): cpu, io or memory.',
+    { ...seconds, labels: ['resource'] }
+  )
+})
+
+const compat = { stability: 'compat' } as const
+const compatSeconds = { ...compat, unit: 'seconds' } as const
+const compatBytes = { ...compat, unit: 'bytes' } as const
+
+function memory(what: string): string {
+  return `Compatibility: ${what}, named after process.memoryUsage().`
+}
+
+function lag(what: string): string {
+  return `Compatibility: ${what} of nodejs_eventloop_delay_seconds over the last 5 seconds, under prom-client's name.`
+}
+
+/** Names that dashboards for other software expect. `metrics.compat.enable` turns them off. */
+export const compatMetrics = ownedBy('compat', {
+  goGcDuration: summary(
+    'go_gc_duration_seconds',
+    'Compatibility: V8 garbage collection pauses, under the name that Go dashboards use.',
+    compatSeconds
+  ),
+  eventLoopLagMs: gauge('event_loop_lag_milliseconds', 'Compatibility: the last event loop delay.', compat),
+  eventLoopLag: gauge('nodejs_eventloop_lag_seconds', lag('last value'), compatSeconds),
+  eventLoopLagMin: gauge('nodejs_eventloop_lag_min_seconds', lag('minimum'), compatSeconds),
+  eventLoopLagMax: gauge('nodejs_eventloop_lag_max_seconds', lag('maximum'), compatSeconds),
+  eventLoopLagMean: gauge('nodejs_eventloop_lag_mean_seconds', lag('mean'), compatSeconds),
+  eventLoopLagP50: gauge('nodejs_eventloop_lag_p50_seconds', lag('median'), compatSeconds),
+  eventLoopLagP90: gauge('nodejs_eventloop_lag_p90_seconds', lag('90th percentile'), compatSeconds),
+  eventLoopLagP99: gauge('nodejs_eventloop_lag_p99_seconds', lag('99th percentile'), compatSeconds),
+  memoryRss: gauge('process_memory_rss_bytes', memory('resident memory'), compatBytes),
+  memoryHeapTotal: gauge('process_memory_heapTotal_bytes', memory('heap allocated by V8'), compatBytes),
+  memoryHeapUsed: gauge('process_memory_heapUsed_bytes', memory('heap in use'), compatBytes),
+  memoryExternal: gauge('process_memory_external_bytes', memory('memory outside the heap'), compatBytes),
+  memoryArrayBuffers: gauge('process_memory_arrayBuffers_bytes', memory('buffers'), compatBytes)
+})

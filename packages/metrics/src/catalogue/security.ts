@@ -1,4 +1,4 @@
-// Defines the metrics of authentication.
+// Defines the metrics of authentication, TLS, ACLs, quotas and the audit log.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
 
 const cluster = { scope: 'cluster' } as const
@@ -44,5 +44,75 @@ export const securityMetrics = {
   }),
   ...ownedBy('security', {
     delegationTokens: gauge('streambus_delegation_tokens', 'Valid delegation tokens.', cluster)
+  })
+}
+
+export const tlsMetrics = ownedBy('tls', {
+  tlsHandshakes: counter('streambus_tls_handshakes_total', 'TLS handshakes, by result.', {
+    labels: ['listener', 'result'],
+    whenEmpty: ['', '']
+  }),
+  tlsHandshakeDuration: histogram('streambus_tls_handshake_seconds', 'Duration of a TLS handshake.', {
+    ...request,
+    labels: ['listener'],
+    whenEmpty: ['']
+  }),
+  tlsConnections: gauge('streambus_tls_connections', 'Open TLS connections, by protocol version and cipher.', {
+    labels: ['protocol', 'cipher'],
+    whenEmpty: ['', '']
+  }),
+  tlsReloads: counter('streambus_tls_reloads_total', 'Certificate reloads, by result.', {
+    labels: ['result'],
+    whenEmpty: ['']
+  }),
+  tlsCertificateExpiry: gauge(
+    'streambus_tls_certificate_expiry_timestamp_seconds',
+    'Unix time of the earliest certificate expiry on a listener: in the broker\'s chain (role="server") or among the trusted CAs (role="truststore").',
+    { unit: 'seconds', labels: ['listener', 'role'] }
+  )
+})
+
+const sink = { labels: ['sink'], whenEmpty: [''] } as const
+
+export const accessMetrics = {
+  ...ownedBy('authorization', {
+    acls: gauge('streambus_acls', 'ACL entries in the cluster.', { scope: 'cluster' }),
+    authorizationDecisions: counter(
+      'streambus_authorization_decisions_total',
+      'Authorization decisions by operation, resource type and result.',
+      {
+        labels: ['operation', 'resource', 'decision'],
+        whenEmpty: ['', '', '']
+      }
+    )
+  }),
+  ...ownedBy('quotas', {
+    quotas: gauge('streambus_quotas', 'Quota entities in the cluster: users, client ids, and pairs of both.', {
+      scope: 'cluster'
+    }),
+    quotaThrottled: counter('streambus_quota_throttled_requests_total', 'Requests throttled by a quota.', {
+      labels: ['quota']
+    }),
+    quotaThrottle: histogram('streambus_quota_throttle_seconds', 'Throttle time imposed by a quota.', {
+      unit: 'seconds',
+      labels: ['quota'],
+      buckets: 'longSeconds'
+    })
+  }),
+  ...ownedBy('auditEvents', {
+    auditEvents: counter('streambus_audit_events_total', 'Audit events by type and outcome.', {
+      labels: ['event', 'outcome'],
+      whenEmpty: ['', '']
+    })
+  }),
+  ...ownedBy('audit', {
+    auditDropped: counter('streambus_audit_dropped_total', 'Audit events that were not written to their sink.', sink),
+    auditWriteErrors: counter('streambus_audit_write_errors_total', 'Failed writes to the audit log.', sink),
+    auditQueueSize: gauge('streambus_audit_queue_size', 'Audit events written but not yet fsynced.', sink),
+    auditLastEvent: gauge(
+      'streambus_audit_last_event_timestamp_seconds',
+      'Unix time of the last audit event written; 0 before the first.',
+      { ...sink, unit: 'seconds' }
+    )
   })
 }

@@ -1,6 +1,5 @@
-// Defines the metrics of partition logs and their files.
+// Defines the metrics of partition logs, log directories, the retention clock and compaction.
 import { counter, gauge, histogram, ownedBy } from '../definition.ts'
-
 
 const seconds = { unit: 'seconds' } as const
 const bytes = { unit: 'bytes' } as const
@@ -91,3 +90,113 @@ export const storageMetrics = {
     })
   })
 }
+
+const directory = { labels: ['log_dir'] } as const
+const directoryBytes = { ...directory, unit: 'bytes' } as const
+
+export const logDirectoryMetrics = {
+  ...ownedBy('broker', {
+    recoveryRemaining: gauge(
+      'streambus_log_recovery_remaining_segments',
+      'Segments that log recovery still has to check after an unclean shutdown; 0 at other times.',
+      directory
+    ),
+    logDirectoryTotal: gauge('streambus_log_dir_total_bytes', "Size of a log directory's file system.", directoryBytes),
+    logDirectoryFree: gauge(
+      'streambus_log_dir_free_bytes',
+      "Bytes available to the broker on a log directory's file system.",
+      directoryBytes
+    ),
+    logDirectoryUsed: gauge(
+      'streambus_log_dir_used_bytes',
+      'Bytes of segments, indexes and the metadata log in a log directory.',
+      directoryBytes
+    ),
+    logDirectoryInodes: gauge(
+      'streambus_log_dir_total_inodes',
+      "Inodes of a log directory's file system; absent if it allocates them dynamically.",
+      directory
+    ),
+    logDirectoryFreeInodes: gauge(
+      'streambus_log_dir_free_inodes',
+      "Free inodes on a log directory's file system.",
+      directory
+    ),
+    logDirectoryOffline: gauge('streambus_log_dir_offline', '1 while a log directory is offline.', directory)
+  }),
+  ...ownedBy('disks', {
+    logDirectoryStalls: counter(
+      'streambus_log_dir_stalls_total',
+      'Times that an fsync in a log directory exceeded log.dir.stall.warn.ms.',
+      directory
+    ),
+    logDirectorySyncRunning: gauge(
+      'streambus_log_dir_sync_running_seconds',
+      'Age of the oldest fsync in flight; sampled once a second.',
+      { ...directory, unit: 'seconds' }
+    ),
+    logDirectorySpaceLow: gauge(
+      'streambus_log_dir_space_low',
+      '1 while free disk space is below the warning threshold.',
+      directory
+    ),
+    logDirectoryRefusing: gauge(
+      'streambus_log_dir_writes_refused',
+      '1 while produce requests are rejected: an fsync is stalled (stall), free space is below the minimum (space), or a write failed with a full disk or the disk reserve is in use (full).',
+      { labels: ['log_dir', 'reason'] }
+    )
+  }),
+  ...ownedBy('clock', {
+    retentionClockSteps: counter(
+      'streambus_retention_clock_steps_total',
+      'Large steps of the wall clock: forward, backward, or forward while the broker was down (off).',
+      { labels: ['direction'] }
+    ),
+    retentionClockBehind: gauge(
+      'streambus_retention_clock_behind_seconds',
+      'How far the retention clock is behind the wall clock, because a forward step is not trusted yet or because of clock skew between brokers.',
+      { unit: 'seconds' }
+    )
+  })
+}
+
+export const compactionMetrics = ownedBy('cleaner', {
+  compactionDuration: histogram('streambus_compaction_seconds', 'Duration of one compaction round of one log.', {
+    ...seconds,
+    buckets: 'longSeconds'
+  }),
+  compactionBytes: counter('streambus_compaction_bytes_total', 'Bytes read, written and reclaimed by compaction.', {
+    ...bytes,
+    labels: ['stage']
+  }),
+  compactionRecordsRemoved: counter(
+    'streambus_compaction_records_removed_total',
+    'Records removed by compaction: superseded by a later record, tombstones, records of aborted transactions, transaction markers, and records without a key.',
+    { labels: ['reason'] }
+  ),
+  compactionFailures: counter('streambus_compaction_failures_total', 'Failed compaction rounds.'),
+  compactionUncleanable: gauge(
+    'streambus_compaction_uncleanable_partitions',
+    'Uncleanable partitions, whose compaction has failed and is retried at growing intervals.'
+  ),
+  compactionMaxDirtyRatio: gauge(
+    'streambus_compaction_max_dirty_ratio',
+    'Highest dirty ratio of any compacted log, 0 to 1.'
+  ),
+  compactionBacklog: gauge(
+    'streambus_compaction_backlog_bytes',
+    'Dirty bytes in logs that are due for compaction; updated between rounds.',
+    bytes
+  ),
+  compactionPurgeHeld: gauge(
+    'streambus_compaction_purge_held_seconds',
+    'Longest time for which each follower (peer) has kept compaction from removing tombstones and transaction markers, over the compacted partitions led by this broker.',
+    { ...seconds, labels: ['peer'], whenEmpty: [''] }
+  ),
+  compactionInProgress: gauge('streambus_compaction_in_progress', '1 while a log is being compacted.'),
+  compactionLastSuccess: gauge(
+    'streambus_compaction_last_success_timestamp_seconds',
+    "Unix time of the last successful compaction round; the broker's start time before the first.",
+    seconds
+  )
+})

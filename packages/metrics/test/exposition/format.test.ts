@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { negotiate } from '../../src/exposition/format.ts'
+import { negotiate } from '../../src/exposition/write.ts'
 
 /** What Prometheus 2.42 sends, and 3.x, and others. */
 const HEADERS: readonly (readonly [string | undefined, 'text' | 'openmetrics'])[] = [

@@ -7,8 +7,7 @@ import type {
   PartitionId
 } from '../../partition-access/backlog/backlog.ts'
 import type { LocalBacklogs } from '../../partition-access/backlog/local-backlogs.ts'
-import { BrokerCalls, type BrokerCallsOptions } from '../broker-calls.ts'
-import { fromLeaders, partitionIn, type TopicLookup } from '../leader-requests.ts'
+import { BrokerCalls, type BrokerCallsOptions, fromLeaders, partitionIn, type TopicLookup } from '../broker-calls.ts'
 
 /** Below the timeout of `describeGroups`, so that a hung leader costs only its own partitions. */
 const TIMEOUT_MS = 2_500

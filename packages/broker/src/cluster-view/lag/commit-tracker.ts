@@ -2,11 +2,9 @@
 import type { Clock, Timer } from '@streambus/base'
 import type { GroupPartition } from '../../coordinator/group/offsets/offset-listener.ts'
 import type { CommittedOffset } from '../../coordinator/group/offsets/offset-store.ts'
-import type { PartitionBounds } from '../../partition-access/backlog/backlog.ts'
-import { lagOf } from '../../partition-access/backlog/partition-lag.ts'
+import { lagOf, type PartitionBounds } from '../../partition-access/backlog/backlog.ts'
 import type { ClusterBacklogs } from './cluster-backlogs.ts'
-import type { CommitWindow } from './commit-window.ts'
-import { CommitWindows } from './commit-windows.ts'
+import { type CommitWindow, CommitWindows } from './commit-window.ts'
 
 /** The maximum number of (group, partition) pairs with a commit window. */
 const WINDOWS_MAX = 100_000

@@ -7,8 +7,16 @@ import type { CommittedOffset } from '../../coordinator/group/offsets/offset-sto
 import type { Backlog, MeasureOptions } from '../../partition-access/backlog/backlog.ts'
 import type { ClusterBacklogs } from './cluster-backlogs.ts'
 import { CommitTracker } from './commit-tracker.ts'
-import { type GroupLagView, type GroupSummary, type PartitionLagView, sumOf } from './lag-view.ts'
-import { deletedLag, noteIfAllRead, type Pair, pairLag } from './pair-lag.ts'
+import {
+  deletedLag,
+  type GroupLagView,
+  type GroupSummary,
+  noteIfAllRead,
+  type Pair,
+  type PartitionLagView,
+  pairLag,
+  sumOf
+} from './lag-view.ts'
 import { LagSamples, trendOf } from './trend.ts'
 
 const SLICE_MS = 5

@@ -1,10 +1,8 @@
 // Gathers the backlog of the share groups that this broker coordinates from the leaders of their partitions.
-
 import { SharedResult, slicedResult } from '@streambus/base/scheduling'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { BrokerCalls, type BrokerCallsOptions } from '../broker-calls.ts'
-import { fromLeaders } from '../leader-requests.ts'
+import { BrokerCalls, type BrokerCallsOptions, fromLeaders } from '../broker-calls.ts'
 import type { QueueQuery } from './leader-queues.ts'
 import type { QueueDetails, QueueMeasure, QueueSetting, QueueView } from './queue-view.ts'
 

@@ -1,8 +1,7 @@
 // Opens the history store on demand and contains its failures: they lose history, are logged once, and never throw.
 import type { Clock } from '@streambus/base'
-import type { Log } from '../../observability/log.ts'
-import { type HistoryBackend, HistoryCorrupt, HistoryUnsupported } from './database.ts'
-import { HistoryStore } from './history-store.ts'
+import type { Log } from '../../observability/logs/log.ts'
+import { type HistoryBackend, HistoryCorrupt, HistoryStore, HistoryUnsupported } from './history-store.ts'
 
 export const RETRY_MS = 10 * 60_000
 /** LevelDB's own log file and its manifest grow until the database is reopened. */

@@ -16,8 +16,44 @@ import {
   WEEK_MS
 } from '@streambus/console/history'
 import type { TimelineEvent } from '../../coordinator/group/timeline.ts'
-import { HistoryCorrupt, type HistoryDatabase, type KeyRange } from './database.ts'
 import { combined, downsample, HourBlock, hourOf, MINUTE_MS } from './hour-block.ts'
+
+export interface KeyRange {
+  readonly gte: string
+  readonly lt: string
+}
+
+/** The key-value store, injected so that simulations need no disk. Writes are not fsynced. Any method may reject. */
+export interface HistoryDatabase {
+  getMany(keys: readonly string[]): Promise<readonly (Uint8Array | undefined)[]>
+  entries(range: KeyRange): Promise<readonly (readonly [string, Uint8Array])[]>
+  /** Atomic. A null value deletes its key. */
+  write(changes: Iterable<readonly [string, Uint8Array | null]>): Promise<void>
+  clear(range: KeyRange): Promise<void>
+  /** Frees the disk space of deleted and overwritten values. */
+  compact(range: KeyRange): Promise<void>
+  /** An estimate, which may omit the latest writes. */
+  sizeBytes(range: KeyRange): Promise<number>
+  close(): Promise<void>
+}
+
+export interface HistoryBackend {
+  exists(directory: string): boolean
+  /** Creates the database if it is missing. */
+  open(directory: string): Promise<HistoryDatabase>
+  /** The database must be closed. */
+  destroy(directory: string): void
+}
+
+/** The stored data is unusable, and a new database would work. */
+export class HistoryCorrupt extends Error {
+  override readonly name = 'HistoryCorrupt'
+}
+
+/** This installation cannot store history, so a retry is pointless. */
+export class HistoryUnsupported extends Error {
+  override readonly name = 'HistoryUnsupported'
+}
 
 /** Part of the stored format: a new series needs a key of its own. */
 const CLUSTER_COLUMNS: readonly SeriesName[] = [

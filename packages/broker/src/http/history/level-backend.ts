@@ -2,7 +2,7 @@
 import type { Clock, Disk } from '@streambus/base'
 import { runSliced } from '@streambus/base/scheduling'
 import type { Level } from 'level'
-import { type HistoryBackend, HistoryCorrupt, type HistoryDatabase, HistoryUnsupported } from './database.ts'
+import { type HistoryBackend, HistoryCorrupt, type HistoryDatabase, HistoryUnsupported } from './history-store.ts'
 import { verifyTables } from './verify-tables.ts'
 
 /** The defaults, 8 MiB of cache and two write buffers of 4 MiB, would add a sixth to an idle broker's memory. */

@@ -3,7 +3,7 @@
 // The format is in LevelDB's doc/table_format.md.
 import { crc32c, type Disk } from '@streambus/base'
 import { decompress } from '@streambus/protocol/records'
-import { HistoryCorrupt } from './database.ts'
+import { HistoryCorrupt } from './history-store.ts'
 
 const FOOTER_BYTES = 48
 const MAGIC = 0xdb4775248b80fb57n

@@ -1,11 +1,8 @@
 // GET /api/v1/diagnostics/…: event loop delay, heap statistics, CPU profiles and heap snapshots.
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Clock } from '@streambus/base'
-import type { Log } from '../../observability/log.ts'
-import { cpuProfileText, profileCpu } from '../diagnostics/cpu-profile.ts'
-import { watchEventLoop } from '../diagnostics/event-loop.ts'
-import { Exclusive } from '../diagnostics/exclusive.ts'
-import { heapSnapshot } from '../diagnostics/heap-snapshot.ts'
+import type { Log } from '../../observability/logs/log.ts'
+import { cpuProfileText, Exclusive, heapSnapshot, profileCpu, watchEventLoop } from '../diagnostics.ts'
 import { type AdminRequest, type AdminResponse, failure, json, type Route } from '../route.ts'
 
 const SECONDS_MAX = 60

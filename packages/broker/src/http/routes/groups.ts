@@ -1,8 +1,15 @@
-// GET /api/v1/groups: the cluster's consumer groups with their lag, page by page.
+// GET /api/v1/groups and /api/v1/queues: consumer groups with their lag, and share groups with their jobs.
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
-import type { GroupLagView } from '../../cluster-view/lag/lag-view.ts'
-import { PAGE_LIMIT_MAX, pageLimit } from '../page-limit.ts'
-import { json, type Route } from '../route.ts'
+import type { GroupLagView, PartitionLagView } from '../../cluster-view/lag/lag-view.ts'
+import {
+  type QueueDetails,
+  type QueuePartitionView,
+  type QueueView,
+  queueSum
+} from '../../cluster-view/queues/queue-view.ts'
+import type { MemberDescription } from '../../coordinator/group/describe.ts'
+import type { TimelineEvent } from '../../coordinator/group/timeline.ts'
+import { type AdminResponse, failure, json, PAGE_LIMIT_MAX, pageLimit, type Route } from '../route.ts'
 
 export function groupsRoute({ cluster }: { readonly cluster: ClusterView }): Route {
   return {
@@ -43,5 +50,178 @@ export function summariseGroup(of: GroupLagView): object {
     retention_headroom_seconds: of.headroomSeconds === Number.POSITIVE_INFINITY ? null : of.headroomSeconds,
     status: of.status,
     trend: trend && { direction: trend.direction, records_per_second: trend.recordsPerSecond }
+  }
+}
+
+const UNKNOWN_GROUP =
+  'no consumer group has this id; GET /api/v1/groups lists them, and /api/v1/queues the share groups'
+
+export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Route {
+  return {
+    method: 'GET',
+    path: '/api/v1/groups/:id',
+    summary: 'one consumer group: members, their partitions, lag by partition, recent events; ?after=EVENT',
+    async handle({ params, query }) {
+      const afterText = query.get('after') ?? '0'
+      const after = /^\d{1,15}$/.test(afterText) ? Number(afterText) : -1
+      if (after < 0)
+        return failure(400, 'invalid_after', `after must be the id of an event, a whole number; got '${afterText}'`)
+      const { value: found, missingBrokers } = await cluster.group(params.get('id') ?? '')
+      if (found === null && missingBrokers.length > 0) return coordinatorUnavailable(missingBrokers)
+      if (found === null) return failure(404, 'unknown_group', UNKNOWN_GROUP)
+      const { lag, description, events } = found
+      return json(200, {
+        ...summariseGroup(lag),
+        generation: description.generation,
+        protocol: description.protocol,
+        members: description.members.map(describeMember),
+        offsets: lag.partitions.map(describeOffset),
+        timeline: events.filter(({ id }) => id > after).map(describeEvent),
+        missing_brokers: missingBrokers
+      })
+    }
+  }
+}
+
+export function coordinatorUnavailable(missingBrokers: readonly number[]): AdminResponse {
+  const message = `the group's coordinator is unavailable: no response from broker ${missingBrokers.join(', ')}`
+  const response = failure(503, 'coordinator_unavailable', message, { missing_brokers: missingBrokers })
+  return { ...response, headers: { 'Retry-After': '1' } }
+}
+
+function describeMember({ memberId, instanceId, clientId, clientHost, assignment, owned }: MemberDescription): object {
+  return {
+    member_id: memberId,
+    instance_id: instanceId,
+    client_id: clientId,
+    client_host: clientHost,
+    assignment: owned && Object.fromEntries(owned),
+    assignment_bytes: assignment.length
+  }
+}
+
+function describeOffset(of: PartitionLagView): object {
+  return {
+    topic: of.topic,
+    partition: of.partition,
+    committed_offset: of.committedOffset,
+    metadata: of.metadata,
+    committed_at: new Date(of.commitMs).toISOString(),
+    start_offset: of.logStartOffset,
+    end_offset: of.endOffset,
+    lag: of.lag,
+    hidden_offsets: of.hiddenOffsets,
+    lost_records: of.lostRecords,
+    above_end: of.isAboveEnd,
+    held_back: of.isHeldBack,
+    lag_seconds: of.lagSeconds,
+    // JSON has no infinity.
+    retention_headroom_seconds: of.headroomSeconds === Number.POSITIVE_INFINITY ? null : of.headroomSeconds,
+    status: of.status
+  }
+}
+
+function describeEvent({ id, timeMs, ...event }: TimelineEvent): object {
+  const what =
+    'reason' in event
+      ? {
+          generation: event.generation,
+          reason: event.reason,
+          ...('durationMs' in event ? { duration_ms: event.durationMs } : {})
+        }
+      : { member_id: event.memberId, client_id: event.clientId, instance_id: event.instanceId }
+  return { id, time: new Date(timeMs).toISOString(), kind: event.kind, ...what }
+}
+
+export function queuesRoute({ cluster }: { readonly cluster: ClusterView }): Route {
+  return {
+    method: 'GET',
+    path: '/api/v1/queues',
+    summary: `job queues (share groups) with their backlog; ?after=ID&limit=1…${PAGE_LIMIT_MAX} for pages`,
+    async handle({ query }) {
+      const limit = pageLimit(query)
+      if (typeof limit !== 'number') return limit
+      const after = query.get('after') ?? ''
+      const { value: all, missingBrokers } = await cluster.queues()
+      const left = after === '' ? all : all.filter(({ groupId }) => groupId > after)
+      const page = left.slice(0, limit)
+      return json(200, {
+        queues: page.map(summarizeQueue),
+        total: all.length,
+        next_after: left.length > limit ? (page.at(-1)?.groupId ?? null) : null,
+        missing_brokers: missingBrokers
+      })
+    }
+  }
+}
+
+export function queueRoute({ cluster }: { readonly cluster: ClusterView }): Route {
+  return {
+    method: 'GET',
+    path: '/api/v1/queues/:id',
+    summary: 'one job queue: workers, jobs by partition and settings',
+    async handle({ params }) {
+      const { value: queue, missingBrokers } = await cluster.queue(params.get('id') ?? '')
+      if (queue === null && missingBrokers.length > 0) return coordinatorUnavailable(missingBrokers)
+      if (queue === null)
+        return failure(404, 'unknown_queue', 'no share group has this id; GET /api/v1/queues lists them')
+      return json(200, { ...summarizeQueue(queue), ...describeQueue(queue), missing_brokers: missingBrokers })
+    }
+  }
+}
+
+function summarizeQueue({ groupId, state, workerCount, partitions, hiddenPartitions }: QueueView): object {
+  const { knownBacklog, unknownPartitions } = queueSum(partitions, hiddenPartitions)
+  return {
+    group: groupId,
+    state,
+    topics: [...new Set(partitions.map(({ topic }) => topic))],
+    workers: workerCount,
+    ...describeJobs(partitions, hiddenPartitions),
+    known_backlog: knownBacklog,
+    unknown_partitions: unknownPartitions
+  }
+}
+
+function describeQueue({ workers, partitions, settings }: QueueDetails): object {
+  return {
+    members: workers.map(({ memberId, clientId, clientHost, topics }) => {
+      return { member_id: memberId, client_id: clientId, client_host: clientHost, topics }
+    }),
+    partitions: partitions.map(each => ({
+      topic: each.topic,
+      partition: each.partition,
+      start_offset: each.measure?.startOffset ?? null,
+      end_offset: each.measure?.endOffset ?? null,
+      ...describeJobs([each])
+    })),
+    settings: settings?.map(({ name, value, isOwn }) => ({ name, value, is_default: !isOwn })) ?? null
+  }
+}
+
+function describeJobs(partitions: readonly QueuePartitionView[], hiddenPartitions = 0): object {
+  const { backlog, runnable, jobs, totals, oldestAgeSeconds, headroomSeconds } = queueSum(partitions, hiddenPartitions)
+  return {
+    backlog,
+    runnable,
+    jobs: jobs && {
+      ready: jobs.ready,
+      in_flight: jobs.inFlight,
+      delayed: jobs.delayed,
+      backing_off: jobs.backingOff,
+      blocked: jobs.blocked,
+      dead_letter_pending: jobs.deadLettersPending
+    },
+    oldest_age_seconds: oldestAgeSeconds,
+    // JSON has no infinity.
+    retention_headroom_seconds: headroomSeconds === Number.POSITIVE_INFINITY ? null : headroomSeconds,
+    totals: totals && {
+      delivered: totals.delivered,
+      completed: totals.completed,
+      retried: totals.retried,
+      dead_lettered: totals.deadLettered,
+      discarded: totals.discarded,
+      deleted: totals.deleted
+    }
   }
 }

@@ -1,9 +1,11 @@
-// GET /health: the results of the health checks.
+// The health routes: /health, the liveness and readiness probes, cluster health and /api/v1/monitoring/health.
 import { resolve } from 'node:path'
 import type { Clock } from '@streambus/base'
-import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import type { BrokerView, PartitionHealth } from '../../cluster-view/broker-view.ts'
+import { isReady } from '../../observability/metrics/broker.ts'
 import { type CheckGroup, type CheckReport, type CheckState, type Health, type HealthReport, worse } from '../health.ts'
-import { isAsked, json, type Route, timestamp } from '../route.ts'
+import { quorumProblem } from '../health-checks.ts'
+import { type AdminResponse, isAsked, json, type Route, timestamp } from '../route.ts'
 
 export interface HealthRouteOptions {
   readonly health: Health
@@ -60,4 +62,153 @@ function verboseChecks({ checks }: HealthReport): Record<string, object> {
       return [name, { status: state, responseTime, ...(message === '' ? {} : { message }) }]
     })
   )
+}
+
+/** Fails only when the event loop is blocked, which a restart can fix. */
+export function healthLiveRoute(): Route {
+  return {
+    method: 'GET',
+    path: '/health/live',
+    summary: 'liveness: 200 while the process responds',
+    isVital: true,
+    handle: () => json(200, { status: 'alive' })
+  }
+}
+
+/**
+ * Reports `streambus_ready`, with the reason. For rolling restarts, `?synced=1` also waits until this broker's replicas
+ * have been in the ISR once since startup. Leaderless partitions are ignored, or brokers that are started one by one
+ * would wait for each other.
+ */
+export function readyRoute(health: Health, view: BrokerView, path: '/ready' | '/health/ready'): Route {
+  let wasInSync = false
+  return {
+    method: 'GET',
+    path,
+    summary: 'readiness: 200 while clients are served, 503 otherwise; ?synced=1 also until replicas are in sync',
+    async handle({ query }) {
+      const status = view.status()
+      // Skips the health checks, because the disks are busy during startup and shutdown.
+      if (status !== 'running') return json(503, { status: 'not ready', reason: status, ...recoveryOf(view) })
+      if (isAsked(query.get('synced')) && !wasInSync) {
+        const { behind } = view.replicas()
+        if (behind > 0) return json(503, { status: 'not ready', reason: 'replicas', partitions_behind: behind })
+        wasInSync = true
+      }
+      const reason = isAsked(query.get('strict')) ? replicationProblem(view) : null
+      return reason === null ? answer(await health.run(), view) : json(503, { status: 'not ready', reason })
+    }
+  }
+}
+
+/** For `?strict=1`: why no other broker may be stopped now, however long this one has been running. */
+function replicationProblem(view: BrokerView): 'quorum' | 'fenced' | 'lagging' | null {
+  const { controllerId, brokers } = view.cluster()
+  if (controllerId === -1) return 'quorum'
+  const live = brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+  if (!live.includes(view.brokerId)) return 'fenced'
+  const { laggingBrokers } = view.replicas()
+  if (!laggingBrokers.has(view.brokerId)) return null
+  // If every broker lags, as under overload, one stays ready so that clients can still bootstrap.
+  return live.every(id => laggingBrokers.has(id) && id >= view.brokerId) ? null : 'lagging'
+}
+
+function answer(report: HealthReport, view: BrokerView): AdminResponse {
+  const failing = report.checks.filter(({ state }) => state === 'error')
+  const checks = Object.fromEntries(failing.map(({ name, message }) => [name, message]))
+  if (!isReady(view, report.isServing)) return json(503, { status: 'not ready', reason: 'checks', checks })
+  return json(200, report.isHealthy ? { status: 'ready' } : { status: 'degraded', checks })
+}
+
+/** The progress of log recovery after an unclean shutdown. */
+export function recoveryOf(view: BrokerView): object {
+  const directories = view.recovery()
+  if (view.status() !== 'starting' || directories.length === 0) return {}
+  const sum = (name: 'segments' | 'bytes' | 'checkedSegments' | 'checkedBytes'): number =>
+    directories.reduce((total, directory) => total + directory[name], 0)
+  return {
+    recovery: {
+      segments_checked: sum('checkedSegments'),
+      segments_total: sum('segments'),
+      bytes_checked: sum('checkedBytes'),
+      bytes_total: sum('bytes')
+    }
+  }
+}
+
+/** For load balancers and uptime monitors, never for liveness probes. It needs no login, so it names no topics. */
+export function healthClusterRoute(view: BrokerView, clock: Clock): Route {
+  return {
+    method: 'GET',
+    path: '/health/cluster',
+    summary: 'cluster health: 503 without a metadata quorum, or while partitions are offline or below the minimum ISR',
+    handle() {
+      const now = timestamp(clock.wallMs())
+      const status = view.status()
+      // The metadata of a starting broker may be stale.
+      if (status !== 'running') {
+        return json(503, { status: 'unknown', timestamp: now, problems: [`broker ${view.brokerId} is ${status}`] })
+      }
+      const { controllerId, brokers } = view.cluster()
+      const fenced = brokers.filter(({ isFenced }) => isFenced).map(({ id }) => id)
+      const partitions = view.partitionHealth()
+      const outages = outagesOf(view, partitions)
+      const problems = [
+        ...outages,
+        ...fenced.map(id => `broker ${id} is fenced`),
+        ...counted(partitions.underReplicated, 'under-replicated')
+      ]
+      return json(outages.length > 0 ? 503 : 200, {
+        status: outages.length > 0 ? 'unhealthy' : problems.length > 0 ? 'degraded' : 'healthy',
+        timestamp: now,
+        controller_id: controllerId === -1 ? null : controllerId,
+        brokers: { registered: brokers.length, fenced },
+        partitions: {
+          total: partitions.total,
+          offline: partitions.offline,
+          under_min_isr: partitions.underMinIsr,
+          under_replicated: partitions.underReplicated
+        },
+        problems
+      })
+    }
+  }
+}
+
+function outagesOf(view: BrokerView, { offline, underMinIsr }: PartitionHealth): string[] {
+  const quorum = quorumProblem(view)
+  return [
+    ...(quorum === null ? [] : [quorum]),
+    ...counted(offline, 'offline'),
+    ...counted(underMinIsr, 'below min.insync.replicas')
+  ]
+}
+
+function counted(count: number, state: string): string[] {
+  return count === 0 ? [] : [`${count} ${count === 1 ? 'partition is' : 'partitions are'} ${state}`]
+}
+
+const STATUSES: Record<CheckState, string> = {
+  ok: 'healthy',
+  warning: 'degraded',
+  degraded: 'degraded',
+  error: 'unhealthy'
+}
+
+/** Lists every health check as a service. A degraded broker still responds with 200. */
+export function monitoringHealthRoute(health: Health): Route {
+  return {
+    method: 'GET',
+    path: '/api/v1/monitoring/health',
+    summary: 'every health check as a service, with its latency: 200 or 503',
+    async handle() {
+      const { checks } = await health.run()
+      const worst = checks.reduce<CheckState>((state, check) => worse(state, check.state), 'ok')
+      const services = checks.map(({ name, state, message, durationMs }) => {
+        const latency = Math.round(durationMs * 1000) / 1000
+        return [name, { status: STATUSES[state], ...(message === '' ? {} : { message }), latency_ms: latency }]
+      })
+      return json(worst === 'error' ? 503 : 200, { status: STATUSES[worst], services: Object.fromEntries(services) })
+    }
+  }
 }

@@ -4,27 +4,25 @@ import type { BrokerMetrics } from '@streambus/metrics'
 import type { BrokerView, OpenPort } from '../../cluster-view/broker-view.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import { visibleCluster, visibleTo } from '../../cluster-view/visible-view.ts'
-import type { Log, LogControl } from '../../observability/log.ts'
+import type { Log, LogControl } from '../../observability/logs/log.ts'
 import type { Health } from '../health.ts'
 import { type AdminResponse, failure, json, type Route } from '../route.ts'
-import { clusterRoute } from './cluster.ts'
+import { clusterRoute, remoteStorageRoute } from './cluster.ts'
 import { diagnosticsRoutes } from './diagnostics.ts'
-import { groupRoute } from './group.ts'
-import { groupsRoute } from './groups.ts'
-import { healthRoute } from './health.ts'
-import { healthClusterRoute } from './health-cluster.ts'
-import { healthLiveRoute } from './health-live.ts'
+import { groupRoute, groupsRoute, queueRoute, queuesRoute } from './groups.ts'
+import {
+  healthClusterRoute,
+  healthLiveRoute,
+  healthRoute,
+  monitoringHealthRoute,
+  readyRoute,
+  recoveryOf
+} from './health.ts'
 import { getLogLevelRoute, putLogLevelRoute } from './log-level.ts'
-import { metricsRoute } from './metrics.ts'
+import { metricsRoute, monitoringMetricsRoute } from './metrics.ts'
 import { metricsDetailedRoute } from './metrics-detailed.ts'
-import { monitoringHealthRoute } from './monitoring-health.ts'
-import { monitoringMetricsRoute } from './monitoring-metrics.ts'
-import { queueRoute, queuesRoute } from './queues.ts'
-import { readyRoute, recoveryOf } from './ready.ts'
-import { remoteStorageRoute } from './remote-storage.ts'
 import { runbookRoutes } from './runbooks.ts'
-import { topicRoute } from './topic.ts'
-import { topicsRoute } from './topics.ts'
+import { topicRoute, topicsRoute } from './topics.ts'
 import { transactionsRoute } from './transactions.ts'
 
 export interface AdminRoutesOptions {

@@ -1,5 +1,5 @@
 // GET and PUT /api/v1/log-level: shows and changes log levels while the broker runs.
-import { isLogLevel, LOG_LEVELS, type Log, type LogControl, type LogLevel } from '../../observability/log.ts'
+import { isLogLevel, LOG_LEVELS, type Log, type LogControl, type LogLevel } from '../../observability/logs/log.ts'
 import { type AdminResponse, failure, json, type Route } from '../route.ts'
 
 /** Loggers are dotted names: `broker`, `admin.http`. */

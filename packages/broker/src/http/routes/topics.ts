@@ -1,8 +1,8 @@
-// GET /api/v1/topics: all topics, page by page.
-import type { BrokerView } from '../../cluster-view/broker-view.ts'
-import type { ClusterTopic, ClusterView } from '../../cluster-view/cluster-view.ts'
-import { PAGE_LIMIT_MAX, pageLimit } from '../page-limit.ts'
-import { json, type Route } from '../route.ts'
+// GET /api/v1/topics: the topics with their configs and partitions.
+import type { BrokerView, LogView } from '../../cluster-view/broker-view.ts'
+import type { ClusterPartition, ClusterTopic, ClusterView } from '../../cluster-view/cluster-view.ts'
+import { failure, json, PAGE_LIMIT_MAX, pageLimit, type Route } from '../route.ts'
+import { describeRemoteLog } from './cluster.ts'
 
 export function topicsRoute({ view, cluster }: { readonly view: BrokerView; readonly cluster: ClusterView }): Route {
   return {
@@ -41,5 +41,51 @@ function summarise({ name, id, isInternal, partitions }: ClusterTopic): object {
     size_bytes: isKnown ? sizeOf('log') : null,
     remote_size_bytes: isKnown ? partitions.reduce((sum, { log }) => sum + (log?.remote?.sizeBytes ?? 0), 0) : null,
     local_size_bytes: sizeOf('local')
+  }
+}
+
+export function topicRoute({ cluster }: { readonly cluster: ClusterView }): Route {
+  return {
+    method: 'GET',
+    path: '/api/v1/topics/:name',
+    summary: 'one topic: its configuration overrides and partitions',
+    async handle({ params }) {
+      const { value, missingBrokers } = await cluster.topics([params.get('name') ?? ''])
+      const [topic] = value
+      if (topic === undefined)
+        return failure(404, 'unknown_topic', 'no topic has this name; GET /api/v1/topics lists them')
+      const { name, id, isInternal, configs, partitions } = topic
+      return json(200, {
+        name,
+        id,
+        internal: isInternal,
+        configs: Object.fromEntries(configs),
+        partitions: partitions.map(describePartition),
+        missing_brokers: missingBrokers
+      })
+    }
+  }
+}
+
+function describePartition({ index, leader, leaderEpoch, replicas, isr, log, local }: ClusterPartition): object {
+  return {
+    partition: index,
+    leader,
+    leader_epoch: leaderEpoch,
+    replicas,
+    isr,
+    log: log && describeLog(log),
+    local: local && describeLog(local)
+  }
+}
+
+function describeLog({ logStartOffset, highWatermark, endOffset, sizeBytes, segments, remote }: LogView): object {
+  return {
+    start_offset: logStartOffset,
+    high_watermark: highWatermark,
+    end_offset: endOffset,
+    size_bytes: sizeBytes,
+    segments,
+    remote: remote === undefined ? null : describeRemoteLog(remote)
   }
 }

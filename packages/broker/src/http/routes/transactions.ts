@@ -4,8 +4,7 @@ import type { TransactionView } from '../../cluster-view/broker-view.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { HangingTransaction } from '../../coordinator/transaction/hanging.ts'
 import { isEnding, isTransactionState } from '../../coordinator/transaction/transaction.ts'
-import { PAGE_LIMIT_MAX, pageLimit } from '../page-limit.ts'
-import { failure, json, type Route } from '../route.ts'
+import { failure, json, PAGE_LIMIT_MAX, pageLimit, type Route } from '../route.ts'
 
 /** Hanging transactions are repeated on every page, so their number is limited. */
 const HANGING_MAX = 100

@@ -13,7 +13,7 @@ import type {
   SchemaTask
 } from '@streambus/schema-registry'
 import { loadRegistry } from '@streambus/schema-registry/log'
-import type { AnywhereLog } from './anywhere-log.ts'
+import type { AnywhereLog } from './topic-reader.ts'
 
 /** The first segments of the registry's paths: the admin port serves other paths too. */
 const PATHS = /^\/(schemas|subjects|compatibility|config|mode|contexts|v1)(\/|$)/

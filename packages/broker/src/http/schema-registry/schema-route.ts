@@ -1,8 +1,9 @@
 // Routes schema registry requests: the leader of `_schemas` handles them, and other brokers forward them to it.
 import type { Clock } from '@streambus/base'
 import type { RegistryRequest, RegistryResponse } from '@streambus/schema-registry'
-import type { AskSchemas, SchemaPlace } from './anywhere-log.ts'
-import { refusal } from './schema-api.ts'
+import { refusal, type SchemaApi } from './schema-api.ts'
+import type { SchemaTopic } from './topic-log.ts'
+import type { AskSchemas, SchemaPlace } from './topic-reader.ts'
 
 /** A failover takes a fraction of a second, or a few seconds after a network partition. */
 const WAIT_MS_MAX = 10_000
@@ -51,4 +52,23 @@ export class SchemaRoute {
     if (at === 'offline') return null
     return (await this.#options.ask(at, 'schemaRequest', [request, query.toString()])) as RegistryResponse | null
   }
+}
+
+const NOT_FOUND = 404
+
+/**
+ * Keeps a new or deposed leader of `_schemas` from denying a registration that another leader has acknowledged. Only a
+ * 404 costs a round trip to the controller: deserializers treat 404 as final, and retry 503.
+ */
+export async function handleAsLeader(
+  topic: Pick<SchemaTopic, 'awaitEnd' | 'isEndKnown' | 'isComplete'>,
+  api: Pick<SchemaApi, 'handle'>,
+  request: RegistryRequest
+): Promise<RegistryResponse> {
+  await topic.awaitEnd()
+  const { isEndKnown } = topic
+  const response = await api.handle(request)
+  if (response.status !== NOT_FOUND || response.route === 'unmatched') return response
+  if (isEndKnown && (await topic.isComplete())) return response
+  return refusal(503, 'this broker cannot confirm that it has all records of _schemas: try again')
 }

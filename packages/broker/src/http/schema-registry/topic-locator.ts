@@ -6,11 +6,11 @@ import type { Peers } from '../../cluster/peers.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import { topicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
-import type { PartitionReader } from '../../partition-access/partition-reader.ts'
+import type { PartitionReader } from '../../partition-access/partition-access.ts'
 import type { PartitionSet } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import type { AskSchemas, SchemaPlace } from './anywhere-log.ts'
 import { checkCompacted, checkPartitionCount, SchemaTopic } from './topic-log.ts'
+import type { AskSchemas, SchemaPlace } from './topic-reader.ts'
 
 export const NOT_RUNNING = 'the broker is starting or shutting down: try again'
 

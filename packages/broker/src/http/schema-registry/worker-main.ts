@@ -3,7 +3,7 @@ import { parentPort } from 'node:worker_threads'
 import { assert } from '@streambus/base'
 import { Registry, RegistryApi, SchemaTasks } from '@streambus/schema-registry'
 import { type LogPosition, type SchemaLog, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
-import type { Failure, FromWorker, LogCall, ProbeEvent, ReadRecords, ToWorker } from './worker-protocol.ts'
+import type { Failure, FromWorker, LogCall, ProbeEvent, ReadRecords, ToWorker } from './worker-host.ts'
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort

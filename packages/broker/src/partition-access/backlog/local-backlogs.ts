@@ -1,5 +1,4 @@
 // Measures the backlog after a committed offset in the partitions that this broker leads.
-
 import type { Clock } from '@streambus/base'
 import { runSliced, slicedResult } from '@streambus/base/scheduling'
 import { isUnreadable, type RetainedSegment, type Unread } from '@streambus/storage-log'
@@ -9,17 +8,15 @@ import type { PartitionSet } from '../../replica/replica-manager.ts'
 import {
   type Backlog,
   type BacklogQuery,
+  lagOf,
   type MeasureOptions,
   type PartitionBounds,
   type PartitionId,
   RECENT_MS
 } from './backlog.ts'
-import { EndOffsetHistory } from './end-offset-history.ts'
-import { lagOf } from './partition-lag.ts'
+import { EndOffsetHistory, StartOffsetHistory } from './offset-history.ts'
 import { RemoteAges } from './remote-ages.ts'
-import { withRemoteSegments } from './remote-segments.ts'
-import { type HeadroomQuestion, retentionHeadroomSeconds } from './retention-headroom.ts'
-import { StartOffsetHistory } from './start-offset-history.ts'
+import { type HeadroomQuestion, retentionHeadroomSeconds, withRemoteSegments } from './retention-headroom.ts'
 import { UnreadAges, type UnreadQuestion } from './unread-ages.ts'
 
 /** Work per event-loop turn. A log read that has started finishes in its turn. */

@@ -1,10 +1,13 @@
 // Creates the files of a secured broker: a CA, a certificate, an administrator and an admin token.
-import { randomBytes } from 'node:crypto'
+import { randomBytes, X509Certificate } from 'node:crypto'
 import fs from 'node:fs'
+import { isIP } from 'node:net'
 import path from 'node:path'
 import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
 import { saltedPassword } from '@streambus/wire-client'
-import { certificateHosts } from './certificate-hosts.ts'
+
+/** The generated files are inside the first log directory, so that they persist with the data. */
+export const SECURE_DIRECTORY = '.secure'
 
 export const ADMIN = 'admin'
 const SCRAM_MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const
@@ -155,4 +158,32 @@ sasl.username=${ADMIN}
 sasl.password=${password}
 ssl.ca.location=${authority}
 `
+}
+
+/** The DNS names and IP addresses that a certificate covers. Empty if the file is missing or unreadable. */
+export function certificateHosts(file: string): readonly string[] {
+  const names = certificateIn(file)?.subjectAltName?.split(', ') ?? []
+  return names.flatMap(name => {
+    const [, kind, host = ''] = /^(DNS|IP Address):(.+)$/.exec(name) ?? []
+    if (kind === undefined) return []
+    // Compresses the IPv6 address, which the certificate spells out in full: 0:0:0:0:0:0:0:1.
+    return isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host
+  })
+}
+
+/** The `hosts` that the certificate does not cover. */
+export function hostsWithoutCertificate(file: string, hosts: readonly string[]): readonly string[] {
+  const certificate = certificateIn(file)
+  if (certificate === null) return []
+  return hosts.filter(
+    host => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) === undefined
+  )
+}
+
+function certificateIn(file: string): X509Certificate | null {
+  try {
+    return new X509Certificate(fs.readFileSync(file))
+  } catch {
+    return null
+  }
 }

@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
 import { tryBind } from '../../net/bind-port.ts'
-import { listenOrReclaim } from './taken-port.ts'
+import { PORT_GIVEN, PORT_WANTED } from '../../rpc/port-release.ts'
 
 /** Rejects with the system's error for the first port that the broker requires and cannot bind. */
 export async function checkPorts(config: Config, clock: Clock): Promise<void> {
@@ -14,4 +14,35 @@ export async function checkPorts(config: Config, clock: Clock): Promise<void> {
 export async function checkLatePorts({ listeners, schemaRegistryListener }: Config, clock: Clock): Promise<void> {
   for (const listener of listeners) await listenOrReclaim(() => tryBind(listener), clock)
   if (schemaRegistryListener?.isPreset === false) await tryBind(schemaRegistryListener)
+}
+
+const RESPONSE_TIMEOUT_MS = 500
+
+interface ListenError extends NodeJS.ErrnoException {
+  readonly address?: string
+  readonly port?: number
+}
+
+/** Calls `listen`. If a local broker holds the port as its unused inter-broker port, reclaims it and retries. */
+export async function listenOrReclaim<T>(listen: () => Promise<T>, clock: Clock): Promise<T> {
+  try {
+    return await listen()
+  } catch (error) {
+    if (!(await isGiven(error as ListenError, clock))) throw error
+    return listen()
+  }
+}
+
+async function isGiven({ code, address = '', port }: ListenError, clock: Clock): Promise<boolean> {
+  if (code !== 'EADDRINUSE' || port === undefined) return false
+  const { plainSockets, whoIsAt } = await import('@streambus/raft/network')
+  const host = ['', '0.0.0.0', '::'].includes(address) ? '127.0.0.1' : address
+  const request = whoIsAt(`${host}:${port}`, plainSockets(), PORT_WANTED).then(
+    ({ greeting }) => greeting === PORT_GIVEN,
+    () => false
+  )
+  return Promise.race([
+    request,
+    new Promise<false>(resolve => void clock.after(RESPONSE_TIMEOUT_MS, () => resolve(false)))
+  ])
 }

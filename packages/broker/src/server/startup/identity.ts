@@ -5,14 +5,16 @@ import { atMost } from '@streambus/base/scheduling'
 import type { Sockets } from '@streambus/raft/network'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
 import { peerSockets } from '../../cluster/peer-sockets.ts'
-import { isLoopback } from '../../config/listeners.ts'
+import { isLoopback, parseAddress } from '../../config/listeners.ts'
 import type { Config } from '../../config/load.ts'
 import { identityIn, type MetaProperties } from '../../controller/quorum/meta-properties.ts'
 import { knowsItsQuorum } from '../../controller/quorum/metadata-home.ts'
-import type { Log } from '../../observability/log.ts'
+import type { BrokerInfo, Endpoint } from '../../metadata/image.ts'
+import type { Log } from '../../observability/logs/log.ts'
+import { LATEST_VERSION } from '../../rpc/table.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkLogDirs } from './open-directories.ts'
-import { throwIfAborted } from './start-cancelled.ts'
+import { throwIfAborted } from './start-failure.ts'
 
 /** A broker with data checks that its seeds belong to its cluster, but does not wait longer for seeds that are down. */
 const HANDSHAKE_TIMEOUT_MS = 500
@@ -207,4 +209,18 @@ export function listenText({ host, port }: { readonly host: string; readonly por
 export function machineAddress(): string {
   const addresses = Object.values(networkInterfaces()).flatMap(each => each ?? [])
   return addresses.find(({ internal, family }) => !internal && family === 'IPv4')?.address ?? hostname()
+}
+
+/** Listeners on all interfaces register the host of `clusterAddress`, or the host name if that address is empty. */
+export function registrationOf({ values, listeners, advertised }: Config, clusterAddress: string): BrokerInfo {
+  const reached = parseAddress(clusterAddress)?.host || hostname()
+  const endpoints = advertised.map(({ host, port }) => ({ host: host || reached, port }))
+  return {
+    nodeId: values['node.id'],
+    ...(endpoints[0] ?? { host: reached, port: -1 }),
+    endpoints: Object.fromEntries(listeners.map(({ name }, i) => [name, endpoints[i] as Endpoint])),
+    rack: values['broker.rack'] || null,
+    maxVersion: LATEST_VERSION,
+    hasEpochMarker: true
+  }
 }

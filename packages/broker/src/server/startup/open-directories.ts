@@ -19,7 +19,7 @@ import {
 import { repairLostVote } from '../../controller/quorum/metadata-repair.ts'
 import { clusterCreatedMs, recordClusterCreation, refuseSecondCluster } from '../../controller/quorum/second-cluster.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
-import type { Log } from '../../observability/log.ts'
+import type { Log } from '../../observability/logs/log.ts'
 import { MountCheck } from '../../replica/log-dirs/mount-check.ts'
 
 /** The broker's log directories, locked and verified to belong to it. */

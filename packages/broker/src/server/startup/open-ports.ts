@@ -1,13 +1,13 @@
-// Lists the ports that a broker has open, each with its encryption and authentication.
-
+// Lists the broker's open ports with their encryption and authentication, and warns of unreachable ones.
+import type { Clock } from '@streambus/base'
 import type { OpenPort } from '../../cluster-view/broker-view.ts'
 import { dynamicLayers } from '../../config/dynamic.ts'
 import { resolveListener } from '../../config/listener-settings.ts'
-import type { Address } from '../../config/listeners.ts'
-import { parseAddress } from '../../config/listeners.ts'
+import { type Address, addressText, isLoopback, parseAddress } from '../../config/listeners.ts'
 import type { Config } from '../../config/load.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { Log } from '../../observability/log.ts'
+import { unreachableBecause } from '../../net/reachability.ts'
+import type { Log } from '../../observability/logs/log.ts'
 import { listenText } from './identity.ts'
 
 export interface BoundPorts {
@@ -74,4 +74,35 @@ function openPorts(config: Config, bound: BoundPorts, { controller, peers }: Por
     ports.push(describe('SCHEMA_REGISTRY', bound.schemaRegistry, isTls, required))
   }
   return ports
+}
+
+export interface AdvertisedListener {
+  readonly name: string
+  readonly listener: { readonly advertised: Address }
+  /** The listener advertises a fixed host, not the address that each client connected to. */
+  readonly hasAdvertisedHost: boolean
+}
+
+export interface ReachOptions {
+  readonly clock: Clock
+  readonly log: Log
+  /** Nothing is logged once the broker is shutting down. */
+  readonly isRunning: () => boolean
+  /** In a container, `localhost` is not the machine that publishes the port. */
+  readonly isContainer: boolean
+}
+
+/** With an unreachable advertised address, clients would bootstrap and then fail. */
+export async function warnOfUnreachable(
+  listeners: readonly AdvertisedListener[],
+  { clock, log, isRunning, isContainer }: ReachOptions
+): Promise<void> {
+  for (const { name, listener, hasAdvertisedHost } of listeners) {
+    if (!hasAdvertisedHost || (isContainer && isLoopback(listener.advertised.host))) continue
+    const why = await unreachableBecause(listener.advertised, clock)
+    if (why === null || !isRunning()) continue
+    const address = addressText(listener.advertised)
+    const message = `advertised address ${address} of listener ${name} cannot be reached from this machine (${why}): clients will connect and then fail; set advertised.listeners to an address they can reach`
+    log.warn(message, { event: 'advertised_unreachable', listener: name, address, reason: why })
+  }
 }

@@ -3,7 +3,7 @@ import { type Disk, DiskError, decodeText, readWhole, TextError } from '@streamb
 import type { Config } from '../../config/load.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
-import type { Log } from '../../observability/log.ts'
+import type { Log } from '../../observability/logs/log.ts'
 import { type FirstUser, firstUsers, SEEDED } from '../../security/sasl/first-users.ts'
 
 export interface SeedOptions {

@@ -1,4 +1,4 @@
-// Explains to the operator why a broker cannot start, and what to do about it.
+// Explains to the operator why a broker cannot start, and cancels a start when a shutdown is requested.
 import { DiskError } from '@streambus/base'
 import type { Config } from '../../config/load.ts'
 
@@ -42,4 +42,25 @@ function reason({ code, message, address = '', port }: SocketError, config: Http
     return `this machine has no address ${address}: ${option} must name one of its own, or none for all of them (:${port})`
   }
   return message
+}
+
+/** Startup was cancelled before clients could connect. */
+export class StartCancelled extends Error {
+  override readonly name = 'StartCancelled'
+
+  constructor() {
+    super('the broker was stopped during startup')
+  }
+}
+
+export function throwIfAborted(cancelled: AbortSignal | null): void {
+  if (cancelled?.aborted === true) throw new StartCancelled()
+}
+
+/** Wraps `steps` with a cancellation check after each step. */
+export function* stepsUnless(cancelled: AbortSignal | null, steps: Iterable<void>): Generator<void, void> {
+  for (const _ of steps) {
+    throwIfAborted(cancelled)
+    yield
+  }
 }

@@ -9,9 +9,13 @@ import { type Coordinators, openCoordinators } from '../../coordinator/coordinat
 import { LazyPatterns } from '../../coordinator/group/consumer/lazy-patterns.ts'
 import type { GroupListener } from '../../coordinator/group/offsets/offset-listener.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
-import { bindGroupHosts, bindGroups } from '../../observability/bind-groups.ts'
-import { bindTransactionHosts, bindTransactions } from '../../observability/bind-transactions.ts'
-import type { Log } from '../../observability/log.ts'
+import type { Log } from '../../observability/logs/log.ts'
+import {
+  bindGroupHosts,
+  bindGroups,
+  bindTransactionHosts,
+  bindTransactions
+} from '../../observability/metrics/coordinators.ts'
 import type { PartitionSet } from '../../replica/replica-manager.ts'
 
 export interface CoordinatorSources {

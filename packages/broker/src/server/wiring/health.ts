@@ -6,7 +6,7 @@ import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import type { DiskProbe } from '../../http/disk-probe.ts'
 import { Health } from '../../http/health.ts'
 import { brokerChecks } from '../../http/health-checks.ts'
-import { bindHealth } from '../../observability/bind-health.ts'
+import { bindHealth } from '../../observability/metrics/broker.ts'
 
 export interface HealthSources {
   readonly view: BrokerView

@@ -1,6 +1,6 @@
 // Creates the set of this broker's replicas.
 import type { Peers } from '../../cluster/peers.ts'
-import { bindOffline } from '../../observability/bind-log.ts'
+import { bindOffline } from '../../observability/metrics/storage.ts'
 import type { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
 import type { LogChecks } from '../../replica/log-dirs/recovery/log-checks.ts'
 import { PartitionSet, type PartitionSetOptions } from '../../replica/replica-manager.ts'

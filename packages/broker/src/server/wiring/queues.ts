@@ -4,7 +4,7 @@ import { GroupQueues, type QueueServices } from '../../cluster-view/queues/group
 import { LeaderQueues } from '../../cluster-view/queues/leader-queues.ts'
 import type { QueueSetting } from '../../cluster-view/queues/queue-view.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
-import { QueueEvents, type QueueEventsOptions } from '../../observability/bind-queue-events.ts'
+import { QueueEvents, type QueueEventsOptions } from '../../observability/metrics/queues.ts'
 import { servicesOf } from '../../rpc/other-brokers.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'

@@ -1,5 +1,4 @@
 // Creates tiered storage and the continuous backup. Loaded only if `remote.storage.url` is set.
-
 import type { Clock, Prng } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { OpenStore, StoreRequest } from '@streambus/tiered-storage'
@@ -9,9 +8,9 @@ import type { RemoteSource } from '../../cluster-view/remote-view.ts'
 import type { Config } from '../../config/load.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
-import { RemoteMonitor } from '../../observability/bind-remote.ts'
-import type { Log } from '../../observability/log.ts'
-import type { RepeatedLines } from '../../observability/repeated-lines.ts'
+import type { Log } from '../../observability/logs/log.ts'
+import type { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
+import { RemoteMonitor } from '../../observability/metrics/remote.ts'
 import type { PartitionSet } from '../../replica/replica-manager.ts'
 import { metadataLevelOf, REMOTE_STORAGE_VERSION } from '../../rpc/table.ts'
 import { ContinuousBackup } from '../../tiered/backup/continuous-backup.ts'

@@ -5,11 +5,7 @@ import { dynamicLayers } from '../../config/dynamic.ts'
 import { resolveListener } from '../../config/listener-settings.ts'
 import type { Config } from '../../config/load.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import {
-  type AuthenticationReports,
-  bindAuthentication,
-  bindScramUsers
-} from '../../observability/bind-authentication.ts'
+import { type AuthenticationReports, bindAuthentication, bindScramUsers } from '../../observability/metrics/security.ts'
 import { Authentication, type SaslRules } from '../../security/sasl/authentication.ts'
 import { checkPassword } from '../../security/sasl/credentials.ts'
 import { parseJaas, usersOfJaas } from '../../security/sasl/jaas.ts'

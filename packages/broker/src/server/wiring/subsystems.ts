@@ -1,5 +1,4 @@
 // Creates the subsystems that need the log directories, and connects them. Nothing is started or read yet.
-
 import type { LogDirectory, LogProbe } from '@streambus/storage-log'
 import { GroupTimelines } from '../../coordinator/group/timeline.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
@@ -8,9 +7,9 @@ import { configChanges } from '../../handlers/config-changes.ts'
 import { currentConfigs } from '../../handlers/current-configs.ts'
 import { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
 import { LocalConnector } from '../../net/pipeline/local-connection.ts'
-import { bindFetchSessions } from '../../observability/bind-fetch-sessions.ts'
-import { bindLog } from '../../observability/bind-log.ts'
-import { bindMetadataLog, bindQuorum } from '../../observability/bind-metadata.ts'
+import { bindMetadataLog, bindQuorum } from '../../observability/metrics/cluster.ts'
+import { bindLog } from '../../observability/metrics/storage.ts'
+import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
 import { ReplicaSizeReader } from '../../partition-access/replica-sizes.ts'
 import type { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
 import { freeSpaceProblem } from '../../replica/log-dirs/free-space.ts'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { CommitWindows } from '../../../src/cluster-view/lag/commit-windows.ts'
+import { CommitWindows } from '../../../src/cluster-view/lag/commit-window.ts'
 
 const of = fc.record({
   group: fc.constantFrom('a', 'b'),

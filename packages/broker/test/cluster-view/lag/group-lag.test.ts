@@ -2,7 +2,7 @@ import { createBrokerMetrics, SeriesBudget } from '@streambus/metrics'
 import { offsetCommitApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { beforeEach, describe, expect, test } from 'vitest'
-import { bindLag } from '../../../src/observability/bind-lag.ts'
+import { bindLag } from '../../../src/observability/metrics/lag.ts'
 import { type DataPlane, openDataPlane } from '../../data-plane.ts'
 import { GROUP, GroupClient } from '../../handlers/group-client.ts'
 

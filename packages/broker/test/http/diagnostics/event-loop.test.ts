@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { watchEventLoop } from '../../../src/http/diagnostics/event-loop.ts'
+import { watchEventLoop } from '../../../src/http/diagnostics.ts'
 
 test('measures how late ticks are, and leaves no timer', async () => {
   // Each step moves the clock at once, as a busy event loop does: the tick that was due in it is late by the rest.

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Exclusive } from '../../../src/http/diagnostics/exclusive.ts'
+import { Exclusive } from '../../../src/http/diagnostics.ts'
 
 test('lets one in at a time; leaving twice lets nobody else out', () => {
   fc.assert(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type ClusterReport, ClusterSampler } from '../../../src/http/history/cluster-sampler.ts'
+import { type ClusterReport, ClusterSampler } from '../../../src/http/history/history-recorder.ts'
 
 function report(id: number, recordsIn: number, startedWallMs = 0): ClusterReport['reports'][number] {
   const produceBuckets = id === 1 ? [recordsIn] : [0, recordsIn]

@@ -1,5 +1,5 @@
 // A history backend in memory, with failures on demand.
-import type { HistoryBackend, HistoryDatabase, KeyRange } from '../../../src/http/history/database.ts'
+import type { HistoryBackend, HistoryDatabase, KeyRange } from '../../../src/http/history/history-store.ts'
 
 export class MemoryBackend implements HistoryBackend {
   readonly data = new Map<string, Uint8Array>()

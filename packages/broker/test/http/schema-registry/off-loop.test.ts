@@ -6,10 +6,10 @@ import { RecordBatchBuilder } from '@streambus/protocol/records'
 import type { NewRecord, StoredRecord } from '@streambus/schema-registry/log'
 import { ManualClock } from '@streambus/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { AnywhereLog } from '../../../src/http/schema-registry/anywhere-log.ts'
 import { BatchChecks } from '../../../src/http/schema-registry/batch-checks.ts'
 import { SchemaApi, type SchemaProbe } from '../../../src/http/schema-registry/schema-api.ts'
 import type { SchemaTopic } from '../../../src/http/schema-registry/topic-log.ts'
+import type { AnywhereLog } from '../../../src/http/schema-registry/topic-reader.ts'
 import { RegistryWorker } from '../../../src/http/schema-registry/worker-host.ts'
 
 const probe = new Proxy({}, { get: () => () => {} }) as SchemaProbe

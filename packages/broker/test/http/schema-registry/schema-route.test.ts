@@ -1,8 +1,8 @@
 import type { RegistryRequest, RegistryResponse } from '@streambus/schema-registry'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import type { SchemaPlace } from '../../../src/http/schema-registry/anywhere-log.ts'
 import { SchemaRoute } from '../../../src/http/schema-registry/schema-route.ts'
+import type { SchemaPlace } from '../../../src/http/schema-registry/topic-reader.ts'
 
 function request(method = 'GET'): RegistryRequest {
   return { method, path: '/subjects', query: new URLSearchParams('deleted=true'), accept: undefined, body: '' }

@@ -2,9 +2,9 @@ import { nodeClock } from '@streambus/base/node'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { SchemaLogError } from '@streambus/schema-registry/log'
 import { expect, test } from 'vitest'
-import { AnywhereLog } from '../../../src/http/schema-registry/anywhere-log.ts'
 import { SchemaApi } from '../../../src/http/schema-registry/schema-api.ts'
 import { SchemaTopic, type SchemaTopicOptions } from '../../../src/http/schema-registry/topic-log.ts'
+import { AnywhereLog } from '../../../src/http/schema-registry/topic-reader.ts'
 import { openDataPlane } from '../../data-plane.ts'
 
 test('a topic that cannot be read does not look like one without schemas', async () => {

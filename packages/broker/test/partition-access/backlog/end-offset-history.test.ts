@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { EndOffsetHistory } from '../../../src/partition-access/backlog/end-offset-history.ts'
+import { EndOffsetHistory } from '../../../src/partition-access/backlog/offset-history.ts'
 
 interface Sample {
   readonly timeMs: number

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { lagOf } from '../../../src/partition-access/backlog/partition-lag.ts'
+import { lagOf } from '../../../src/partition-access/backlog/backlog.ts'
 
 test('the lag is the number of offsets that are left to read; those below the start are lost', () => {
   fc.assert(

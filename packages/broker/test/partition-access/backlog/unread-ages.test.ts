@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import { EndOffsetHistory } from '../../../src/partition-access/backlog/end-offset-history.ts'
-import { lagOf } from '../../../src/partition-access/backlog/partition-lag.ts'
+import { lagOf } from '../../../src/partition-access/backlog/backlog.ts'
+import { EndOffsetHistory } from '../../../src/partition-access/backlog/offset-history.ts'
 import { ageMsOf, type FoundUnread, UnreadAges } from '../../../src/partition-access/backlog/unread-ages.ts'
 import { LOG_CONFIGS, LOG_STEPS, LogRun, type LogStep } from './log-run.ts'
 

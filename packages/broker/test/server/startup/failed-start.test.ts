@@ -4,7 +4,7 @@ import { plainSockets, TcpTransport } from '@streambus/raft/network'
 import { freePort, MemoryDisk, startBroker } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { Broker, identified, type Log, loadConfig, SILENT_LOG } from '../../../src/index.ts'
-import { StartCancelled } from '../../../src/server/startup/start-cancelled.ts'
+import { StartCancelled } from '../../../src/server/startup/start-failure.ts'
 
 const LIMIT = { timeout: 60_000 }
 

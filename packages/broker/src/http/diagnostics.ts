@@ -1,0 +1,132 @@
+// Takes CPU profiles and heap snapshots of the running broker, and measures its event loop delay.
+import type { Profiler } from 'node:inspector'
+import { getHeapSnapshot } from 'node:v8'
+import type { Clock, Timer } from '@streambus/base'
+import { Session } from '../security/session.ts'
+
+/** V8's default sampling interval, which costs a few percent of a busy event loop. */
+const SAMPLE_US = 1_000
+/** The number of array elements that are serialized in one chunk. */
+const PART = 2_000
+
+/** Records a CPU profile for `ms`, or until `signal` is aborted. */
+export async function profileCpu(clock: Clock, ms: number, signal: AbortSignal): Promise<Profiler.Profile> {
+  // The inspector is loaded on first use.
+  const { Session } = process.getBuiltinModule('node:inspector/promises')
+  const session = new Session()
+  session.connect()
+  try {
+    await session.post('Profiler.enable')
+    await session.post('Profiler.setSamplingInterval', { interval: SAMPLE_US })
+    await session.post('Profiler.start')
+    await elapsed(clock, ms, signal)
+    const { profile } = await session.post('Profiler.stop')
+    return profile
+  } finally {
+    session.disconnect()
+  }
+}
+
+/** Serializes a .cpuprofile file in chunks, so that a long profile does not block the event loop. */
+export async function* cpuProfileText(profile: Profiler.Profile): AsyncGenerator<string> {
+  const { startTime, endTime, nodes, samples = [], timeDeltas = [] } = profile
+  yield `{"startTime":${startTime},"endTime":${endTime}`
+  for (const [name, list] of Object.entries({ nodes, samples, timeDeltas })) {
+    yield `,"${name}":[`
+    for (let at = 0; at < list.length; at += PART) {
+      const part = JSON.stringify(list.slice(at, at + PART)).slice(1, -1)
+      yield at === 0 ? part : `,${part}`
+    }
+    yield ']'
+  }
+  yield '}\n'
+}
+
+/**
+ * Streams a .heapsnapshot file. Taking it blocks the event loop for about a second per 100 MiB, and doubles the memory
+ * usage until it is sent. It contains everything on the heap, including records, settings and tokens.
+ */
+export function heapSnapshot(signal: AbortSignal): AsyncIterable<Uint8Array> {
+  const snapshot = getHeapSnapshot()
+  // The client may disconnect before the stream is read.
+  signal.addEventListener('abort', () => snapshot.destroy(), { once: true })
+  return snapshot
+}
+
+const TICK_MS = 10
+
+export interface EventLoopReport {
+  readonly ticks: number
+  /** How late the timers fired. */
+  readonly delayMs: {
+    readonly min: number
+    readonly mean: number
+    readonly p50: number
+    readonly p90: number
+    readonly p99: number
+    readonly max: number
+  }
+}
+
+/** Measures the event loop delay for `ms`. It stores 100 samples a second, so `ms` should be at most a minute. */
+export async function watchEventLoop(clock: Clock, ms: number, signal: AbortSignal): Promise<EventLoopReport> {
+  const delays: number[] = []
+  const plan = (): Timer => {
+    const expectedMs = clock.monotonicMs() + TICK_MS
+    return clock.after(TICK_MS, () => {
+      delays.push(Math.max(0, clock.monotonicMs() - expectedMs))
+      timer = plan()
+    })
+  }
+  let timer = plan()
+  await elapsed(clock, ms, signal)
+  timer.cancel()
+  return { ticks: delays.length, delayMs: summarise(delays) }
+}
+
+/** Nearest-rank quantiles; zeros for no values. */
+function summarise(delays: readonly number[]): EventLoopReport['delayMs'] {
+  const sorted = delays.toSorted((a, b) => a - b)
+  const at = (quantile: number): number => rounded(sorted[Math.max(0, Math.ceil(quantile * sorted.length) - 1)] ?? 0)
+  const sum = sorted.reduce((total, delay) => total + delay, 0)
+  const mean = rounded(sum / Math.max(1, sorted.length))
+  return { min: at(0), mean, p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) }
+}
+
+function rounded(ms: number): number {
+  return Math.round(ms * 1000) / 1000
+}
+
+/** Resolves after `ms`, or at once when `signal` is aborted before that. */
+export function elapsed(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  if (signal.aborted) return Promise.resolve()
+  const timer = clock.after(ms, resolve)
+  const onAbort = (): void => {
+    timer.cancel()
+    resolve()
+  }
+  signal.addEventListener('abort', onAbort, { once: true })
+  return promise.finally(() => signal.removeEventListener('abort', onAbort))
+}
+
+/** A non-blocking lock that allows one diagnostic at a time. */
+export class Exclusive {
+  #current: string | null = null
+
+  /** The name of the running diagnostic, or null. */
+  get current(): string | null {
+    return this.#current
+  }
+
+  /** Returns an idempotent release function, or null if the lock is held. */
+  enter(name: string): (() => void) | null {
+    if (this.#current !== null) return null
+    this.#current = name
+    let isOver = false
+    return () => {
+      if (!isOver) this.#current = null
+      isOver = true
+    }
+  }
+}

@@ -1,0 +1,72 @@
+// Reports what the schema registry does to the metrics and the log.
+import type { BrokerMetrics } from '@streambus/metrics'
+import type { Log } from '../../observability/logs/log.ts'
+import type { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
+import type { BatchChecksProbe } from './batch-checks.ts'
+import type { SchemaApi, SchemaProbe } from './schema-api.ts'
+
+const TYPES = ['AVRO', 'JSON', 'PROTOBUF']
+
+export function bindSchemas(
+  { cells }: BrokerMetrics,
+  log: Log,
+  repeated: RepeatedLines
+): SchemaProbe & BatchChecksProbe {
+  // Each conflict is logged once, although the topic is replayed after every leader change.
+  const conflicts = new Set<string>()
+  const checked = (isValid: boolean): void => {
+    cells.schemaValidations.add(1)
+    if (!isValid) cells.schemaValidationErrors.add(1)
+  }
+  return {
+    answered(route, status, durationMs) {
+      cells.schemaRequests.child(route, String(status)).add(1)
+      cells.schemaRequestDuration.child(route, String(status)).observe(durationMs / 1000)
+    },
+    batchChecked(topic, isValid) {
+      checked(isValid)
+      if (!isValid) cells.schemaIdFailures.child(topic).add(1)
+    },
+    schemaRegistered: () => cells.schemasRegistered.add(1),
+    compatibilityChecked(level, isCompatible) {
+      cells.schemaCompatibilityChecks.child(level, isCompatible ? 'compatible' : 'incompatible').add(1)
+      checked(isCompatible)
+    },
+    schemaLookedUp: isFound => cells.schemaCache.child(isFound ? 'hit' : 'miss').add(1),
+    damaged: (offset, error) =>
+      log.error('skipped an unreadable record in _schemas', {
+        event: 'schema_record_damaged',
+        offset,
+        err: error
+      }),
+    conflict({ message, id, ...place }) {
+      if (!conflicts.has(message)) log.error(message, { event: 'schema_id_conflict', schema_id: id, ...place })
+      conflicts.add(message)
+    },
+    uncounted(error) {
+      const fields = { event: 'schemas_unreadable', err: error }
+      repeated.remind('schemas-unreadable', {
+        log,
+        level: 'error',
+        message: 'the schema registry cannot be read',
+        fields
+      })
+    },
+    bug: error => log.error('the schema registry failed', { event: 'schema_registry_failed', err: error })
+  }
+}
+
+/** Updates the numbers of schemas and subjects before each scrape. */
+export function observeSchemas(metrics: BrokerMetrics, api: Pick<SchemaApi, 'count'>): void {
+  const { schemas, schemaSubjects, schemaRegistryLeader } = metrics.cells
+  let counted: Awaited<ReturnType<SchemaApi['count']>> = null
+  metrics.beforeCollect(async () => {
+    counted = await api.count()
+  })
+  metrics.beforeRender(() => {
+    schemaRegistryLeader.set(counted === null ? 0 : 1)
+    // Only the registry's leader reports: a former leader must not keep its last counts.
+    schemaSubjects.set(counted?.subjects ?? 0)
+    for (const type of TYPES) schemas.child(type).set(counted?.schemas.get(type) ?? 0)
+  })
+}

@@ -1,0 +1,113 @@
+// The topic `_schemas` on any broker, for record validation and the console. Only its leader appends.
+import type { Clock } from '@streambus/base'
+import {
+  type LogPosition,
+  type NewRecord,
+  SCHEMAS_TOPIC,
+  type SchemaLog,
+  SchemaLogError,
+  type StoredRecord
+} from '@streambus/schema-registry/log'
+import { asOutcome, DataAccessError, type PartitionReader } from '../../partition-access/partition-access.ts'
+import { incarnationOf, readBatches, type SchemaPage, type SchemaTopic } from './topic-log.ts'
+
+/** A deleted schema stays valid for this long on the brokers that do not lead the topic. */
+const FRESH_MS = 1_000
+/** The timeout is short, because produce requests wait for these reads. */
+const READ_TIMEOUT_MS = 5_000
+
+/** The leader of `_schemas`. `here`: this broker, or the topic does not exist. `offline`: it has no leader. */
+export type SchemaPlace = 'here' | 'offline' | number
+
+/** Sends an RPC to another broker. Null: that broker is unreachable or no longer leads the topic. */
+export type AskSchemas = (
+  brokerId: number,
+  name: 'schemaRequest' | 'schemaPage',
+  args: readonly unknown[]
+) => Promise<unknown>
+
+export interface AnywhereLogOptions {
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  /** The local replica, which is used while this broker is the leader. */
+  readonly own: SchemaTopic
+  readonly place: () => SchemaPlace
+  /** Throws SchemaLogError if the broker is not running, or if the topic's configuration makes it unusable. */
+  readonly reader: () => Pick<PartitionReader, 'read'>
+  /** The fallback for a leader whose release lacks the PartitionReader's RPCs. */
+  readonly ask: AskSchemas
+}
+
+export class AnywhereLog implements SchemaLog {
+  readonly #options: AnywhereLogOptions
+  /** The end of the log according to the leader's last response. */
+  #seen = { incarnation: '', endOffset: 0 }
+  #seenMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: AnywhereLogOptions) {
+    this.#options = options
+  }
+
+  /** This broker leads the topic, or the topic does not exist. */
+  get isHere(): boolean {
+    return this.#options.place() === 'here'
+  }
+
+  get incarnation(): string {
+    return this.isHere ? this.#options.own.incarnation : this.#seen.incarnation
+  }
+
+  get endOffset(): number {
+    return this.isHere ? this.#options.own.endOffset : this.#seen.endOffset
+  }
+
+  /** `endOffset` is recent enough to validate records. */
+  get isFresh(): boolean {
+    return this.isHere ? this.#options.own.isEndKnown : this.#options.clock.monotonicMs() - this.#seenMs < FRESH_MS
+  }
+
+  /** Updates `endOffset`. Rejects with SchemaLogError if the leader is unavailable. */
+  async refresh(): Promise<void> {
+    if (this.isHere) await this.#options.own.awaitEnd()
+    if (!this.isHere) await this.#page(Number.MAX_SAFE_INTEGER)
+  }
+
+  async read(fromOffset: number, onRecord: (record: StoredRecord) => void): Promise<number> {
+    if (this.isHere) return this.#options.own.read(fromOffset, onRecord)
+    const { records, nextOffset } = await this.#page(fromOffset)
+    for (const record of records) onRecord(record)
+    return nextOffset
+  }
+
+  settle(): Promise<void> {
+    return this.#options.own.settle()
+  }
+
+  append(records: readonly NewRecord[], expected?: LogPosition): Promise<void> {
+    return this.#options.own.append(records, expected)
+  }
+
+  async #page(fromOffset: number): Promise<SchemaPage> {
+    const page = await this.#fetch(fromOffset)
+    this.#seen = { incarnation: page.incarnation, endOffset: page.endOffset }
+    this.#seenMs = this.#options.clock.monotonicMs()
+    return page
+  }
+
+  async #fetch(fromOffset: number): Promise<SchemaPage> {
+    const { reader, place, ask } = this.#options
+    const request = { topic: SCHEMAS_TOPIC, partition: 0, fromOffset, isReadCommitted: false }
+    const read = await reader().read(request, { timeoutMs: READ_TIMEOUT_MS }).catch(asOutcome)
+    if (!(read instanceof DataAccessError)) {
+      const { batches, topicId, leaderEpoch, highWatermark: endOffset, nextOffset } = read
+      const records: StoredRecord[] = []
+      const buffer = Buffer.from(batches.buffer, batches.byteOffset, batches.length)
+      readBatches(buffer, Math.max(fromOffset, read.logStartOffset), record => void records.push(record))
+      return { incarnation: incarnationOf(topicId, leaderEpoch), endOffset, records, nextOffset }
+    }
+    if (read.errorName !== 'UNSUPPORTED_VERSION') throw new SchemaLogError(read.message)
+    const at = place()
+    const page = typeof at === 'number' ? ((await ask(at, 'schemaPage', [fromOffset])) as SchemaPage | null) : null
+    if (page === null) throw new SchemaLogError('its leader does not respond')
+    return page
+  }
+}

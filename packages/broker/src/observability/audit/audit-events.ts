@@ -1,0 +1,279 @@
+// Selects the audit events: denials, administrative changes and, optionally, allowed operations.
+import type { Clock } from '@streambus/base'
+import { errorByCode } from '@streambus/protocol'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { ConnectionEnd } from '../../net/connection.ts'
+import type { ConnectionLog } from '../../net/connection-log.ts'
+import { type RequestProbe, type RequestTrack, SILENT_REQUEST_PROBE } from '../../net/pipeline/request-probe.ts'
+import { isAboutClient } from '../../net/tls-problems.ts'
+import type { AccessProbe, Judgement } from '../../security/acl/session-access.ts'
+import type { AuditFields } from '../../security/audit/chain.ts'
+import { Repetitions } from '../../security/audit/repetitions.ts'
+import { ANONYMOUS, type Session } from '../../security/session.ts'
+import { clientText } from '../logs/log.ts'
+import { CHANGES, type ChangeContext, type ChangeWords, refusedText, type Wish } from './audited-changes.ts'
+
+/**
+ * Unauthenticated clients can try thousands of usernames from thousands of addresses. They cause at most about 200
+ * lines a minute, so an audit log of 1 GiB lasts more than a week.
+ */
+const STRANGERS = { tellMax: 100, alikeMax: 10 }
+const NAMED = { tellMax: 1_000, alikeMax: 1_000 }
+/** The limits for allowed operations, which `audit.log.allowed` enables. */
+const ALLOWED = { tellMax: 10_000, alikeMax: 10_000 }
+/** Request fields that hold resource names. Config values and passwords are in other fields. */
+const NAMES = /^(name|topic|topicNames|groupId|groupsNames|resourceName|principal|entityName|feature|transactionalId)$/
+/** Maximum number of change texts per line. */
+const TEXTS_MAX = 100
+const TEXT_LENGTH_MAX = 500
+/** Maximum number of objects inspected per request or response, which takes about a millisecond. */
+const OBJECTS_MAX = 1_000
+
+export interface AuditEventsOptions {
+  readonly write: (event: string, outcome: string, fields: AuditFields) => void
+  readonly clock: Pick<Clock, 'after'>
+  /** Whether allowed operations are audited too. */
+  readonly withAllowed: boolean
+  /** Whether the value of a setting may be shown. */
+  readonly isShown: ChangeContext['isShown']
+}
+
+export interface FailedAuthentication {
+  readonly listener: string
+  readonly host: string
+  readonly connectionId: number
+  readonly mechanism: string
+  /** The username that the client sent, if any. */
+  readonly user: string | null
+  /** Whether that user exists. */
+  readonly isUser: boolean
+  readonly reason: string
+}
+
+/** The sender of an admin request: its address and, if it authenticated, its user or token. */
+export type Caller = Readonly<{
+  client_host: string
+  user?: string
+  /** Where the token is configured, such as `admin.tokens 1`. Never the token itself. */
+  token?: string
+}>
+
+/** An admin request that was denied, changed something or read sensitive data. */
+export interface AdminVisit {
+  readonly caller: Caller
+  readonly method: string
+  readonly path: string
+  readonly status: number
+  readonly correlationId: string
+}
+
+/** An administrative Kafka request that is in flight. */
+interface Begun {
+  readonly api: string
+  readonly words: ChangeWords
+  readonly what: readonly string[]
+  readonly wishes: readonly Wish[]
+  /** The request has `validateOnly` set. */
+  readonly isTrial: boolean
+}
+
+/** Audit events bypass the broker log, so neither its level nor its rate limits can drop them. */
+export class AuditEvents implements AccessProbe {
+  readonly #options: AuditEventsOptions
+  readonly #strangers: Repetitions
+  readonly #named: Repetitions
+  readonly #allowed: Repetitions
+
+  constructor(options: AuditEventsOptions) {
+    this.#options = options
+    const { write, clock } = options
+    this.#strangers = new Repetitions(write, clock, STRANGERS)
+    this.#named = new Repetitions(write, clock, NAMED)
+    this.#allowed = new Repetitions(write, clock, ALLOWED)
+  }
+
+  decided({ session, operation, type, name, decision }: Judgement): void {
+    const { isAllowed, reason } = decision
+    if (isAllowed && !this.#options.withAllowed) return
+    const { principal, host } = session
+    const occurrence = {
+      common: { principal: clientText(principal), host, operation, resource_type: type, reason },
+      own: { resource: clientText(name) },
+      id: {}
+    }
+    if (isAllowed) this.#allowed.note('access', 'allowed', occurrence)
+    else this.#of(principal).note('access', 'denied', occurrence)
+  }
+
+  authenticationFailed({ listener, host, connectionId, mechanism, user, isUser, reason }: FailedAuthentication): void {
+    const name = user === null ? null : clientText(user)
+    this.#strangers.note('authentication_failed', 'denied', {
+      common: { listener, client_host: host, mechanism, reason: clientText(reason) },
+      own: name === null ? {} : { user: name },
+      id: { connection_id: connectionId },
+      user: isUser ? name : null
+    })
+  }
+
+  /** Wraps `log` so that connections which are closed before they authenticate are audited too. */
+  doors(log: ConnectionLog): ConnectionLog {
+    return {
+      ...log,
+      closed: (session, end) => {
+        log.closed(session, end)
+        const mechanism = missingProof(session, end)
+        if (mechanism === null) return
+        const { listener, host, connectionId } = session
+        const client = { listener, host, connectionId, mechanism, user: null, isUser: false }
+        this.authenticationFailed({ ...client, reason: end.detail })
+      }
+    }
+  }
+
+  /** Audits a denied admin request. `isUser`: the username exists, even if the password was wrong. */
+  adminRefused({ caller, method, path, status, correlationId }: AdminVisit, isUser: boolean): void {
+    const { client_host, ...who } = caller
+    this.#strangers.note('admin_refused', 'denied', {
+      common: { client_host, status },
+      own: { ...who, method, path },
+      id: { correlation_id: correlationId },
+      user: isUser ? (caller.user ?? null) : null
+    })
+  }
+
+  /** Audits a change, or a read of sensitive data. `details` must contain no secrets. */
+  adminActed({ caller, method, path, status, correlationId }: AdminVisit, details: AuditFields): void {
+    const { client_host, ...who } = caller
+    const isDone = status < 400
+    const isNamed = caller.user !== undefined || caller.token !== undefined
+    this.#writerFor(isNamed && isDone)('admin_action', isDone ? 'done' : 'failed', {
+      common: { client_host, ...who },
+      own: { method, path, ...details, status },
+      id: { correlation_id: correlationId }
+    })
+  }
+
+  /** `what` is a short description of the change, such as 'offset moved'. */
+  consoleChanged(what: string, fields: AuditFields): void {
+    this.#options.write('console_change', 'done', { what, ...fields })
+  }
+
+  /** Paging and live views repeat the request, so repetitions are counted for a minute. */
+  consoleRead(caller: AuditFields, topic: string): void {
+    this.#allowed.note('console_read', 'done', { common: caller, own: { topic: clientText(topic) }, id: {} })
+  }
+
+  /** Returns the probe for requests that change something. */
+  requests(apis: readonly { readonly key: number; readonly name: string }[], image: MetadataImage): RequestProbe {
+    const context = { image, isShown: this.#options.isShown }
+    const audited = new Map(
+      apis.flatMap(({ key, name: api }) => {
+        const words = CHANGES.get(api)
+        return words === undefined ? [] : [[key, { api, words }] as const]
+      })
+    )
+    const begun = new WeakMap<RequestTrack, Begun>()
+    const ended = (track: RequestTrack, answer: object | null): void => {
+      const change = begun.get(track)
+      if (change !== undefined) this.#requestEnded(track, change, answer)
+    }
+    return {
+      ...SILENT_REQUEST_PROBE,
+      started(track, request) {
+        const known = audited.get(track.apiKey)
+        if (known === undefined) return
+        const wishes = first(known.words.wishes(request, context))
+        const isTrial = 'validateOnly' in request && request.validateOnly === true
+        begun.set(track, { ...known, what: textsIn(request, nameOf), wishes, isTrial })
+      },
+      finished: ended,
+      failed: track => ended(track, null)
+    }
+  }
+
+  /** Writes the pending counts of repeated events. */
+  stop(): void {
+    for (const repetitions of [this.#strangers, this.#named, this.#allowed]) repetitions.flush()
+  }
+
+  /** Writes several lines for a long request, so that a client cannot hide one change among many. */
+  #requestEnded(track: RequestTrack, { api, words, what, wishes, isTrial }: Begun, answer: object | null): void {
+    const { session, clientId, correlationId } = track
+    const { principal, host, connectionId } = session
+    const errors = answer === null ? ['UNKNOWN_SERVER_ERROR'] : textsIn(answer, errorOf)
+    const verdicts = new Map(answer === null ? [] : first(words.verdicts(answer), 2 * OBJECTS_MAX))
+    const results = answer === null ? [] : first(words.results(answer))
+    const ofAll = answer !== null && 'errorCode' in answer ? Number(answer.errorCode) : 0
+    const wished = wishes.map(([key, text]) => refusedText(text, verdicts.get(key) ?? ofAll))
+    const changes = [...wished, ...results].map(text => clientText(text, TEXT_LENGTH_MAX))
+    const more = {
+      ...(isTrial && { validate_only: true }),
+      ...(Math.max(wishes.length, results.length) === OBJECTS_MAX && { incomplete: true })
+    }
+    const isDone = errors.length === 0
+    // If the whole request was rejected, the first line is enough.
+    const isWhole = !isDone && answer !== null && ![...verdicts.values()].includes(0)
+    const end = isWhole ? 1 : changes.length
+    const write = this.#writerFor(principal !== ANONYMOUS && !isWhole && !isTrial)
+    for (let from = 0; from === 0 || from < end; from += TEXTS_MAX) {
+      write('change', isDone ? 'done' : 'refused', {
+        common: { api, principal: clientText(principal), host, client_id: clientText(clientId) },
+        own: { what, changes: changes.slice(from, from + TEXTS_MAX), errors, ...more },
+        id: { request_id: `${connectionId}-${correlationId}` }
+      })
+    }
+  }
+
+  /**
+   * Every change by an authenticated principal is written. Other events are aggregated, since clients can flood them.
+   */
+  #writerFor(isToldEachTime: boolean): Repetitions['note'] {
+    if (!isToldEachTime) return this.#named.note.bind(this.#named)
+    return (event, outcome, { common, own, id }) => this.#options.write(event, outcome, { ...common, ...own, ...id })
+  }
+
+  #of(principal: string): Repetitions {
+    return principal === ANONYMOUS ? this.#strangers : this.#named
+  }
+}
+
+/** The mechanism with which the client failed to authenticate. Null if the connection closed for another reason. */
+function missingProof({ authentication = null }: Session, { reason, detail }: ConnectionEnd): string | null {
+  if (reason === 'tls') return isAboutClient(detail) ? 'TLS' : null
+  // If the client had chosen a mechanism, its failure has already been audited.
+  const hasNotTried = authentication?.isPending === true && authentication.mechanism === null
+  return reason === 'policy' && hasNotTried ? 'none' : null
+}
+
+function first<T>(all: Iterable<T>, countMax = OBJECTS_MAX): readonly T[] {
+  const found: T[] = []
+  for (const each of all) {
+    if (found.push(each) === countMax) break
+  }
+  return found
+}
+
+function nameOf(key: string, value: unknown): string | null {
+  return typeof value === 'string' && NAMES.test(key) ? clientText(value) : null
+}
+
+function errorOf(key: string, value: unknown): string | null {
+  return key === 'errorCode' && value !== 0 ? errorByCode(Number(value)).name : null
+}
+
+/** The distinct strings that `read` extracts from a message. Only the start of a very large message is scanned. */
+function textsIn(message: object, read: (key: string, value: unknown) => string | null): readonly string[] {
+  const texts = new Set<string>()
+  const open: unknown[] = [message]
+  for (let at = 0; at < open.length && at < OBJECTS_MAX && texts.size < TEXTS_MAX; at++) {
+    for (const [key, value] of Object.entries(open[at] as object)) {
+      const values: readonly unknown[] = Array.isArray(value) ? value.slice(0, OBJECTS_MAX) : [value]
+      for (const each of values) {
+        const text = read(key, each)
+        if (text !== null) texts.add(text)
+        else if (typeof each === 'object' && each !== null && !Buffer.isBuffer(each)) open.push(each)
+      }
+    }
+  }
+  return [...texts]
+}

@@ -1,0 +1,91 @@
+// Connects audit events to the audit log, if one is configured.
+import type { Clock, Disk } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import { isShownSetting } from '../../config/describe.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { RequestProbe } from '../../net/pipeline/request-probe.ts'
+import { AuditLog, type AuditProbe } from '../../security/audit/audit-log.ts'
+import type { Log } from '../logs/log.ts'
+import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import { bothProbes } from '../watch-requests.ts'
+import { AuditEvents } from './audit-events.ts'
+
+export interface AuditTrailOptions {
+  readonly values: ConfigValues
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly metrics: BrokerMetrics
+  readonly log: Log
+  readonly repeated: RepeatedLines
+}
+
+/** Created before its file is opened, because the subsystems that report to it are created before startup. */
+export class AuditTrail {
+  readonly events: AuditEvents | null
+  readonly #options: AuditTrailOptions
+  #file: AuditLog | null = null
+
+  constructor(options: AuditTrailOptions) {
+    this.#options = options
+    const { values, clock, metrics } = options
+    const withAllowed = values['audit.log.allowed']
+    const write = (event: string, outcome: string, fields: object): void => {
+      metrics.cells.auditEvents.child(event, outcome).add(1)
+      this.#file?.write(event, { outcome, ...fields })
+    }
+    this.events =
+      values['audit.log.path'] === '' ? null : new AuditEvents({ write, clock, withAllowed, isShown: isShownSetting })
+  }
+
+  /** Combines the request probe with the audit log's. */
+  watching(probe: RequestProbe, ...known: Parameters<AuditEvents['requests']>): RequestProbe {
+    return this.events === null ? probe : bothProbes(probe, this.events.requests(...known))
+  }
+
+  /** Throws DiskError: a broker does not start without its configured audit log. */
+  start(): void {
+    if (this.events === null) return
+    const { values, disk, clock, metrics, log, repeated } = this.#options
+    this.#file = new AuditLog({
+      path: values['audit.log.path'],
+      disk,
+      clock,
+      bytesMax: values['audit.log.max.bytes'],
+      filesMax: values['audit.log.files.max'],
+      probe: bindAudit(metrics, { clock, log: log.named('audit'), repeated })
+    })
+  }
+
+  stop(): void {
+    this.events?.stop()
+    this.#file?.close()
+    this.#file = null
+  }
+}
+
+const SINK = 'file'
+
+export interface AuditReports {
+  readonly clock: Pick<Clock, 'wallMs'>
+  readonly log: Log
+  readonly repeated: RepeatedLines
+}
+
+export function bindAudit({ cells }: BrokerMetrics, { clock, log, repeated }: AuditReports): AuditProbe {
+  const [last, dropped] = [cells.auditLastEvent.child(SINK), cells.auditDropped.child(SINK)]
+  const [unsynced, failures] = [cells.auditQueueSize.child(SINK), cells.auditWriteErrors.child(SINK)]
+  return {
+    logged() {
+      cells.auditEventsLogged.add(1)
+      unsynced.add(1)
+      last.set(clock.wallMs() / 1000)
+    },
+    synced: () => unsynced.set(0),
+    dropped: () => dropped.add(1),
+    failed(error) {
+      failures.add(1)
+      const message = 'cannot write the audit log: events are dropped until a write succeeds'
+      repeated.remind('audit_failed', { log, level: 'error', message, fields: { event: 'audit_failed', err: error } })
+    }
+  }
+}

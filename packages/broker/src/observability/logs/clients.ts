@@ -1,0 +1,147 @@
+// Logs slow and failed requests, and closed or rejected connections. The debug level logs all of them.
+import { CLOSED_BY_PEER, type ConnectionEnd } from '../../net/connection.ts'
+import type { ConnectionLog } from '../../net/connection-log.ts'
+import type { RequestTrack, Surplus } from '../../net/pipeline/request-probe.ts'
+import type { Session } from '../../security/session.ts'
+import type { PhaseSpan } from '../request-phases.ts'
+import type { RequestSubject } from '../traces/request-spans.ts'
+import { clientText, type Log, type LogLevel } from './log.ts'
+import type { RepeatedLines } from './repeated-lines.ts'
+
+/** A request whose response has been sent, or that gets no response. */
+export interface RequestStory {
+  readonly apiName: string
+  readonly track: RequestTrack
+  readonly subject: Pick<RequestSubject, 'topic' | 'partition' | 'groupId'>
+  readonly phases: readonly PhaseSpan[]
+  /** The request's latency without intentional waits, such as long polls and rebalances. */
+  readonly ownMs: number
+  /** The Kafka error name, or null on success. */
+  readonly error: string | null
+  /** Null if no trace was exported for the request. */
+  readonly traceId: string | null
+}
+
+/** Transient errors that clients retry and that every restart causes. They are logged as warnings. */
+const PASSING: ReadonlySet<string> = new Set([
+  'COORDINATOR_NOT_AVAILABLE',
+  'REQUEST_TIMED_OUT',
+  'NOT_ENOUGH_REPLICAS',
+  'NOT_ENOUGH_REPLICAS_AFTER_APPEND'
+])
+
+/** Limits the remembered software names, which clients choose. */
+const SOFTWARE_MAX = 100
+
+export class RequestLines {
+  readonly #log: Log
+  readonly #repeated: RepeatedLines
+
+  /** The client software whose trailing bytes have already been logged. */
+  readonly #surplusOf = new Set<string>()
+
+  constructor(log: Log, repeated: RepeatedLines) {
+    this.#log = log
+    this.#repeated = repeated
+  }
+
+  /** Whether every request is logged. */
+  get wantsAll(): boolean {
+    return this.#log.isEnabled('debug')
+  }
+
+  all(story: RequestStory): void {
+    this.#log.debug('request', { event: 'request', ...fieldsOf(story) })
+  }
+
+  /** Logs trailing bytes once per client software: they are harmless, and all its requests have them. */
+  surplus({ api, byteCount, software }: Surplus): void {
+    const name = software === null ? 'unknown' : clientText(`${software.name} ${software.version}`)
+    if (this.#surplusOf.has(name) || this.#surplusOf.size === SOFTWARE_MAX) return
+    this.#surplusOf.add(name)
+    const fields = { event: 'surplus_bytes', client_software: name, api, bytes: byteCount }
+    this.#log.info('a client sends trailing bytes after its requests; they are ignored', fields)
+  }
+
+  slow(story: RequestStory): void {
+    const fields = { event: 'slow_request', ...fieldsOf(story) }
+    this.#repeated.write('slow', { log: this.#log, level: 'warn', message: 'slow request', fields })
+  }
+
+  failed(story: RequestStory): void {
+    const level: LogLevel = PASSING.has(story.error ?? '') ? 'warn' : 'error'
+    const fields = { event: 'request_failed', ...fieldsOf(story) }
+    this.#repeated.write('failed', { log: this.#log, level, message: 'a request failed with a server error', fields })
+  }
+}
+
+function fieldsOf({ apiName, track, subject, phases, ownMs, error, traceId }: RequestStory) {
+  const { topic, partition, groupId } = subject
+  const took = Object.fromEntries(phases.map(({ phase, startMs, endMs }) => [`${phase}_ms`, rounded(endMs - startMs)]))
+  return {
+    request_id: `${track.session.connectionId}-${track.correlationId}`,
+    api: apiName,
+    api_version: track.apiVersion,
+    client_id: clientText(track.clientId),
+    client_host: track.session.host,
+    ...(topic === null ? {} : { topic: clientText(topic) }),
+    ...(partition < 0 ? {} : { partition }),
+    ...(groupId === null ? {} : { group: clientText(groupId) }),
+    ...(error === null ? {} : { error }),
+    duration_ms: rounded(ownMs),
+    request_bytes: track.requestBytes,
+    response_bytes: track.responseBytes,
+    ...took,
+    ...(traceId === null ? {} : { trace_id: traceId })
+  }
+}
+
+function rounded(ms: number): number {
+  return Math.round(ms * 1000) / 1000
+}
+
+/** Logs the connections that the broker closes or rejects and, at debug level, all others. */
+export function bindConnectionLines(listener: string, log: Log, repeated: RepeatedLines): ConnectionLog {
+  return {
+    opened({ connectionId, host, port }) {
+      if (!log.isEnabled('debug')) return
+      const fields = { event: 'client_connected', listener, connection_id: connectionId, client_host: host }
+      log.debug('client connected', { ...fields, client_port: port })
+    },
+    closed(session, end) {
+      // Disconnects by the client are routine.
+      if (end.detail === CLOSED_BY_PEER) {
+        if (log.isEnabled('debug'))
+          log.debug('client disconnected', { event: 'client_disconnected', ...whoOf(session, end) })
+        return
+      }
+      const fields = { event: 'connection_closed', ...whoOf(session, end), ...requestFields(session, end), listener }
+      const line = { log, level: 'info', message: 'connection closed by the broker', fields } as const
+      // A client whose TLS handshake fails keeps reconnecting.
+      if (end.reason === 'tls') repeated.remind(`close-tls ${session.host} ${end.detail}`, line)
+      else repeated.write('close', line)
+    },
+    rejected(host, reason) {
+      const fields = { event: 'connection_refused', listener, client_host: host, reason }
+      repeated.write('refuse', {
+        log,
+        level: 'warn',
+        message: 'connection rejected: a connection limit was reached',
+        fields
+      })
+    }
+  }
+}
+
+function whoOf({ connectionId, host, software }: Session, { detail }: ConnectionEnd) {
+  const who = { connection_id: connectionId, client_host: host, reason: detail }
+  if (software === null) return who
+  const { name, version } = software
+  return { ...who, client_software: clientText(`${name} ${version}`) }
+}
+
+function requestFields({ connectionId }: Session, { request }: ConnectionEnd) {
+  if (request === null) return {}
+  const { api, correlationId, clientId } = request
+  return { request_id: `${connectionId}-${correlationId}`, api, client_id: clientText(clientId) }
+}

@@ -1,0 +1,254 @@
+// Logs committed metadata changes: fenced brokers, ISR changes, offline partitions, and created or deleted topics.
+import type { Clock, Timer } from '@streambus/base'
+import type { MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../../metadata/image.ts'
+import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
+import type { Log } from './log.ts'
+
+/** Partition changes are collected for this long. The window doubles while they continue. */
+const WINDOW_MS_MIN = 1_000
+const WINDOW_MS_MAX = 16_000
+const EXAMPLES_MAX = 5
+
+interface PartitionEvent {
+  readonly event: string
+  readonly summary: (partitions: string, brokers: string) => string
+}
+
+const OFFLINE: PartitionEvent = {
+  event: 'partitions_offline',
+  summary: partitions => `${partitions} went offline: no eligible replica can become the leader`
+}
+const ONLINE: PartitionEvent = { event: 'partitions_online', summary: partitions => `${partitions} came back online` }
+const LEADER_CHANGED: PartitionEvent = {
+  event: 'partition_leaders_changed',
+  summary: (partitions, brokers) => `leadership of ${partitions} moved to ${brokers}`
+}
+const ISR_SHRUNK: PartitionEvent = {
+  event: 'isr_shrunk',
+  summary: (partitions, brokers) => `${brokers} left the ISR of ${partitions}`
+}
+const ISR_EXPANDED: PartitionEvent = {
+  event: 'isr_expanded',
+  summary: (partitions, brokers) => `${brokers} joined the ISR of ${partitions}`
+}
+
+interface Aggregate {
+  readonly partitions: Set<string>
+  readonly brokers: Set<number>
+  /** The change was not caused by a controlled shutdown. */
+  isFailure: boolean
+}
+
+/** Every broker logs the whole cluster, so the log of any survivor is complete. */
+export class ClusterEventLog {
+  readonly #log: Log
+  readonly #clock: Clock
+  readonly #image: MetadataImage
+  readonly #topics = new Map<string, TopicImage>()
+  #brokers: ReadonlyMap<number, RegisteredBroker>
+  readonly #pending = new Map<PartitionEvent, Aggregate>()
+  #timer: Timer | null = null
+  #windowMs = WINDOW_MS_MIN
+  #flushedMs = Number.NEGATIVE_INFINITY
+  #versionWarning: string | null = null
+  #isClosed = false
+
+  /** The state of `image` at this moment is not logged, except for an unsafe metadata.version. */
+  constructor(log: Log, clock: Clock, image: MetadataImage) {
+    this.#log = log
+    this.#clock = clock
+    this.#image = image
+    this.#brokers = new Map(image.brokers)
+    for (const topic of image.topics()) this.#topics.set(topic.name, topic)
+    this.#checkVersion()
+  }
+
+  /** Called after each metadata change, with the names of the topics that it affected. */
+  changed(topicNames: Iterable<string>): void {
+    if (this.#isClosed) return
+    this.#compareBrokers()
+    this.#checkVersion()
+    for (const name of topicNames) this.#compareTopic(name)
+    if (this.#pending.size === 0 || this.#timer !== null) return
+    const isContinuing = this.#clock.monotonicMs() - this.#flushedMs < this.#windowMs
+    this.#windowMs = isContinuing ? Math.min(this.#windowMs * 2, WINDOW_MS_MAX) : WINDOW_MS_MIN
+    this.#timer = this.#clock.after(this.#windowMs, () => this.#flush())
+  }
+
+  /** Writes the pending lines and leaves no timer. */
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+    this.#flush()
+  }
+
+  #checkVersion(): void {
+    const warning = unsafeVersionWarning(this.#image)
+    if (warning !== null && warning !== this.#versionWarning)
+      this.#log.warn(warning, { event: 'metadata_version_unsafe' })
+    this.#versionWarning = warning
+  }
+
+  #compareBrokers(): void {
+    const previous = this.#brokers
+    const { brokers } = this.#image
+    this.#brokers = new Map(brokers)
+    for (const broker of brokers.values()) this.#compareBroker(previous.get(broker.nodeId), broker)
+    for (const nodeId of previous.keys()) {
+      if (brokers.has(nodeId)) continue
+      this.#log.info(`broker ${nodeId} was unregistered`, { event: 'broker_unregistered', node_id: nodeId })
+    }
+  }
+
+  #compareBroker(before: RegisteredBroker | undefined, now: RegisteredBroker): void {
+    const name = `broker ${now.nodeId}`
+    const fields = { node_id: now.nodeId, broker_epoch: now.epoch }
+    const hasRegistered = before?.epoch !== now.epoch
+    if (before !== undefined && isLive(before) && (hasRegistered || !isLive(now))) {
+      if (now.isStopping) {
+        this.#log.info(`${name} began a controlled shutdown`, { event: 'broker_controlled_shutdown', ...fields })
+      } else {
+        const cause = hasRegistered ? 'restarted without a controlled shutdown' : 'has exited or is unreachable'
+        this.#log.warn(`${name} ${cause}, and was fenced`, { event: 'broker_fenced', ...fields })
+      }
+    }
+    if (hasRegistered) this.#log.info(`${name} registered`, { event: 'broker_registered', ...fields })
+    if (isLive(now) && (before === undefined || hasRegistered || !isLive(before))) {
+      this.#log.info(`${name} is live and was unfenced`, { event: 'broker_unfenced', ...fields })
+    }
+  }
+
+  #compareTopic(name: string): void {
+    const before = this.#topics.get(name)
+    const now = this.#image.topicByName(name)
+    if (now === undefined) this.#topics.delete(name)
+    else this.#topics.set(name, now)
+    if (now === undefined || before?.id !== now.id) return
+    for (const previous of before.partitions) {
+      const current = now.partitions[previous.index]
+      if (current === undefined || current === previous) continue
+      this.#comparePartition(`${name}-${current.index}`, previous, current)
+    }
+  }
+
+  #comparePartition(name: string, before: PartitionImage, now: PartitionImage): void {
+    if (now.leader === -1 && before.leader !== -1) this.#add(OFFLINE, name, before.leader).isFailure = true
+    else if (now.leader !== before.leader) {
+      this.#add(before.leader === -1 ? ONLINE : LEADER_CHANGED, name, now.leader)
+    }
+    for (const nodeId of before.isr) {
+      // A replica that a reassignment removes has not fallen behind.
+      if (now.isr.includes(nodeId) || !now.replicas.includes(nodeId)) continue
+      const shrink = this.#add(ISR_SHRUNK, name, nodeId)
+      shrink.isFailure ||= this.#brokers.get(nodeId)?.isStopping !== true
+    }
+    for (const nodeId of now.isr) if (!before.isr.includes(nodeId)) this.#add(ISR_EXPANDED, name, nodeId)
+  }
+
+  #add(event: PartitionEvent, partition: string, nodeId: number): Aggregate {
+    const aggregate = this.#pending.get(event) ?? { partitions: new Set(), brokers: new Set(), isFailure: false }
+    // The event that happened last is logged last.
+    this.#pending.delete(event)
+    this.#pending.set(event, aggregate)
+    aggregate.partitions.add(partition)
+    aggregate.brokers.add(nodeId)
+    return aggregate
+  }
+
+  #flush(): void {
+    this.#timer = null
+    this.#flushedMs = this.#clock.monotonicMs()
+    if (this.#pending.size === 0) return
+    const totals = this.#totals()
+    for (const [kind, { partitions, brokers, isFailure }] of this.#pending) {
+      const ids = [...brokers].sort((a, b) => a - b)
+      const count = partitions.size === 1 ? '1 partition' : `${partitions.size} partitions`
+      const message = kind.summary(count, `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`)
+      const level = isFailure ? (kind === OFFLINE ? 'error' : 'warn') : 'info'
+      const examples = [...partitions].slice(0, EXAMPLES_MAX).join(',')
+      this.#log.write(level, message, {
+        event: kind.event,
+        partitions: partitions.size,
+        node_ids: ids.join(','),
+        examples,
+        ...totals
+      })
+    }
+    this.#pending.clear()
+  }
+
+  /** The state at the end of the window, in which a partition may have changed several times. */
+  #totals(): { offline_now: number; under_replicated_now: number } {
+    const totals = { offline_now: 0, under_replicated_now: 0 }
+    for (const { partitions } of this.#topics.values()) {
+      for (const { leader, isr, replicas } of partitions) {
+        if (leader === -1) totals.offline_now++
+        else if (isr.length < replicas.length) totals.under_replicated_now++
+      }
+    }
+    return totals
+  }
+}
+
+function isLive({ isFenced, isStopping }: RegisteredBroker): boolean {
+  return !isFenced && !isStopping
+}
+
+/** The previous state of a topic, for detecting changes. */
+interface Seen {
+  readonly id: string
+  readonly partitions: number
+  readonly configs: ReadonlyMap<string, string>
+}
+
+/** Logs created, deleted and changed topics. No rate limit is needed, as each line costs a durable metadata record. */
+export class TopicLines {
+  readonly #log: Log
+  readonly #seen = new Map<string, Seen>()
+
+  /** Topics that already exist in `image` are not logged. */
+  constructor(log: Log, image: MetadataImage) {
+    this.#log = log
+    for (const topic of image.topics()) this.#seen.set(topic.name, seenOf(topic))
+  }
+
+  /** Called after each metadata change, with the names of the topics that it affected. */
+  changed(names: Iterable<string>, image: MetadataImage): void {
+    for (const name of names) this.#changed(name, this.#seen.get(name), image.topicByName(name))
+  }
+
+  #changed(name: string, before: Seen | undefined, topic: TopicImage | undefined): void {
+    if (topic === undefined) this.#seen.delete(name)
+    else this.#seen.set(name, seenOf(topic))
+    // One metadata change can delete a topic and recreate it.
+    const isSame = before?.id === topic?.id
+    if (before !== undefined && !isSame) {
+      this.#log.info('topic deleted', { event: 'topic_deleted', topic: name, topic_id: before.id })
+    }
+    if (topic === undefined) return
+    const partitions = topic.partitions.length
+    const fields = { topic: name, topic_id: topic.id, partitions }
+    if (!isSame || before === undefined) {
+      const replicas = topic.partitions[0]?.replicas.length ?? 0
+      this.#log.info('topic created', { event: 'topic_created', ...fields, replication_factor: replicas })
+      return
+    }
+    if (partitions !== before.partitions) {
+      this.#log.info('partitions added', { event: 'topic_partitions_added', ...fields })
+    }
+    const settings = changedNames(before.configs, topic.configs)
+    if (settings.length === 0) return
+    const message = 'topic configuration changed'
+    this.#log.info(message, { event: 'topic_settings_changed', topic: name, settings: settings.join(',') })
+  }
+}
+
+function seenOf({ id, partitions, configs }: TopicImage): Seen {
+  return { id, partitions: partitions.length, configs }
+}
+
+function changedNames(before: ReadonlyMap<string, string>, now: ReadonlyMap<string, string>): readonly string[] {
+  if (before === now) return []
+  const names = new Set([...before.keys(), ...now.keys()])
+  return [...names].filter(name => before.get(name) !== now.get(name)).sort()
+}

@@ -1,0 +1,109 @@
+// Logs the broker's startup and shutdown, and its problems in joining or staying in its cluster.
+import { resolve } from 'node:path'
+import type { Clock } from '@streambus/base'
+import type { NetworkPeersOptions } from '../../cluster/network-peers.ts'
+import type { Log } from './log.ts'
+
+export class LifecycleLines {
+  readonly #log: Log
+  readonly #clock: Clock
+  readonly #createdMs: number
+  #startedMs: number | null = null
+  #stoppingMs = 0
+
+  constructor(log: Log, clock: Clock) {
+    this.#log = log
+    this.#clock = clock
+    this.#createdMs = clock.monotonicMs()
+  }
+
+  started(at: {
+    readonly kafka: readonly string[]
+    readonly admin: string | null
+    readonly logDirs: readonly string[]
+  }): void {
+    const nowMs = this.#clock.monotonicMs()
+    this.#startedMs = nowMs
+    const where = {
+      kafka: at.kafka.join(','),
+      admin: at.admin ?? 'none',
+      log_dirs: at.logDirs.map(path => resolve(path)).join(','),
+      pid: process.pid,
+      node_version: process.version
+    }
+    this.#log.info('broker started', { event: 'broker_started', took_ms: rounded(nowMs - this.#createdMs), ...where })
+  }
+
+  notStarted(error: Error): void {
+    this.#log.error('the broker cannot start', { event: 'broker_not_started', err: error })
+  }
+
+  cancelled(): void {
+    this.#log.info('shutdown was requested before the broker was ready', { event: 'broker_start_cancelled' })
+  }
+
+  stopping(): void {
+    this.#stoppingMs = this.#clock.monotonicMs()
+    if (this.#startedMs !== null) this.#log.info('broker is stopping', { event: 'broker_stopping' })
+  }
+
+  stopped({ isClean }: { readonly isClean: boolean }): void {
+    if (this.#startedMs === null) return
+    const nowMs = this.#clock.monotonicMs()
+    const times = {
+      took_ms: rounded(nowMs - this.#stoppingMs),
+      uptime_seconds: rounded((nowMs - this.#startedMs) / 1000)
+    }
+    this.#log.info('broker stopped', { event: 'broker_stopped', is_clean: isClean, ...times })
+    this.#startedMs = null
+  }
+}
+
+function rounded(value: number): number {
+  return Math.round(value * 1000) / 1000
+}
+
+type MembershipEvents = Pick<
+  NetworkPeersOptions,
+  'onPortTaken' | 'onWaiting' | 'onSlowStep' | 'onQuorumLost' | 'onMetadataStalled' | 'onClockSkew'
+>
+
+/** `listen`: the address of the inter-broker listener. */
+export function membershipLines(log: Log, listen: string): MembershipEvents {
+  return {
+    onPortTaken: (error, isNeeded) => {
+      const what = isNeeded ? 'listening on another port' : 'no other broker can join until the next start'
+      const message = `the inter-broker port ${listen} is in use by another program: ${what}`
+      log.info(message, { event: 'cluster_port_taken', ...(error && { err: error }) })
+    },
+    onWaiting(others) {
+      const needed = 'a majority of the voters must be running'
+      const ids = others.map(({ nodeId }) => nodeId).join(', ')
+      const lost = others.map(({ directoryId }) => directoryId).join(',')
+      const remedy = `Start broker ${ids}; if the others are permanently lost, add --set cluster.voters.lost=${lost} here`
+      const what = `${needed}${others.length === 0 ? '' : `. ${remedy}`}`
+      log.info(`waiting for the cluster: the metadata quorum has no leader; ${what}`, { event: 'cluster_awaited' })
+    },
+    onSlowStep: what => log.info(`waiting for the cluster: ${what}`, { event: 'cluster_awaited' }),
+    onQuorumLost() {
+      const message =
+        'this broker has lost contact with the active controller: disconnecting its clients so that they use other brokers'
+      log.warn(message, { event: 'cluster_cut_off' })
+    },
+    onMetadataStalled() {
+      const message =
+        'this broker cannot apply metadata changes, and refuses clients until it can, so that they use other brokers: check the disk with the metadata log'
+      log.warn(message, { event: 'metadata_stalled' })
+    },
+    onClockSkew(aheadMs) {
+      const fields = { event: 'clock_apart', ahead_seconds: Math.round(aheadMs / 1000) }
+      if (aheadMs === 0) {
+        log.info('the clock skew between this broker and the cluster is resolved', fields)
+        return
+      }
+      const skew = `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
+      const message = `clock skew: this broker's clock is ${skew} the other brokers', whose time is used for retention; check the clocks`
+      log.warn(message, fields)
+    }
+  }
+}

@@ -1,0 +1,235 @@
+// The broker's log, written synchronously through pino as JSON or as text for a terminal.
+import type { Clock } from '@streambus/base'
+import { type DestinationStream, type Logger, pino } from 'pino'
+import { clientText, LOG_LEVELS, type Log, type LogControl, type LogFields, type LogLevel } from './log.ts'
+
+/** Long enough for any useful stack trace, but a single field must not fill the disk. */
+const FIELD_LENGTH_MAX = 8_192
+const LOGGER_LEVELS_MAX = 100
+const RANKS: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3, fatal: 4 }
+
+/** The text formats are meant for a terminal. */
+export type LogFormat = 'json' | 'text' | 'coloured text'
+
+export interface PinoLogOptions {
+  readonly level: LogLevel
+  /** A file descriptor, or a sink for lines. The broker logs to stderr, so that stdout has only the ready line. */
+  readonly destination: number | { write(line: string): void }
+  /** Default: JSON. */
+  readonly format?: LogFormat
+  readonly clock: Clock
+  readonly version: string
+  readonly environment: string
+  readonly brokerId: number
+  /** Called for each line. Returns null until the cluster id is known. */
+  readonly clusterId: () => string | null
+  /** Called for each line written, for the metrics. */
+  readonly onLine?: (level: LogLevel) => void
+}
+
+/** JSON lines through pino, synchronous: a line is written when the call returns, also just before a crash. */
+export function createPinoLog(options: PinoLogOptions): { readonly log: Log; readonly control: LogControl } {
+  const { clock, version, environment, brokerId, clusterId } = options
+  const logger = pino(
+    {
+      // `Levels` does the filtering, because pino's child loggers keep the level that they were created with.
+      level: 'debug',
+      messageKey: 'message',
+      base: { service: 'streambus', version, environment, broker_id: brokerId },
+      timestamp: () => `,"timestamp":"${new Date(clock.wallMs()).toISOString()}"`,
+      formatters: { level: label => ({ level: label }) },
+      mixin: () => ({ cluster: clusterId() })
+    },
+    withFormat(openDestination(options.destination), options.format ?? 'json')
+  )
+  const levels = new Levels(options.level)
+  return { log: new PinoLog('broker', { logger, levels, onLine: options.onLine ?? (() => {}) }), control: levels }
+}
+
+function openDestination(destination: PinoLogOptions['destination']): DestinationStream {
+  if (typeof destination !== 'number') return destination
+  const stream = pino.destination({ fd: destination, sync: true })
+  // A closed pipe (EPIPE) or a full disk must not crash the broker.
+  stream.on('error', () => {})
+  return stream
+}
+
+function withFormat(destination: DestinationStream, format: LogFormat): DestinationStream {
+  if (format === 'json') return destination
+  return {
+    write(json) {
+      const line = textLine(json, format === 'coloured text')
+      if (line !== '') destination.write(line)
+    }
+  }
+}
+
+class Levels implements LogControl {
+  readonly loggerLevels = new Map<string, LogLevel>()
+  readonly loggerNames = new Set<string>()
+  rootLevel: LogLevel
+  /** Incremented by each level change, so that loggers can cache their threshold. */
+  version = 0
+
+  constructor(rootLevel: LogLevel) {
+    this.rootLevel = rootLevel
+  }
+
+  /** The index in LOG_LEVELS of the lowest level that the logger writes. */
+  thresholdOf(logger: string): number {
+    return LOG_LEVELS.indexOf(this.loggerLevels.get(logger) ?? this.rootLevel)
+  }
+
+  setLevel(level: LogLevel): void {
+    this.rootLevel = level
+    this.version++
+  }
+
+  setLoggerLevel(logger: string, level: LogLevel | null): boolean {
+    this.version++
+    if (level === null) {
+      this.loggerLevels.delete(logger)
+      return true
+    }
+    if (!this.loggerLevels.has(logger) && this.loggerLevels.size >= LOGGER_LEVELS_MAX) return false
+    this.loggerLevels.set(logger, level)
+    return true
+  }
+}
+
+interface Sink {
+  readonly logger: Logger
+  readonly levels: Levels
+  readonly onLine: (level: LogLevel) => void
+}
+
+class PinoLog implements Log {
+  readonly #name: string
+  readonly #sink: Sink
+  #threshold = 0
+  #version = -1
+
+  constructor(name: string, sink: Sink) {
+    this.#name = name
+    this.#sink = sink
+    sink.levels.loggerNames.add(name)
+  }
+
+  isEnabled(level: LogLevel): boolean {
+    const { levels } = this.#sink
+    // The threshold is cached, because every request checks whether debug logging is enabled.
+    if (this.#version !== levels.version) {
+      this.#version = levels.version
+      this.#threshold = levels.thresholdOf(this.#name)
+    }
+    return RANKS[level] >= this.#threshold
+  }
+
+  write(level: LogLevel, message: string, fields: LogFields = {}): void {
+    if (!this.isEnabled(level)) return
+    this.#sink.logger[level]({ logger: this.#name, ...shorten(fields) }, message)
+    this.#sink.onLine(level)
+  }
+
+  debug(message: string, fields?: LogFields): void {
+    this.write('debug', message, fields)
+  }
+
+  info(message: string, fields?: LogFields): void {
+    this.write('info', message, fields)
+  }
+
+  warn(message: string, fields?: LogFields): void {
+    this.write('warn', message, fields)
+  }
+
+  error(message: string, fields?: LogFields): void {
+    this.write('error', message, fields)
+  }
+
+  fatal(message: string, fields?: LogFields): void {
+    this.write('fatal', message, fields)
+  }
+
+  named(logger: string): Log {
+    return new PinoLog(logger, this.#sink)
+  }
+}
+
+function shorten(fields: LogFields): Record<string, unknown> {
+  const short: Record<string, unknown> = {}
+  for (const [name, value] of Object.entries(fields)) {
+    short[name] =
+      typeof value === 'string' && value.length > FIELD_LENGTH_MAX ? `${value.slice(0, FIELD_LENGTH_MAX)}…` : value
+  }
+  return short
+}
+
+/** Fields that are not printed as name=value: they are constant, shown elsewhere, or useful only to machines. */
+const HIDDEN: ReadonlySet<string> = new Set([
+  'level',
+  'timestamp',
+  'service',
+  'version',
+  'environment',
+  'broker_id',
+  'cluster',
+  'logger',
+  'event',
+  'message',
+  'err',
+  'pid',
+  'node_version'
+])
+/** This event is omitted, because the process prints the cause of a failed start when it exits. */
+const SAID_AT_THE_END = 'broker_not_started'
+
+const COLOURS: Readonly<Record<string, number>> = { debug: 90, info: 32, warn: 33, error: 31, fatal: 31 }
+const DIM = 2
+const LEVEL_WIDTH = 5
+
+interface LoggedError {
+  readonly type?: string
+  readonly message?: string
+  readonly stack?: string
+  /** The system error code. It explains the failure better than a stack trace would. */
+  readonly code?: string
+}
+
+/** Returns the line with a trailing newline, or '' for an omitted event. */
+export function textLine(json: string, isColoured: boolean): string {
+  const line = JSON.parse(json) as Readonly<Record<string, unknown>>
+  if (line['event'] === SAID_AT_THE_END) return ''
+  const paint = (text: string, colour: number): string => (isColoured ? `\u001b[${colour}m${text}\u001b[0m` : text)
+  const level = String(line['level'])
+  const fields = Object.entries(line)
+    .filter(([name, value]) => !HIDDEN.has(name) && value !== '' && value !== null)
+    .map(([name, value]) => `${name}=${valueText(value)}`)
+  const parts = [
+    paint(localTime(String(line['timestamp'])), DIM),
+    paint(level.toUpperCase().padEnd(LEVEL_WIDTH), COLOURS[level] ?? 0),
+    clientText(String(line['message']), Number.POSITIVE_INFINITY),
+    ...(fields.length === 0 ? [] : [paint(fields.join(' '), DIM)])
+  ]
+  return `${parts.join(' ')}${errorText(line['err'] as LoggedError | undefined)}\n`
+}
+
+function valueText(value: unknown): string {
+  const text = typeof value === 'string' ? value : JSON.stringify(value)
+  return clientText(/[\s"=]/.test(text) ? JSON.stringify(text) : text, Number.POSITIVE_INFINITY)
+}
+
+/** System errors are printed without a stack trace, which would make a full disk look like a bug. */
+function errorText(error: LoggedError | undefined): string {
+  if (error === undefined) return ''
+  const { type = 'Error', message = '', stack = '', code } = error
+  const lines = code === undefined && stack !== '' ? stack.split('\n') : [`${type}: ${message}`]
+  return lines.map(line => `\n    ${clientText(line.trim(), Number.POSITIVE_INFINITY)}`).join('')
+}
+
+/** The time in the local time zone: `18:51:52.135`. */
+function localTime(iso: string): string {
+  const time = new Date(iso)
+  const offsetMs = time.getTimezoneOffset() * 60_000
+  return new Date(time.getTime() - offsetMs).toISOString().slice(11, 23)
+}

@@ -1,0 +1,138 @@
+// Rate-limits log lines that clients or lasting failures can repeat, and reports how many were suppressed.
+import type { Clock, Timer } from '@streambus/base'
+import type { Log, LogFields, LogLevel } from './log.ts'
+
+/** The limit for each call site, so that no client can fill the disk with log lines. */
+const LINES_PER_SECOND = 10
+const SECOND_MS = 1_000
+const REMIND_MS = 60_000
+const REMINDERS_MAX = 1_000
+
+export interface RepeatedLine {
+  readonly log: Log
+  readonly level: LogLevel
+  readonly message: string
+  readonly fields?: LogFields
+}
+
+/**
+ * The first word of a key identifies the call site. Each call site writes at most ten lines a second, followed by one
+ * line with the number of suppressed lines.
+ */
+export class RepeatedLines {
+  readonly #clock: Clock
+  readonly #onSuppressed: () => void
+  readonly #remindersMax: number
+  /** This map stays small, because the first word of a key never comes from a client. */
+  readonly #sites = new Map<string, Site>()
+  readonly #reminders = new Map<string, Reminder>()
+
+  constructor(clock: Clock, onSuppressed: () => void = () => {}, remindersMax = REMINDERS_MAX) {
+    this.#clock = clock
+    this.#onSuppressed = onSuppressed
+    this.#remindersMax = remindersMax
+  }
+
+  /** Logs a single event, such as a failed request or a closed connection. */
+  write(key: string, line: RepeatedLine): void {
+    if (!line.log.isEnabled(line.level)) return
+    this.#siteOf(key).write(line)
+  }
+
+  /**
+   * Logs a lasting condition, such as a full disk, once a minute per key, with the number of suppressed lines. Keys may
+   * contain client input, because their number is limited. Returns whether the line was due.
+   */
+  remind(key: string, line: RepeatedLine): boolean {
+    if (!line.log.isEnabled(line.level)) return false
+    const nowMs = this.#clock.monotonicMs()
+    const known = this.#reminders.get(key)
+    if (known !== undefined && nowMs < known.untilMs) {
+      known.suppressed++
+      this.#onSuppressed()
+      return false
+    }
+    const suppressed = known?.suppressed ?? 0
+    this.#siteOf(key).write(suppressed > 0 ? { ...line, fields: { ...line.fields, suppressed } } : line)
+    // Deleting the key first keeps the map ordered by age, so that the oldest key is evicted.
+    this.#reminders.delete(key)
+    if (this.#reminders.size >= this.#remindersMax) this.#dropOldest()
+    this.#reminders.set(key, { line, untilMs: nowMs + REMIND_MS, suppressed: 0 })
+    return true
+  }
+
+  /** Writes the pending counts of suppressed lines and cancels all timers. Called at shutdown. */
+  flush(): void {
+    while (this.#reminders.size > 0) this.#dropOldest()
+    for (const site of this.#sites.values()) site.flush()
+  }
+
+  #siteOf(key: string): Site {
+    const name = key.split(' ', 1)[0] ?? key
+    const known = this.#sites.get(name)
+    if (known !== undefined) return known
+    const site = new Site(this.#clock, this.#onSuppressed)
+    this.#sites.set(name, site)
+    return site
+  }
+
+  #dropOldest(): void {
+    const [oldest] = this.#reminders
+    if (oldest === undefined) return
+    const [key, { line, suppressed }] = oldest
+    this.#reminders.delete(key)
+    if (suppressed > 0) writeSuppressed(line, suppressed)
+  }
+}
+
+interface Reminder {
+  readonly line: RepeatedLine
+  readonly untilMs: number
+  suppressed: number
+}
+
+class Site {
+  readonly #clock: Clock
+  readonly #onSuppressed: () => void
+  #secondMs = Number.NEGATIVE_INFINITY
+  #written = 0
+  #suppressed = 0
+  #last: RepeatedLine | null = null
+  #timer: Timer | null = null
+
+  constructor(clock: Clock, onSuppressed: () => void) {
+    this.#clock = clock
+    this.#onSuppressed = onSuppressed
+  }
+
+  write(line: RepeatedLine): void {
+    const nowMs = this.#clock.monotonicMs()
+    if (nowMs - this.#secondMs >= SECOND_MS) {
+      this.flush()
+      this.#secondMs = nowMs
+      this.#written = 0
+    }
+    if (this.#written < LINES_PER_SECOND) {
+      this.#written++
+      return line.log.write(line.level, line.message, line.fields)
+    }
+    this.#suppressed += 1 + Number(line.fields?.['suppressed'] ?? 0)
+    this.#last = line
+    this.#onSuppressed()
+    this.#timer ??= this.#clock.after(this.#secondMs + SECOND_MS - nowMs, () => this.flush())
+  }
+
+  flush(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    if (this.#last !== null) writeSuppressed(this.#last, this.#suppressed)
+    this.#last = null
+    this.#suppressed = 0
+  }
+}
+
+/** Reuses the logger, message and event of the suppressed lines, so that a search for them also finds the count. */
+function writeSuppressed({ log, level, message, fields }: RepeatedLine, suppressed: number): void {
+  const event = fields?.['event']
+  log.write(level, message, event === undefined ? { suppressed } : { event, suppressed })
+}

@@ -1,0 +1,215 @@
+// Metrics of the controller, the metadata quorum, replication and under-replicated partitions.
+import type { BrokerMetrics, Histogram } from '@streambus/metrics'
+import type { LogProbe } from '@streambus/storage-log'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import type { ControllerEvent, ControllerProbe, ElectionType } from '../../controller/controller-probe.ts'
+import type { QuorumProbe } from '../../controller/quorum/metadata-quorum.ts'
+import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../../replica/replication-probe.ts'
+import type { Log } from '../logs/log.ts'
+
+/** The `group` label: the metadata quorum is the only Raft group. */
+const GROUP = 'metadata'
+const STATES = ['leader', 'follower', 'candidate', 'observer', 'unattached'] as const
+
+const ELECTIONS: readonly ElectionType[] = ['clean', 'unclean', 'preferred', 'controlled_shutdown', 'full_disk']
+
+const EVENTS: readonly ControllerEvent[] = [
+  'register',
+  'assign_directories',
+  'create_topics',
+  'delete_topic',
+  'create_partitions',
+  'alter_configs',
+  'allocate_producer_ids',
+  'alter_acls',
+  'change_broker',
+  'alter_in_sync',
+  'elect_leaders',
+  'reassign',
+  'alter_scram_users',
+  'alter_quotas',
+  'raise_version',
+  'recover_leaders',
+  'change_remote_logs',
+  'change_remote_store'
+]
+
+/** Reports controller events, and updates the gauges of the metadata quorum before each scrape. */
+export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): ControllerProbe {
+  const { cells } = metrics
+  const [commit, apply] = [cells.raftCommit.child(GROUP), cells.raftApply.child(GROUP)]
+  const proposals = {
+    committed: cells.raftProposals.child(GROUP, 'committed'),
+    failed: cells.raftProposals.child(GROUP, 'failed')
+  }
+  for (const type of ELECTIONS) cells.leaderElections.child(type)
+  metrics.beforeRender(() => showQuorum(metrics, view))
+  const events = Object.fromEntries(
+    EVENTS.map(event => [
+      event,
+      { queue: cells.controllerEventQueue.child(event), processing: cells.controllerEventProcessing.child(event) }
+    ])
+  ) as Record<ControllerEvent, { readonly queue: Histogram; readonly processing: Histogram }>
+  return {
+    queued: () => cells.controllerQueueSize.add(1),
+    began(event, queuedMs) {
+      cells.controllerQueueSize.add(-1)
+      events[event].queue.observe(queuedMs / 1000)
+    },
+    ended: (event, durationMs) => events[event].processing.observe(durationMs / 1000),
+    committed(durationMs) {
+      commit.observe(durationMs / 1000)
+      proposals.committed.add(1)
+    },
+    applied: durationMs => apply.observe(durationMs / 1000),
+    failed(isDeposed) {
+      if (!isDeposed) cells.metadataErrors.add(1)
+      proposals.failed.add(1)
+    },
+    elected(type, leaderlessMs) {
+      cells.leaderElections.child(type).add(1)
+      if (leaderlessMs !== null) cells.leaderElectionDuration.observe(leaderlessMs / 1000)
+    }
+  }
+}
+
+/** Reports the elections and snapshots of the metadata quorum. */
+export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
+  const elections = cells.raftElections.child(GROUP, 'won')
+  for (const op of ['write', 'send', 'load']) cells.raftSnapshots.child(GROUP, op)
+  return {
+    elected: () => elections.add(1),
+    defeated: how => cells.raftElections.child(GROUP, how).add(1),
+    leaderChanged(leaderlessMs, { nodeId, term }) {
+      cells.raftLeaderChanges.child(GROUP).add(1)
+      cells.raftElectionDuration.child(GROUP).observe(leaderlessMs / 1000)
+      const fields = { event: 'controller_elected', node_id: nodeId, term, leaderless_ms: Math.round(leaderlessMs) }
+      log.info(`broker ${nodeId} was elected as the active controller`, fields)
+    },
+    quorumLost(leaderlessMs) {
+      const message =
+        'no active controller: this broker cannot reach a majority of the voters, so failover and metadata changes have stopped; restart the failed brokers or repair the network'
+      log.error(message, { event: 'quorum_lost', leaderless_ms: Math.round(leaderlessMs) })
+    },
+    quorumRestored(leaderlessMs) {
+      const fields = { event: 'quorum_restored', leaderless_ms: Math.round(leaderlessMs) }
+      log.info('the metadata quorum has an active controller again', fields)
+    },
+    snapshot(op, durationMs, bytes) {
+      cells.raftSnapshots.child(GROUP, op).add(1)
+      cells.raftSnapshotDuration.child(GROUP, op).observe(durationMs / 1000)
+      cells.raftSnapshotSize.child(GROUP, op).set(bytes)
+    },
+    snapshotFailed(error) {
+      const message = 'not enough disk space for a metadata snapshot: the metadata log grows until space is freed'
+      log.error(message, { event: 'metadata_snapshot_failed', err: error })
+    }
+  }
+}
+
+/** The metadata log reports to the Raft metrics as well as to those of all logs. */
+export function bindMetadataLog({ cells }: BrokerMetrics, probe: LogProbe): LogProbe {
+  const [append, fsync] = [cells.raftAppend.child(GROUP), cells.raftFsync.child(GROUP)]
+  return {
+    ...probe,
+    appended(records, bytes, durationMs) {
+      probe.appended(records, bytes, durationMs)
+      append.observe(durationMs / 1000)
+    },
+    flushed(durationMs, trigger) {
+      probe.flushed(durationMs, trigger)
+      fsync.observe(durationMs / 1000)
+    }
+  }
+}
+
+function showQuorum({ cells }: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): void {
+  const { brokers, controllerId, commitIndex } = view.cluster()
+  const { state, voters, votersReachable, lastIndex, appliedIndex, entries, sizeBytes, pending, lagMs } = view.quorum()
+  const fenced = brokers.filter(({ isFenced }) => isFenced).length
+  cells.brokers.child('active').set(brokers.length - fenced)
+  cells.brokers.child('fenced').set(fenced)
+  cells.metadataOffset.set(appliedIndex)
+  cells.metadataLagRecords.set(Math.max(0, commitIndex - appliedIndex))
+  cells.metadataLagSeconds.set(lagMs / 1000)
+  for (const each of STATES) cells.raftState.child(GROUP, each).set(each === state ? 1 : 0)
+  cells.raftLeaderId.child(GROUP).set(controllerId)
+  cells.raftVoters.child(GROUP).set(voters)
+  cells.raftVotersReachable.child(GROUP).set(votersReachable)
+  cells.raftLastIndex.child(GROUP).set(lastIndex)
+  cells.raftAppliedIndex.child(GROUP).set(appliedIndex)
+  cells.raftUncommitted.child(GROUP).set(Math.max(0, lastIndex - commitIndex))
+  cells.raftUnapplied.child(GROUP).set(Math.max(0, commitIndex - appliedIndex))
+  cells.raftLogEntries.child(GROUP).set(entries)
+  cells.raftLogSize.child(GROUP).set(sizeBytes)
+  cells.raftProposalsPending.child(GROUP).set(pending)
+}
+
+/** Reports replication and Raft traffic. `state` is read before each scrape. */
+export function bindReplication(metrics: BrokerMetrics, state: () => ReplicationState): ReplicationProbe {
+  const { cells } = metrics
+  metrics.beforeRender(() => showPeers(metrics, state()))
+  return {
+    replicated: latencyMs => cells.replicationLatency.observe(latencyMs / 1000),
+    isrShrunk: () => cells.isrShrinks.add(1),
+    isrExpanded: () => cells.isrExpands.add(1),
+    isrUpdateFailed: () => cells.isrUpdateFailures.add(1),
+    fetchFailed: (peer, error) => cells.replicaFetchFailures.child(String(peer), error).add(1),
+    bytesIn(count, isMoving) {
+      cells.replicationBytesIn.add(count)
+      if (isMoving) cells.reassignmentBytesIn.add(count)
+    },
+    bytesOut(count, isMoving) {
+      cells.replicationBytesOut.add(count)
+      if (isMoving) cells.reassignmentBytesOut.add(count)
+    },
+    truncated: () => cells.logTruncations.add(1),
+    scrub: {
+      verified: byteCount => cells.scrubBytes.add(byteCount),
+      progressed(share, overdueMs) {
+        cells.scrubProgress.set(share)
+        cells.scrubOverdue.set(overdueMs / 1000)
+      }
+    },
+    quorum: bindTraffic(metrics)
+  }
+}
+
+function bindTraffic({ cells }: BrokerMetrics): QuorumTrafficProbe {
+  return {
+    peerResponded: (peer, roundTripMs) =>
+      cells.raftPeerRoundTrip.child(GROUP, String(peer)).observe(roundTripMs / 1000),
+    peerSilent: peer => cells.raftHeartbeatFailures.child(GROUP, String(peer)).add(1),
+    message: (type, direction) => cells.raftMessages.child(GROUP, type, direction).add(1)
+  }
+}
+
+/** Rebuilds the per-peer gauges, so that a removed broker does not keep its last lag. */
+function showPeers({ cells }: BrokerMetrics, { peers, members, reassigning }: ReplicationState): void {
+  const { replicaMaxLagMessages, replicaMaxLagSeconds, raftPeerLag, raftPeerContact } = cells
+  for (const family of [replicaMaxLagMessages, replicaMaxLagSeconds]) family.clear()
+  for (const family of [raftPeerLag, raftPeerContact]) family.clear()
+  for (const { peer, lagMessages, lagMs } of peers) {
+    replicaMaxLagMessages.child(String(peer)).set(lagMessages)
+    replicaMaxLagSeconds.child(String(peer)).set(lagMs / 1000)
+  }
+  for (const { peer, lagEntries, sinceContactMs } of members) {
+    raftPeerLag.child(GROUP, String(peer)).set(lagEntries)
+    if (sinceContactMs !== null) raftPeerContact.child(GROUP, String(peer)).set(sinceContactMs / 1000)
+  }
+  cells.reassigningPartitions.set(reassigning)
+}
+
+export function bindReplicas(metrics: BrokerMetrics, view: Pick<BrokerView, 'replicas' | 'offlinePartitions'>): void {
+  const { cells } = metrics
+  metrics.beforeRender(() => {
+    const { led, offline, damaged, underReplicated, underMinIsr, atMinIsr, preferred, preferredLed } = view.replicas()
+    cells.leaderPartitions.set(led)
+    cells.offlinePartitions.set(offline)
+    cells.underReplicated.set(underReplicated)
+    cells.underMinIsr.set(underMinIsr)
+    cells.atMinIsr.set(atMinIsr)
+    cells.offlineReplicas.set(view.offlinePartitions().length + damaged)
+    cells.preferredLeaderImbalance.set(preferred === 0 ? 0 : 1 - preferredLed / preferred)
+  })
+}

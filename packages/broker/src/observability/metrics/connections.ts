@@ -1,0 +1,122 @@
+// Metrics of connections: their number, traffic, errors, buffers and client software.
+import type { BrokerMetrics, Cells, Counter } from '@streambus/metrics'
+import type { ConnectionProbe, RejectReason } from '../../net/connection-probe.ts'
+import type { SocketTotals } from '../../net/listener.ts'
+import type { NetworkErrorReason, OrderlyEnd } from '../../net/pipeline/exchange.ts'
+
+// The label value of each reason. The Record type makes a missing reason a compile error.
+const REJECT_REASONS: Record<RejectReason, string> = {
+  'connections-max': 'max_connections',
+  'connections-per-ip': 'per_ip',
+  memory: 'memory',
+  descriptors: 'descriptors'
+}
+
+const ERROR_REASONS: Record<NetworkErrorReason, string> = {
+  reset: 'reset',
+  'frame-size': 'frame_size',
+  malformed: 'malformed',
+  unsupported: 'unsupported',
+  timeout: 'timeout',
+  write: 'write',
+  memory: 'memory',
+  tls: 'tls'
+}
+
+const CLOSE_REASONS: Record<NetworkErrorReason | OrderlyEnd, string> = {
+  ...ERROR_REASONS,
+  policy: 'policy',
+  client: 'client',
+  idle: 'idle',
+  shutdown: 'shutdown'
+}
+
+/** One probe per listener. The inter-broker listener has series of its own, but is not part of the client totals. */
+export function bindConnections({ cells }: BrokerMetrics, listener: string, isInterBroker = false): ConnectionProbe {
+  const clients = isInterBroker ? null : cells
+  const active = cells.connectionsActive.child(listener)
+  const created = cells.connectionsCreated.child(listener)
+  const closed = counters(CLOSE_REASONS, reason => cells.connectionsClosed.child(listener, reason))
+  const rejected = counters(REJECT_REASONS, reason => cells.connectionsRejected.child(listener, reason))
+  const errors = counters(ERROR_REASONS, reason => cells.networkErrorsByReason.child(listener, reason))
+  return {
+    opened() {
+      active.add(1)
+      created.add(1)
+      clients?.brokerConnections.add(1)
+    },
+    closed(reason) {
+      closed[reason].add(1)
+      active.add(-1)
+      clients?.brokerConnections.add(-1)
+    },
+    rejected: reason => rejected[reason].add(1),
+    bytesIn: count => clients?.networkBytesIn.add(count),
+    bytesOut: count => clients?.networkBytesOut.add(count),
+    requestFramed: () => clients?.networkRequests.add(1),
+    networkError(reason) {
+      errors[reason].add(1)
+      cells.networkErrors.add(1)
+    }
+  }
+}
+
+function counters<Key extends string>(
+  labels: Record<Key, string>,
+  child: (label: string) => Counter
+): Record<Key, Counter> {
+  const entries = Object.entries<string>(labels).map(([key, label]) => [key, child(label)] as const)
+  return Object.fromEntries(entries) as Record<Key, Counter>
+}
+
+/** Clients choose their software names, so only the most frequent names get a series. */
+const SOFTWARE_MAX = 50
+
+export interface SocketSources {
+  readonly listeners: () => Iterable<{
+    readonly name: string
+    readonly isEncrypted: boolean
+    readonly isInterBroker?: boolean
+    readonly listener: { sockets(): SocketTotals }
+  }>
+  /** The memory held by partly received requests. */
+  readonly inputBytes: () => number
+}
+
+export function bindSockets(metrics: BrokerMetrics, { listeners, inputBytes }: SocketSources): void {
+  const { cells } = metrics
+  metrics.beforeRender(() => {
+    let outputBytes = 0
+    let queuedAnswers = 0
+    const software = new Map<string, { readonly labels: readonly [string, string]; count: number }>()
+    for (const { name, listener, isEncrypted, isInterBroker = false } of listeners()) {
+      const totals = listener.sockets()
+      cells.connectionsBackpressured.child(name).set(totals.backpressured)
+      cells.connectionsThrottled.child(name).set(totals.throttled)
+      if (!isEncrypted) cells.insecureConnections.child(name, 'plaintext').set(totals.connections)
+      outputBytes += totals.outputBytes
+      queuedAnswers += totals.queuedAnswers
+      if (isInterBroker) continue
+      for (const each of totals.software) {
+        const key = `${each.name} ${each.version}`
+        const known = software.get(key)
+        if (known === undefined) software.set(key, { labels: [each.name, each.version], count: 1 })
+        else known.count++
+      }
+    }
+    cells.socketBuffered.child('in').set(inputBytes())
+    cells.socketBuffered.child('out').set(outputBytes)
+    cells.responseQueueSize.set(queuedAnswers)
+    showSoftware(cells, [...software.values()])
+  })
+}
+
+function showSoftware(
+  { clientSoftware }: Cells,
+  all: readonly { readonly labels: readonly [string, string]; readonly count: number }[]
+): void {
+  const ordered = all.toSorted((a, b) => b.count - a.count)
+  const shown = clientSoftware.blank(SOFTWARE_MAX)
+  for (const { labels, count } of ordered) shown.child(...labels).add(count)
+  clientSoftware.become(shown)
+}

@@ -1,0 +1,336 @@
+// The lag gauges of consumer groups. Groups beyond the series limits are aggregated under `__other__`.
+import type { Clock } from '@streambus/base'
+import { runSliced } from '@streambus/base/scheduling'
+import {
+  type BrokerMetrics,
+  type Cells,
+  type Family,
+  type Gauge,
+  type MetricKey,
+  OVERFLOW_LABEL,
+  type SeriesBudget
+} from '@streambus/metrics'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import { type LagStatus, worstOf } from '../../cluster-view/lag/burrow.ts'
+import { type GroupLagView, type LagSum, type PartitionLagView, sumOf } from '../../cluster-view/lag/lag-view.ts'
+
+type GaugeFamily = {
+  [Key in MetricKey]: Cells[Key] extends Family<Gauge, infer _> ? Key : never
+}[MetricKey]
+
+type Sample = readonly [labels: readonly string[], value: number]
+
+/** One gauge's series for a group, topic or partition. An unknown value has no series. */
+export interface LagGauge<View> {
+  readonly key: GaugeFamily
+  readonly of: (view: View) => readonly Sample[]
+}
+
+/** The lag of a group in one topic. */
+export interface GroupTopicLag extends LagSum {
+  readonly group: string
+  readonly topic: string
+}
+
+export const STATUSES: readonly LagStatus[] = ['OK', 'WARN', 'STOP', 'STALL', 'REWIND']
+
+export const GROUP_GAUGES: readonly LagGauge<GroupLagView>[] = [
+  { key: 'consumerGroupMembers', of: ({ group, memberCount }) => [[[group.groupId], memberCount]] },
+  { key: 'consumerGroupLag', of: ({ group, lag }) => ifKnown([group.groupId], lag) },
+  {
+    key: 'consumerGroupLagUnknownPartitions',
+    of: ({ group, unknownPartitions }) => [[[group.groupId], unknownPartitions]]
+  },
+  {
+    key: 'consumerGroupInfo',
+    of: ({ group }) => [[[group.groupId, group.stateName, group.protocolName, group.type], 1]]
+  },
+  { key: 'consumerGroupLagSeconds', of: ({ group, lagSeconds }) => ifKnown([group.groupId], lagSeconds) },
+  {
+    key: 'consumerGroupStatus',
+    of: ({ group, status }) =>
+      status === null ? [] : STATUSES.map(each => [[group.groupId, each], each === status ? 1 : 0])
+  }
+]
+
+export const GROUP_TOPIC_GAUGES: readonly LagGauge<GroupTopicLag>[] = [
+  { key: 'consumerGroupTopicLag', of: ({ group, topic, lag }) => ifKnown([group, topic], lag) },
+  {
+    key: 'consumerGroupTopicLagSeconds',
+    of: ({ group, topic, lagSeconds }) => ifKnown([group, topic], lagSeconds)
+  },
+  {
+    key: 'consumerGroupRetentionHeadroom',
+    of: ({ group, topic, headroomSeconds }) => ifKnown([group, topic], headroomSeconds)
+  },
+  {
+    key: 'consumerGroupLostRecords',
+    of: ({ group, topic, newlyLostRecords }) => ifKnown([group, topic], newlyLostRecords)
+  }
+]
+
+export const GROUP_PARTITION_GAUGES: readonly LagGauge<PartitionLagView>[] = [
+  {
+    key: 'consumerGroupPartitionLag',
+    of: ({ group, topic, partition, lag }) => ifKnown([group, topic, String(partition)], lag)
+  },
+  {
+    key: 'consumerGroupCommittedOffset',
+    of: ({ group, topic, partition, committedOffset }) => [[[group, topic, String(partition)], committedOffset]]
+  }
+]
+
+export function topicLagsOf({ group, partitions }: GroupLagView): readonly GroupTopicLag[] {
+  const byTopic = Map.groupBy(partitions, ({ topic }) => topic)
+  return [...byTopic].map(([topic, all]) => ({ group: group.groupId, topic, ...sumOf(all) }))
+}
+
+export function ifKnown(labels: readonly string[], value: number | null): readonly Sample[] {
+  return value === null ? [] : [[labels, value]]
+}
+
+/** The number of series for each group, each of its topics and each of its partitions. */
+const PER_GROUP = GROUP_GAUGES.length - 1 + STATUSES.length
+const PER_TOPIC = GROUP_TOPIC_GAUGES.length
+const PER_PARTITION = GROUP_PARTITION_GAUGES.length
+
+export interface LagSeriesLimits {
+  /** The maximum number of groups with their own series. Groups with more lag have priority. */
+  readonly groupsMax: number
+  /** The limit for group, topic and partition series together. Group series are created even beyond it. */
+  readonly seriesMax: number
+}
+
+/** Aggregates the entries beyond a series limit: lags are summed, and other values are the worst entry's. */
+class Rest {
+  count = 0
+  /** Null if the lag of any entry is unknown. */
+  lag: number | null = 0
+  #lagSeconds = 0
+  #isAgeKnown = true
+  #headroomSeconds = Number.POSITIVE_INFINITY
+  #newlyLostRecords = 0
+
+  /** These three getters report a problem in one entry even while another entry is unknown. */
+  get lagSeconds(): number | null {
+    return this.#isAgeKnown || this.#lagSeconds > 0 ? this.#lagSeconds : null
+  }
+
+  get headroomSeconds(): number | null {
+    return this.lag !== null || Number.isFinite(this.#headroomSeconds) ? this.#headroomSeconds : null
+  }
+
+  get newlyLostRecords(): number | null {
+    return this.lag !== null || this.#newlyLostRecords > 0 ? this.#newlyLostRecords : null
+  }
+
+  add(lag: number | null, lagSeconds: number | null): void {
+    this.count++
+    this.lag = lag === null || this.lag === null ? null : this.lag + lag
+    this.#isAgeKnown &&= lagSeconds !== null
+    this.#lagSeconds = Math.max(this.#lagSeconds, lagSeconds ?? 0)
+  }
+
+  addTopic({ lag, lagSeconds, headroomSeconds, newlyLostRecords }: GroupTopicLag): void {
+    this.add(lag, lagSeconds)
+    this.#headroomSeconds = Math.min(this.#headroomSeconds, headroomSeconds ?? Number.POSITIVE_INFINITY)
+    this.#newlyLostRecords += newlyLostRecords ?? 0
+  }
+}
+
+/**
+ * The gauges of consumer groups. They are filled in time slices as a second copy, which then replaces the served one.
+ * Entries beyond a limit get the label `__other__`, so that the sum of a metric covers all groups.
+ */
+export class LagSeries {
+  readonly #cells: Cells
+  readonly #limits: LagSeriesLimits
+  /** Maps each served family to the copy that is being filled. */
+  readonly #blanks = new Map<Family<Gauge>, Family<Gauge>>()
+  readonly #groups: Cells['consumerGroups']
+  readonly #members: Cells['consumerGroupMembers']
+  readonly #lag: Cells['consumerGroupLag']
+  readonly #unknown: Cells['consumerGroupLagUnknownPartitions']
+  readonly #info: Cells['consumerGroupInfo']
+  readonly #seconds: Cells['consumerGroupLagSeconds']
+  readonly #status: Cells['consumerGroupStatus']
+  readonly #topicLag: Cells['consumerGroupTopicLag']
+  readonly #topicSeconds: Cells['consumerGroupTopicLagSeconds']
+  readonly #headroom: Cells['consumerGroupRetentionHeadroom']
+  readonly #lost: Cells['consumerGroupLostRecords']
+  readonly #partitionLag: Cells['consumerGroupPartitionLag']
+  readonly #committed: Cells['consumerGroupCommittedOffset']
+  #groupCount = 0
+  #memberCount = 0
+  #room = 0
+
+  constructor(cells: Cells, limits: LagSeriesLimits) {
+    this.#cells = cells
+    this.#limits = limits
+    this.#groups = this.#renew(cells.consumerGroups)
+    this.#members = this.#renew(cells.consumerGroupMembers)
+    this.#lag = this.#renew(cells.consumerGroupLag)
+    this.#unknown = this.#renew(cells.consumerGroupLagUnknownPartitions)
+    this.#info = this.#renew(cells.consumerGroupInfo)
+    this.#seconds = this.#renew(cells.consumerGroupLagSeconds)
+    this.#status = this.#renew(cells.consumerGroupStatus)
+    this.#topicLag = this.#renew(cells.consumerGroupTopicLag)
+    this.#topicSeconds = this.#renew(cells.consumerGroupTopicLagSeconds)
+    this.#headroom = this.#renew(cells.consumerGroupRetentionHeadroom)
+    this.#lost = this.#renew(cells.consumerGroupLostRecords)
+    this.#partitionLag = this.#renew(cells.consumerGroupPartitionLag)
+    this.#committed = this.#renew(cells.consumerGroupCommittedOffset)
+  }
+
+  get seriesCount(): number {
+    let count = 0
+    for (const blank of this.#blanks.values()) count += blank.size
+    return count
+  }
+
+  *fill(groups: readonly GroupLagView[]): Generator<void, void> {
+    const { groupsMax, seriesMax } = this.#limits
+    const ordered = groups.toSorted(byLag)
+    const own = ordered.slice(0, groupsMax)
+    const rest = ordered.slice(groupsMax)
+    this.#room = seriesMax - own.length * PER_GROUP
+    for (const each of own) {
+      this.#count(each)
+      this.#add(GROUP_GAUGES, each)
+      yield
+    }
+    this.#addOtherGroups(rest)
+    yield* this.#addTopics(own, rest)
+    yield* this.#addPartitions(own, rest)
+  }
+
+  /** Atomically replaces the served series. */
+  show(): void {
+    for (const [served, blank] of this.#blanks) served.become(blank)
+    this.#cells.consumerGroupsTotal.set(this.#groupCount)
+    this.#cells.consumerGroupMembersTotal.set(this.#memberCount)
+  }
+
+  #renew<Labels extends readonly string[]>(family: Family<Gauge, Labels>): Family<Gauge, Labels> {
+    const blank = family.blank(Number.POSITIVE_INFINITY)
+    this.#blanks.set(family, blank)
+    return blank
+  }
+
+  #add<View>(gauges: readonly LagGauge<View>[], view: View): void {
+    for (const { key, of } of gauges) {
+      const blank = this.#blanks.get(this.#cells[key])
+      for (const [labels, value] of of(view)) blank?.child(...labels).set(value)
+    }
+  }
+
+  #count({ group, memberCount }: GroupLagView): void {
+    this.#groupCount++
+    this.#memberCount += memberCount
+    this.#groups.child(group.stateName, group.type).add(1)
+  }
+
+  #addOtherGroups(groups: readonly GroupLagView[]): void {
+    if (groups.length === 0) return
+    const rest = new Rest()
+    for (const each of groups) {
+      this.#count(each)
+      this.#members.child(OVERFLOW_LABEL).add(each.memberCount)
+      this.#unknown.child(OVERFLOW_LABEL).add(each.unknownPartitions)
+      rest.add(each.lag, each.lagSeconds)
+    }
+    if (rest.lag !== null) this.#lag.child(OVERFLOW_LABEL).set(rest.lag)
+    if (rest.lagSeconds !== null) this.#seconds.child(OVERFLOW_LABEL).set(rest.lagSeconds)
+    const status = worstOf(groups.map(each => each.status ?? 'OK'))
+    if (status !== 'OK' || rest.lag !== null) {
+      for (const each of STATUSES) this.#status.child(OVERFLOW_LABEL, each).set(each === status ? 1 : 0)
+    }
+    for (const family of [this.#members, this.#lag, this.#unknown, this.#info, this.#seconds, this.#status]) {
+      family.noteDropped(groups.length)
+    }
+  }
+
+  *#addTopics(own: readonly GroupLagView[], others: readonly GroupLagView[]): Generator<void, void> {
+    const rest = new Rest()
+    for (const group of own) {
+      for (const each of topicLagsOf(group)) {
+        if (this.#takeRoom(PER_TOPIC)) this.#add(GROUP_TOPIC_GAUGES, each)
+        else rest.addTopic(each)
+        yield
+      }
+    }
+    for (const group of others) {
+      for (const each of topicLagsOf(group)) rest.addTopic(each)
+      yield
+    }
+    if (rest.count === 0) return
+    const other = [OVERFLOW_LABEL, OVERFLOW_LABEL] as const
+    if (rest.lag !== null) this.#topicLag.child(...other).set(rest.lag)
+    if (rest.lagSeconds !== null) this.#topicSeconds.child(...other).set(rest.lagSeconds)
+    if (rest.headroomSeconds !== null) this.#headroom.child(...other).set(rest.headroomSeconds)
+    if (rest.newlyLostRecords !== null) this.#lost.child(...other).set(rest.newlyLostRecords)
+    for (const family of [this.#topicLag, this.#topicSeconds, this.#headroom, this.#lost]) {
+      family.noteDropped(rest.count)
+    }
+  }
+
+  *#addPartitions(own: readonly GroupLagView[], others: readonly GroupLagView[]): Generator<void, void> {
+    const rest = new Rest()
+    for (const { partitions } of own) {
+      for (const each of partitions) {
+        if (this.#takeRoom(PER_PARTITION)) this.#add(GROUP_PARTITION_GAUGES, each)
+        else rest.add(each.lag, null)
+        yield
+      }
+    }
+    for (const { partitions } of others) {
+      for (const { lag } of partitions) rest.add(lag, null)
+      yield
+    }
+    if (rest.count === 0) return
+    // A sum of committed offsets would be meaningless.
+    if (rest.lag !== null) this.#partitionLag.child(OVERFLOW_LABEL, OVERFLOW_LABEL, OVERFLOW_LABEL).set(rest.lag)
+    for (const family of [this.#partitionLag, this.#committed]) family.noteDropped(rest.count)
+  }
+
+  #takeRoom(series: number): boolean {
+    if (this.#room < series) return false
+    this.#room -= series
+    return true
+  }
+}
+
+/** Sorts by descending lag, then by group id so that the same groups keep their series. */
+function byLag(a: GroupLagView, b: GroupLagView): number {
+  return (
+    b.knownLag - a.knownLag || b.unknownPartitions - a.unknownPartitions || (a.group.groupId < b.group.groupId ? -1 : 1)
+  )
+}
+
+const SLICE_MS = 5
+
+export interface LagBinding {
+  readonly view: Pick<BrokerView, 'groups' | 'committedOffsets'>
+  readonly clock: Clock
+  readonly groupsMax: () => number
+  readonly budget: SeriesBudget
+}
+
+export function bindLag(metrics: BrokerMetrics, { view, clock, groupsMax, budget }: LagBinding): void {
+  let served: readonly GroupLagView[] | null = null
+  let ready: LagSeries | null = null
+  metrics.beforeCollect(async () => {
+    const groups = await view.groups()
+    if (groups === served) return
+    const series = new LagSeries(metrics.cells, { groupsMax: groupsMax(), seriesMax: budget.roomFor('groups') })
+    await runSliced(clock, series.fill(groups), SLICE_MS)
+    ready = series
+    served = groups
+    budget.serve('groups', series.seriesCount)
+  })
+  metrics.beforeRender(() => {
+    ready?.show()
+    ready = null
+    metrics.cells.offsetsStored.set(view.committedOffsets())
+  })
+}

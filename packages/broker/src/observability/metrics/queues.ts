@@ -1,0 +1,294 @@
+// Metrics of job queues (share groups): gauges from their coordinator, and events from their partitions' leaders.
+import type { Clock } from '@streambus/base'
+import {
+  type BrokerMetrics,
+  type Cells,
+  type Family,
+  type Gauge,
+  OVERFLOW_LABEL,
+  type SeriesBudget
+} from '@streambus/metrics'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import {
+  type JobCounts,
+  type JobTotals,
+  NO_TOTALS,
+  type QueueSum,
+  type QueueView,
+  queueSum
+} from '../../cluster-view/queues/queue-view.ts'
+import type { JobOutcome, QueueName, QueueProbe, RetryCause, ShareProbe } from '../../share/share-probe.ts'
+import { clientText, type Log, type LogFields, type LogLevel } from '../logs/log.ts'
+import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import { ifKnown, type LagGauge } from './lag.ts'
+
+const STATES = Object.entries({
+  ready: 'ready',
+  inFlight: 'in_flight',
+  delayed: 'delayed',
+  backingOff: 'backing_off',
+  blocked: 'blocked',
+  deadLettersPending: 'dead_letter_pending'
+} satisfies Record<keyof JobCounts, string>) as [keyof JobCounts, string][]
+
+export type QueueFigures = Omit<QueueView, 'state'> & QueueSum
+
+export interface QueueTopic extends Pick<QueueView, 'groupId' | 'partitions'> {
+  readonly topic: string
+}
+
+export const QUEUE_GAUGES: readonly LagGauge<QueueFigures>[] = [
+  { key: 'queueWorkers', of: ({ groupId, workerCount }) => [[[groupId], workerCount]] },
+  { key: 'queueUnknownPartitions', of: ({ groupId, unknownPartitions }) => [[[groupId], unknownPartitions]] },
+  { key: 'queueBacklog', of: ({ groupId, backlog }) => ifKnown([groupId], backlog) },
+  { key: 'queueRunnable', of: ({ groupId, runnable }) => ifKnown([groupId], runnable) },
+  { key: 'queueOldestAge', of: ({ groupId, oldestAgeSeconds }) => ifKnown([groupId], oldestAgeSeconds) },
+  {
+    key: 'queueJobs',
+    of: ({ groupId, jobs }) => (jobs === null ? [] : STATES.map(([key, state]) => [[groupId, state], jobs[key]]))
+  }
+]
+
+export const QUEUE_TOPIC_GAUGES: readonly LagGauge<QueueTopic>[] = [
+  {
+    key: 'queueRetentionHeadroom',
+    of: ({ groupId, topic, partitions }) => ifKnown([groupId, topic], queueSum(partitions).headroomSeconds)
+  }
+]
+
+export function figuresOf(queue: Omit<QueueView, 'state'>): QueueFigures {
+  return { ...queue, ...queueSum(queue.partitions, queue.hiddenPartitions) }
+}
+
+export function queueTopicsOf({ groupId, partitions: all }: Omit<QueueView, 'state'>): QueueTopic[] {
+  const byTopic = Map.groupBy(all, ({ topic }) => topic)
+  return Array.from(byTopic, ([topic, partitions]) => ({ groupId, topic, partitions }))
+}
+
+const KEYS = [...QUEUE_GAUGES, ...QUEUE_TOPIC_GAUGES].map(({ key }) => key)
+
+export interface QueueBinding {
+  readonly view: Pick<BrokerView, 'queues'>
+  readonly groupsMax: () => number
+  readonly budget: SeriesBudget
+}
+
+export function bindQueues(metrics: BrokerMetrics, { view, groupsMax, budget }: QueueBinding): void {
+  const { cells } = metrics
+  let queues: readonly QueueView[] | null = null
+  metrics.beforeCollect(async () => {
+    queues = await view.queues()
+  })
+  metrics.beforeRender(() => {
+    if (queues === null) return
+    const seriesMax = budget.roomFor('queues')
+    for (const key of KEYS) cells[key].clear()
+    fill(cells, queues, { groupsMax: groupsMax(), seriesMax })
+    budget.serve('queues', seriesCount(cells))
+    queues = null
+  })
+}
+
+/** The groups with the largest backlog get their own series; the others are aggregated as `__other__`. */
+function fill(cells: Cells, queues: readonly QueueView[], limits: { groupsMax: number; seriesMax: number }): void {
+  const ordered = queues
+    .map(figuresOf)
+    .sort((a, b) => b.knownBacklog - a.knownBacklog || (a.groupId < b.groupId ? -1 : 1))
+  const [own, others] = [ordered.slice(0, limits.groupsMax), ordered.slice(limits.groupsMax)]
+  for (const queue of own) set(cells, QUEUE_GAUGES, queue)
+  if (others.length > 0) {
+    const workerCount = others.reduce((sum, each) => sum + each.workerCount, 0)
+    const partitions = others.flatMap(each => each.partitions)
+    set(cells, QUEUE_GAUGES, figuresOf({ groupId: OVERFLOW_LABEL, workerCount, partitions }))
+    cells.queueBacklog.noteDropped(others.length)
+  }
+  const topics = own.flatMap(queueTopicsOf)
+  const otherTopics = topics.splice(Math.max(0, limits.seriesMax - seriesCount(cells)))
+  for (const topic of topics) set(cells, QUEUE_TOPIC_GAUGES, topic)
+  cells.queueRetentionHeadroom.noteDropped(otherTopics.length)
+  const partitions = [...others, ...otherTopics].flatMap(each => each.partitions)
+  if (partitions.length > 0)
+    set(cells, QUEUE_TOPIC_GAUGES, { groupId: OVERFLOW_LABEL, topic: OVERFLOW_LABEL, partitions })
+}
+
+function set<View>(cells: Cells, gauges: readonly LagGauge<View>[], view: View): void {
+  for (const { key, of } of gauges) {
+    const family = cells[key] as unknown as Family<Gauge>
+    for (const [labels, value] of of(view)) family.child(...labels).set(value)
+  }
+}
+
+function seriesCount(cells: Cells): number {
+  return KEYS.reduce((sum, key) => sum + cells[key].size, 0)
+}
+
+/** Series outlive their last share partition by this long, so that its last events are scraped. */
+const LINGER_MS = 300_000
+
+const TOTAL_OF = {
+  completed: 'completed',
+  dead_lettered: 'deadLettered',
+  discarded: 'discarded',
+  deleted: 'deleted'
+} as const satisfies Record<JobOutcome, keyof JobTotals>
+const OUTCOMES = Object.keys(TOTAL_OF) as JobOutcome[]
+const CAUSES: readonly RetryCause[] = ['released', 'lock_expired', 'session_closed']
+
+export interface QueueEventsOptions {
+  readonly metrics: BrokerMetrics
+  readonly clock: Clock
+  readonly log: Log
+  readonly repeated: RepeatedLines
+  /** The maximum number of (group, topic) pairs with their own series. */
+  readonly pairsMax: () => number
+}
+
+/** The series of one group and topic, which its share partitions have in common. */
+interface Series {
+  readonly labels: readonly [group: string, topic: string]
+  readonly counters: ReturnType<typeof countersOf>
+  openCount: number
+  closedMs: number
+}
+
+export class QueueEvents implements ShareProbe {
+  readonly #options: QueueEventsOptions
+  readonly #series = new Map<string, Series>()
+  readonly #totals = new Map<string, JobTotals>()
+
+  constructor(options: QueueEventsOptions) {
+    this.#options = options
+    options.metrics.beforeRender(() => this.#removeUnused())
+  }
+
+  /** The job totals of a share partition, which are counted even while metrics are disabled. */
+  totalsOf(name: QueueName): JobTotals {
+    return { ...(this.#totals.get(keyOf(name)) ?? NO_TOTALS) }
+  }
+
+  opened(name: QueueName): QueueProbe {
+    const series = this.#seriesOf(name)
+    const { counters } = series
+    const totals = { ...NO_TOTALS }
+    series.openCount++
+    this.#totals.set(keyOf(name), totals)
+    return {
+      delivered(count) {
+        totals.delivered += count
+        counters.deliveries.add(count)
+      },
+      finished: (outcome, count) => {
+        totals[TOTAL_OF[outcome]] += count
+        counters.finished[outcome].add(count)
+        if (outcome === 'discarded' || outcome === 'deleted') this.#remind(name, 'warn', { ...LOST[outcome], count })
+      },
+      retried(cause) {
+        totals.retried++
+        counters.retries[cause].add(1)
+      },
+      invalidDelay: (offset, problem) => {
+        counters.invalidDelays.add(1)
+        this.#remind(name, 'warn', { ...INVALID_DELAY, offset, problem: clientText(problem) })
+      },
+      deadLetterFailed: err => {
+        counters.deadLetterFailures.add(1)
+        this.#remind(name, 'error', { ...DEAD_LETTER_FAILED, err })
+      },
+      failed: err => {
+        counters.errors.add(1)
+        this.#remind(name, 'warn', { ...FAILED, err })
+      },
+      closed: () => {
+        series.openCount--
+        series.closedMs = this.#options.clock.monotonicMs()
+        if (this.#totals.get(keyOf(name)) === totals) this.#totals.delete(keyOf(name))
+      }
+    }
+  }
+
+  #seriesOf({ groupId, topic }: QueueName): Series {
+    const { metrics, pairsMax } = this.#options
+    const hasRoom = this.#series.has(`${topic} ${groupId}`) || this.#series.size < pairsMax()
+    if (!hasRoom) metrics.cells.queueDeliveries.noteDropped(1)
+    const labels = hasRoom ? ([groupId, topic] as const) : ([OVERFLOW_LABEL, OVERFLOW_LABEL] as const)
+    const key = `${labels[1]} ${labels[0]}`
+    const series = this.#series.get(key) ?? {
+      labels,
+      counters: countersOf(metrics.cells, labels),
+      openCount: 0,
+      closedMs: 0
+    }
+    this.#series.set(key, series)
+    return series
+  }
+
+  #removeUnused(): void {
+    const { clock, metrics } = this.#options
+    for (const [key, { labels, openCount, closedMs }] of this.#series) {
+      if (openCount > 0 || clock.monotonicMs() - closedMs < LINGER_MS) continue
+      this.#series.delete(key)
+      removeCounters(metrics.cells, labels)
+    }
+  }
+
+  /** One line a minute for each event, group and topic. */
+  #remind({ groupId, topic, partition }: QueueName, level: LogLevel, { message, ...event }: Line & LogFields): void {
+    const { log, repeated } = this.#options
+    const fields = { ...event, group: clientText(groupId), topic, partition }
+    repeated.remind(`${event.event} ${topic} ${fields.group}`, { log, level, message, fields })
+  }
+}
+
+interface Line {
+  readonly event: string
+  readonly message: string
+}
+
+const LOST = {
+  discarded: {
+    event: 'queue_jobs_discarded',
+    message: 'discarded failed jobs: set errors.deadletterqueue.topic.name on the group to keep them'
+  },
+  deleted: {
+    event: 'queue_jobs_deleted',
+    message: 'unfinished jobs were deleted by retention, DeleteRecords or compaction: check the settings of the topic'
+  }
+}
+const INVALID_DELAY = {
+  event: 'queue_invalid_delay',
+  message: 'invalid delay header: the job is dead-lettered, or delivered at once if the group has no dead-letter topic'
+}
+const DEAD_LETTER_FAILED = {
+  event: 'queue_dead_letter_failed',
+  message: 'failed to write dead letters: the jobs stay in the queue, and the write is retried'
+}
+const FAILED = {
+  event: 'queue_partition_failed',
+  message: 'failed to load, write or read a share partition: its workers retry'
+}
+
+/** Topic names have no spaces, so the key is unambiguous. */
+function keyOf({ groupId, topic, partition }: QueueName): string {
+  return `${topic} ${partition} ${groupId}`
+}
+
+/** All series start at zero, so that Prometheus sees their first event as an increase. */
+function countersOf(cells: Cells, labels: Series['labels']) {
+  const byLabel = <Key extends string, Cell>(keys: readonly Key[], cellOf: (key: Key) => Cell) =>
+    Object.fromEntries(keys.map(key => [key, cellOf(key)])) as Record<Key, Cell>
+  return {
+    deliveries: cells.queueDeliveries.child(...labels),
+    finished: byLabel(OUTCOMES, outcome => cells.queueFinishedJobs.child(...labels, outcome)),
+    retries: byLabel(CAUSES, cause => cells.queueRetries.child(...labels, cause)),
+    invalidDelays: cells.queueInvalidDelays.child(...labels),
+    deadLetterFailures: cells.queueDeadLetterFailures.child(...labels),
+    errors: cells.queueErrors.child(...labels)
+  }
+}
+
+function removeCounters(cells: Cells, labels: Series['labels']): void {
+  for (const outcome of OUTCOMES) cells.queueFinishedJobs.remove(...labels, outcome)
+  for (const cause of CAUSES) cells.queueRetries.remove(...labels, cause)
+  const { queueDeliveries, queueInvalidDelays, queueDeadLetterFailures, queueErrors } = cells
+  for (const each of [queueDeliveries, queueInvalidDelays, queueDeadLetterFailures, queueErrors]) each.remove(...labels)
+}

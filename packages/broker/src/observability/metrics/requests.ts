@@ -1,0 +1,432 @@
+// Metrics of Kafka requests by API: count, latency, size, errors and the waits of delayed requests.
+import { assert } from '@streambus/base'
+import type { BrokerMetrics, Counter, Gauge, Histogram } from '@streambus/metrics'
+import type { FieldSpec } from '@streambus/protocol'
+import type { ParseErrorReason, RequestProbe, RequestTrack } from '../../net/pipeline/request-probe.ts'
+import { ownMsOf, type Phase, restPhaseOf } from '../request-phases.ts'
+import { classOf, compileErrorWalk, type ErrorClass, type ErrorWalk } from './response-errors.ts'
+
+/** The parts of a Kafka API definition that the metrics need. */
+export interface MeasuredApi {
+  readonly key: number
+  readonly name: string
+  readonly accepted: { readonly min: number; readonly max: number }
+  readonly response: { readonly fields: readonly FieldSpec[] }
+}
+
+/** The latency thresholds for slow requests and SLOs. */
+export interface RequestLimits {
+  readonly 'slow.request.ms': number
+  readonly 'slo.produce.latency.ms': number
+  readonly 'slo.fetch.latency.ms': number
+}
+
+export interface RequestBinding {
+  /** The APIs that have a handler. Reporting a request of any other API is a bug. */
+  readonly apis: Iterable<MeasuredApi>
+  /** The effective settings, dynamic ones included. */
+  readonly limits: () => RequestLimits
+  /** Receives the wait times of delayed requests. */
+  readonly waits: WaitProbe
+  /** Called for a response with errors, before other probes see `finished`. `serverError` is 0 if there is none. */
+  readonly onError?: (request: RequestTrack, first: number, ours: number) => void
+}
+
+const WAITS: Readonly<Record<string, WaitOperation>> = {
+  Produce: 'produce',
+  Fetch: 'fetch',
+  ShareFetch: 'share_fetch',
+  JoinGroup: 'join',
+  SyncGroup: 'sync'
+}
+const FETCH_FOLLOWER = 'FetchFollower'
+
+/** The `api` label. As in Kafka, fetches of consumers and of followers have separate series. */
+export function apiLabel(name: string, isFollower = false): string {
+  if (name !== 'Fetch') return name
+  return isFollower ? FETCH_FOLLOWER : 'FetchConsumer'
+}
+
+export function isFromBroker({ session }: RequestTrack): boolean {
+  return typeof session.brokerId === 'number'
+}
+
+/** The APIs with their own phase histograms, which cost 18 series for each of the six phases. */
+const HOT: ReadonlySet<string> = new Set(['Produce', 'Fetch', 'OffsetCommit'])
+
+const PARSE_ERRORS: Record<ParseErrorReason, string> = {
+  malformed: 'malformed',
+  'unknown-api': 'unknown_api',
+  'unsupported-version': 'unsupported_version'
+}
+
+interface Level {
+  /** The core latency histogram of produce or fetch requests. */
+  readonly latency: Histogram
+  readonly available: { readonly good: Counter; readonly bad: Counter }
+  readonly fast: { readonly good: Counter; readonly bad: Counter }
+  readonly goodMs: (limits: RequestLimits) => number
+}
+
+/** The metrics of one request phase of one API. */
+class PhaseCells {
+  readonly #time: Counter
+  readonly #seconds: Histogram
+
+  constructor(time: Counter, seconds: Histogram) {
+    this.#time = time
+    this.#seconds = seconds
+  }
+
+  spent(ms: number): void {
+    const seconds = ms > 0 ? ms / 1000 : 0
+    this.#time.value += seconds
+    this.#seconds.observe(seconds)
+  }
+}
+
+/** The metrics of one API. Series by version and by error are created on first use, all others in advance. */
+class ApiCells {
+  readonly duration: Histogram
+  readonly inFlight: Gauge
+  readonly failures: Counter
+  readonly slow: Counter
+  /** Counts the per-topic, per-partition or per-group results in responses. `bad` means a server error. */
+  readonly results: { readonly good: Counter; readonly bad: Counter }
+  readonly requestSize: Histogram
+  readonly responseSize: Histogram
+  readonly restPhase: Phase
+  /** Access these with literal property names: a computed key costs more than the update itself. */
+  readonly phases: Readonly<Record<Phase, PhaseCells>>
+  readonly waitsAs: WaitOperation | null
+  readonly walk: ErrorWalk
+  readonly level: Level | null
+  readonly #name: string
+  readonly #cells: BrokerMetrics['cells']
+  readonly #versions: (Counter | undefined)[] = []
+  readonly #errors = new Map<number, { readonly counter: Counter; readonly errorClass: ErrorClass }>()
+  /** The first error code and the first server error code of the last response; 0 if it had none. */
+  firstError = 0
+  serverError = 0
+  /** The last response had a top-level error, so the request was rejected as a whole. */
+  isRefused = false
+  /** The numbers of good and bad results in the last response. */
+  goodCount = 0
+  badCount = 0
+
+  readonly #visit = (code: number, isNested: boolean): void => {
+    if (code !== 0 && this.#noteError(code, isNested) === 'server') this.badCount++
+    else if (isNested) this.goodCount++
+  }
+
+  constructor(cells: BrokerMetrics['cells'], { name, response }: MeasuredApi, label: string) {
+    const isFollower = label === FETCH_FOLLOWER
+    this.#name = label
+    this.#cells = cells
+    this.duration = cells.requestDuration.child(label)
+    this.inFlight = cells.requestsInFlight.child(label)
+    this.failures = cells.requestFailures.child(label)
+    this.slow = cells.slowRequests.child(label)
+    const { requestResults } = cells
+    this.results = { good: requestResults.child(label, 'good'), bad: requestResults.child(label, 'bad') }
+    this.requestSize = cells.requestSize.child(label)
+    this.responseSize = cells.responseSize.child(label)
+    this.restPhase = restPhaseOf(name)
+    this.waitsAs = isFollower ? null : (WAITS[name] ?? null)
+    this.walk = compileErrorWalk(response.fields)
+    this.level = isFollower ? null : levelOf(cells, name)
+    const shared = HOT.has(name) ? label : 'other'
+    const phase = (phaseName: Phase) =>
+      new PhaseCells(cells.requestPhaseTime.child(label, phaseName), cells.requestPhase.child(shared, phaseName))
+    this.phases = {
+      queue: phase('queue'),
+      local: phase('local'),
+      commit: phase('commit'),
+      remote: phase('remote'),
+      response_queue: phase('response_queue'),
+      send: phase('send')
+    }
+  }
+
+  version(version: number): Counter {
+    return (this.#versions[version] ??= this.#cells.requestVersions.child(this.#name, String(version)))
+  }
+
+  /** Counts the error codes and the results of a response. Returns whether it has an error. */
+  judge(answer: object): boolean {
+    this.goodCount = 0
+    this.badCount = 0
+    this.firstError = 0
+    this.serverError = 0
+    this.isRefused = false
+    this.walk(answer, this.#visit)
+    return this.firstError !== 0
+  }
+
+  #noteError(code: number, isNested: boolean): ErrorClass {
+    const { counter, errorClass } = this.#errors.get(code) ?? this.#firstError(code)
+    counter.value++
+    if (this.firstError === 0) this.firstError = code
+    if (this.serverError === 0 && errorClass === 'server') this.serverError = code
+    if (!isNested) this.isRefused = true
+    return errorClass
+  }
+
+  #firstError(code: number): { readonly counter: Counter; readonly errorClass: ErrorClass } {
+    const { name, errorClass } = classOf(code)
+    const found = { counter: this.#cells.requestErrors.child(this.#name, name, errorClass), errorClass }
+    this.#errors.set(code, found)
+    return found
+  }
+}
+
+/** The metrics of all APIs, indexed by API key so that a request needs no lookup by name. */
+class ApiTable {
+  readonly #cells: BrokerMetrics['cells']
+  readonly #bySlot: ApiCells[] = []
+  readonly #fetch: MeasuredApi | null = null
+  readonly #followerSlot: number
+
+  constructor(cells: BrokerMetrics['cells'], apis: Iterable<MeasuredApi>) {
+    this.#cells = cells
+    for (const api of apis) {
+      this.#bySlot[api.key] = new ApiCells(cells, api, apiLabel(api.name))
+      if (api.name === 'Fetch') this.#fetch = api
+    }
+    this.#followerSlot = this.#bySlot.length
+  }
+
+  slotOf(request: RequestTrack): number {
+    const fetch = this.#fetch
+    if (request.apiKey !== fetch?.key || !isFromBroker(request)) return request.apiKey
+    // Created on first use: a single broker has no followers.
+    this.#bySlot[this.#followerSlot] ??= new ApiCells(this.#cells, fetch, FETCH_FOLLOWER)
+    return this.#followerSlot
+  }
+
+  at(slot: number): ApiCells {
+    const api = this.#bySlot[slot]
+    assert(api !== undefined, 'a request that reached a handler belongs to a known API')
+    return api
+  }
+}
+
+export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onError }: RequestBinding): RequestProbe {
+  const { cells } = metrics
+  const table = new ApiTable(cells, apis)
+  const refused: Record<string, Counter> = {}
+  for (const label of Object.values(PARSE_ERRORS)) refused[label] = cells.requestParseErrors.child(label)
+  const ended = new NumberRows(10, (numbers, at) => countEnded(table.at(numbers[at] as number), numbers, at))
+  const sent = new NumberRows(3, (numbers, at) => {
+    const { phases } = table.at(numbers[at] as number)
+    phases.response_queue.spent(numbers[at + 1] as number)
+    phases.send.spent(numbers[at + 2] as number)
+  })
+  metrics.beforeRender(() => {
+    ended.count()
+    sent.count()
+  })
+  return {
+    surplus: ({ api }) => cells.requestSurplus.child(apiLabel(api)).add(1),
+    refused: reason => refused[PARSE_ERRORS[reason]]?.add(1),
+    started: request => table.at(table.slotOf(request)).inFlight.add(1),
+    finished(request, answer) {
+      const slot = table.slotOf(request)
+      const api = table.at(slot)
+      api.inFlight.add(-1)
+      const hasErrors = api.judge(answer)
+      noteEnded(api, slot, request, ended)
+      judgeTime(api, request, limits())
+      if (hasErrors) onError?.(request, api.firstError, api.serverError)
+      reportWait(waits, api, request)
+    },
+    failed(request) {
+      const api = table.at(table.slotOf(request))
+      api.inFlight.add(-1)
+      api.failures.add(1)
+      api.results.bad.add(1)
+      api.level?.available.bad.add(1)
+    },
+    sent(request, flushedMs, sentMs) {
+      const { numbers } = sent
+      const at = sent.next()
+      numbers[at] = table.slotOf(request)
+      numbers[at + 1] = flushedMs - request.readyMs
+      numbers[at + 2] = sentMs - flushedMs
+    }
+  }
+}
+
+function noteEnded(api: ApiCells, slot: number, request: RequestTrack, rows: NumberRows): void {
+  const { apiVersion, arrivedMs, receivedMs, handledMs, parkedMs, readyMs } = request
+  const { numbers } = rows
+  const at = rows.next()
+  numbers[at] = slot
+  numbers[at + 1] = apiVersion
+  numbers[at + 2] = receivedMs - arrivedMs
+  numbers[at + 3] = handledMs - receivedMs
+  numbers[at + 4] = parkedMs
+  numbers[at + 5] = readyMs - handledMs - parkedMs
+  numbers[at + 6] = request.requestBytes
+  numbers[at + 7] = request.responseBytes
+  numbers[at + 8] = api.goodCount
+  numbers[at + 9] = api.badCount
+}
+
+/** Adds a row that `bufferFinished` has written to the metrics. */
+function countEnded(api: ApiCells, numbers: Float64Array, at: number): void {
+  const column = (index: number): number => numbers[at + index] as number
+  const [localMs, parkedMs, restMs] = [column(3), column(4), column(5)]
+  const { phases, restPhase } = api
+  api.version(column(1)).value++
+  api.duration.observe((localMs + parkedMs + restMs) / 1000)
+  phases.queue.spent(column(2))
+  phases.local.spent(restPhase === 'local' ? localMs + restMs : localMs)
+  if (restPhase === 'commit') phases.commit.spent(restMs)
+  else if (restPhase === 'remote') phases.remote.spent(restMs)
+  if (parkedMs > 0) phases.remote.spent(parkedMs)
+  api.requestSize.observe(column(6))
+  if (column(7) > 0) api.responseSize.observe(column(7))
+  const [goodCount, badCount] = [column(8), column(9)]
+  api.level?.available.good.add(goodCount)
+  api.level?.available.bad.add(badCount)
+  // A response without nested results counts as one result.
+  api.results.good.add(goodCount + badCount === 0 ? 1 : goodCount)
+  api.results.bad.add(badCount)
+}
+
+function judgeTime(api: ApiCells, request: RequestTrack, limits: RequestLimits): void {
+  const ownMs = ownMsOf(request, api.restPhase)
+  if (ownMs > limits['slow.request.ms']) api.slow.add(1)
+  if (api.level === null || isFromBroker(request)) return
+  if (!api.isRefused) api.level.latency.observe(Math.max(0, ownMs) / 1000)
+  const { good, bad } = api.level.fast
+  if (ownMs <= api.level.goodMs(limits)) good.add(1)
+  else bad.add(1)
+}
+
+/** JoinGroup and SyncGroup wait until their response is ready. A long poll's wait excludes the read that follows. */
+function reportWait(waits: WaitProbe, api: ApiCells, request: RequestTrack): void {
+  if (api.waitsAs === null) return
+  const { handledMs, parkedMs, readyMs, waitResult } = request
+  const waitedMs = readyMs - handledMs
+  if (waitResult !== null) waits.waited(api.waitsAs, api.waitsAs === 'produce' ? waitedMs : parkedMs, waitResult)
+  else if (api.restPhase === 'remote' && waitedMs > 0) {
+    waits.waited(api.waitsAs, waitedMs, api.firstError === 0 ? 'satisfied' : 'expired')
+  }
+}
+
+function levelOf(cells: BrokerMetrics['cells'], name: string): Level | null {
+  if (name !== 'Produce' && name !== 'Fetch') return null
+  const isProduce = name === 'Produce'
+  const stem = isProduce ? 'produce' : 'fetch'
+  const pair = (sli: string) => {
+    return { good: cells.sliEvents.child(sli, 'good'), bad: cells.sliEvents.child(sli, 'bad') }
+  }
+  return {
+    latency: isProduce ? cells.produceLatency : cells.consumeLatency,
+    available: pair(`${stem}_availability`),
+    fast: pair(`${stem}_latency`),
+    goodMs: isProduce ? limits => limits['slo.produce.latency.ms'] : limits => limits['slo.fetch.latency.ms']
+  }
+}
+
+const ROWS = 256
+
+/**
+ * Updating a dozen metrics per request misses the CPU cache for each of them. Rows are contiguous in memory, and while
+ * a batch is flushed, the metrics stay in the cache from one row to the next.
+ */
+export class NumberRows {
+  /** The buffered rows. `next` returns the index at which to write a row. */
+  readonly numbers: Float64Array
+  readonly #width: number
+  readonly #count: (numbers: Float64Array, at: number) => void
+  #end = 0
+
+  constructor(width: number, count: (numbers: Float64Array, at: number) => void) {
+    this.numbers = new Float64Array(ROWS * width)
+    this.#width = width
+    this.#count = count
+  }
+
+  /** Reserves a row and returns its start index. The caller must write every column. */
+  next(): number {
+    if (this.#end === this.numbers.length) this.count()
+    const at = this.#end
+    this.#end += this.#width
+    return at
+  }
+
+  /** Flushes the buffered rows. Call before the metrics are read. */
+  count(): void {
+    for (let at = 0; at < this.#end; at += this.#width) this.#count(this.numbers, at)
+    this.#end = 0
+  }
+}
+
+/** The kinds of delayed requests, which Kafka keeps in its purgatories. */
+export type WaitOperation = 'produce' | 'fetch' | 'share_fetch' | 'join' | 'sync'
+
+export interface WaitProbe {
+  /** `expired` means that the request timed out before its condition was met. */
+  waited(operation: WaitOperation, waitedMs: number, result: 'satisfied' | 'expired'): void
+}
+
+export const SILENT_WAIT_PROBE: WaitProbe = { waited() {} }
+
+/** A request of these APIs that is still in flight between two event loop turns counts as delayed. */
+const APIS: Record<WaitOperation, string> = {
+  produce: 'Produce',
+  fetch: 'FetchConsumer',
+  share_fetch: 'ShareFetch',
+  join: 'JoinGroup',
+  sync: 'SyncGroup'
+}
+const OPERATIONS = Object.keys(APIS) as WaitOperation[]
+
+interface WaitCells {
+  readonly wait: Histogram
+  readonly satisfied: Counter
+  readonly expired: Counter
+}
+
+type InPartition = { readonly fetch: number; readonly produce: number }
+
+/** Reports delayed requests. `inPartitions` yields the number of requests that wait on each partition. */
+export function bindWaits(metrics: BrokerMetrics, inPartitions: () => Iterable<InPartition> = () => []): WaitProbe {
+  const { cells } = metrics
+  const by = Object.fromEntries(
+    OPERATIONS.map(operation => [
+      operation,
+      {
+        wait: cells.purgatoryWait.child(operation),
+        satisfied: cells.purgatoryCompleted.child(operation, 'satisfied'),
+        expired: cells.purgatoryCompleted.child(operation, 'expired')
+      }
+    ])
+  ) as Record<WaitOperation, WaitCells>
+  metrics.beforeRender(() => {
+    for (const operation of OPERATIONS) {
+      cells.purgatorySize.child(operation).set(cells.requestsInFlight.child(APIS[operation]).value)
+    }
+    showKeys(metrics, inPartitions())
+  })
+  return {
+    waited(operation, waitedMs, result) {
+      const { wait, [result]: counter } = by[operation]
+      wait.observe(Math.max(0, waitedMs) / 1000)
+      counter.add(1)
+    }
+  }
+}
+
+function showKeys({ cells }: BrokerMetrics, inPartitions: Iterable<InPartition>): void {
+  const keys = { fetch: 0, produce: 0 }
+  for (const { fetch, produce } of inPartitions) {
+    keys.fetch += fetch
+    keys.produce += produce
+  }
+  cells.purgatoryWatchKeys.child('fetch').set(keys.fetch)
+  cells.purgatoryWatchKeys.child('produce').set(keys.produce)
+}

@@ -1,0 +1,86 @@
+// Finds the error codes in a response, and classifies them as server, client or retriable errors.
+import { type ErrorName, errorByCode, type FieldSpec } from '@streambus/protocol'
+
+/** 'server': the broker is at fault. 'retriable': clients recover by retrying. 'client': all other errors. */
+export type ErrorClass = 'server' | 'client' | 'retriable'
+
+const SERVER: ReadonlySet<ErrorName> = new Set([
+  'UNKNOWN_SERVER_ERROR',
+  'KAFKA_STORAGE_ERROR',
+  'REQUEST_TIMED_OUT',
+  'NOT_ENOUGH_REPLICAS',
+  'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+  'COORDINATOR_NOT_AVAILABLE',
+  'BROKER_NOT_AVAILABLE'
+] satisfies ErrorName[])
+
+/** Kafka does not mark these errors as retriable, but they are a normal part of the group protocol. */
+const SETTLED_BY_CLIENTS: ReadonlySet<ErrorName> = new Set([
+  'REBALANCE_IN_PROGRESS',
+  'MEMBER_ID_REQUIRED'
+] satisfies ErrorName[])
+
+/** CORRUPT_MESSAGE is retriable, but it is the producer's fault. */
+const CLIENT: ReadonlySet<ErrorName> = new Set(['CORRUPT_MESSAGE'] satisfies ErrorName[])
+
+export function classOf(code: number): { readonly name: string; readonly errorClass: ErrorClass } {
+  const { name, retriable } = errorByCode(code)
+  if (SERVER.has(name)) return { name, errorClass: 'server' }
+  if (CLIENT.has(name)) return { name, errorClass: 'client' }
+  return { name, errorClass: retriable || SETTLED_BY_CLIENTS.has(name) ? 'retriable' : 'client' }
+}
+
+/** Receives each error code of a response. `isNested` is false for the top-level code. */
+export type ErrorVisitor = (code: number, isNested: boolean) => void
+
+/** Visits the error codes of a response. Fields may be missing, as the encoders allow. */
+export type ErrorWalk = (answer: object, visit: ErrorVisitor) => void
+
+type Struct = Readonly<Record<string, unknown>>
+type Step = (struct: Struct, visit: ErrorVisitor) => void
+
+/** Compiles a response schema into a function that visits only the fields that contain error codes. */
+export function compileErrorWalk(fields: readonly FieldSpec[]): ErrorWalk {
+  const step = compile(fields, false)
+  return step === null ? () => {} : (answer, visit) => step(answer as Struct, visit)
+}
+
+function compile(fields: readonly FieldSpec[], isNested: boolean): Step | null {
+  const steps = fields.map(field => compileField(field, isNested)).filter(step => step !== null)
+  const [only] = steps
+  if (only === undefined) return null
+  if (steps.length === 1) return only
+  return (struct, visit) => {
+    for (const step of steps) step(struct, visit)
+  }
+}
+
+function compileField({ name, type }: FieldSpec, isNested: boolean): Step | null {
+  if (name === 'errorCode' && type.kind === 'int16') return (struct, visit) => visit(codeOf(struct), isNested)
+  if (name === 'acknowledgeErrorCode') return visitAcknowledgeError
+  if (type.kind === 'struct') {
+    const inner = compile(type.fields, true)
+    return inner && ((struct, visit) => walkStruct(inner, struct[name], visit))
+  }
+  if (type.kind !== 'array' || type.element.kind !== 'struct') return null
+  const inner = compile(type.element.fields, true)
+  return inner && ((struct, visit) => walkArray(inner, struct[name], visit))
+}
+
+/** ShareFetch has a second code per partition, which is also 0 if nothing was acknowledged. */
+function visitAcknowledgeError({ acknowledgeErrorCode: code }: Struct, visit: ErrorVisitor): void {
+  if (typeof code === 'number' && code !== 0) visit(code, true)
+}
+
+function codeOf({ errorCode }: Struct): number {
+  return typeof errorCode === 'number' ? errorCode : 0
+}
+
+function walkStruct(inner: Step, value: unknown, visit: ErrorVisitor): void {
+  if (value !== null && value !== undefined) inner(value as Struct, visit)
+}
+
+function walkArray(inner: Step, value: unknown, visit: ErrorVisitor): void {
+  if (!Array.isArray(value)) return
+  for (const element of value as readonly Struct[]) inner(element, visit)
+}

@@ -1,0 +1,152 @@
+// Reports SASL authentication, ACL decisions, TLS and quota throttling to the metrics and the log.
+import type { BrokerMetrics, Counter } from '@streambus/metrics'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { TlsProbe } from '../../net/tls-probe.ts'
+import type { AccessProbe, Judgement } from '../../security/acl/session-access.ts'
+import type { QuotaProbe } from '../../security/quota/quotas.ts'
+import type { AuthenticationProbe } from '../../security/sasl/authentication.ts'
+import type { AuditEvents } from '../audit/audit-events.ts'
+import { clientText, type Log } from '../logs/log.ts'
+import type { RepeatedLines } from '../logs/repeated-lines.ts'
+
+export interface AuthenticationReports {
+  readonly log: Log
+  readonly repeated: RepeatedLines
+  readonly audit: AuditEvents | null
+}
+
+/** The connection that is authenticating. */
+export interface Visitor {
+  readonly listener: string
+  readonly host: string
+  readonly connectionId: number
+  /** Whether there is a user of this name. */
+  readonly isUser: (name: string) => boolean
+}
+
+/** Every broker reports the cluster-wide number of SCRAM users. */
+export function bindScramUsers(metrics: BrokerMetrics, count: () => number): void {
+  metrics.beforeRender(() => metrics.cells.scramUsers.set(count()))
+}
+
+/** Creates the probe for one connection of a SASL listener. */
+export function bindAuthentication(
+  { cells }: BrokerMetrics,
+  { log, repeated, audit }: AuthenticationReports,
+  { listener, host, connectionId, isUser }: Visitor
+): AuthenticationProbe {
+  const who = { listener, client_host: host, connection_id: connectionId }
+  const count = (mechanism: string, result: 'success' | 'failure', tookMs: number, isAgain: boolean): void => {
+    cells.authenticationAttempts.add(1)
+    cells.saslAuthentications.child(listener, mechanism, result).add(1)
+    cells.saslHandshakeDuration.child(mechanism).observe(tookMs / 1000)
+    if (isAgain) cells.saslReauthentications.child(result).add(1)
+  }
+  return {
+    succeeded(mechanism, user, { tookMs, isAgain }) {
+      count(mechanism, 'success', tookMs, isAgain)
+      if (!log.isEnabled('debug')) return
+      log.debug('client authenticated', { event: 'authenticated', ...who, mechanism, user: clientText(user) })
+    },
+    failed(mechanism, { reason, user, message }, { tookMs, isAgain }) {
+      count(mechanism, 'failure', tookMs, isAgain)
+      cells.authenticationFailures.add(1)
+      cells.saslFailures.child(mechanism, reason).add(1)
+      const named = user === null ? {} : { user: clientText(user) }
+      const fields = { event: 'authentication_failed', ...who, mechanism, ...named, reason: clientText(message) }
+      const line = { log, level: 'warn', message: 'authentication failed', fields } as const
+      repeated.remind(`authentication ${host} ${reason} ${user ?? ''}`, line)
+      const isKnown = user !== null && isUser(user)
+      audit?.authenticationFailed({ listener, host, connectionId, mechanism, user, isUser: isKnown, reason: message })
+    },
+    expired: () => cells.expiredConnections.add(1)
+  }
+}
+
+export interface AuthorizationReports {
+  readonly log: Log
+  readonly repeated: RepeatedLines
+  readonly image: Pick<MetadataImage, 'acls'>
+}
+
+/** A denial is logged once a minute for each combination of principal, host, operation and resource. */
+export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image }: AuthorizationReports): AccessProbe {
+  const { cells } = metrics
+  metrics.beforeRender(() => cells.acls.set(image.acls.size))
+  const counters = new WeakMap<Judgement, Counter>()
+  const counterOf = (judgement: Judgement): Counter => {
+    const { operation, type, decision } = judgement
+    const words = [operation.toLowerCase(), type.toLowerCase(), decision.isAllowed ? 'allowed' : 'denied'] as const
+    const counter = cells.authorizationDecisions.child(...words)
+    counters.set(judgement, counter)
+    return counter
+  }
+  return {
+    decided(judgement) {
+      cells.authorizationChecks.add(1)
+      ;(counters.get(judgement) ?? counterOf(judgement)).add(1)
+      if (judgement.decision.isAllowed) return
+      cells.authorizationDenials.add(1)
+      const { session, operation, type, name, decision } = judgement
+      const { principal, host } = session
+      const fields = {
+        event: 'access_denied',
+        principal: clientText(principal),
+        host,
+        operation,
+        resource_type: type,
+        resource: clientText(name),
+        reason: decision.reason
+      }
+      const key = `access_denied ${principal} ${host} ${operation} ${type} ${name}`
+      repeated.remind(key, { log, level: 'warn', message: 'authorization denied', fields })
+    }
+  }
+}
+
+/** Creates the probe for one TLS listener. */
+export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): TlsProbe {
+  const results = {
+    success: cells.tlsHandshakes.child(listener, 'success'),
+    failure: cells.tlsHandshakes.child(listener, 'failure')
+  }
+  const duration = cells.tlsHandshakeDuration.child(listener)
+  // The series start at zero, so that Prometheus sees the first event as an increase.
+  const reloads = { success: cells.tlsReloads.child('success'), failure: cells.tlsReloads.child('failure') }
+  return {
+    ended(result, tookMs) {
+      results[result].add(1)
+      duration.observe(tookMs / 1000)
+    },
+    connections: (protocol, cipher, change) => cells.tlsConnections.child(protocol, cipher).add(change),
+    certificates(expiries) {
+      for (const [role, atMs] of Object.entries(expiries)) {
+        if (atMs !== null) cells.tlsCertificateExpiry.child(listener, role).set(atMs / 1000)
+      }
+    },
+    reloaded() {
+      reloads.success.add(1)
+      log.info('new certificates are in use', { event: 'tls_reloaded', listener })
+    },
+    reloadFailed(reason) {
+      reloads.failure.add(1)
+      const fields = { event: 'tls_reload_failed', listener, reason }
+      log.error('new certificates cannot be used: the listener keeps the previous ones', fields)
+    }
+  }
+}
+
+const NAMES = ['produce', 'fetch', 'request', 'controller'] as const
+
+export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'quotas'>): QuotaProbe {
+  const { cells } = metrics
+  const times = new Map(NAMES.map(name => [name, cells.quotaThrottle.child(name)]))
+  const counts = new Map(NAMES.map(name => [name, cells.quotaThrottled.child(name)]))
+  metrics.beforeRender(() => cells.quotas.set(image.quotas.size))
+  return {
+    throttled(quota, durationMs) {
+      times.get(quota)?.observe(durationMs / 1000)
+      counts.get(quota)?.add(1)
+    }
+  }
+}

@@ -1,0 +1,336 @@
+// Reports log I/O, corruption, disk problems, compaction and retention clock steps to the metrics and the log.
+import { type Clock, parentOf } from '@streambus/base'
+import type { BrokerMetrics, Cells, Counter } from '@streambus/metrics'
+import { type CompactionStats, LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import type { Leadership } from '../../replica/leadership.ts'
+import type { CleanerProbe } from '../../replica/log-dirs/cleaner/cleaner-probe.ts'
+import type { DiskWatchProbe } from '../../replica/log-dirs/disk-watch.ts'
+import type { ClockStep, RetentionClockProbe } from '../../replica/retention-clock.ts'
+import type { Log } from '../logs/log.ts'
+import type { RepeatedLines } from '../logs/repeated-lines.ts'
+
+/** A disk operation that takes longer than this is logged. */
+export const SLOW_STORAGE_MS = 1_000
+
+/** Returns a function that logs a slow disk operation. */
+export function slowStorage(log: Log, repeated: RepeatedLines): (op: string, ms: number, path?: string) => void {
+  return (op, ms, path) => {
+    const fields = { event: 'slow_storage', op, duration_ms: Math.round(ms), ...(path === undefined ? {} : { path }) }
+    repeated.write('slow-storage', { log, level: 'warn', message: 'slow disk operation', fields })
+  }
+}
+
+/** Reports the I/O, recovery and corruption of partition logs and of the metadata log. */
+export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLines): LogProbe {
+  const slow = slowStorage(log, repeated)
+  const flushes = { append: cells.logFlushes.child('append'), limit: cells.logFlushes.child('limit') }
+  // The series start at zero, so that Prometheus sees the first event as an increase.
+  const rebuilds = { missing: cells.indexRebuilds.child('missing'), wrong: cells.indexRebuilds.child('wrong') }
+  return {
+    opened: (durationMs, directory) => cells.recoveryDuration.child(parentOf(directory)).observe(durationMs / 1000),
+    appended(records, bytes, durationMs) {
+      cells.messagesStored.value += records
+      cells.bytesStored.value += bytes
+      cells.logAppend.observe(durationMs / 1000)
+      if (durationMs > SLOW_STORAGE_MS) slow('append', durationMs)
+    },
+    flushed(durationMs, trigger) {
+      cells.logFlush.observe(durationMs / 1000)
+      flushes[trigger].value++
+      if (durationMs > SLOW_STORAGE_MS) slow('flush', durationMs)
+    },
+    rolled() {
+      cells.segmentRolls.add(1)
+      log.debug('rolled a new log segment', { event: 'segment_rolled' })
+    },
+    readBytes(bytes, durationMs) {
+      cells.logReadBytes.value += bytes
+      cells.logRead.observe(durationMs / 1000)
+      if (durationMs > SLOW_STORAGE_MS) slow('read', durationMs)
+    },
+    producersExpired: count => cells.producerExpirations.add(count),
+    segmentsDeleted(segments, bytes) {
+      cells.segmentsDeleted.add(segments)
+      cells.deletedBytes.add(bytes)
+      log.debug('segments deleted', { event: 'segments_deleted', segments, bytes })
+    },
+    indexRebuilt(path, fault) {
+      rebuilds[fault].add(1)
+      log.info('index rebuilt from its segment', { event: 'index_rebuilt', path, reason: fault })
+    },
+    recovered(scannedBytes, cutBytes) {
+      cells.recoveries.add(1)
+      cells.recoveryScannedBytes.add(scannedBytes)
+      cells.recoveryCutBytes.add(cutBytes)
+      const fields = { event: 'log_recovered', scanned_bytes: scannedBytes, cut_bytes: cutBytes }
+      if (cutBytes > 0) log.warn('log recovery truncated a torn write after an unclean shutdown', fields)
+      else log.debug('log recovered after an unclean shutdown', fields)
+    },
+    tailSetAside({ path, bytes, fromOffset, hasBatches }) {
+      const fields = { event: 'log_tail_kept', path, bytes, from_offset: fromOffset }
+      if (hasBatches) {
+        cells.recoveryTailsKept.add(1)
+        const message =
+          'a power loss left a gap in the unflushed tail of a log; the batches after it were truncated and saved in a file'
+        log.error(message, fields)
+      } else log.warn('log recovery truncated the bytes after the last valid batch and saved them in a file', fields)
+    },
+    ...bindDamage(cells, log, repeated),
+    diskFull(path) {
+      const message = 'the disk is full: writes are rejected, reads continue; free space or shorten retention'
+      repeated.remind(`disk-full ${path}`, { log, level: 'error', message, fields: { event: 'disk_full', path } })
+    }
+  }
+}
+
+function bindDamage(
+  cells: Cells,
+  log: Log,
+  repeated: RepeatedLines
+): Pick<LogProbe, 'fileIgnored' | 'holeFound' | 'rangeOffline'> {
+  const corruptions = corruptionCounters(cells)
+  return {
+    fileIgnored({ path, problem, consequence }) {
+      corruptions.small_file.add(1)
+      const fields = { event: 'damaged_file_ignored', path, problem, consequence }
+      log.error('ignored a corrupt checkpoint or state file', fields)
+    },
+    holeFound({ path, fromOffset, untilOffset }) {
+      corruptions.hole.add(1)
+      const fields = { event: 'log_hole', path, from_offset: fromOffset, until_offset: untilOffset }
+      const message =
+        'records are missing: a segment file is truncated, deleted or corrupt; without another replica, restore it from a backup'
+      log.error(message, fields)
+    },
+    rangeOffline(path, fromOffset, untilOffset, cause) {
+      cells.rangesOffline.add(1)
+      if (cause instanceof LogCorrupt) corruptions.range.add(1)
+      const fields = {
+        event: 'log_range_offline',
+        path,
+        from_offset: fromOffset,
+        until_offset: untilOffset,
+        err: cause
+      }
+      const message = 'an offset range is unreadable and offline; the rest of the log is served'
+      repeated.remind(`range-offline ${path}`, { log, level: 'error', message, fields })
+    }
+  }
+}
+
+/** Reports a partition that goes offline because its log is unusable. */
+export function bindOffline(
+  { cells }: BrokerMetrics,
+  log: Log
+): (topic: string, partition: number, error: Error) => void {
+  const corruptions = corruptionCounters(cells)
+  return (topic, partition, error) => {
+    if (error instanceof LogCorrupt) corruptions.partition.add(1)
+    log.error('partition is offline', { event: 'partition_offline', topic, partition, err: error })
+  }
+}
+
+type Corruption = 'partition' | 'range' | 'hole' | 'small_file'
+
+/** The series start at zero, so that Prometheus sees the first event as an increase. */
+function corruptionCounters({ logCorruptions }: Cells): Record<Corruption, Counter> {
+  return {
+    partition: logCorruptions.child('partition'),
+    range: logCorruptions.child('range'),
+    hole: logCorruptions.child('hole'),
+    small_file: logCorruptions.child('small_file')
+  }
+}
+
+/** The fields of a partition log that the metrics read. */
+export interface LogState {
+  readonly logEndOffset: number
+  readonly durableEndOffset: number
+  /** The time of the oldest write that is not fsynced; −1 if everything is fsynced. */
+  readonly unsyncedSinceMs: number
+  readonly producerCount: number
+}
+
+export interface LogSources {
+  readonly logs: () => Iterable<LogState>
+  /** The number of open segment files. */
+  readonly openFiles: () => number
+}
+
+export function bindLogState(metrics: BrokerMetrics, { logs, openFiles }: LogSources, clock: Clock): void {
+  const { cells } = metrics
+  metrics.beforeRender(() => {
+    let unflushed = 0
+    let producers = 0
+    let sinceMs = Number.POSITIVE_INFINITY
+    for (const log of logs()) {
+      unflushed += log.logEndOffset - log.durableEndOffset
+      producers += log.producerCount
+      if (log.unsyncedSinceMs >= 0) sinceMs = Math.min(sinceMs, log.unsyncedSinceMs)
+    }
+    cells.unflushedMessages.set(unflushed)
+    cells.unflushedOldest.set(unflushed === 0 ? 0 : Math.max(0, clock.monotonicMs() - sinceMs) / 1000)
+    cells.producerIds.set(producers)
+    cells.openSegmentFiles.set(openFiles())
+  })
+}
+
+/** Reports stalled and full disks. Every series starts at zero. */
+export function bindDisks(
+  { cells }: BrokerMetrics,
+  operator: { readonly log: Log; readonly repeated: RepeatedLines },
+  directories: readonly string[]
+): DiskWatchProbe {
+  const { log, repeated } = operator
+  for (const path of directories) {
+    cells.logDirectoryStalls.child(path)
+    cells.logDirectorySyncRunning.child(path)
+    cells.logDirectorySpaceLow.child(path)
+    for (const reason of ['stall', 'space', 'full']) cells.logDirectoryRefusing.child(path, reason)
+  }
+  // The reason `full` covers two states: the disk reserve is in use, or writes fail.
+  const full = new Map<string, { isRefused: boolean; isFailing: boolean }>()
+  const showFull = (path: string, change: { isRefused?: boolean; isFailing?: boolean }): void => {
+    const state = { isRefused: false, isFailing: false, ...full.get(path), ...change }
+    full.set(path, state)
+    cells.logDirectoryRefusing.child(path, 'full').set(state.isRefused || state.isFailing ? 1 : 0)
+  }
+  return {
+    syncRunning: (path, runningMs) => cells.logDirectorySyncRunning.child(path).set(runningMs / 1000),
+    stalled(path, runningMs) {
+      cells.logDirectoryStalls.child(path).add(1)
+      const fields = { event: 'disk_stalled', log_dir: path, running_ms: Math.round(runningMs) }
+      // A slow disk stalls repeatedly, so this is logged once a minute.
+      repeated.remind(`stalled ${path}`, {
+        log,
+        level: 'warn',
+        message: 'an fsync is stalled: check the disk',
+        fields
+      })
+    },
+    stallRefusal(path, refusal) {
+      cells.logDirectoryRefusing.child(path, 'stall').set(refusal === null ? 0 : 1)
+      if (refusal !== null) log.error(refusal, { event: 'disk_stalled_refusing', log_dir: path })
+    },
+    stallEnded(path) {
+      const fields = { event: 'disk_stall_ended', log_dir: path }
+      repeated.remind(`stall-ended ${path}`, { log, level: 'info', message: 'fsyncs complete again', fields })
+    },
+    spaceLow(path, warning) {
+      cells.logDirectorySpaceLow.child(path).set(warning === null ? 0 : 1)
+      if (warning === null)
+        log.info('the disk has enough free space again', { event: 'disk_space_enough', log_dir: path })
+      else log.warn(warning, { event: 'disk_space_low', log_dir: path })
+    },
+    fullRefusal(path, refusal) {
+      showFull(path, { isRefused: refusal !== null })
+      if (refusal === null) log.info('the disk reserve was restored', { event: 'disk_full_ended', log_dir: path })
+      else log.error(refusal, { event: 'disk_full', log_dir: path })
+    },
+    writesFailing(path, failing) {
+      showFull(path, { isFailing: failing !== null })
+      if (failing === null) log.info('the disk accepts writes again', { event: 'disk_full_ended', log_dir: path })
+      else log.error(failing, { event: 'disk_full', log_dir: path })
+    },
+    spaceRefusal(path, refusal) {
+      cells.logDirectoryRefusing.child(path, 'space').set(refusal === null ? 0 : 1)
+      if (refusal === null) log.info('produce requests are accepted again', { event: 'disk_full_ended', log_dir: path })
+      else log.error(refusal, { event: 'disk_full', log_dir: path })
+    }
+  }
+}
+
+export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): CleanerProbe {
+  const [read, written, reclaimed] = ['read', 'written', 'reclaimed'].map(stage => cells.compactionBytes.child(stage))
+  const countRemoved = removedCounter(cells.compactionRecordsRemoved)
+  // Starts at the current time, or an alert on the timestamp's age would fire before the first compaction.
+  cells.compactionLastSuccess.set(clock.wallMs() / 1000)
+  return {
+    started: () => cells.compactionInProgress.set(1),
+    ended: () => cells.compactionInProgress.set(0),
+    compacted({ topic, index }, stats, reclaimedBytes) {
+      cells.compactions.add(1)
+      cells.compactionDuration.observe(stats.durationMs / 1000)
+      cells.compactionLastSuccess.set(clock.wallMs() / 1000)
+      read?.add(stats.mapBytesRead + stats.bytesRead)
+      written?.add(stats.bytesWritten)
+      reclaimed?.add(reclaimedBytes)
+      countRemoved(stats)
+      const fields = { event: 'log_compacted', topic, partition: index, reclaimed_bytes: reclaimedBytes, ...stats }
+      log.info('log compacted', fields)
+    },
+    failed({ topic, index }, error, retryMs) {
+      cells.compactionFailures.add(1)
+      const fields = { event: 'compaction_failed', topic, partition: index, err: error }
+      log.error(`compaction failed and left the log unchanged; it is retried in ${Math.ceil(retryMs / 1000)} s`, fields)
+    },
+    uncleanable: count => cells.compactionUncleanable.set(count),
+    looked({ maxDirtyRatio, backlogBytes }) {
+      cells.compactionMaxDirtyRatio.set(maxDirtyRatio)
+      cells.compactionBacklog.set(backlogBytes)
+    }
+  }
+}
+
+/** Shows how long each follower has kept compaction from removing tombstones and transaction markers. */
+export function bindPurgeHolds(metrics: BrokerMetrics, leaderships: () => Iterable<Leadership>): void {
+  const { compactionPurgeHeld } = metrics.cells
+  metrics.beforeRender(() => {
+    const longestMs = new Map<number, number>()
+    for (const { replica, inSync } of leaderships()) {
+      if (inSync === null || !replica.settings.isCompacted) continue
+      for (const { brokerId, ms } of inSync.purgeHolds(replica.highWatermark)) {
+        longestMs.set(brokerId, Math.max(ms, longestMs.get(brokerId) ?? 0))
+      }
+    }
+    compactionPurgeHeld.clear()
+    for (const [peer, ms] of longestMs) compactionPurgeHeld.child(String(peer)).set(ms / 1000)
+  })
+}
+
+function removedCounter(family: BrokerMetrics['cells']['compactionRecordsRemoved']): (stats: CompactionStats) => void {
+  const [superseded, tombstone, aborted, marker, keyless] = [
+    family.child('superseded'),
+    family.child('tombstone'),
+    family.child('aborted'),
+    family.child('marker'),
+    family.child('keyless')
+  ]
+  return ({ recordsRead, recordsKept, tombstonesDropped, abortedDropped, markersDropped, keylessDropped }) => {
+    tombstone.add(tombstonesDropped)
+    aborted.add(abortedDropped)
+    marker.add(markersDropped)
+    keyless.add(keylessDropped)
+    const named = tombstonesDropped + abortedDropped + markersDropped + keylessDropped
+    superseded.add(Math.max(0, recordsRead - recordsKept - named))
+  }
+}
+
+const CLOCK_STEP_MESSAGES: Readonly<Record<ClockStep, string>> = {
+  forward: 'the wall clock jumped forward: retention ignores the jump until it has persisted; check the system clock',
+  backward: 'the wall clock jumped backward: retention keeps records longer; check the system clock',
+  off: 'the wall clock is far ahead of the last shutdown: retention ignores the gap until the new time has persisted'
+}
+
+export function bindRetentionClock({ cells }: BrokerMetrics, log: Log): RetentionClockProbe {
+  const steps = {
+    forward: cells.retentionClockSteps.child('forward'),
+    backward: cells.retentionClockSteps.child('backward'),
+    off: cells.retentionClockSteps.child('off')
+  }
+  return {
+    stepped(direction, wallMs, expectedMs) {
+      steps[direction].add(1)
+      const fields = { event: 'clock_stepped', direction, wall: isoTime(wallMs), expected: isoTime(expectedMs) }
+      log[direction === 'off' ? 'info' : 'warn'](CLOCK_STEP_MESSAGES[direction], fields)
+    },
+    believed: wallMs =>
+      log.info('retention follows the wall clock again', { event: 'clock_believed', wall: isoTime(wallMs) }),
+    behind: behindMs => cells.retentionClockBehind.set(behindMs / 1000)
+  }
+}
+
+/** Never throws, even if the wall clock is outside the range of Date. */
+function isoTime(ms: number): string {
+  return Math.abs(ms) <= 8.64e15 ? new Date(ms).toISOString() : String(ms)
+}

@@ -1,0 +1,245 @@
+// Counts produced and fetched records, in total and by topic, and fetch sessions.
+import { type BrokerMetrics, type Cells, type Counter, type Family, OVERFLOW_LABEL } from '@streambus/metrics'
+import { type ErrorName, errorByCode } from '@streambus/protocol'
+import { CODEC_NAMES } from '@streambus/protocol/records'
+import { EVICTION_REASONS, type FetchSessionProbe } from '../../handlers/fetch/fetch-sessions.ts'
+import type { PartitionProbe, TopicProbe } from '../../replica/partition-probe.ts'
+import type { TopicSlots } from './topic-slots.ts'
+
+/** The `reason` label for each batch validation error. */
+const INVALID: Partial<Record<ErrorName, string>> = {
+  CORRUPT_MESSAGE: 'corrupt',
+  INVALID_RECORD: 'invalid_record',
+  INVALID_TIMESTAMP: 'timestamp',
+  MESSAGE_TOO_LARGE: 'too_large',
+  RECORD_LIST_TOO_LARGE: 'too_large',
+  UNSUPPORTED_COMPRESSION_TYPE: 'codec',
+  OUT_OF_ORDER_SEQUENCE_NUMBER: 'sequence',
+  INVALID_PRODUCER_EPOCH: 'producer_epoch'
+}
+
+/** Counts produced and fetched records. `slots` decides which topics have their own series. */
+export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): PartitionProbe {
+  const series = new TopicSeries(cells, slots)
+  const acks = new Map([-1, 0, 1].map(value => [value, cells.produceAcks.child(value === -1 ? 'all' : String(value))]))
+  const otherAcks = cells.produceAcks.child('other')
+  const fetches = {
+    session: cells.fetches.child('session'),
+    sessionless: cells.fetches.child('sessionless'),
+    empty: cells.fetches.child('empty')
+  }
+  const shared = new SharedCells(cells)
+  return {
+    forTopic: name => new BoundTopic({ shared, series, slots }, name),
+    produceHandled(asked) {
+      const counter = acks.get(asked) ?? otherAcks
+      counter.value++
+    },
+    fetchHandled(isEmpty, isInSession = false) {
+      if (isEmpty) fetches.empty.value++
+      else if (isInSession) fetches.session.value++
+      else fetches.sessionless.value++
+    }
+  }
+}
+
+/** The broker-wide counters. Labelled series are looked up once, and start at zero. */
+class SharedCells {
+  readonly cells: Cells
+  readonly batches: Readonly<Record<string, Counter>>
+  readonly invalid: Readonly<Record<string, Counter>>
+
+  constructor(cells: Cells) {
+    this.cells = cells
+    this.batches = Object.fromEntries(CODEC_NAMES.map(codec => [codec, cells.produceBatches.child(codec)]))
+    this.invalid = Object.fromEntries(
+      Object.values(INVALID).map(reason => [reason, cells.invalidRecords.child(reason)])
+    )
+  }
+}
+
+interface BoundParts {
+  readonly shared: SharedCells
+  readonly series: TopicSeries
+  readonly slots: TopicSlots
+}
+
+class BoundTopic implements TopicProbe {
+  readonly #shared: SharedCells
+  readonly #series: TopicSeries
+  readonly #slots: TopicSlots
+  readonly #name: string
+  /** Null until the topic has traffic, so that an idle topic takes no slot from a busy one. */
+  #own: TopicCells | null = null
+  /** The generation of TopicSlots in which `#own` was looked up. */
+  #edition = 0
+  #isGone = false
+
+  constructor({ shared, series, slots }: BoundParts, name: string) {
+    this.#shared = shared
+    this.#series = series
+    this.#slots = slots
+    this.#name = name
+  }
+
+  produced(records: number, bytes: number, codec: string): void {
+    const { cells, batches } = this.#shared
+    cells.messagesProduced.value += records
+    cells.bytesProduced.value += bytes
+    cells.produceBatchRecords.observe(records)
+    cells.produceBatchBytes.observe(bytes)
+    batches[codec]?.add(1)
+    const { messagesIn, bytesIn } = this.#topic()
+    messagesIn.value += records
+    bytesIn.value += bytes
+  }
+
+  duplicated(): void {
+    this.#shared.cells.producerDuplicates.value++
+  }
+
+  recompressed(): void {
+    this.#shared.cells.batchesRecompressed.value++
+  }
+
+  rejected(error: string, bytes: number): void {
+    const { cells, invalid } = this.#shared
+    const reason = (INVALID as Readonly<Record<string, string>>)[error]
+    if (reason !== undefined) invalid[reason]?.add(1)
+    if (error === 'OUT_OF_ORDER_SEQUENCE_NUMBER') cells.producerOutOfOrder.value++
+    if (error === 'INVALID_PRODUCER_EPOCH') cells.producersFenced.value++
+    this.#topic().rejected(error, bytes)
+  }
+
+  consumed(records: number, bytes: number, ageMs: number): void {
+    const { cells } = this.#shared
+    cells.messagesConsumed.value += records
+    cells.bytesConsumed.value += bytes
+    // The producer's clock may be ahead of the broker's.
+    if (ageMs !== -1) cells.endToEndLatency.observe(Math.max(0, ageMs) / 1000)
+    const { messagesOut, bytesOut } = this.#topic()
+    messagesOut.value += records
+    bytesOut.value += bytes
+  }
+
+  committed(latencyMs: number): void {
+    this.#shared.cells.commitLatency.observe(latencyMs / 1000)
+  }
+
+  produceResponded(errorCode: number): void {
+    const topic = this.#topic()
+    topic.produceRequests.value++
+    if (errorCode !== 0) topic.error('Produce', errorCode)
+  }
+
+  fetchResponded(errorCode: number): void {
+    const topic = this.#topic()
+    topic.fetchRequests.value++
+    if (errorCode !== 0) topic.error('FetchConsumer', errorCode)
+  }
+
+  gone(): void {
+    this.#series.end(this.#name)
+    this.#isGone = true
+    this.#own = this.#series.other()
+  }
+
+  #topic(): TopicCells {
+    if (this.#own !== null && this.#edition === this.#slots.edition) return this.#own
+    this.#edition = this.#slots.edition
+    return (this.#own = this.#isGone ? this.#series.other() : this.#series.cellsOf(this.#name))
+  }
+}
+
+type Api = 'Produce' | 'FetchConsumer'
+
+/** The counters of one topic, or of `__other__`. */
+export class TopicCells {
+  readonly messagesIn: Counter
+  readonly bytesIn: Counter
+  readonly messagesOut: Counter
+  readonly bytesOut: Counter
+  readonly produceRequests: Counter
+  readonly fetchRequests: Counter
+  readonly #label: string
+  readonly #cells: Cells
+  readonly #errors: Record<Api, Map<number, Counter>> = { Produce: new Map(), FetchConsumer: new Map() }
+
+  constructor(cells: Cells, label: string) {
+    this.messagesIn = cells.topicMessagesIn.child(label)
+    this.bytesIn = cells.topicBytesIn.child(label)
+    this.messagesOut = cells.topicMessagesOut.child(label)
+    this.bytesOut = cells.topicBytesOut.child(label)
+    this.produceRequests = cells.topicProduceRequests.child(label)
+    this.fetchRequests = cells.topicFetchRequests.child(label)
+    this.#label = label
+    this.#cells = cells
+  }
+
+  error(api: Api, code: number): void {
+    const known = this.#errors[api].get(code) ?? this.#cells.topicErrors.child(this.#label, api, errorByCode(code).name)
+    this.#errors[api].set(code, known)
+    known.value++
+  }
+
+  rejected(reason: string, bytes: number): void {
+    this.#cells.topicBytesRejected.child(this.#label, reason).add(bytes)
+  }
+}
+
+/**
+ * The per-topic counters. A topic has its own series while it has a slot, and counts under `__other__` otherwise. When
+ * a topic is deleted, its counts move to `__other__` in the same scrape. So the sum never decreases, at the cost of a
+ * spike in the rate of `__other__`. The broker-wide totals are separate counters, and are not affected.
+ */
+export class TopicSeries {
+  readonly #cells: Cells
+  readonly #slots: TopicSlots
+  #other: TopicCells | null = null
+
+  constructor(cells: Cells, slots: TopicSlots) {
+    this.#cells = cells
+    this.#slots = slots
+  }
+
+  /** The topic's own counters if it gets a slot, otherwise those of `__other__`. */
+  cellsOf(topic: string): TopicCells {
+    if (this.#slots.claim(topic)) return new TopicCells(this.#cells, topic)
+    if (!this.#slots.isLeftOut(topic)) for (const family of topicCounters(this.#cells)) family.noteDropped(1)
+    return this.other()
+  }
+
+  other(): TopicCells {
+    return (this.#other ??= new TopicCells(this.#cells, OVERFLOW_LABEL))
+  }
+
+  /** Removes the series of a deleted topic. */
+  end(topic: string): void {
+    this.#slots.release(topic)
+    foldTopic(this.#cells, topic)
+  }
+}
+
+/** Removes the topic's counters and adds their values to `__other__`. */
+export function foldTopic(cells: Cells, topic: string): void {
+  for (const family of topicCounters(cells)) family.evict(topic, (rest, its) => rest.add(its.value))
+}
+
+function topicCounters(cells: Cells): readonly Family<Counter>[] {
+  const { topicMessagesIn, topicBytesIn, topicMessagesOut, topicBytesOut } = cells
+  const { topicProduceRequests, topicFetchRequests, topicErrors, topicBytesRejected } = cells
+  const byTopic = [topicMessagesIn, topicBytesIn, topicMessagesOut, topicBytesOut]
+  return [...byTopic, topicProduceRequests, topicFetchRequests, topicErrors, topicBytesRejected]
+}
+
+export function bindFetchSessions({ cells }: BrokerMetrics): FetchSessionProbe {
+  for (const reason of EVICTION_REASONS) cells.fetchSessionEvictions.child(reason)
+  return {
+    resized(sessionCount, partitionCount) {
+      cells.fetchSessions.set(sessionCount)
+      cells.fetchSessionPartitions.set(partitionCount)
+    },
+    evicted: reason => cells.fetchSessionEvictions.child(reason).add(1),
+    rejected: () => cells.fetchSessionRejections.add(1)
+  }
+}

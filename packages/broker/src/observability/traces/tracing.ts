@@ -1,0 +1,139 @@
+// Sets up tracing from the settings, and samples the requests to trace.
+import type { Clock } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import { clientText, type Log } from '../logs/log.ts'
+import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import { openSpanExporter, type SpanProbe, type SpanSink } from './span-exporter.ts'
+
+export interface TracingOptions {
+  /** The OTLP/HTTP endpoint. Empty disables tracing. */
+  readonly endpoint: string
+  readonly version: string
+  readonly environment: string
+  readonly brokerId: number
+  readonly clusterId: string
+  readonly clock: Clock
+  readonly metrics: BrokerMetrics
+  readonly log: Log
+  readonly repeated: RepeatedLines
+}
+
+/** The OTLP signal type. Metrics and logs are not exported over OTLP. */
+const SIGNAL = 'traces'
+const REASON_LENGTH_MAX = 500
+const RESULTS = ['exported', 'dropped', 'failed', 'left_out'] as const
+
+/** Null if tracing is disabled. Rejects with installation instructions if OpenTelemetry is missing. */
+export async function openTracing(options: TracingOptions): Promise<SpanSink | null> {
+  const { endpoint, version, environment, brokerId, clusterId, clock, metrics, log, repeated } = options
+  // The series start at zero, so that Prometheus sees the first event as an increase.
+  const [exported, dropped, failed, leftOut] = RESULTS.map(result => metrics.cells.otelSpans.child(result))
+  const exports = bindExports(metrics)
+  if (endpoint === '') return null
+  // The URL's path is not logged, because some collectors use it as a secret.
+  const collector = new URL(endpoint).origin
+  const sink = await openSpanExporter({
+    endpoint,
+    version,
+    resource: {
+      'service.name': 'streambus',
+      'service.version': version,
+      // Includes the cluster id, because the node id of a single broker is always 0.
+      'service.instance.id': `${clusterId}-${brokerId}`,
+      'deployment.environment.name': environment,
+      'streambus.cluster.id': clusterId
+    },
+    clock,
+    probe: {
+      exported: count => exported?.add(count),
+      dropped: count => dropped?.add(count),
+      leftOut: count => leftOut?.add(count),
+      ...exports,
+      failed(count, error) {
+        failed?.add(count)
+        // Only the message is logged: the error object holds the collector's whole response.
+        const reason = clientText(error?.message ?? 'unknown', REASON_LENGTH_MAX)
+        const fields = { event: 'spans_not_exported', collector, count, reason, status: statusOf(error) }
+        repeated.remind('spans', { log, level: 'warn', message: 'failed to export spans', fields })
+      }
+    }
+  }).catch(error => {
+    throw tracingFailure(error)
+  })
+  log.info('tracing', { event: 'tracing_started', collector })
+  return sink
+}
+
+function bindExports({ cells }: BrokerMetrics): Pick<SpanProbe, 'waiting' | 'exportEnded'> {
+  const [queue, duration] = [cells.otelQueueSize.child(SIGNAL), cells.otelExport.child(SIGNAL)]
+  const errors = cells.otelExportErrors.child(SIGNAL)
+  return {
+    waiting: count => queue.set(count),
+    exportEnded(durationMs, isTaken) {
+      duration.observe(durationMs / 1000)
+      if (!isTaken) errors.add(1)
+    }
+  }
+}
+
+/** The HTTP status of the collector's response, if there was one. */
+function statusOf(error: Error | null): number | undefined {
+  const code = error !== null && 'code' in error ? error.code : undefined
+  return typeof code === 'number' ? code : undefined
+}
+
+/**
+ * The optional packages for tracing. They are not installed by default, because they would more than double the
+ * installed size. A test compares the versions with this package's manifest.
+ */
+export const TRACING_PACKAGES: Readonly<Record<string, string>> = {
+  '@opentelemetry/api': '1.10.0',
+  '@opentelemetry/otlp-exporter-base': '0.301.0',
+  '@opentelemetry/otlp-transformer': '0.301.0',
+  '@opentelemetry/resources': '3.1.0',
+  '@opentelemetry/sdk-trace': '3.1.0'
+}
+
+/** Turns a missing OpenTelemetry package into installation instructions. Returns any other error unchanged. */
+export function tracingFailure(error: unknown): unknown {
+  const { code, message } = error as NodeJS.ErrnoException
+  if (code !== 'ERR_MODULE_NOT_FOUND' || !message.includes('@opentelemetry/')) return error
+  const packages = Object.entries(TRACING_PACKAGES).map(([name, version]) => `${name}@${version}`)
+  return new Error(
+    `tracing.otlp.endpoint is set, and tracing needs OpenTelemetry, which is not installed. Install it beside StreamBus (npm install ${packages.join(' ')}), or remove the setting`,
+    { cause: error }
+  )
+}
+
+/** Deterministically samples every n-th request, where n = 1 / ratio. The ratio may change between calls. */
+export class RatioSampler {
+  #credit = 0
+
+  /** `ratio` is between 0 and 1. */
+  takes(ratio: number): boolean {
+    this.#credit += ratio
+    if (this.#credit < 1) return false
+    this.#credit -= 1
+    return true
+  }
+}
+
+/** Enough to diagnose slow requests. At about six spans per trace, a typical collector keeps up. */
+const TRACES_PER_SECOND = 100
+
+/** Admits the first traces of each second, so that a burst of slow requests cannot overflow the export queue. */
+export class TraceBudget {
+  #secondMs = Number.NEGATIVE_INFINITY
+  #left = 0
+
+  /** `nowMs` is monotonic. */
+  takes(nowMs: number): boolean {
+    if (nowMs - this.#secondMs >= 1000) {
+      this.#secondMs = nowMs
+      this.#left = TRACES_PER_SECOND
+    }
+    if (this.#left === 0) return false
+    this.#left--
+    return true
+  }
+}

@@ -1,0 +1,129 @@
+// Samples a partition's end and start offsets, to estimate when records were appended and deleted.
+const FIELDS = 3
+
+export interface EndOffsets {
+  readonly logEndOffset: number
+  readonly highWatermark: number
+}
+
+/**
+ * Samples of one partition's end offsets, shared by all groups. They give bounds on a record's append time, the growth
+ * rate, and Burrow's "broker offsets". When the buffer is full, every second older sample is dropped, so that the
+ * distant past loses resolution but is still covered.
+ */
+export class EndOffsetHistory {
+  /** Triples of (time in ms, log end offset, high watermark). All three ascend. */
+  readonly #samples: Float64Array
+  readonly #max: number
+  #count = 0
+
+  /** `samplesMax`: at least 4; 24 bytes each. */
+  constructor(samplesMax = 16) {
+    if (samplesMax < 4) throw new RangeError(`samplesMax must be at least 4, got ${samplesMax}`)
+    this.#max = samplesMax
+    this.#samples = new Float64Array(samplesMax * FIELDS)
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  /** Call periodically with the wall time. Drops the samples that a backward clock step or a truncation invalidates. */
+  add(timeMs: number, { logEndOffset, highWatermark }: EndOffsets): void {
+    while (this.#count > 0 && this.#contradicts(timeMs, logEndOffset, highWatermark)) this.#count--
+    if (this.#isIdle(logEndOffset, highWatermark)) this.#count--
+    else if (this.#count === this.#max) this.#thin()
+    this.#samples.set([timeMs, logEndOffset, highWatermark], this.#count * FIELDS)
+    this.#count++
+  }
+
+  /** A lower bound on the append time of the record at `offset`; −Infinity if unknown. */
+  appendedAfterMs(offset: number): number {
+    for (let i = this.#count - 1; i >= 0; i--) if (this.#at(i, 1) <= offset) return this.#at(i, 0)
+    return Number.NEGATIVE_INFINITY
+  }
+
+  /** An upper bound on the append time of the record at `offset`; Infinity if unknown. */
+  appendedBeforeMs(offset: number): number {
+    for (let i = 0; i < this.#count; i++) if (this.#at(i, 1) > offset) return this.#at(i, 0)
+    return Number.POSITIVE_INFINITY
+  }
+
+  /** The high watermarks seen at or after `timeMs`, oldest first. */
+  watermarksSince(timeMs: number): number[] {
+    const found: number[] = []
+    for (let i = 0; i < this.#count; i++) if (this.#at(i, 0) >= timeMs) found.push(this.#at(i, 2))
+    return found
+  }
+
+  /** Growth from the last sample at or before `timeMs` (or the first one) to the newest; 0 with less than two. */
+  recordsPerSecondSince(timeMs: number): number {
+    if (this.#count < 2) return 0
+    const last = this.#count - 1
+    let first = 0
+    while (first + 1 < last && this.#at(first + 1, 0) <= timeMs) first++
+    const seconds = (this.#at(last, 0) - this.#at(first, 0)) / 1000
+    return seconds > 0 ? (this.#at(last, 1) - this.#at(first, 1)) / seconds : 0
+  }
+
+  #at(index: number, field: number): number {
+    return this.#samples[index * FIELDS + field] as number
+  }
+
+  #contradicts(timeMs: number, logEndOffset: number, highWatermark: number): boolean {
+    const last = this.#count - 1
+    return this.#at(last, 0) > timeMs || this.#at(last, 1) > logEndOffset || this.#at(last, 2) > highWatermark
+  }
+
+  /** Whether the last two samples have these offsets, in which case the new sample replaces the last one. */
+  #isIdle(logEndOffset: number, highWatermark: number): boolean {
+    for (let i = this.#count - 1; i >= this.#count - 2; i--) {
+      if (i < 0 || this.#at(i, 1) !== logEndOffset || this.#at(i, 2) !== highWatermark) return false
+    }
+    return true
+  }
+
+  /** Drops every second sample of the older half, but never the first sample. */
+  #thin(): void {
+    const half = this.#max >> 1
+    let to = 0
+    for (let from = 0; from < this.#count; from++) {
+      if (from < half && from % 2 === 1) continue
+      this.#samples.copyWithin(to * FIELDS, from * FIELDS, (from + 1) * FIELDS)
+      to++
+    }
+    this.#count = to
+  }
+}
+
+interface Mark {
+  readonly timeMs: number
+  readonly logStartOffset: number
+}
+
+const DAY_MS = 86_400_000
+const HOUR_MS = 3_600_000
+
+/** Samples the log start offset hourly for a day (up to 25 hours), to distinguish recent losses from old ones. */
+export class StartOffsetHistory {
+  #marks: readonly [Mark, ...Mark[]]
+
+  constructor(timeMs: number, logStartOffset: number) {
+    this.#marks = [{ timeMs, logStartOffset }]
+  }
+
+  /** Call periodically with the wall time. A backward clock step restarts the day. */
+  add(timeMs: number, logStartOffset: number): void {
+    const [first, ...later] = this.#marks
+    const last = later.at(-1) ?? first
+    if (timeMs < last.timeMs) this.#marks = [{ timeMs, logStartOffset: first.logStartOffset }]
+    else if (timeMs - last.timeMs >= HOUR_MS) this.#marks = [first, ...later, { timeMs, logStartOffset }]
+    const [, second, ...rest] = this.#marks
+    if (second !== undefined && timeMs - second.timeMs >= DAY_MS) this.#marks = [second, ...rest]
+  }
+
+  /** The log start a day ago, or at the first sample. */
+  get dayAgoOffset(): number {
+    return this.#marks[0].logStartOffset
+  }
+}

@@ -1,0 +1,254 @@
+// The PartitionReader and PartitionWriter for the partitions that this broker leads.
+import { DiskError } from '@streambus/base'
+import { errorByCode } from '@streambus/protocol'
+import { isTransactional, readProducerId, walkBatches } from '@streambus/protocol/records'
+import { isUnreadable } from '@streambus/storage-log'
+import { isLoading, localOffset, offsetForTimestamp, readRemote, whenLoaded } from '../replica/across-tiers.ts'
+import { untilAllCommitted } from '../replica/all-committed.ts'
+import type { NotLed } from '../replica/commit-queue.ts'
+import type { Leadership } from '../replica/leadership.ts'
+import type { RemoteBatches } from '../replica/remote-tier.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { PartitionSet } from '../replica/replica-manager.ts'
+import {
+  type AppendRequest,
+  asOutcome,
+  DataAccessError,
+  type LogOffsets,
+  type OffsetsRequest,
+  type Outcome,
+  type PartitionBatches,
+  type PartitionOffsets,
+  type PartitionReader,
+  type PartitionWriter,
+  type ProducerPosition,
+  type ProducerRequest,
+  READ_BYTES_MAX,
+  type ReadRequest,
+  type UncommittedTransaction
+} from './partition-access.ts'
+
+/** How long a request waits for earlier appends to be committed. */
+const COMMIT_WAIT_MS = 1_000
+/** How long a read waits for the high watermark of a new leader; below the timeout of an inter-broker RPC. */
+const NEW_LEADER_WAIT_MS = 4_000
+/** How long an attempt waits for the object store. The router retries, and the download continues meanwhile. */
+const REMOTE_WAIT_MS = 3_000
+
+/** Reads the partitions that this broker leads. */
+export class LocalReader implements PartitionReader {
+  readonly #partitions: Pick<PartitionSet, 'leader'>
+
+  constructor(partitions: Pick<PartitionSet, 'leader'>) {
+    this.#partitions = partitions
+  }
+
+  async offsets({ topic, partitions, timestamp }: OffsetsRequest): Promise<readonly Outcome<PartitionOffsets>[]> {
+    const leaders = partitions.map(index => this.#partitions.leader(topic, index))
+    const led = leaders.filter(leader => typeof leader !== 'string')
+    // As in ListOffsets: the end offset includes what was acknowledged with acks=1.
+    await untilAllCommitted(
+      led.filter(leader => !leader.isShortOfReplicas),
+      COMMIT_WAIT_MS
+    )
+    const outcomes = await Promise.all(
+      leaders.map(async leader =>
+        typeof leader === 'string'
+          ? leaderError(leader)
+          : loaded(leader, () => leaderOffsets(leader, timestamp)).catch(asOutcome)
+      )
+    )
+    if (timestamp === null) return outcomes
+    // A newer leader may have a record for the timestamp.
+    return confirmLeaderships(leaders, outcomes, found => found.timestampOffset === null)
+  }
+
+  async read(request: ReadRequest): Promise<PartitionBatches> {
+    const leader = this.#partitions.leader(request.topic, request.partition)
+    if (typeof leader === 'string') throw leaderError(leader)
+    // What is committed is served even if a new leader's high watermark does not catch up in time.
+    if (!leader.isEndKnown && leader.inSyncCount >= leader.minInSync)
+      await untilAllCommitted([leader], NEW_LEADER_WAIT_MS)
+    return loaded(leader, () => batchesOf(leader.replica, leader.epoch, request))
+  }
+}
+
+function leaderOffsets(leader: Leadership, timestamp: number | null): PartitionOffsets {
+  if (leader.isEndKnown) return offsetsOf(leader.replica, timestamp)
+  throw new DataAccessError('OFFSET_NOT_AVAILABLE', 'its new leader has not established the high watermark yet')
+}
+
+/** Waits for the remote data that `read` needs, as long as the leadership lasts. */
+function loaded<T>(leader: Leadership, read: () => T): Promise<T> {
+  const attempt = (): T => {
+    if (leader.endedBy !== null) throw leaderError(leader.endedBy)
+    return read()
+  }
+  return whenLoaded(leader.replica.clock, REMOTE_WAIT_MS, attempt).catch(throwAccessError)
+}
+
+export function replicaOffsets(replica: Replica, timestamp: number | null): Outcome<PartitionOffsets> {
+  try {
+    return readable(() => offsetsOf(replica, timestamp))
+  } catch (error) {
+    return asOutcome(error)
+  }
+}
+
+export function readReplica(replica: Replica, leaderEpoch: number, request: ReadRequest): PartitionBatches {
+  return readable(() => batchesOf(replica, leaderEpoch, request))
+}
+
+function offsetsOf(replica: Replica, timestamp: number | null): PartitionOffsets {
+  const found = timestamp === null ? null : offsetForTimestamp(replica, timestamp)
+  const timestampOffset = found !== null && found.offset < replica.highWatermark ? found.offset : null
+  return { ...logOffsets(replica), timestampOffset }
+}
+
+function batchesOf(replica: Replica, leaderEpoch: number, request: ReadRequest): PartitionBatches {
+  const offsets = { topicId: replica.topicId, leaderEpoch, ...logOffsets(replica) }
+  const wantedOffset = Math.max(request.fromOffset, offsets.logStartOffset)
+  const untilOffset = replica.endFor(request.isReadCommitted ? 'committed' : 'uncommitted')
+  if (wantedOffset >= untilOffset)
+    return { ...offsets, batches: Buffer.alloc(0), nextOffset: wantedOffset, uncommitted: [] }
+  const limits = { bytesMax: READ_BYTES_MAX, minOneBatch: true }
+  const remote = readRemote(replica, wantedOffset, limits)
+  if (remote !== null) {
+    const { batches, nextOffset, aborted } = remote
+    return { ...offsets, batches: Buffer.from(batches), nextOffset, uncommitted: aborted.map(asUncommitted) }
+  }
+  const fromOffset = localOffset(replica, wantedOffset)
+  const read = replica.read({ fromOffset, untilOffset, ...limits })
+  const { nextOffset } = read
+  // The read buffer returns to its pool.
+  const batches = Buffer.from(read.buffer ?? [])
+  read.release()
+  return { ...offsets, batches, nextOffset, uncommitted: uncommittedIn(replica, batches, fromOffset, nextOffset) }
+}
+
+function logOffsets({ clientLogStart, highWatermark, lastStableOffset }: Replica): LogOffsets {
+  return { logStartOffset: clientLogStart, highWatermark, lastStableOffset }
+}
+
+function asUncommitted({
+  producerId,
+  firstOffset,
+  lastOffset
+}: RemoteBatches['aborted'][number]): UncommittedTransaction {
+  return { producerId, firstOffset, abortedAt: lastOffset }
+}
+
+function uncommittedIn(
+  { log }: Replica,
+  batches: Buffer,
+  fromOffset: number,
+  untilOffset: number
+): UncommittedTransaction[] {
+  const producerIds = new Set<number>()
+  walkBatches(batches, at => {
+    if (isTransactional(batches, at)) producerIds.add(readProducerId(batches, at))
+  })
+  if (producerIds.size === 0) return []
+  const aborted = log.abortedTransactions(fromOffset, untilOffset).map(asUncommitted)
+  const open = Array.from(log.openTransactions(), ({ producerId, txnFirstOffset }) => {
+    return { producerId, firstOffset: txnFirstOffset, abortedAt: null }
+  })
+  return [...aborted, ...open].filter(({ producerId }) => producerIds.has(producerId))
+}
+
+function readable<T>(read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    return throwAccessError(error)
+  }
+}
+
+function throwAccessError(error: unknown): never {
+  if (!isUnreadable(error)) throw error
+  const { message } = error
+  throw new DataAccessError(isLoading(error) ? 'REQUEST_TIMED_OUT' : 'KAFKA_STORAGE_ERROR', message)
+}
+
+/** Below the timeout of an inter-broker RPC, so that the caller gets a response. A retry waits again. */
+const APPEND_COMMIT_WAIT_MS = 4_000
+
+/** One partition of a Produce response. */
+export interface ProduceResult {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+  readonly baseOffset: number
+  /** The batch is in the leader's log, committed or not. */
+  readonly isAppended: boolean
+}
+
+export interface LocalWriterOptions {
+  readonly partitions: Pick<PartitionSet, 'leader'>
+  /** The Produce handler, so that both paths have the same checks and metrics. */
+  readonly produce: (topic: string, partition: number, batch: Buffer, timeoutMs: number) => Promise<ProduceResult>
+}
+
+export class LocalWriter implements PartitionWriter {
+  readonly #options: LocalWriterOptions
+
+  constructor(options: LocalWriterOptions) {
+    this.#options = options
+  }
+
+  async append({ topic, partition, batch }: AppendRequest): Promise<number> {
+    // An append stamps the batch in place, and a retry needs the original.
+    const result = await this.#options
+      .produce(topic, partition, Buffer.from(batch), APPEND_COMMIT_WAIT_MS)
+      .catch((error: unknown) => {
+        throw error instanceof DiskError ? new DataAccessError('KAFKA_STORAGE_ERROR', error.message, true) : error
+      })
+    const { name, message } = errorByCode(result.errorCode)
+    if (name === 'NONE' || name === 'DUPLICATE_SEQUENCE_NUMBER') return result.baseOffset
+    throw new DataAccessError(name, result.errorMessage ?? message, result.isAppended)
+  }
+
+  async producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {
+    const leaders = request.partitions.map(index => this.#options.partitions.leader(request.topic, index))
+    const outcomes = await Promise.all(
+      leaders.map(async leader =>
+        typeof leader === 'string' ? leaderError(leader) : committedPosition(leader, request.producerId)
+      )
+    )
+    // A deposed leader does not know the producer's latest batches.
+    return confirmLeaderships(leaders, outcomes, () => true)
+  }
+}
+
+async function committedPosition(leader: Leadership, producerId: number): Promise<Outcome<ProducerPosition | null>> {
+  const { replica } = leader
+  const entry = [...replica.log.activeProducers()].find(each => each.producerId === producerId)
+  if (entry === undefined || entry.batchCount === 0) return null
+  const position = { lastSequence: entry.lastSequence, lastOffset: entry.lastOffsetOf(entry.batchCount - 1) }
+  if (position.lastOffset >= replica.highWatermark) await untilAllCommitted([leader], APPEND_COMMIT_WAIT_MS)
+  if (position.lastOffset < replica.highWatermark) return position
+  return new DataAccessError('REQUEST_TIMED_OUT', 'an earlier write is not committed yet')
+}
+
+export function leaderError(error: NotLed): DataAccessError {
+  const isOffline = error === 'KAFKA_STORAGE_ERROR'
+  return new DataAccessError(
+    error,
+    isOffline ? 'its log is offline: see the log of its leader' : 'its leader is changing'
+  )
+}
+
+/** Replaces each outcome that `needsProof` with an error, unless the controller confirms this broker as its leader. */
+export function confirmLeaderships<T>(
+  leaders: readonly (Leadership | NotLed)[],
+  outcomes: readonly Outcome<T>[],
+  needsProof: (value: T) => boolean
+): Promise<Outcome<T>[]> {
+  return Promise.all(
+    outcomes.map(async (outcome, at) => {
+      const leader = leaders[at]
+      if (typeof leader !== 'object' || outcome instanceof DataAccessError || !needsProof(outcome)) return outcome
+      const endedBy = await leader.confirmLeadership()
+      return endedBy === null ? outcome : new DataAccessError(endedBy, 'the controller has not confirmed its leader')
+    })
+  )
+}

@@ -1,0 +1,121 @@
+// The interfaces for reading and appending to a partition on any broker. Fetch and Produce use local logs instead.
+import type { ErrorName } from '@streambus/protocol'
+
+/** The most that one read returns, unless its first batch is larger. */
+export const READ_BYTES_MAX = 256 * 1024
+
+export interface PartitionName {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface LogOffsets {
+  readonly logStartOffset: number
+  readonly highWatermark: number
+  readonly lastStableOffset: number
+}
+
+export interface OffsetsRequest {
+  readonly topic: string
+  readonly partitions: readonly number[]
+  /** Also look up the first record at or after this timestamp. */
+  readonly timestamp: number | null
+}
+
+export interface PartitionOffsets extends LogOffsets {
+  /** Null: no timestamp was requested, or no committed record is that recent. */
+  readonly timestampOffset: number | null
+}
+
+export interface ReadRequest extends PartitionName {
+  /** An offset below the log start offset reads from the log start. */
+  readonly fromOffset: number
+  /** Stop at the last stable offset instead of the high watermark. */
+  readonly isReadCommitted: boolean
+}
+
+/** A transaction whose records read_committed consumers do not see. */
+export interface UncommittedTransaction {
+  readonly producerId: number
+  readonly firstOffset: number
+  /** The offset of its abort marker; null: it is open. */
+  readonly abortedAt: number | null
+}
+
+export interface PartitionBatches extends LogOffsets {
+  readonly topicId: string
+  readonly leaderEpoch: number
+  /** Whole batches, owned by the caller. The first one may begin before `fromOffset`. */
+  readonly batches: Uint8Array
+  readonly nextOffset: number
+  /** The aborted and open transactions of the producers in `batches`. */
+  readonly uncommitted: readonly UncommittedTransaction[]
+}
+
+export interface ReadOptions {
+  /** How long to retry across a failover. */
+  readonly timeoutMs?: number
+  /** Read this broker's in-sync replica if the leader runs a release without these RPCs. */
+  readonly allowsFollower?: boolean
+}
+
+/** Methods reject with DataAccessError. They check no ACLs: that is the caller's job. */
+export interface PartitionReader {
+  /** One outcome for each partition, in order. */
+  offsets(request: OffsetsRequest, options?: ReadOptions): Promise<readonly Outcome<PartitionOffsets>[]>
+  read(request: ReadRequest, options?: ReadOptions): Promise<PartitionBatches>
+}
+
+export interface AppendRequest extends PartitionName {
+  /** One non-transactional batch. With a producer id and a sequence it is written at most once. */
+  readonly batch: Uint8Array
+}
+
+export interface ProducerRequest {
+  readonly topic: string
+  readonly partitions: readonly number[]
+  readonly producerId: number
+}
+
+/** The last committed record of a producer in a partition. */
+export interface ProducerPosition {
+  readonly lastSequence: number
+  readonly lastOffset: number
+}
+
+/** Methods reject with DataAccessError. They check no ACLs: that is the caller's job. */
+export interface PartitionWriter {
+  /** Appends with acks=all and the checks of Produce. Resolves with the base offset; −1 for an old duplicate. */
+  append(request: AppendRequest): Promise<number>
+  /** Where an interrupted producer resumes, for each partition in order. Null: the partition does not know it. */
+  producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]>
+}
+
+/** The error of a read or write that may have been sent to another broker. */
+export class DataAccessError extends Error {
+  override readonly name = 'DataAccessError'
+  readonly errorName: ErrorName
+  /** The request may have taken effect, or may still. */
+  readonly isUncertain: boolean
+
+  constructor(errorName: ErrorName, message: string, isUncertain = false) {
+    super(message)
+    this.errorName = errorName
+    this.isUncertain = isUncertain
+  }
+}
+
+/** The result for one of several partitions. */
+export type Outcome<T> = T | DataAccessError
+
+export function unwrap<T>(outcome: Outcome<T> | undefined): T {
+  if (outcome instanceof DataAccessError) throw outcome
+  if (outcome === undefined) throw new DataAccessError('UNKNOWN_SERVER_ERROR', 'the response is incomplete')
+  return outcome
+}
+
+/** Rethrows any other error, which is a bug. */
+export function asOutcome(error: unknown): DataAccessError {
+  if (error instanceof DataAccessError) return error
+  throw error
+}
