@@ -6,27 +6,31 @@ import { EffectiveSettings } from './config/effective-settings.ts'
 import { addressText } from './config/listeners.ts'
 import { markerOf } from './controller/quorum/meta-properties.ts'
 import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'
-import type { HistoryRecorder } from './http/history/history-recorder.ts'
+import { HistoryRecorder } from './http/history/history-recorder.ts'
+import { SchemaService } from './http/schema-registry/schema-service.ts'
 import type { AdminServer, BoundHttp } from './http/server.ts'
+import { MetadataPublisher } from './metadata/publisher.ts'
+import { warnOfNoMetrics } from './observability/instruments.ts'
+import { metadataChangeLog } from './observability/logs/cluster-events.ts'
 import { LifecycleLines } from './observability/logs/lifecycle.ts'
-import { MetadataPublisher } from './server/metadata-publisher.ts'
 import { checkLatePorts, listenOrReclaim } from './server/startup/check-ports.ts'
 import { isCleanRestart, provenEpoch } from './server/startup/clean-restart.ts'
 import { registrationOf } from './server/startup/identity.ts'
+import { ListenerSecurity } from './server/startup/listener-security.ts'
 import { claimLogDirs, markAsLeft } from './server/startup/open-directories.ts'
 import { announcePorts, warnOfUnreachable } from './server/startup/open-ports.ts'
 import { StartCancelled, throwIfAborted } from './server/startup/start-failure.ts'
 import { type BrokerContext, type BrokerOptions, createContext } from './server/wiring/context.ts'
-import { createHistoryArchive, createHistoryRecorder } from './server/wiring/history.ts'
 import { createAdminServer } from './server/wiring/http.ts'
-import { warnOfNoMetrics } from './server/wiring/instruments.ts'
-import { ListenerSecurity } from './server/wiring/listener-security.ts'
-import { type BrokerListener, connectionsOf, createListeners } from './server/wiring/listeners.ts'
-import { createMonitoring, type Monitoring } from './server/wiring/monitoring.ts'
-import { createRequestPipeline, type RequestPipeline } from './server/wiring/pipeline.ts'
-import { type ReleasedNames, withReleasedNames } from './server/wiring/released-names.ts'
-import type { Running } from './server/wiring/running.ts'
-import { SchemaService } from './server/wiring/schemas.ts'
+import { createHistoryArchive, withMonitoring } from './server/wiring/monitoring.ts'
+import {
+  type BrokerListener,
+  connectionsOf,
+  createListeners,
+  createRequestPipeline,
+  type RequestPipeline
+} from './server/wiring/network.ts'
+import { type ReleasedNames, type Running, withReleasedNames } from './server/wiring/running.ts'
 import { createSubsystems } from './server/wiring/subsystems.ts'
 
 /** How long a graceful shutdown waits for the controller's queued commands. */
@@ -56,7 +60,7 @@ export class Broker {
   readonly metrics: BrokerMetrics
   readonly schemas: SchemaService
   readonly #options: BrokerOptions
-  readonly #context: BrokerContext & Monitoring
+  readonly #context: BrokerContext
   readonly #settings: EffectiveSettings
   readonly #lifecycle: LifecycleLines
   readonly #directories: LogDirectory[] = []
@@ -81,8 +85,8 @@ export class Broker {
     })
     this.metrics = context.metrics
     this.#lifecycle = new LifecycleLines(options.log, options.clock)
-    const monitoring = createMonitoring({ ...context, parts: () => this.#running, listeners: () => this.#listeners })
-    this.#context = { ...context, ...monitoring }
+    const listeners = (): readonly BrokerListener[] => this.#listeners
+    this.#context = withMonitoring(context, () => this.#running, listeners)
     this.schemas = new SchemaService(this.#context)
   }
 
@@ -175,7 +179,7 @@ export class Broker {
   async #startAdmin(): Promise<Addresses['admin']> {
     const { adminListener } = this.#context.config
     if (adminListener === null) return null
-    this.#recorder = createHistoryRecorder(this.#context)
+    this.#recorder = new HistoryRecorder({ ...this.#context, log: this.#context.log.named('history') })
     const { history } = this.#recorder
     const options = { ...this.#context, history, ports: () => this.#ports(), schemas: this.schemas }
     this.#admin = await createAdminServer(adminListener, options)
@@ -211,13 +215,13 @@ export class Broker {
     }
     applySettings()
     await logChecks.run(controller.image, cancelled)
-    const publisher = new MetadataPublisher({ ...context, ...running, nodeId: view.brokerId, applySettings })
+    const publisher = new MetadataPublisher({ ...context, ...running, applySettings })
     this.#publisher = publisher
-    await publisher.openPartitions(cancelled)
+    await publisher.openPartitions(() => throwIfAborted(cancelled))
     peers.replication?.start(running.partitions)
     running.coordinators.adopt()
     running.lag.start()
-    publisher.start()
+    publisher.start(metadataChangeLog(context.log.named('metadata'), context.clock, controller.image))
     diskWatch.reserveBallast()
     maintenance.start()
     running.mover.start()

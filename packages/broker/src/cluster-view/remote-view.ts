@@ -2,6 +2,7 @@
 import type { MetadataImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
 import type { Replica } from '../replica/replica.ts'
+import { metadataLevelOf, REMOTE_STORAGE_VERSION } from '../rpc/table.ts'
 
 /** A cut is overdue after two intervals and this much time. The alert BackupStale uses the same limit. */
 const CUT_GRACE_MS = 60_000
@@ -165,4 +166,11 @@ function sizeOf(log: RemoteLog): RemoteSize {
   }
   SIZES.set(log, size)
   return size
+}
+
+/** Why the cluster's metadata.version does not allow an object store; null if it does. */
+export function versionProblem(protocolVersion: number): string | null {
+  if (protocolVersion >= REMOTE_STORAGE_VERSION) return null
+  const feature = `metadata.version=${metadataLevelOf(REMOTE_STORAGE_VERSION)}`
+  return `remote.storage.url needs ${feature}: upgrade all brokers, then run \`streambus feature set ${feature}\``
 }

@@ -2,7 +2,7 @@
 import type { Profiler } from 'node:inspector'
 import { getHeapSnapshot } from 'node:v8'
 import type { Clock, Timer } from '@streambus/base'
-import { Session } from '../security/session.ts'
+import { rounded } from '../observability/telemetry.ts'
 
 /** V8's default sampling interval, which costs a few percent of a busy event loop. */
 const SAMPLE_US = 1_000
@@ -91,10 +91,6 @@ function summarise(delays: readonly number[]): EventLoopReport['delayMs'] {
   const sum = sorted.reduce((total, delay) => total + delay, 0)
   const mean = rounded(sum / Math.max(1, sorted.length))
   return { min: at(0), mean, p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) }
-}
-
-function rounded(ms: number): number {
-  return Math.round(ms * 1000) / 1000
 }
 
 /** Resolves after `ms`, or at once when `signal` is aborted before that. */

@@ -1,8 +1,11 @@
 // The health checks of the broker, its storage and its cluster.
+import { getHeapStatistics } from 'node:v8'
 import type { Clock } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
 import type { BrokerView, LogDirectoryView } from '../cluster-view/broker-view.ts'
+import { bindHealth } from '../observability/metrics/broker.ts'
 import type { DiskProbe } from './disk-probe.ts'
-import { type CheckResult, type HealthCheck, worse } from './health.ts'
+import { type CheckResult, Health, type HealthCheck, worse } from './health.ts'
 
 const OK: CheckResult = { state: 'ok', message: '' }
 
@@ -207,4 +210,19 @@ export function remoteProblems(
   if (!isOverdue || view.cluster().controllerId !== view.brokerId) return []
   const age = ageMs === null ? 'has no restorable cut' : `has had no cut for ${Math.round(ageMs / 1000)} s`
   return [{ state: 'warning', message: `the continuous backup ${age}. See the broker log` }]
+}
+
+/** Creates the health checks and binds them to the metrics, so that they also run before each scrape. */
+export function createHealth(
+  options: Omit<HealthSources, 'heap'> & { readonly metrics: BrokerMetrics; readonly timeLimitMs: () => number }
+): Health {
+  const { onReport, runBeforeScrapes } = bindHealth(options.metrics, options.view)
+  const health = new Health({ ...options, checks: brokerChecks({ ...options, heap: heapUsage }), onReport })
+  runBeforeScrapes(() => health.run())
+  return health
+}
+
+function heapUsage(): ReturnType<HealthSources['heap']> {
+  const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics()
+  return { usedBytes, limitBytes }
 }

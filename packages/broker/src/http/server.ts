@@ -1,11 +1,11 @@
 // The HTTP server of the admin port, with its limits, metrics and error handling.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
-import { AssertionError, type Clock, type Prng } from '@streambus/base'
-import type { BrokerMetrics, Counter } from '@streambus/metrics'
+import { AssertionError, type Prng } from '@streambus/base'
+import type { Counter } from '@streambus/metrics'
 import type { AdminVisit, AuditEvents, Caller } from '../observability/audit/audit-events.ts'
-import { clientText, type Log } from '../observability/logs/log.ts'
-import type { RepeatedLines } from '../observability/logs/repeated-lines.ts'
+import { clientText } from '../observability/logs/log.ts'
+import type { Telemetry } from '../observability/telemetry.ts'
 import type { Subject } from '../security/acl/authorizer.ts'
 import { type HttpAccess, TOKEN_PRINCIPAL } from '../security/acl/http-access.ts'
 import { CLUSTER_NAME } from '../security/acl/terms.ts'
@@ -41,7 +41,7 @@ const FAILED = 500
 
 export type AdminLimits = Readonly<typeof LIMITS>
 
-export interface AdminServerOptions {
+export interface AdminServerOptions extends Telemetry {
   readonly host: string
   /** 0 selects an ephemeral port. */
   readonly port: number
@@ -50,11 +50,7 @@ export interface AdminServerOptions {
   readonly mounted?: readonly MountedApi[]
   /** The server's name in log messages. Default: "admin port". */
   readonly title?: string
-  readonly metrics: BrokerMetrics
-  readonly clock: Clock
   readonly prng: Prng
-  readonly log: Log
-  readonly repeated: RepeatedLines
   /** Default: there is no audit log. */
   readonly audit?: AuditEvents | null
   readonly tokens: Tokens

@@ -1,6 +1,5 @@
 // Sets up everything that observes requests: metrics, the slow-request log and traces.
-import type { Clock, Prng } from '@streambus/base'
-import type { BrokerMetrics } from '@streambus/metrics'
+import type { Prng } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
 import {
   type RequestProbe,
@@ -9,8 +8,6 @@ import {
   type Surplus
 } from '../net/pipeline/request-probe.ts'
 import { RequestLines } from './logs/clients.ts'
-import type { Log } from './logs/log.ts'
-import type { RepeatedLines } from './logs/repeated-lines.ts'
 import {
   apiLabel,
   bindRequests,
@@ -20,6 +17,7 @@ import {
   type WaitProbe
 } from './metrics/requests.ts'
 import { ownMsOf, type Phase, type PhaseSpan, phasesOf, restPhaseOf } from './request-phases.ts'
+import type { Telemetry } from './telemetry.ts'
 import {
   NOTHING,
   namesOf,
@@ -32,8 +30,7 @@ import {
 import type { SpanSink } from './traces/span-exporter.ts'
 import { openTracing, RatioSampler, TraceBudget } from './traces/tracing.ts'
 
-export interface WatchOptions {
-  readonly metrics: BrokerMetrics
+export interface WatchOptions extends Telemetry {
   readonly apis: readonly MeasuredApi[]
   /** The effective settings, dynamic ones included. */
   readonly settings: () => RequestLimits & {
@@ -46,10 +43,7 @@ export interface WatchOptions {
   readonly version: string
   readonly clusterId: string
   readonly topicNames: TopicNames
-  readonly clock: Clock
   readonly prng: Prng
-  readonly log: Log
-  readonly repeated: RepeatedLines
 }
 
 /** The longest that an unresponsive collector can delay a shutdown. */

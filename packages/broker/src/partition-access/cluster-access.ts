@@ -3,6 +3,10 @@ import { readProducerId } from '@streambus/protocol/records'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
+import type { PeerCallFailed } from '../rpc/peer-calls.ts'
+import type { RpcName } from '../rpc/table.ts'
 import { readReplica, replicaOffsets } from './local-access.ts'
 import {
   type AppendRequest,
@@ -153,4 +157,43 @@ function peerLimits(nodeId: number): (brokerId: number) => InFlightLimit | null 
     limits.set(brokerId, limit)
     return limit
   }
+}
+
+export interface DataAccess {
+  readonly reader: PartitionReader
+  readonly writer: PartitionWriter
+  readonly router: Router
+  /** Sends a partition, offset, share state or abort RPC to any broker, this one included. */
+  readonly broker: (brokerId: number) => PeerCall
+}
+
+function accessError(brokerId: number, { errorName, message, cause }: CoordinatorError): DataAccessError {
+  if (errorName === 'UNSUPPORTED_VERSION')
+    return new DataAccessError(
+      errorName,
+      `broker ${brokerId} runs an older release: upgrade it, or connect to it directly`
+    )
+  const reason = (cause as PeerCallFailed | undefined)?.reason
+  if (reason === 'unreachable') return new DataAccessError('NETWORK_EXCEPTION', `broker ${brokerId} is unreachable`)
+  if (reason === 'unknown')
+    return new DataAccessError('NETWORK_EXCEPTION', `broker ${brokerId} has not responded`, true)
+  // A coordinator also reports these when its write is not committed in time.
+  return new DataAccessError(errorName, message, ['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE'].includes(errorName))
+}
+
+/** Calls this broker's own `services` directly, and those of other brokers by RPC. */
+export function brokerCalls(
+  nodeId: number,
+  services: Services,
+  peers: Pick<OtherBrokers, 'ask'>
+): DataAccess['broker'] {
+  const call = async (brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> => {
+    try {
+      if (brokerId === nodeId) return await services.get(name)?.(...(args as never[]))
+      return await peers.ask(brokerId, name, args)
+    } catch (error) {
+      throw error instanceof CoordinatorError ? accessError(brokerId, error) : error
+    }
+  }
+  return brokerId => ((name, args) => call(brokerId, name, args)) as PeerCall
 }

@@ -1,6 +1,7 @@
 // Gathers the backlog of the share groups that this broker coordinates from the leaders of their partitions.
 import { SharedResult, slicedResult } from '@streambus/base/scheduling'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { BrokerCalls, type BrokerCallsOptions, fromLeaders } from '../broker-calls.ts'
 import type { QueueQuery } from './leader-queues.ts'
@@ -105,4 +106,16 @@ export class GroupQueues {
     const group = this.#options.shardOf(groupId)?.find(groupId)
     return group?.type === 'share' ? group : null
   }
+}
+
+const QUEUE_SETTING = /^(share|errors\.deadletterqueue)\./
+
+export function queueSettings(
+  configs: Pick<ConfigCatalogue, 'describeGroup'>,
+  own: ReadonlyMap<string, string>
+): QueueSetting[] {
+  return configs
+    .describeGroup(own)
+    .filter(({ name }) => QUEUE_SETTING.test(name))
+    .map(({ name, value }) => ({ name, value: value ?? '', isOwn: own.has(name) }))
 }

@@ -9,6 +9,8 @@ import {
   type Sample
 } from '@streambus/console/history'
 import { buckets } from '@streambus/metrics'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { BrokerReport, Traffic } from '../../cluster-view/view-services.ts'
 import type { Log } from '../../observability/logs/log.ts'
 import type { HistoryArchive } from './history-archive.ts'
@@ -17,8 +19,8 @@ import type { HistoryArchive } from './history-archive.ts'
 export interface RecorderOptions {
   readonly clock: Clock
   readonly log: Log
-  readonly report: () => Promise<ClusterReport>
-  readonly groups: () => Promise<readonly GroupSample[]>
+  readonly view: Pick<BrokerView, 'cluster'>
+  readonly cluster: Pick<ClusterView, 'brokers' | 'groups'>
 }
 
 export class HistoryRecorder {
@@ -60,16 +62,16 @@ export class HistoryRecorder {
   }
 
   async #begin(): Promise<void> {
-    const { clock, report } = this.#options
+    const { clock } = this.#options
     await this.#archive?.restore(this.history)
     // The baseline for the first rates.
-    if (!this.#isStopped) this.#sampler.sample(clock.monotonicMs(), await report())
+    if (!this.#isStopped) this.#sampler.sample(clock.monotonicMs(), await this.#report())
   }
 
   async #sample(): Promise<void> {
-    const { clock, report, groups } = this.#options
+    const { clock } = this.#options
     const timeMs = clock.wallMs()
-    const sample = this.#sampler.sample(clock.monotonicMs(), await report())
+    const sample = this.#sampler.sample(clock.monotonicMs(), await this.#report())
     if (this.#isStopped) return
     this.history.add(timeMs, sample)
     void this.#archive?.addCluster(timeMs, sample)
@@ -77,10 +79,21 @@ export class HistoryRecorder {
     const minute = Math.floor(timeMs / GROUPS_SAMPLE_MS)
     if (minute === this.#groupsMinute) return
     this.#groupsMinute = minute
-    const lags = await groups()
+    const lags = await this.#groups()
     if (this.#isStopped) return
     this.history.addGroups(timeMs, lags)
     void this.#archive?.addGroups(timeMs, lags)
+  }
+
+  async #report(): Promise<ClusterReport> {
+    const { view, cluster } = this.#options
+    const { value: reports, missingBrokers } = await cluster.brokers({ withChecks: false })
+    return { reports, missing: view.cluster().brokers.filter(({ id }) => missingBrokers.includes(id)) }
+  }
+
+  async #groups(): Promise<GroupSample[]> {
+    const { value: groups } = await this.#options.cluster.groups()
+    return groups.map(({ group: { groupId }, lagSeconds, lag }) => ({ groupId, lagSeconds, lag }))
   }
 }
 

@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import type { Clock } from '@streambus/base'
 import type { BrokerView, PartitionHealth } from '../../cluster-view/broker-view.ts'
 import { isReady } from '../../observability/metrics/broker.ts'
+import { rounded } from '../../observability/telemetry.ts'
 import { type CheckGroup, type CheckReport, type CheckState, type Health, type HealthReport, worse } from '../health.ts'
 import { quorumProblem } from '../health-checks.ts'
 import { type AdminResponse, isAsked, json, type Route, timestamp } from '../route.ts'
@@ -58,7 +59,7 @@ function briefly(name: CheckGroup, problems: readonly CheckReport[]): string {
 function verboseChecks({ checks }: HealthReport): Record<string, object> {
   return Object.fromEntries(
     checks.map(({ name, state, message, durationMs }) => {
-      const responseTime = Math.round(durationMs * 1000) / 1000
+      const responseTime = rounded(durationMs)
       return [name, { status: state, responseTime, ...(message === '' ? {} : { message }) }]
     })
   )
@@ -205,7 +206,7 @@ export function monitoringHealthRoute(health: Health): Route {
       const { checks } = await health.run()
       const worst = checks.reduce<CheckState>((state, check) => worse(state, check.state), 'ok')
       const services = checks.map(({ name, state, message, durationMs }) => {
-        const latency = Math.round(durationMs * 1000) / 1000
+        const latency = rounded(durationMs)
         return [name, { status: STATUSES[state], ...(message === '' ? {} : { message }), latency_ms: latency }]
       })
       return json(worst === 'error' ? 503 : 200, { status: STATUSES[worst], services: Object.fromEntries(services) })

@@ -7,16 +7,13 @@ import type { RequestProbe } from '../../net/pipeline/request-probe.ts'
 import { AuditLog, type AuditProbe } from '../../security/audit/audit-log.ts'
 import type { Log } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import type { Telemetry } from '../telemetry.ts'
 import { bothProbes } from '../watch-requests.ts'
 import { AuditEvents } from './audit-events.ts'
 
-export interface AuditTrailOptions {
+export interface AuditTrailOptions extends Telemetry {
   readonly values: ConfigValues
   readonly disk: Disk
-  readonly clock: Clock
-  readonly metrics: BrokerMetrics
-  readonly log: Log
-  readonly repeated: RepeatedLines
 }
 
 /** Created before its file is opened, because the subsystems that report to it are created before startup. */

@@ -4,6 +4,7 @@ import type { ConnectionLog } from '../../net/connection-log.ts'
 import type { RequestTrack, Surplus } from '../../net/pipeline/request-probe.ts'
 import type { Session } from '../../security/session.ts'
 import type { PhaseSpan } from '../request-phases.ts'
+import { rounded } from '../telemetry.ts'
 import type { RequestSubject } from '../traces/request-spans.ts'
 import { clientText, type Log, type LogLevel } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
@@ -94,10 +95,6 @@ function fieldsOf({ apiName, track, subject, phases, ownMs, error, traceId }: Re
     ...took,
     ...(traceId === null ? {} : { trace_id: traceId })
   }
-}
-
-function rounded(ms: number): number {
-  return Math.round(ms * 1000) / 1000
 }
 
 /** Logs the connections that the broker closes or rejects and, at debug level, all others. */

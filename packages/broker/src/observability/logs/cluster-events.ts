@@ -2,6 +2,7 @@
 import type { Clock, Timer } from '@streambus/base'
 import type { MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../../metadata/image.ts'
 import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
+import type { MetadataChangeLog } from '../../metadata/publisher.ts'
 import type { Log } from './log.ts'
 
 /** Partition changes are collected for this long. The window doubles while they continue. */
@@ -251,4 +252,16 @@ function changedNames(before: ReadonlyMap<string, string>, now: ReadonlyMap<stri
   if (before === now) return []
   const names = new Set([...before.keys(), ...now.keys()])
   return [...names].filter(name => before.get(name) !== now.get(name)).sort()
+}
+
+export function metadataChangeLog(log: Log, clock: Clock, image: MetadataImage): MetadataChangeLog {
+  const topics = new TopicLines(log, image)
+  const events = new ClusterEventLog(log, clock, image)
+  return {
+    changed(topicNames) {
+      topics.changed(topicNames, image)
+      events.changed(topicNames)
+    },
+    close: () => events.close()
+  }
 }

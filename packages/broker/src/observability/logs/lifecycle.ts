@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import type { Clock } from '@streambus/base'
 import type { NetworkPeersOptions } from '../../cluster/network-peers.ts'
+import { rounded } from '../telemetry.ts'
 import type { Log } from './log.ts'
 
 export class LifecycleLines {
@@ -57,10 +58,6 @@ export class LifecycleLines {
     this.#log.info('broker stopped', { event: 'broker_stopped', is_clean: isClean, ...times })
     this.#startedMs = null
   }
-}
-
-function rounded(value: number): number {
-  return Math.round(value * 1000) / 1000
 }
 
 type MembershipEvents = Pick<

@@ -2,6 +2,8 @@
 import type { ControllerEvent } from '../../controller/controller-probe.ts'
 import type { Violation } from '../../controller/partition-invariants.ts'
 import type { Replica } from '../../replica/replica.ts'
+import type { PartitionSetOptions } from '../../replica/replica-manager.ts'
+import type { ReplicaMoverOptions } from '../../replica/replica-mover.ts'
 import type { ReplicationEvents } from '../../replica/replication/replication.ts'
 import type { Log } from './log.ts'
 import type { RepeatedLines } from './repeated-lines.ts'
@@ -97,5 +99,40 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
         'If no replica is intact, keep all -stray directories and follow "Repairing a batch by hand" in docs/CLUSTER.md'
       log.error(`a replica is corrupt: ${wayOut}. ${lastResort}`, fields)
     }
+  }
+}
+
+/** Logs the records and directories that this broker discards or quarantines. */
+export function quarantineLines(
+  log: Log
+): Required<Pick<PartitionSetOptions, 'onRemoteRestart' | 'onDivergedSaved' | 'onStray'>> {
+  return {
+    onRemoteRestart: ({ topic, index: partition, remote }, logEndOffset) =>
+      log.warn('the leader lacks uploaded records, so it discards its log and continues at the end of its remote log', {
+        event: 'remote_log_continued',
+        topic,
+        partition,
+        log_end_offset: logEndOffset,
+        offset: remote?.endOffset
+      }),
+    onDivergedSaved: ({ topic, index: partition }, fromOffset, directory) => {
+      const message =
+        'after an unclean election the leader discards records that its remote log may lack, and has saved a copy: delete the directory when you no longer need it'
+      log.warn(message, { event: 'records_quarantined', topic, partition, from_offset: fromOffset, directory })
+    },
+    onStray: directory =>
+      log.warn('a directory was quarantined: it may hold the only copy of its records', {
+        event: 'stray_directory',
+        directory
+      })
+  }
+}
+
+/** Logs the result of moving a replica to another log directory. */
+export function replicaMoveLines(log: Log): ReplicaMoverOptions['onEnded'] {
+  return ({ topic, index: partition }, { path }, error) => {
+    const fields = { topic, partition, log_dir: path }
+    if (error === null) log.info('a replica has moved to another log directory', { event: 'replica_moved', ...fields })
+    else log.error('a replica stays in its log directory', { event: 'replica_move_failed', ...fields, err: error })
   }
 }

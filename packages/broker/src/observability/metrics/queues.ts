@@ -1,5 +1,4 @@
 // Metrics of job queues (share groups): gauges from their coordinator, and events from their partitions' leaders.
-import type { Clock } from '@streambus/base'
 import {
   type BrokerMetrics,
   type Cells,
@@ -18,8 +17,8 @@ import {
   queueSum
 } from '../../cluster-view/queues/queue-view.ts'
 import type { JobOutcome, QueueName, QueueProbe, RetryCause, ShareProbe } from '../../share/share-probe.ts'
-import { clientText, type Log, type LogFields, type LogLevel } from '../logs/log.ts'
-import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import { clientText, type LogFields, type LogLevel } from '../logs/log.ts'
+import type { Telemetry } from '../telemetry.ts'
 import { ifKnown, type LagGauge } from './lag.ts'
 
 const STATES = Object.entries({
@@ -134,11 +133,7 @@ const TOTAL_OF = {
 const OUTCOMES = Object.keys(TOTAL_OF) as JobOutcome[]
 const CAUSES: readonly RetryCause[] = ['released', 'lock_expired', 'session_closed']
 
-export interface QueueEventsOptions {
-  readonly metrics: BrokerMetrics
-  readonly clock: Clock
-  readonly log: Log
-  readonly repeated: RepeatedLines
+export interface QueueEventsOptions extends Telemetry {
   /** The maximum number of (group, topic) pairs with their own series. */
   readonly pairsMax: () => number
 }

@@ -8,6 +8,7 @@ import type { AuthenticationProbe } from '../../security/sasl/authentication.ts'
 import type { AuditEvents } from '../audit/audit-events.ts'
 import { clientText, type Log } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import type { Telemetry } from '../telemetry.ts'
 
 export interface AuthenticationReports {
   readonly log: Log
@@ -148,5 +149,29 @@ export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'q
       times.get(quota)?.observe(durationMs / 1000)
       counts.get(quota)?.add(1)
     }
+  }
+}
+
+/** Reports decisions to the metrics, the log and the audit log. */
+export function accessProbe({
+  metrics,
+  audit,
+  ...reports
+}: AuthorizationReports & { readonly metrics: BrokerMetrics; readonly audit: AccessProbe | null }): AccessProbe {
+  const probe = bindAuthorization(metrics, reports)
+  if (audit === null) return probe
+  return {
+    decided(judgement) {
+      probe.decided(judgement)
+      audit.decided(judgement)
+    }
+  }
+}
+
+export function jwksFailureLines({ log, repeated }: Telemetry, listener: string): (error: Error) => void {
+  return ({ message: reason }) => {
+    const message = 'the JWKS cannot be loaded: tokens are verified with the previous keys, if there are any'
+    const fields = { event: 'jwks_refresh_failed', listener, reason }
+    repeated.remind(`jwks ${listener}`, { log, level: 'warn', message, fields })
   }
 }

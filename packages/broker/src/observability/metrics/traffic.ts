@@ -2,6 +2,7 @@
 import { type BrokerMetrics, type Cells, type Counter, type Family, OVERFLOW_LABEL } from '@streambus/metrics'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 import { CODEC_NAMES } from '@streambus/protocol/records'
+import type { Traffic } from '../../cluster-view/view-services.ts'
 import { EVICTION_REASONS, type FetchSessionProbe } from '../../handlers/fetch/fetch-sessions.ts'
 import type { PartitionProbe, TopicProbe } from '../../replica/partition-probe.ts'
 import type { TopicSlots } from './topic-slots.ts'
@@ -241,5 +242,17 @@ export function bindFetchSessions({ cells }: BrokerMetrics): FetchSessionProbe {
     },
     evicted: reason => cells.fetchSessionEvictions.child(reason).add(1),
     rejected: () => cells.fetchSessionRejections.add(1)
+  }
+}
+
+export function trafficOf({ isEnabled, cells }: BrokerMetrics): Traffic | null {
+  if (!isEnabled) return null
+  return {
+    recordsIn: cells.messagesProduced.value,
+    recordsOut: cells.messagesConsumed.value,
+    bytesIn: cells.bytesProduced.value,
+    bytesOut: cells.bytesConsumed.value,
+    produceBuckets: [...cells.produceLatency.counts],
+    fetchBuckets: [...cells.consumeLatency.counts]
   }
 }

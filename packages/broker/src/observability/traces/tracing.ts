@@ -1,21 +1,16 @@
 // Sets up tracing from the settings, and samples the requests to trace.
-import type { Clock } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
-import { clientText, type Log } from '../logs/log.ts'
-import type { RepeatedLines } from '../logs/repeated-lines.ts'
+import { clientText } from '../logs/log.ts'
+import type { Telemetry } from '../telemetry.ts'
 import { openSpanExporter, type SpanProbe, type SpanSink } from './span-exporter.ts'
 
-export interface TracingOptions {
+export interface TracingOptions extends Telemetry {
   /** The OTLP/HTTP endpoint. Empty disables tracing. */
   readonly endpoint: string
   readonly version: string
   readonly environment: string
   readonly brokerId: number
   readonly clusterId: string
-  readonly clock: Clock
-  readonly metrics: BrokerMetrics
-  readonly log: Log
-  readonly repeated: RepeatedLines
 }
 
 /** The OTLP signal type. Metrics and logs are not exported over OTLP. */

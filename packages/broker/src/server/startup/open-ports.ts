@@ -106,3 +106,9 @@ export async function warnOfUnreachable(
     log.warn(message, { event: 'advertised_unreachable', listener: name, address, reason: why })
   }
 }
+
+export function warnOfOpenListener(name: string, host: string, log: Log): void {
+  if (isLoopback(host)) return
+  const message = `listener ${name} is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: any client that can connect can read, write and delete everything`
+  log.warn(message, { event: 'open_listener', host })
+}

@@ -56,11 +56,3 @@ export class StartCancelled extends Error {
 export function throwIfAborted(cancelled: AbortSignal | null): void {
   if (cancelled?.aborted === true) throw new StartCancelled()
 }
-
-/** Wraps `steps` with a cancellation check after each step. */
-export function* stepsUnless(cancelled: AbortSignal | null, steps: Iterable<void>): Generator<void, void> {
-  for (const _ of steps) {
-    throwIfAborted(cancelled)
-    yield
-  }
-}

@@ -1,23 +1,33 @@
-// Creates what all subsystems share: metrics, the measured disk, the audit trail and the buffer pools.
+// The context that every wiring function receives: options, metrics, the measured disk, buffer pools and views.
 import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@streambus/base'
-import { type BrokerMetrics, createBrokerMetrics } from '@streambus/metrics'
+import { type BrokerMetrics, createBrokerMetrics, type RuntimeMonitor } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
-import { OpenFiles } from '@streambus/storage-log'
+import { type LogDirectory, OpenFiles } from '@streambus/storage-log'
 import type { OpenStore } from '@streambus/tiered-storage'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import type { LocalView } from '../../cluster-view/local-view.ts'
+import type { ViewServices } from '../../cluster-view/view-services.ts'
 import type { Config } from '../../config/load.ts'
 import type { ConfigValues } from '../../config/schema.ts'
+import type { Answer, AnyHandler, RequestContext } from '../../handlers/handler.ts'
+import type { DiskProbe } from '../../http/disk-probe.ts'
+import type { Health } from '../../http/health.ts'
 import type { HistoryBackend } from '../../http/history/history-store.ts'
+import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import { openFilesMax, segmentFilesThatFit } from '../../net/descriptor-limit.ts'
+import type { PipelineContext } from '../../net/pipeline/context.ts'
 import type { AuditEvents } from '../../observability/audit/audit-events.ts'
 import { AuditTrail } from '../../observability/audit/audit-trail.ts'
+import type { Instruments } from '../../observability/instruments.ts'
 import type { Log, LogControl } from '../../observability/logs/log.ts'
 import { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
 import { bindLogLines } from '../../observability/metrics/broker.ts'
 import { measuredDisk } from '../../observability/metrics/measured-disk.ts'
 import type { CompactionRunner } from '../../replica/log-dirs/cleaner/runner.ts'
 import type { LogChecker } from '../../replica/log-dirs/recovery/worker-threads.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
+import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import type { Running } from './running.ts'
-import type { TestHooks } from './test-hooks.ts'
 
 /** Idle buffers that each pool keeps for reuse. */
 const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
@@ -66,7 +76,9 @@ export interface BrokerState {
   readonly kafkaAddress: () => string
 }
 
-export interface BrokerContext extends BrokerOptions, BrokerState {
+/** The part of the context that exists before monitoring is set up. */
+export interface BaseContext extends BrokerOptions, BrokerState {
+  readonly nodeId: number
   readonly metrics: BrokerMetrics
   readonly repeated: RepeatedLines
   readonly auditTrail: AuditTrail
@@ -79,7 +91,30 @@ export interface BrokerContext extends BrokerOptions, BrokerState {
   readonly openFiles: OpenFiles
 }
 
-export function createContext(options: BrokerOptions, state: BrokerState): BrokerContext {
+/** The dependencies that all subsystems share, from the broker's construction to its shutdown. */
+export interface BrokerContext extends BaseContext {
+  readonly runtime: RuntimeMonitor
+  readonly view: LocalView
+  readonly cluster: ClusterView
+  readonly viewServices: RpcHandlers<keyof ViewServices>
+  readonly diskProbe: DiskProbe
+  readonly health: Health
+  readonly instruments: Instruments
+}
+
+/** The context once the log directories have been claimed. */
+export interface StorageContext extends BrokerContext {
+  readonly claimed: ClaimedDirectories
+  readonly directories: readonly LogDirectory[]
+  readonly schemas: SchemaService
+  readonly onLeft: () => void
+  readonly onSecondCluster: (problem: string) => void
+}
+
+/** The context, plus the named subsystems, which must have been created earlier. */
+export type ContextWith<Subsystem extends keyof Running> = StorageContext & Pick<Running, Subsystem>
+
+export function createContext(options: BrokerOptions, state: BrokerState): BaseContext {
   const { config, clock } = options
   const metrics = options.metrics ?? createBrokerMetrics(clock, config.values['metrics.enabled'])
   const lines = bindLogLines(metrics)
@@ -89,6 +124,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
   return {
     ...options,
     ...state,
+    nodeId: config.values['node.id'],
     disk,
     metrics,
     repeated,
@@ -98,4 +134,22 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
     fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX, FETCH_BUFFER_BYTES_MIN),
     openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax()))
   }
+}
+
+export type HookContext = RequestContext & Pick<PipelineContext, 'exchange' | 'throttledMs'>
+
+export interface HookedHandler {
+  readonly api: AnyHandler['api']
+  handle(request: object, context: HookContext): Answer<object> | Promise<Answer<object>>
+}
+
+/** Where the testkit injects faults. Only code that constructs a Broker can pass hooks; no setting or request can. */
+export interface TestHooks {
+  /** Returns the function that is called instead of the handler. */
+  handler(handler: HookedHandler): HookedHandler['handle']
+  disk(disk: Disk): Disk
+  /** Wraps the inter-broker transport. */
+  sockets(sockets: Sockets): Sockets
+  /** Shutdown has begun. */
+  stopping(): void
 }

@@ -1,55 +1,142 @@
-// Opens the coordinators of a running broker, and connects them to its metrics and its log.
-import type { Prng } from '@streambus/base'
-import type { BrokerMetrics } from '@streambus/metrics'
-import type { Peers } from '../../cluster/peers.ts'
-import type { Config } from '../../config/load.ts'
-import type { ConfigValues } from '../../config/schema.ts'
-import type { Commands } from '../../controller/controller.ts'
+// Creates the group and transaction coordinators, cluster-wide partition access, and the share partitions.
+import { GroupQueues, type QueueServices, queueSettings } from '../../cluster-view/queues/group-queues.ts'
+import { LeaderQueues } from '../../cluster-view/queues/leader-queues.ts'
+import { cachedShareGroupSettings } from '../../config/share-group.ts'
 import { type Coordinators, openCoordinators } from '../../coordinator/coordinators.ts'
 import { LazyPatterns } from '../../coordinator/group/consumer/lazy-patterns.ts'
+import { offsetResetHandlers } from '../../coordinator/group/offset-reset.ts'
 import type { GroupListener } from '../../coordinator/group/offsets/offset-listener.ts'
-import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
-import type { Log } from '../../observability/logs/log.ts'
+import { shareStateHandlers } from '../../coordinator/group/share/share-state-rpcs.ts'
+import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
+import { abortHandlers } from '../../coordinator/transaction/abort.ts'
+import { produceBatch } from '../../handlers/00-produce.ts'
 import {
   bindGroupHosts,
   bindGroups,
   bindTransactionHosts,
   bindTransactions
 } from '../../observability/metrics/coordinators.ts'
-import type { PartitionSet } from '../../replica/replica-manager.ts'
+import { QueueEvents } from '../../observability/metrics/queues.ts'
+import { brokerCalls, ClusterReader, ClusterWriter, type DataAccess } from '../../partition-access/cluster-access.ts'
+import { LocalReader, LocalWriter } from '../../partition-access/local-access.ts'
+import { partitionRpcHandlers } from '../../partition-access/peer-access.ts'
+import { Router } from '../../partition-access/router.ts'
+import { SILENT_PARTITION_PROBE } from '../../replica/partition-probe.ts'
+import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
+import { DeadLetterWriter } from '../../share/dead-letter-writer.ts'
+import { SharePartitions } from '../../share/share-partitions.ts'
+import type { ShareProbe } from '../../share/share-probe.ts'
+import { StateClient } from '../../share/state-client.ts'
+import type { ContextWith } from './context.ts'
 
-export interface CoordinatorSources {
-  readonly controller: Commands
-  readonly partitions: PartitionSet
-  readonly prng: Prng
-  readonly log: Log
-  readonly metrics: BrokerMetrics
-  /** The effective settings. */
-  readonly settings: () => ConfigValues
-  readonly listener: GroupListener
-  readonly timelines: GroupTimelines
-  readonly peers: Peers
-  readonly config: Pick<Config, 'values'>
-}
-
-export function createCoordinators(options: CoordinatorSources): Coordinators {
-  const { metrics, timelines, peers, controller, config } = options
+export function createCoordinators(
+  context: ContextWith<'controller' | 'partitions' | 'peers' | 'timelines'> & { readonly listener: GroupListener }
+): Coordinators {
+  const { metrics, timelines, peers } = context
   const { clock } = peers
-  const log = options.log.named('groups')
+  const log = context.log.named('groups')
   const coordinators: Coordinators = openCoordinators({
-    ...options,
+    ...context,
     clock,
     others: peers,
-    pendingLeadership(topic, index) {
-      const leader = controller.image.topicByName(topic)?.partitions[index]?.leader
-      if (leader !== undefined && leader !== config.values['node.id']) return null
-      return leader === undefined ? peers.isUpToDate().then(() => controller.applied()) : controller.applied()
-    },
+    pendingLeadership: (topic, index) => pendingLeadership(context, topic, index),
     patterns: new LazyPatterns(),
     groupProbe: bindGroups({ metrics, log, timelines, clock }),
     groupHosts: bindGroupHosts(metrics, log),
     transactionProbe: bindTransactions(metrics, () => coordinators.transactions.counts()),
-    transactionHosts: bindTransactionHosts(metrics, options.log.named('transactions'))
+    transactionHosts: bindTransactionHosts(metrics, context.log.named('transactions'))
   })
   return coordinators
+}
+
+/** Creates the cluster-wide PartitionReader and PartitionWriter, and the RPC handlers that serve other brokers. */
+export function createDataAccess(
+  context: ContextWith<'controller' | 'partitions' | 'coordinators' | 'peers'>
+): DataAccess {
+  const { nodeId, clock, partitions, coordinators, peers } = context
+  const { image } = context.controller
+  const { groups, transactions } = coordinators
+  // Topic metrics count these appends; the metrics of Produce requests do not.
+  const produce = {
+    schemas: context.schemas.checks,
+    partitions,
+    clock,
+    transactions: transactions.starts,
+    probe: SILENT_PARTITION_PROBE
+  }
+  const localReader = new LocalReader(partitions)
+  const localWriter = new LocalWriter({
+    partitions,
+    produce: (topic, index, ...batch) => produceBatch(produce, { topic, index }, ...batch)
+  })
+  const handlers = {
+    ...partitionRpcHandlers(localReader, localWriter),
+    ...offsetResetHandlers(groups, image),
+    ...shareStateHandlers(groups, image),
+    ...abortHandlers(transactions, partitions, clock)
+  }
+  const services = new Map(Object.entries(handlers)) as unknown as Services
+  peers.serve(services)
+  const broker = brokerCalls(nodeId, services, peers)
+  const router = new Router(clock, () => context.running() === null)
+  const cluster = { nodeId, image, router, peer: broker }
+  return {
+    reader: new ClusterReader(cluster, localReader, partitions),
+    writer: new ClusterWriter(cluster, localWriter),
+    router,
+    broker
+  }
+}
+
+type QueuesContext = ContextWith<'controller' | 'partitions' | 'peers' | 'coordinators' | 'data' | 'configs' | 'lag'>
+
+export function createQueues(context: QueuesContext): { shares: SharePartitions; queues: GroupQueues } {
+  const { nodeId, clock, controller, peers, coordinators, configs, lag, log, settings } = context
+  const pairsMax = (): number => settings()['metrics.groups.max']
+  const events = new QueueEvents({ ...context, log: log.named('groups'), pairsMax })
+  const shares = createShares(context, events)
+  const leader = new LeaderQueues({ clock, shares, backlogs: lag.local, totals: name => events.totalsOf(name) })
+  const local: QueueServices = { measureQueues: queries => leader.measure(queries) }
+  peers.serve(servicesOf(local satisfies RpcHandlers<'measureQueues'>))
+  const { runtime } = coordinators.groups
+  const queues = new GroupQueues({
+    nodeId,
+    clock,
+    local,
+    others: peers,
+    image: controller.image,
+    shards: () => runtime.shards(),
+    shardOf: groupId => runtime.shardOf(groupId),
+    settingsOf: groupId => queueSettings(configs, controller.image.configsOf('group', groupId))
+  })
+  return { shares, queues }
+}
+
+/** The size limit of one share state write, which becomes one batch in the coordinator's log. */
+const WRITE_BYTES_MAX = 128 * 1024
+
+function createShares(context: QueuesContext, probe: ShareProbe): SharePartitions {
+  const { clock, prng, partitions, coordinators, controller, data, settings } = context
+  const store = new StateClient({
+    clock,
+    router: data.router,
+    coordinatorOf: groupId => coordinators.groups.topic.coordinatorOf(groupId),
+    load: (brokerId, request) => data.broker(brokerId)('loadShareState', [request]),
+    write: (brokerId, writes) => data.broker(brokerId)('writeShareStates', [writes])
+  })
+  const settingsOf = cachedShareGroupSettings()
+  return new SharePartitions({
+    clock,
+    prng,
+    partitions,
+    store,
+    deadLetters: new DeadLetterWriter({ controller, settings, clock, writer: data.writer }),
+    probe,
+    settingsOf: groupId => settingsOf(controller.image.configsOf('group', groupId), settings()),
+    writeBytesMax() {
+      const own = controller.image.configsOf('topic', coordinators.groups.topic.name).get('max.message.bytes')
+      return Math.min(WRITE_BYTES_MAX, Number(own ?? settings()['message.max.bytes']) / 2)
+    }
+  })
 }

@@ -1,41 +1,39 @@
-// Creates what observes the broker from construction to shutdown: its local view, health checks and instruments.
-import { nodeSystem } from '@streambus/base/node'
+// Creates the broker's local and cluster views, its health checks, its probes and the console's history archive.
+import { nodeDisk, nodeSystem } from '@streambus/base/node'
+import { SharedResult } from '@streambus/base/scheduling'
 import { observeHost, RuntimeMonitor } from '@streambus/metrics'
+import { HISTORY_DIRECTORY } from '@streambus/storage-log'
+import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import { GatheringView } from '../../cluster-view/gathering-view.ts'
 import { LocalView } from '../../cluster-view/local-view.ts'
+import { viewServices } from '../../cluster-view/view-services.ts'
+import { accessGaps } from '../../config/authorizer.ts'
 import { DiskProbe } from '../../http/disk-probe.ts'
-import type { Health } from '../../http/health.ts'
+import { createHealth } from '../../http/health-checks.ts'
+import { HistoryArchive } from '../../http/history/history-archive.ts'
+import { levelBackend } from '../../http/history/level-backend.ts'
 import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
 import { countDescriptors } from '../../net/descriptor-limit.ts'
+import { connectInstruments } from '../../observability/instruments.ts'
+import { trafficOf } from '../../observability/metrics/traffic.ts'
+import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
 import { SHARE_GROUP_VERSION } from '../../rpc/table.ts'
-import { accessGaps } from '../startup/access-gaps.ts'
-import { type ClusterViewParts, createClusterView } from './cluster-view.ts'
-import type { BrokerContext } from './context.ts'
-import { createHealth } from './health.ts'
-import { connectInstruments, type Instruments } from './instruments.ts'
-import type { BrokerListener } from './listeners.ts'
+import type { BaseContext, BrokerContext, BrokerOptions } from './context.ts'
+import type { BrokerListener } from './network.ts'
 import type { Running } from './running.ts'
 
-export interface MonitoringOptions extends BrokerContext {
-  /** Unlike `running`, also set during most of startup and shutdown. */
-  readonly parts: () => Running | null
-  readonly listeners: () => readonly BrokerListener[]
-}
-
-export interface Monitoring extends ClusterViewParts {
-  readonly runtime: RuntimeMonitor
-  readonly view: LocalView
-  readonly diskProbe: DiskProbe
-  readonly health: Health
-  readonly instruments: Instruments
-}
-
-export function createMonitoring(options: MonitoringOptions): Monitoring {
-  const { config, disk, clock, metrics, settings, parts } = options
+/** Completes the context. Unlike `running`, `parts` also returns the subsystems during startup and shutdown. */
+export function withMonitoring(
+  context: BaseContext,
+  parts: () => Running | null,
+  listeners: () => readonly BrokerListener[]
+): BrokerContext {
+  const { config, disk, clock, metrics, settings } = context
   const runtime = new RuntimeMonitor(metrics, { clock, openDescriptors: countDescriptors })
   observeHost(metrics, nodeSystem)
   metrics.serveCompatibility(() => settings()['metrics.compat.enable'])
   metrics.cacheFor(() => settings()['metrics.cache.ms'])
-  const view = createLocalView(options)
+  const view = createLocalView(context, listeners)
   const diskProbe = new DiskProbe(disk, clock)
   const health = createHealth({
     view,
@@ -53,22 +51,16 @@ export function createMonitoring(options: MonitoringOptions): Monitoring {
       return image === undefined ? null : unsafeVersionWarning(image)
     }
   })
-  const pools = { input: options.pool, output: options.fetchPool }
   const hasShareGroups = (): boolean => (parts()?.controller.image.protocolVersion ?? 0) >= SHARE_GROUP_VERSION
   const clusterView = createClusterView({ view, clock, health, metrics, hasShareGroups, others: () => parts()?.peers })
-  return {
-    runtime,
-    view,
-    ...clusterView,
-    diskProbe,
-    health,
-    instruments: connectInstruments({ ...options, view, pools })
-  }
+  const instruments = connectInstruments({ ...context, view, listeners })
+  return { ...context, ...clusterView, runtime, view, diskProbe, health, instruments }
 }
 
-function createLocalView({ config, version, revision = '', clock, disk, listeners }: MonitoringOptions): LocalView {
+function createLocalView(context: BaseContext, listeners: () => readonly BrokerListener[]): LocalView {
+  const { config, nodeId, version, revision = '', clock, disk } = context
   return new LocalView({
-    brokerId: config.values['node.id'],
+    brokerId: nodeId,
     rack: config.values['broker.rack'] || null,
     version,
     revision,
@@ -82,5 +74,46 @@ function createLocalView({ config, version, revision = '', clock, disk, listener
         const { isListening, connectionCount: connections, pendingCount } = listener
         return { name, ...listener.advertised, isListening, isInterBroker, connections, connectionsMax, pendingCount }
       })
+  })
+}
+
+/** Health checks write to the disk, so the consoles of all brokers share a result for this long. */
+const CHECKS_MS = 5_000
+
+interface ClusterViewOptions extends Pick<BrokerContext, 'clock' | 'health' | 'metrics'> {
+  readonly view: BrokerView
+  /** Undefined until the broker has opened its log directories. */
+  readonly others: () => Pick<OtherBrokers, 'ask'> | undefined
+  readonly hasShareGroups: () => boolean
+}
+
+/** Creates the view of the whole cluster, and the services through which other brokers see this one. */
+export function createClusterView(options: ClusterViewOptions): Pick<BrokerContext, 'cluster' | 'viewServices'> {
+  const { view, clock, health, metrics, others } = options
+  const checks = new SharedResult({ clock, youngMs: CHECKS_MS, compute: async () => (await health.run()).checks })
+  const local = viewServices({ view, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
+  const ask: OtherBrokers['ask'] = (...call) => (others() ?? NO_OTHER_BROKERS).ask(...call)
+  return { cluster: new GatheringView({ ...options, local, others: { ask } }), viewServices: local }
+}
+
+/** Null: nothing is stored. `options.disk` is the disk as the caller gave it, before it is wrapped for metrics. */
+export function createHistoryArchive(options: BrokerOptions, running: Running): HistoryArchive | null {
+  const { config, disk, clock, log } = options
+  const { historyBackend: backend = disk === nodeDisk ? levelBackend(disk, clock) : null } = options
+  const bytesMax = config.values['console.history.max.bytes']
+  // The directory of the metadata log stays the same when log.dirs is reordered.
+  const home = running.directories.find(({ path }) => running.quorum.directory.startsWith(`${path}/`))
+  if (backend === null || bytesMax === 0 || home === undefined) return null
+  const state = running.diskWatch.stateOf(home)
+  return new HistoryArchive({
+    backend,
+    // One level deeper than dump-log descends, which would take LevelDB's .log files for segments.
+    directory: `${home.path}/${HISTORY_DIRECTORY}/leveldb`,
+    clock,
+    log: log.named('history'),
+    timelines: running.timelines,
+    bytesMax,
+    isStalled: () => state.isStalled,
+    diskProblem: () => (state.isStalled ? null : (state.refusal ?? state.failing))
   })
 }

@@ -1,26 +1,31 @@
 // The subsystems that exist while the broker has its log directories open.
-
 import type { LogDirectory } from '@streambus/storage-log'
-import type { Peers } from '../../cluster/peers.ts'
+import type { Peers, RoutedCommands } from '../../cluster/peers.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import type { Lag } from '../../cluster-view/lag/lag-monitor.ts'
 import type { GroupQueues } from '../../cluster-view/queues/group-queues.ts'
+import type { RemoteSource } from '../../cluster-view/remote-view.ts'
+import type { TopicSettings } from '../../config/topic.ts'
+import { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
+import { MetadataStore } from '../../controller/quorum/metadata-store.ts'
 import type { Coordinators } from '../../coordinator/coordinators.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import type { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
+import type { TopicImage } from '../../metadata/image.ts'
 import type { LocalConnector } from '../../net/pipeline/local-connection.ts'
+import type { DataAccess } from '../../partition-access/cluster-access.ts'
 import type { ReplicaSizeReader } from '../../partition-access/replica-sizes.ts'
 import type { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
 import type { LogChecks } from '../../replica/log-dirs/recovery/log-checks.ts'
+import type { LogMaintenance } from '../../replica/log-maintenance.ts'
 import type { ParkedFetches } from '../../replica/parked-fetches.ts'
 import type { PartitionSet } from '../../replica/replica-manager.ts'
 import type { ReplicaMover } from '../../replica/replica-mover.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
-import type { DataAccess } from './data-access.ts'
-import type { Lag } from './lag.ts'
-import type { LogMaintenance } from './log-maintenance.ts'
-import type { MetadataParts } from './metadata.ts'
-import type { RemoteStorage } from './remote.ts'
+import type { RemoteReader } from '../../tiered/remote-reader.ts'
+import type { Stores } from '../../tiered/stores.ts'
+import type { Uploader } from '../../tiered/uploader.ts'
 
 export interface Running extends MetadataParts {
   readonly directories: readonly LogDirectory[]
@@ -45,4 +50,47 @@ export interface Running extends MetadataParts {
   readonly data: DataAccess
   /** Null without `remote.storage.url`. */
   readonly remote: RemoteStorage | null
+}
+
+export interface MetadataParts extends RoutedCommands {
+  readonly quorum: MetadataQuorum
+  readonly metadata: MetadataStore
+  readonly isActiveController: () => boolean
+  /** The settings that this broker applies to a topic's partitions. */
+  readonly settingsOf: (topic: TopicImage) => TopicSettings
+  /** The image is empty until this resolves. See Peers.start. */
+  readonly startMetadata: (checkCancelled: () => void) => Promise<void>
+}
+
+/** Tiered storage and the continuous backup. */
+export interface RemoteStorage {
+  readonly stores: Stores
+  readonly reader: RemoteReader
+  readonly uploader: Uploader
+  /** The state of the object store, for BrokerView. */
+  readonly source: RemoteSource
+  /** Call before the broker registers. Rejects with ConfigErrors; an unreachable store is only reported, later. */
+  check(): Promise<void>
+  /** Call when the partitions are open. */
+  start(): void
+  stop(): void
+}
+
+/** The names that `Broker.parts` had in earlier releases. */
+export interface ReleasedNames {
+  /** @deprecated Use `maintenance`. */
+  readonly upkeep: Running['maintenance']
+  /** @deprecated Use `quorumAdmin`. */
+  readonly desk: Running['quorumAdmin']
+  readonly coordinators: {
+    /** @deprecated Use `lag.groups`. */
+    readonly groups: { readonly lag: Running['lag']['groups'] }
+  }
+}
+
+/** Adds the deprecated names to `running` itself. */
+export function withReleasedNames(running: Running): Running & ReleasedNames {
+  const groups = Object.assign(running.coordinators.groups, { lag: running.lag.groups })
+  const coordinators = Object.assign(running.coordinators, { groups })
+  return Object.assign(running, { upkeep: running.maintenance, desk: running.quorumAdmin, coordinators })
 }

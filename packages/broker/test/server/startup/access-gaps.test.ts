@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { accessGaps } from '../../../src/config/authorizer.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { RuleSet } from '../../../src/security/acl/rule-set.ts'
 import { ScramTable } from '../../../src/security/sasl/scram-table.ts'
-import { accessGaps } from '../../../src/server/startup/access-gaps.ts'
 
 const acls = new RuleSet()
 const scramUsers = new ScramTable()

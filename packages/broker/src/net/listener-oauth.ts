@@ -1,30 +1,28 @@
 // Creates the token verifier of a listener with OAUTHBEARER. Loaded only by brokers that have one.
 import { fileURLToPath } from 'node:url'
 import { type Clock, type Disk, decodeText } from '@streambus/base'
-import type { ListenerValues } from '../../config/listener-settings.ts'
-import { httpGet } from '../../net/http-get.ts'
-import type { Log } from '../../observability/logs/log.ts'
-import type { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
-import { parseJaas } from '../../security/sasl/jaas.ts'
-import { KeyCache } from '../../security/sasl/key-cache.ts'
-import type { VerifyToken } from '../../security/sasl/oauth-bearer.ts'
-import { verifierWith } from '../../security/sasl/verify-token.ts'
-import { readTlsFile, readTrustAnchors } from '../../security/tls/material.ts'
+import type { ListenerValues } from '../config/listener-settings.ts'
+import { parseJaas } from '../security/sasl/jaas.ts'
+import { KeyCache } from '../security/sasl/key-cache.ts'
+import type { VerifyToken } from '../security/sasl/oauth-bearer.ts'
+import { verifierWith } from '../security/sasl/verify-token.ts'
+import { readTlsFile, readTrustAnchors } from '../security/tls/material.ts'
+import { httpGet } from './http-get.ts'
 
 const JWKS_URL = 'sasl.oauthbearer.jwks.endpoint.url'
 
 export interface OauthOptions {
   readonly disk: Disk
   readonly clock: Clock
-  readonly log: Log
-  readonly repeated: RepeatedLines
+  /** Called when the signing keys cannot be refreshed. */
+  readonly onJwksFailure: (error: Error) => void
 }
 
 /** Rejects with a message for the operator. */
 export async function createTokenVerifier(
   listener: string,
   settings: ListenerValues,
-  { disk, clock, log, repeated }: OauthOptions
+  { disk, clock, onJwksFailure }: OauthOptions
 ): Promise<VerifyToken> {
   const issuer = settings['sasl.oauthbearer.expected.issuer']
   const audience = settings['sasl.oauthbearer.expected.audience']
@@ -41,11 +39,7 @@ export async function createTokenVerifier(
     load: async () => (isFile ? decodeText(readTlsFile(disk, JWKS_URL, fileURLToPath(url))) : httpGet(url, ca)),
     refreshMs: settings['sasl.oauthbearer.jwks.endpoint.refresh.ms'],
     clock,
-    onFailure({ message: reason }) {
-      const message = 'the JWKS cannot be loaded: tokens are verified with the previous keys, if there are any'
-      const fields = { event: 'jwks_refresh_failed', listener, reason }
-      repeated.remind(`jwks ${listener}`, { log, level: 'warn', message, fields })
-    }
+    onFailure: onJwksFailure
   })
   const failure = isFile ? await keys.refresh() : null
   if (failure !== null) throw new Error(`listener ${listener}: ${JWKS_URL} cannot be loaded: ${failure.message}`)

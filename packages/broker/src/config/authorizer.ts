@@ -1,6 +1,19 @@
-// Finds ACLs and users that the cluster has but this broker does not enforce.
-import type { Config } from '../../config/load.ts'
-import type { MetadataImage } from '../../metadata/image.ts'
+// Creates the authorizer from the settings, and finds the ACLs and users that the settings leave unenforced.
+import { Authorizer } from '../security/acl/authorizer.ts'
+import type { RuleSet } from '../security/acl/rule-set.ts'
+import type { Config } from './load.ts'
+import type { ConfigValues } from './schema.ts'
+import { superUsersOf } from './settings/access.ts'
+
+/** Null: no authorizer is configured. */
+export function authorizerOf(values: ConfigValues, rules: RuleSet): Authorizer | null {
+  if (values['authorizer.class.name'] === '') return null
+  return new Authorizer({
+    rules,
+    superUsers: superUsersOf(values['super.users']),
+    allowsUnruled: values['allow.everyone.if.no.acl.found']
+  })
+}
 
 /**
  * Returns warnings for the operator. As in Kafka, each broker configures its own authorizer and authentication, so a
@@ -8,7 +21,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
  */
 export function accessGaps(
   { values, protocols }: Pick<Config, 'values' | 'protocols'>,
-  { acls, scramUsers }: Pick<MetadataImage, 'acls' | 'scramUsers'>
+  { acls, scramUsers }: Readonly<Record<'acls' | 'scramUsers', { readonly size: number }>>
 ): readonly string[] {
   const gaps: string[] = []
   if (acls.size > 0 && values['authorizer.class.name'] === '') {

@@ -1,18 +1,18 @@
 // Describes the log directories of the running broker for DescribeLogDirs requests.
 import { resolve } from 'node:path'
+import type { DiskSpace } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { LogDirectoryView } from '../cluster-view/broker-view.ts'
-import type { LogDirPartition, LogDirView } from '../handlers/35-describe-log-dirs.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { PartitionSet } from '../replica/replica-manager.ts'
 import type { ReplicaMover } from '../replica/replica-mover.ts'
 import type { DirectorySwitch } from '../replica/switch-directory.ts'
+import type { LogDirPartition, LogDirView } from './35-describe-log-dirs.ts'
 
 /** Paths are absolute, as in Kafka. `views` has the entries of `directories` in order, followed by the offline ones. */
 export function logDirViews(
   directories: readonly LogDirectory[],
-  views: readonly LogDirectoryView[],
+  views: readonly { readonly path: string; readonly error: string | null; readonly space: DiskSpace | null }[],
   { partitions, mover }: { readonly partitions: PartitionSet; readonly mover: Pick<ReplicaMover, 'futuresIn'> }
 ): readonly LogDirView[] {
   return views.map(({ path, error, space }, index) => {

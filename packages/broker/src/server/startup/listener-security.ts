@@ -1,29 +1,20 @@
 // Creates the TLS acceptors and SASL authenticators of the Kafka listeners.
-import type { BrokerMetrics } from '@streambus/metrics'
 import { dynamicLayers } from '../../config/dynamic.ts'
 import type { ListenerAddress, Protocol } from '../../config/listeners.ts'
 import { clientAuthWarnings } from '../../config/security-notes.ts'
-import type { Commands } from '../../controller/controller.ts'
 import type { Door } from '../../net/acceptor.ts'
 import { CertificateReloader, type CertificateReloaderOptions } from '../../net/certificate-reloader.ts'
-import type { AuditEvents } from '../../observability/audit/audit-events.ts'
-import type { Log } from '../../observability/logs/log.ts'
-import type { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
-import { bindTls } from '../../observability/metrics/security.ts'
-import type { Authenticate } from './sasl.ts'
+import type { Authenticate } from '../../net/listener-sasl.ts'
+import { bindAuthentication, bindScramUsers, bindTls, jwksFailureLines } from '../../observability/metrics/security.ts'
+import type { BrokerContext } from '../wiring/context.ts'
+import type { Running } from '../wiring/running.ts'
 
-export interface ListenerSecurityOptions extends Omit<CertificateReloaderOptions, 'image' | 'probe'> {
-  readonly controller: Commands
-  readonly metrics: BrokerMetrics
-  readonly log: Log
-  readonly repeated: RepeatedLines
-  readonly audit: AuditEvents | null
-}
+type ListenerSecurityOptions = BrokerContext & Pick<Running, 'controller'>
 
 export class ListenerSecurity {
   readonly #options: ListenerSecurityOptions & Pick<CertificateReloaderOptions, 'image'>
   readonly #certificates = new Map<string, CertificateReloader>()
-  readonly #authenticates = new Map<string, Authenticate>()
+  readonly #authenticators = new Map<string, Authenticate>()
 
   constructor(options: ListenerSecurityOptions) {
     this.#options = { ...options, image: () => options.controller.image }
@@ -31,30 +22,37 @@ export class ListenerSecurity {
 
   /** Rejects with a message for the operator. The TLS and SASL code is loaded only if a listener needs it. */
   async open(): Promise<void> {
-    const { config, controller, log } = this.#options
+    const { config, controller, log, metrics } = this.#options
     for (const warning of clientAuthWarnings(config, dynamicLayers(config, controller.image))) {
       log.named('security').warn(warning, { event: 'client_auth_ignored' })
     }
     if (config.values['scram.users.file'] !== '' || (config.scramUsers ?? []).length > 0)
-      await (await import('../startup/seed-users.ts')).seedUsers(this.#options)
+      await (await import('./seed-users.ts')).seedUsers(this.#options)
     for (const { name } of this.#listeners(protocol => protocol.startsWith('SASL_'))) {
-      const { createSasl } = await import('./sasl.ts')
-      this.#authenticates.set(name, await createSasl(name, { ...this.#options, image: controller.image }))
+      const { createSasl } = await import('../../net/listener-sasl.ts')
+      const authenticate = await createSasl(name, {
+        ...this.#options,
+        image: controller.image,
+        onJwksFailure: jwksFailureLines(this.#options, name),
+        probeOf: (session, isUser) => bindAuthentication(metrics, this.#options, { ...session, listener: name, isUser })
+      })
+      this.#authenticators.set(name, authenticate)
+      bindScramUsers(metrics, () => controller.image.scramUsers.size)
     }
     for (const { name } of this.#listeners(protocol => protocol.endsWith('SSL'))) {
-      const probe = bindTls(this.#options.metrics, log.named('net'), name)
+      const probe = bindTls(metrics, log.named('net'), name)
       this.#certificates.set(name, await CertificateReloader.open(name, { ...this.#options, probe }))
     }
   }
 
-  #listeners(isMeant: (protocol: Protocol) => boolean): readonly ListenerAddress[] {
+  #listeners(matches: (protocol: Protocol) => boolean): readonly ListenerAddress[] {
     const { listeners, protocols } = this.#options.config
-    return listeners.filter((_, index) => isMeant(protocols[index] ?? 'PLAINTEXT'))
+    return listeners.filter((_, index) => matches(protocols[index] ?? 'PLAINTEXT'))
   }
 
   /** Null: the listener does not use SASL. */
   authenticateOf(listener: string): Authenticate | null {
-    return this.#authenticates.get(listener) ?? null
+    return this.#authenticators.get(listener) ?? null
   }
 
   /** Null: the listener does not use TLS. */

@@ -1,26 +1,23 @@
 // Creates the SASL authentication of a listener from its settings, the users and the identity provider.
-import type { Clock, Disk } from '@streambus/base'
-import type { BrokerMetrics } from '@streambus/metrics'
-import { dynamicLayers } from '../../config/dynamic.ts'
-import { resolveListener } from '../../config/listener-settings.ts'
-import type { Config } from '../../config/load.ts'
-import type { MetadataImage } from '../../metadata/image.ts'
-import { type AuthenticationReports, bindAuthentication, bindScramUsers } from '../../observability/metrics/security.ts'
-import { Authentication, type SaslRules } from '../../security/sasl/authentication.ts'
-import { checkPassword } from '../../security/sasl/credentials.ts'
-import { parseJaas, usersOfJaas } from '../../security/sasl/jaas.ts'
-import type { Conversation, MechanismName } from '../../security/sasl/mechanism.ts'
-import { oauthBearer, type VerifyToken } from '../../security/sasl/oauth-bearer.ts'
-import { plain } from '../../security/sasl/plain.ts'
-import { scram } from '../../security/sasl/scram.ts'
-import type { Session } from '../../security/session.ts'
+import { dynamicLayers } from '../config/dynamic.ts'
+import { resolveListener } from '../config/listener-settings.ts'
+import type { Config } from '../config/load.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { Authentication, type AuthenticationProbe, type SaslRules } from '../security/sasl/authentication.ts'
+import { checkPassword } from '../security/sasl/credentials.ts'
+import { parseJaas, usersOfJaas } from '../security/sasl/jaas.ts'
+import type { Conversation, MechanismName } from '../security/sasl/mechanism.ts'
+import { oauthBearer, type VerifyToken } from '../security/sasl/oauth-bearer.ts'
+import { plain } from '../security/sasl/plain.ts'
+import { scram } from '../security/sasl/scram.ts'
+import type { Session } from '../security/session.ts'
+import type { OauthOptions } from './listener-oauth.ts'
 
-export interface SaslOptions extends AuthenticationReports {
+export interface SaslOptions extends OauthOptions {
   readonly config: Config
-  readonly disk: Disk
-  readonly clock: Clock
-  readonly metrics: BrokerMetrics
   readonly image: MetadataImage
+  /** Creates the probe of one connection. `isUser` tests whether a username exists. */
+  readonly probeOf: (session: Session, isUser: (name: string) => boolean) => AuthenticationProbe
 }
 
 /** Creates the SASL state machine of a new connection. */
@@ -28,7 +25,7 @@ export type Authenticate = (session: Session) => Authentication
 
 /** Rejects with a message for the operator. */
 export async function createSasl(listener: string, options: SaslOptions): Promise<Authenticate> {
-  const { config, clock, metrics, image } = options
+  const { config, clock, image, probeOf } = options
   const layers = dynamicLayers(config, image)
   const common = resolveListener(config, layers, listener)
   const settingsOf = (mechanism: MechanismName) => resolveListener(config, layers, listener, mechanism)
@@ -36,7 +33,7 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
   if (mechanisms.length === 0) throw new Error(`listener ${listener}: sasl.enabled.mechanisms is empty`)
   const listed = listedUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
   const verify = mechanisms.includes('OAUTHBEARER')
-    ? await (await import('./oauth.ts')).createTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
+    ? await (await import('./listener-oauth.ts')).createTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
     : null
   const conversations: Readonly<Record<MechanismName, () => Conversation>> = {
     PLAIN: () => plain((user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })),
@@ -53,12 +50,11 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
     begin: mechanism => conversations[mechanism]()
   }
   const isUser = (name: string): boolean => listed.has(name) || image.scramUsers.mechanismsOf(name).length > 0
-  bindScramUsers(metrics, () => image.scramUsers.size)
   return session =>
     new Authentication({
       rules,
       clock,
-      probe: bindAuthentication(metrics, options, { ...session, listener, isUser }),
+      probe: probeOf(session, isUser),
       onProved: principal => {
         session.principal = principal
       }

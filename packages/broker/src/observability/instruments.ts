@@ -1,27 +1,27 @@
-// Connects the parts of the broker to the metrics, or to nothing if metrics are turned off.
+// Creates the subsystems' probes: the callbacks through which they report events to the metrics.
 import type { BufferPool, Clock } from '@streambus/base'
 import { type BrokerMetrics, SeriesBudget } from '@streambus/metrics'
 import { type LogProbe, type OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
-import type { LocalView } from '../../cluster-view/local-view.ts'
-import { patternOfSetting } from '../../config/name-pattern.ts'
-import type { ConfigValues } from '../../config/schema.ts'
-import { type ControllerProbe, SILENT_CONTROLLER_PROBE } from '../../controller/controller-probe.ts'
-import { INTERNAL_TOPICS } from '../../metadata/topic-names.ts'
-import { type ConnectionProbe, SILENT_CONNECTION_PROBE } from '../../net/connection-probe.ts'
-import { RequestClock } from '../../net/pipeline/request-clock.ts'
-import type { Log } from '../../observability/logs/log.ts'
-import { bindLimits, bindState } from '../../observability/metrics/broker.ts'
-import { bindMetadata, bindReplicas } from '../../observability/metrics/cluster.ts'
-import { bindConnections, bindSockets, type SocketSources } from '../../observability/metrics/connections.ts'
-import { bindLag } from '../../observability/metrics/lag.ts'
-import { bindTopics } from '../../observability/metrics/partitions.ts'
-import { bindQueues } from '../../observability/metrics/queues.ts'
-import { bindRemoteState } from '../../observability/metrics/remote-gauges.ts'
-import { bindWaits, SILENT_WAIT_PROBE, type WaitProbe } from '../../observability/metrics/requests.ts'
-import { bindLogState } from '../../observability/metrics/storage.ts'
-import { TopicChoice, TopicSlots } from '../../observability/metrics/topic-slots.ts'
-import { bindPartitions } from '../../observability/metrics/traffic.ts'
-import { type PartitionProbe, SILENT_PARTITION_PROBE } from '../../replica/partition-probe.ts'
+import type { LocalView } from '../cluster-view/local-view.ts'
+import { patternOfSetting } from '../config/name-pattern.ts'
+import type { ConfigValues } from '../config/schema.ts'
+import { type ControllerProbe, SILENT_CONTROLLER_PROBE } from '../controller/controller-probe.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import { type ConnectionProbe, SILENT_CONNECTION_PROBE } from '../net/connection-probe.ts'
+import { RequestClock } from '../net/pipeline/request-clock.ts'
+import { type PartitionProbe, SILENT_PARTITION_PROBE } from '../replica/partition-probe.ts'
+import type { Log } from './logs/log.ts'
+import { bindLimits, bindState } from './metrics/broker.ts'
+import { bindMetadata, bindReplicas } from './metrics/cluster.ts'
+import { bindConnections, bindSockets, type SocketSources } from './metrics/connections.ts'
+import { bindLag } from './metrics/lag.ts'
+import { bindTopics } from './metrics/partitions.ts'
+import { bindQueues } from './metrics/queues.ts'
+import { bindRemoteState } from './metrics/remote-gauges.ts'
+import { bindWaits, SILENT_WAIT_PROBE, type WaitProbe } from './metrics/requests.ts'
+import { bindLogState } from './metrics/storage.ts'
+import { TopicChoice, TopicSlots } from './metrics/topic-slots.ts'
+import { bindPartitions } from './metrics/traffic.ts'
 
 export interface InstrumentOptions {
   readonly metrics: BrokerMetrics
@@ -31,7 +31,8 @@ export interface InstrumentOptions {
   readonly settings: () => ConfigValues
   readonly listeners: SocketSources['listeners']
   /** Buffers for incoming frames and for Fetch responses. */
-  readonly pools: { readonly input: BufferPool; readonly output: BufferPool }
+  readonly pool: BufferPool
+  readonly fetchPool: BufferPool
   readonly openFiles: OpenFiles
 }
 
@@ -63,7 +64,7 @@ const SILENT_INSTRUMENTS: Omit<Instruments, 'requestClock'> = {
 
 /** Binds the metrics that are collected before each scrape, and the probes that live as long as the broker. */
 export function connectInstruments(options: InstrumentOptions): Instruments {
-  const { metrics, view, clock, settings, listeners, pools, openFiles } = options
+  const { metrics, view, clock, settings, listeners, pool, fetchPool, openFiles } = options
   const requestClock = new RequestClock(clock, metrics.isEnabled)
   if (!metrics.isEnabled) return { ...SILENT_INSTRUMENTS, requestClock }
   const budget = new SeriesBudget(metrics, () => settings()['metrics.series.max'])
@@ -84,8 +85,8 @@ export function connectInstruments(options: InstrumentOptions): Instruments {
   bindRemoteState(metrics, view, slots)
   bindReplicas(metrics, view)
   bindLogState(metrics, { logs: () => view.logs(), openFiles: () => openFiles.count }, clock)
-  bindLimits(metrics, { settings, pools: [pools.input, pools.output] })
-  bindSockets(metrics, { listeners, inputBytes: () => pools.input.takenBytes })
+  bindLimits(metrics, { settings, pools: [pool, fetchPool] })
+  bindSockets(metrics, { listeners, inputBytes: () => pool.takenBytes })
   return {
     waits: bindWaits(metrics, () => view.waitCounts()),
     partitions: bindPartitions(metrics, slots),

@@ -1,0 +1,52 @@
+// Periodically samples the backlogs of the partitions led here, and the lag of the groups coordinated here.
+import type { Timer } from '@streambus/base'
+import type { Peers } from '../../cluster/peers.ts'
+import type { Groups } from '../../coordinator/group/groups.ts'
+import { LocalBacklogs, type LocalBacklogsOptions } from '../../partition-access/backlog/local-backlogs.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
+import { type BacklogServices, ClusterBacklogs, type ClusterBacklogsOptions } from './cluster-backlogs.ts'
+import { GroupLag } from './group-lag.ts'
+
+/** The interval of the samples behind growth rates and trends. */
+const SAMPLE_MS = 10_000
+
+export interface LagOptions extends LocalBacklogsOptions, Pick<ClusterBacklogsOptions, 'nodeId' | 'image'> {
+  readonly others: Pick<Peers, 'ask'>
+  readonly groups: () => Pick<Groups, 'runtime'>
+}
+
+export interface Lag {
+  readonly groups: GroupLag
+  readonly backlogs: Pick<ClusterBacklogs, 'measure'>
+  readonly local: LocalBacklogs
+  readonly services: RpcHandlers<keyof BacklogServices>
+  start(): void
+  /** Call before the logs are closed. */
+  stop(): void
+}
+
+export function createLag(options: LagOptions): Lag {
+  const { clock } = options
+  const local = new LocalBacklogs(options)
+  const backlogs = new ClusterBacklogs({ ...options, local })
+  const groups = new GroupLag({
+    shards: () => options.groups().runtime.shards(),
+    shardOf: groupId => options.groups().runtime.shardOf(groupId),
+    backlogs,
+    clock
+  })
+  let timer: Timer | null = null
+  const start = (): void => {
+    timer = clock.after(SAMPLE_MS, () => {
+      local.sample()
+      groups.sample()
+      start()
+    })
+  }
+  const stop = (): void => {
+    timer?.cancel()
+    groups.stop()
+    local.stop()
+  }
+  return { groups, backlogs, local, services: backlogs.services, start, stop }
+}

@@ -1,0 +1,157 @@
+// The schema registry inside the broker: its topic, its worker threads, its REST API and its own port.
+import type { Prng } from '@streambus/base'
+import { isLoopback } from '../../config/listeners.ts'
+import type { Log } from '../../observability/logs/log.ts'
+import type { Services } from '../../rpc/other-brokers.ts'
+import type { RpcName } from '../../rpc/table.ts'
+import type { MountedApi } from '../mounted.ts'
+import { type HttpAccessOptions, httpSecurity, httpsOf } from '../security.ts'
+import { AdminServer, type BoundHttp } from '../server.ts'
+import { BatchChecks } from './batch-checks.ts'
+import { bindSchemas, observeSchemas } from './metrics.ts'
+import { refusal, SchemaApi } from './schema-api.ts'
+import { handleAsLeader, SchemaRoute } from './schema-route.ts'
+import { NOT_RUNNING, TopicLocator, type TopicLocatorOptions } from './topic-locator.ts'
+import { AnywhereLog, type AskSchemas, type SchemaPlace } from './topic-reader.ts'
+import { RegistryWorker } from './worker-host.ts'
+
+const BODY_BYTES_MAX = 2 * 1024 * 1024
+/** A POST to these paths looks up the id of a schema, or tests its compatibility. */
+const LOOKUP_PATH = /^(\/contexts\/[^/]+)?\/(subjects\/[^/]+\/?|compatibility\/.+)$/
+
+export interface SchemaServiceOptions extends TopicLocatorOptions, Omit<HttpAccessOptions, 'running'> {
+  readonly hasSchemaThread?: boolean
+  readonly prng: Prng
+  readonly version: string
+  /** Where Kafka clients should connect instead, for the log: `host:port`. */
+  readonly kafkaAddress: () => string
+}
+
+export class SchemaService {
+  /** The REST API, for mounting on the admin port. */
+  readonly mounted: MountedApi
+  /** Handles requests without HTTP. */
+  readonly route: SchemaRoute
+  /** Validates produced batches on topics that require a schema. */
+  readonly checks: BatchChecks
+  /** Decodes records for the console. */
+  readonly recordReader: SchemaApi['recordReader']
+  readonly catalogue: SchemaApi['catalogue']
+  readonly #options: SchemaServiceOptions
+  readonly #log: Log
+  readonly #topic: TopicLocator
+  readonly #worker: RegistryWorker | null
+  /** A second thread, so that producers and registrations do not wait for each other. */
+  readonly #validator: RegistryWorker | null
+  #server: AdminServer | null = null
+
+  constructor(options: SchemaServiceOptions) {
+    this.#options = options
+    this.#log = options.log.named('schemas')
+    const { clock, metrics, version, running, repeated } = options
+    const probe = bindSchemas(metrics, this.#log, repeated)
+    const place = (): SchemaPlace => this.#topic.place()
+    const ask: AskSchemas = (...rpc) => this.#topic.ask(...rpc)
+    this.#topic = new TopicLocator(options)
+    this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#topic.local, probe, clock) : null
+    this.#validator = this.#worker === null ? null : new RegistryWorker(this.#topic.local, probe, clock)
+    const api = new SchemaApi({
+      worker: this.#worker,
+      nextTurn: this.#worker === null ? null : () => new Promise(resolve => void clock.after(0, resolve)),
+      topic: new AnywhereLog({ clock, own: this.#topic.local, place, reader: () => this.#topic.reader(), ask }),
+      probe,
+      monotonicMs: () => clock.monotonicMs(),
+      clusterId: () => running()?.controller.image.clusterId ?? '',
+      version,
+      notReady: () => (running() === null ? NOT_RUNNING : null)
+    })
+    observeSchemas(metrics, api)
+    this.checks = new BatchChecks({
+      clock,
+      check: () => api.recordCheck(),
+      checkNow: () => api.recordCheckNow(),
+      isLatest: () => place() === 'here',
+      worker: this.#validator,
+      probe
+    })
+    this.route = new SchemaRoute({
+      clock,
+      place,
+      ask,
+      handle: request => handleAsLeader(this.#topic.local, api, request)
+    })
+    this.recordReader = () => api.recordReader()
+    this.catalogue = () => api.catalogue()
+    this.mounted = {
+      bodyBytesMax: BODY_BYTES_MAX,
+      owns: path => SchemaApi.owns(path),
+      handle: ({ method, path, query, accept, body, access }) =>
+        this.route.handle({ method, path, query, accept, body, rights: access?.registryRights() }),
+      isLookup: path => LOOKUP_PATH.test(path),
+      refuse: refusal,
+      // The other POST routes are lookups and compatibility tests.
+      isChange: (method, route) => method !== 'POST' || route === '/subjects/:subject/versions'
+    }
+  }
+
+  /** The RPC handlers that serve the other brokers. */
+  services(): Services {
+    const page = async (fromOffset: number): Promise<unknown> => {
+      await this.#topic.local.awaitEnd()
+      return this.#topic.place() === 'here' ? this.#topic.local.page(fromOffset) : null
+    }
+    return new Map<RpcName, (...args: never[]) => Promise<unknown>>([
+      ['schemaRequest', this.route.handleForwarded.bind(this.route)],
+      ['schemaPage', page]
+    ])
+  }
+
+  /** Opens the registry's own listener. Rejects with the system's error if a configured port is in use. */
+  async start(): Promise<BoundHttp | null> {
+    const { config } = this.#options
+    const address = config.schemaRegistryListener
+    if (address === null) return null
+    const security = httpSecurity('SCHEMA_REGISTRY', this.#options)
+    const mounted: MountedApi = { ...this.mounted, owns: () => true }
+    // Schemas may be confidential, so no route is served without TLS.
+    const tls = address.isTls ? await httpsOf('SCHEMA_REGISTRY', { ...this.#options, isOpen: () => false }) : null
+    this.#server = new AdminServer({
+      ...this.#options,
+      ...address,
+      log: this.#log,
+      title: 'schema registry',
+      routes: [],
+      mounted: [mounted],
+      ...security,
+      tls
+    })
+    try {
+      const bound = await this.#server.start()
+      if (!isLoopback(address.host) && security.users === null) this.#warnOfOpenAddress(address.host)
+      return bound
+    } catch (error) {
+      if (!address.isPreset) throw error
+      const message = `the schema registry has no port of its own: ${address.host}:${address.port} is not available`
+      this.#log.info(message, { event: 'schema_registry_port_taken', err: error as Error })
+      return null
+    }
+  }
+
+  async stop(graceMs: number): Promise<void> {
+    await this.#server?.stop(graceMs)
+    this.#worker?.stop()
+    this.#validator?.stop()
+  }
+
+  /** Synchronously closes the port and all connections. */
+  disconnect(): void {
+    this.#server?.disconnect()
+    this.#worker?.stop()
+    this.#validator?.stop()
+  }
+
+  #warnOfOpenAddress(host: string): void {
+    const message = `schema.registry.listener is bound to ${host || 'all addresses'} WITHOUT AUTHENTICATION: any client that reaches it can read, write and delete schemas`
+    this.#log.warn(message, { event: 'open_listener', host })
+  }
+}

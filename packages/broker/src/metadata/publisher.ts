@@ -1,0 +1,89 @@
+// Applies the metadata image to this broker: opens its partitions at startup, then applies each committed change.
+import type { Clock } from '@streambus/base'
+import { runSliced } from '@streambus/base/scheduling'
+import type { MetadataImage, TopicImage } from './image.ts'
+
+/** The subsystems are declared by their shape, because they are in layers above the metadata. */
+export interface MetadataPublisherOptions<Assignment> {
+  readonly clock: Clock
+  readonly nodeId: number
+  readonly controller: {
+    readonly image: MetadataImage
+    onImage(listener: (changed: ReadonlySet<string>) => Promise<void> | null, known: readonly TopicImage[]): void
+    assignDirectories(nodeId: number, assignments: readonly Assignment[]): Promise<unknown>
+  }
+  readonly partitions: {
+    readonly lateSyncs: { over(): Promise<void> | null }
+    onReopened: (() => void) | null
+    applySteps(image: MetadataImage, topics: Iterable<string>): Iterable<void>
+    straySteps(image: MetadataImage): Iterable<void>
+    follow(image: MetadataImage, topics: ReadonlySet<string>): Promise<void> | null
+    takeAssignments(): readonly Assignment[]
+  }
+  readonly coordinators: { adopt(): void }
+  /** Called first for each change, so that dynamic settings take effect with the record that changed them. */
+  readonly applySettings: () => void
+}
+
+/** Logs metadata changes. `close` writes the events that are still being aggregated. */
+export interface MetadataChangeLog {
+  changed(topicNames: ReadonlySet<string>): void
+  close(): void
+}
+
+export class MetadataPublisher<Assignment = unknown> {
+  readonly #options: MetadataPublisherOptions<Assignment>
+  /** The topics when `openPartitions` began. `start` catches up with the changes since then. */
+  #opened: readonly TopicImage[] = []
+  #events: MetadataChangeLog | null = null
+
+  constructor(options: MetadataPublisherOptions<Assignment>) {
+    this.#options = options
+  }
+
+  /** `checkCancelled` is called after each step, and throws to abort the startup. */
+  async openPartitions(checkCancelled: () => void): Promise<void> {
+    const { clock, nodeId, controller, partitions } = this.#options
+    const { image } = controller
+    this.#opened = [...image.topics()]
+    const names = this.#opened.map(({ name }) => name)
+    await runSliced(clock, cancellable(checkCancelled, partitions.applySteps(image, names)))
+    await runSliced(clock, cancellable(checkCancelled, partitions.straySteps(image)))
+    await partitions.lateSyncs.over()
+    await controller.assignDirectories(nodeId, partitions.takeAssignments())
+  }
+
+  start(events: MetadataChangeLog): void {
+    const { nodeId, controller, partitions, coordinators, applySettings } = this.#options
+    const { image } = controller
+    this.#events = events
+    const onApplied = (): void => {
+      coordinators.adopt()
+      // Awaiting this would deadlock: the controller responds only after the current change has been applied.
+      void controller.assignDirectories(nodeId, partitions.takeAssignments())
+    }
+    partitions.onReopened = onApplied
+    controller.onImage(changed => {
+      applySettings()
+      events.changed(changed)
+      const applied = partitions.follow(image, changed)
+      if (applied === null) onApplied()
+      return applied?.then(onApplied) ?? null
+    }, this.#opened)
+    this.#opened = []
+  }
+
+  /** Logs the cluster events that are still being aggregated. */
+  stop(): void {
+    this.#options.partitions.onReopened = null
+    this.#events?.close()
+  }
+}
+
+/** Wraps `steps` with a cancellation check after each step. */
+function* cancellable(checkCancelled: () => void, steps: Iterable<void>): Generator<void, void> {
+  for (const _ of steps) {
+    checkCancelled()
+    yield
+  }
+}

@@ -1,0 +1,18 @@
+// The dependencies that all code which reports metrics or writes log lines shares.
+import type { Clock } from '@streambus/base'
+import type { BrokerMetrics } from '@streambus/metrics'
+import type { Log } from './logs/log.ts'
+import type { RepeatedLines } from './logs/repeated-lines.ts'
+
+export interface Telemetry {
+  readonly metrics: BrokerMetrics
+  readonly clock: Clock
+  readonly log: Log
+  /** Rate-limits the log lines that can repeat. */
+  readonly repeated: RepeatedLines
+}
+
+/** Rounds a duration to three decimals, for log fields and JSON responses. */
+export function rounded(value: number): number {
+  return Math.round(value * 1000) / 1000
+}

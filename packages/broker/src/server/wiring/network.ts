@@ -1,0 +1,216 @@
+// Creates the Kafka listeners, the request handlers, and the pipeline that authorizes, throttles and measures requests.
+import type { Connections } from '../../cluster/peers.ts'
+import { accessGaps, authorizerOf } from '../../config/authorizer.ts'
+import { parseAddress } from '../../config/listeners.ts'
+import { tellLeaders } from '../../handlers/current-leaders.ts'
+import type { AnyHandler } from '../../handlers/handler.ts'
+import { createRegistry } from '../../handlers/index.ts'
+import { logDirViews } from '../../handlers/log-dir-views.ts'
+import { HandlerRegistry } from '../../handlers/registry.ts'
+import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import { connectionsThatFit, openFilesMax } from '../../net/descriptor-limit.ts'
+import { givenDoor } from '../../net/handoff-acceptor.ts'
+import { Listener } from '../../net/listener.ts'
+import { MemoryBudget } from '../../net/memory-budget.ts'
+import type { Execute } from '../../net/pipeline/exchange.ts'
+import { Pipeline } from '../../net/pipeline/pipeline.ts'
+import { ResponseMemoryLimit } from '../../net/response-memory-limit.ts'
+import { tlsChangeProblem } from '../../net/tls-change-check.ts'
+import { Turns } from '../../net/turns.ts'
+import { bindConnectionLines } from '../../observability/logs/clients.ts'
+import { clientText } from '../../observability/logs/log.ts'
+import { accessProbe, bindQuotas } from '../../observability/metrics/security.ts'
+import { type RequestWatch, watchRequests } from '../../observability/watch-requests.ts'
+import { nearestReplica } from '../../replica/replication/nearest-replica.ts'
+import { type Access, OPEN_ACCESS } from '../../security/access.ts'
+import { accessBy } from '../../security/acl/session-access.ts'
+import { Quotas } from '../../security/quota/quotas.ts'
+import type { Session } from '../../security/session.ts'
+import type { ListenerSecurity } from '../startup/listener-security.ts'
+import { warnOfOpenListener } from '../startup/open-ports.ts'
+import type { BrokerContext, TestHooks } from './context.ts'
+import type { Running } from './running.ts'
+
+interface ListenersOptions extends BrokerContext {
+  readonly execute: Execute
+  readonly security: ListenerSecurity
+  /** The inter-broker address, or empty. The last listener serves the followers that connect there. */
+  readonly clusterAddress: string
+}
+
+/** The name of the inter-broker listener, which is always the last one. */
+const CLUSTER = 'CLUSTER'
+
+export interface BrokerListener {
+  readonly name: string
+  readonly listener: Listener
+  readonly connectionsMax: number
+  readonly isEncrypted: boolean
+  readonly isInterBroker: boolean
+  /** The listener advertises a fixed host, not the address that each client connected to. */
+  readonly hasAdvertisedHost: boolean
+}
+
+export function connectionsOf(listeners: readonly BrokerListener[]): Connections {
+  return {
+    take: (socket, brokerId) => listeners.at(-1)?.listener.take(socket, brokerId),
+    restrictTo(brokerIds) {
+      for (const { listener } of listeners) listener.restrictTo(brokerIds)
+    },
+    dismiss() {
+      for (const { name, listener } of listeners) if (name !== CLUSTER) listener.dismiss()
+    }
+  }
+}
+
+/** The listeners are not started yet. */
+export function createListeners(context: ListenersOptions): readonly BrokerListener[] {
+  const { config, clock, log, repeated, audit, instruments, pool, execute, security } = context
+  const clusterAddress = parseAddress(context.clusterAddress)
+  const { values } = config
+  const budget = new MemoryBudget(values['queued.max.request.bytes'])
+  const answerBudget = new ResponseMemoryLimit(values['output.bytes.max'])
+  const turns = new Turns(clock)
+  let connectionCount = 0
+  const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
+  const configured = config.listeners.map(listener => ({ ...listener, door: security.acceptorOf(listener.name) }))
+  const interBroker = clusterAddress === null ? [] : [{ ...clusterAddress, name: CLUSTER, port: null, door: givenDoor }]
+  return [...configured, ...interBroker].map(({ name, host, port, door }, index) => {
+    const authenticate = port === null ? null : security.authenticateOf(name)
+    if (authenticate === null && port !== null) warnOfOpenListener(name, host, log)
+    const lines = bindConnectionLines(name, log.named('net'), repeated)
+    const listener = new Listener({
+      name,
+      host,
+      port,
+      advertised: port === null ? clusterAddress : (config.advertised[index] ?? null),
+      nextConnectionId: () => ++connectionCount,
+      limits: {
+        connectionsMax,
+        connectionsPerIpMax: values['max.connections.per.ip'],
+        frameBytesMax: values['socket.request.max.bytes'],
+        inFlightMax: values['queued.max.requests'],
+        idleMs: values['connections.max.idle.ms'],
+        frameStallMs: values['request.stall.ms'],
+        entryMs: values['authentication.timeout.ms']
+      },
+      execute,
+      probe: instruments.connections(name, port === null),
+      clock,
+      requestClock: instruments.requestClock,
+      pool,
+      budget,
+      answerBudget,
+      turns,
+      door,
+      authenticate,
+      log: audit?.doors(lines) ?? lines
+    })
+    const isEncrypted = port === null ? values['cluster.ssl.ca.location'] !== '' : door !== null
+    const hasAdvertisedHost = port !== null && config.advertised[index]?.host !== ''
+    return { name, listener, connectionsMax, isEncrypted, isInterBroker: port === null, hasAdvertisedHost }
+  })
+}
+
+export interface RequestPipeline {
+  readonly execute: Execute
+  readonly close: RequestWatch['close']
+}
+
+export async function createRequestPipeline(
+  context: BrokerContext,
+  running: Running,
+  schemas: SchemaService
+): Promise<RequestPipeline> {
+  const { log, metrics, instruments } = context
+  const { image } = running.controller
+  const accessOf = createAccess(context, image)
+  const registry = createHandlers({ ...context, schemas, hasAuthorizer: accessOf !== null }, running)
+  const requests = await watchRequests({
+    ...context,
+    apis: registry.apis(),
+    waits: instruments.waits,
+    clusterId: image.clusterId,
+    topicNames: id => image.topicById(id)?.name
+  })
+  const pipeline = new Pipeline({
+    registry: hookedRegistry(registry, context.testHooks),
+    probe: context.auditTrail.watching(requests.probe, registry.apis(), image),
+    clock: instruments.requestClock,
+    accessOf,
+    quotas: new Quotas(image.quotas, bindQuotas(metrics, image)),
+    onBug: (api, error, { session, correlationId, clientId }) => {
+      const request = { request_id: `${session.connectionId}-${correlationId}`, api, client_id: clientText(clientId) }
+      log.error('a request handler failed', { event: 'handler_failed', ...request, err: error as Error })
+    }
+  })
+  running.connector.attach(pipeline)
+  return {
+    execute: (frame, session, exchange) => pipeline.execute(frame, session, exchange),
+    close: how => requests.close(how)
+  }
+}
+
+interface HandlerOptions extends BrokerContext {
+  readonly schemas: SchemaService
+  readonly hasAuthorizer: boolean
+}
+
+function createHandlers(context: HandlerOptions, running: Running): HandlerRegistry {
+  const { nodeId, clock, log, repeated, settings, view } = context
+  const { controller, cluster, configs, partitions, parked, directories, peers } = running
+  const { groups, transactions } = running.coordinators
+  const { image } = controller
+  return createRegistry({
+    hasAuthorizer: context.hasAuthorizer,
+    localProblem: change => tlsChangeProblem({ ...context, configs, image }, change),
+    nodeId,
+    configs,
+    controller,
+    cluster,
+    partitions,
+    tellLeaders: tellLeaders(image, nodeId),
+    nearest: nearestReplica(image.brokers, nodeId),
+    settled: () => peers.leadersSettled(),
+    isUpToDate: () => peers.isUpToDate(),
+    followers: (request, context) => peers.replication?.serveFetch(request, context, context.session.brokerId) ?? null,
+    groups: groups.coordinator,
+    offsetsTopic: groups.topic,
+    reader: running.data.reader,
+    transactions,
+    parked,
+    shares: running.shares,
+    fetchSessions: running.fetchSessions,
+    schemas: context.schemas.checks,
+    quorumAdmin: running.quorumAdmin,
+    directories,
+    mover: running.mover,
+    logDirs: () => logDirViews(directories, view.logDirectories(), running),
+    probe: context.instruments.partitions,
+    clock,
+    settings,
+    onStorageError: ({ topic, index }, error) => {
+      const fields = { event: 'read_failed', topic, partition: index, err: error }
+      repeated.remind(`read ${topic}-${index}`, { log, level: 'error', message: 'a log cannot be read', fields })
+    }
+  })
+}
+
+function hookedRegistry(registry: HandlerRegistry, hooks: TestHooks | undefined): HandlerRegistry {
+  if (hooks === undefined) return registry
+  const handlers = registry.apis().flatMap(({ key }) => registry.find(key) ?? [])
+  const hooked = (handler: AnyHandler): AnyHandler => ({ ...handler, handle: hooks.handler(handler) })
+  return new HandlerRegistry(handlers.map(hooked))
+}
+
+/** Returns the authorization of each session; null: all requests are allowed. */
+function createAccess(context: BrokerContext, image: MetadataImage): ((session: Session) => Access) | null {
+  const { config } = context
+  const log = context.log.named('security')
+  for (const gap of accessGaps(config, image)) log.warn(gap, { event: 'access_open' })
+  const authorizer = authorizerOf(config.values, image.acls)
+  if (authorizer === null) return null
+  const accessOf = accessBy(authorizer, accessProbe({ ...context, log, image }))
+  return session => (session.isUnrestricted === true ? OPEN_ACCESS : accessOf(session))
+}

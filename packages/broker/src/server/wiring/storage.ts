@@ -1,0 +1,165 @@
+// Creates this broker's replicas, its disk monitors, log recovery, retention and compaction.
+import type { LogConfig, LogProbe } from '@streambus/storage-log'
+import { diskLimits } from '../../config/disk-limits.ts'
+import { topicSettings } from '../../config/topic.ts'
+import type { TopicImage } from '../../metadata/image.ts'
+import { quarantineLines, replicaMoveLines } from '../../observability/logs/replication.ts'
+import {
+  bindCleaner,
+  bindDisks,
+  bindLog,
+  bindOffline,
+  bindPurgeHolds,
+  bindRetentionClock
+} from '../../observability/metrics/storage.ts'
+import { Housekeeping } from '../../replica/housekeeping.ts'
+import { LogCleaner } from '../../replica/log-dirs/cleaner/cleaner.ts'
+import { WorkerRunner } from '../../replica/log-dirs/cleaner/worker-runner.ts'
+import { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
+import { spareBytesIn } from '../../replica/log-dirs/free-space.ts'
+import { LogChecks } from '../../replica/log-dirs/recovery/log-checks.ts'
+import { type LogMaintenance, logMaintenance } from '../../replica/log-maintenance.ts'
+import { PartitionSet, type PartitionSetOptions } from '../../replica/replica-manager.ts'
+import { ReplicaMover } from '../../replica/replica-mover.ts'
+import { RetentionClock } from '../../replica/retention-clock.ts'
+import { readTrustedTime } from '../../replica/trusted-time-file.ts'
+import type { ContextWith, StorageContext } from './context.ts'
+
+export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () => PartitionSet): DiskWatch {
+  const { disk, clock, log, metrics, repeated, directories, claimed, quorum, diskProbe } = context
+  const paths = directories.map(({ path }) => path)
+  return new DiskWatch({
+    disk,
+    clock,
+    directories,
+    syncRunningMs: (directory, nowMs) =>
+      Math.max(
+        claimed.home.logDirectory === directory.path ? (quorum.files?.syncRunningMs(nowMs) ?? 0) : 0,
+        diskProbe.runningMs(directory.path, nowMs),
+        partitions().syncRunningMs(directory, nowMs)
+      ),
+    limits: () => diskLimits(context.settings()),
+    probe: bindDisks(metrics, { log: log.named('disk'), repeated }, paths),
+    onStuck: context.onFatal
+  })
+}
+
+export function createLogChecks(context: StorageContext, probe: LogProbe): LogChecks {
+  const { disk, clock, directories, logChecker: checker = null, settings, view } = context
+  const configOf = (topic: TopicImage): LogConfig => topicSettings(topic.configs, settings()).log
+  const checks = new LogChecks({ disk, clock, directories, checker, probe, configOf })
+  view.recovering(() => checks.progress())
+  return checks
+}
+
+export function createPartitions(
+  context: ContextWith<'peers' | 'diskWatch' | 'logChecks' | 'settingsOf'> &
+    Required<Pick<PartitionSetOptions, 'logProbe' | 'onDeletable' | 'remoteTier'>>
+): PartitionSet {
+  const { config, disk, prng, log, onFatal, openFiles, directories, logProbe, settingsOf, onDeletable } = context
+  const { claimed, peers, diskWatch, logChecks } = context
+  return new PartitionSet({
+    disk,
+    syncsLater: true,
+    clock: peers.logClock,
+    nodeId: context.nodeId,
+    directories,
+    idOf: ({ path }) => claimed.directoryIds.get(path) ?? '',
+    lostIds: new Set([...config.values['log.dirs.lost'], ...claimed.formerIds]),
+    unmountedIds: claimed.unmountedIds,
+    stateOf: directory => diskWatch.stateOf(directory),
+    buffers: context.fetchPool,
+    openFiles,
+    probe: context.instruments.partitions,
+    logProbe,
+    settingsOf,
+    onFatal,
+    jitterShare: () => prng.u32() / 2 ** 32,
+    onOffline: bindOffline(context.metrics, log),
+    ...(peers.replication !== null && { replication: peers.replication }),
+    onDeletable,
+    remoteTier: context.remoteTier,
+    checkedLog: directory => logChecks.take(directory),
+    ...quarantineLines(log)
+  })
+}
+
+export function createReplicaMover(context: ContextWith<'controller' | 'partitions' | 'diskWatch'>): ReplicaMover {
+  const { nodeId, log, settings, claimed, controller, diskWatch } = context
+  return new ReplicaMover({
+    ...context,
+    image: controller.image,
+    idOf: ({ path }) => claimed.directoryIds.get(path) ?? '',
+    stateOf: directory => diskWatch.stateOf(directory),
+    assign: assignment => controller.assignDirectories(nodeId, [assignment]),
+    bytesPerSecond: () => settings()['replica.alter.log.dirs.io.max.bytes.per.second'],
+    refuseBytes: () => settings()['log.dir.free.refuse.bytes'],
+    onEnded: replicaMoveLines(log)
+  })
+}
+
+type MaintenanceContext = ContextWith<'partitions' | 'diskWatch' | 'peers' | 'remote'>
+
+export function createLogMaintenance(context: MaintenanceContext): LogMaintenance {
+  const retentionClock = openRetentionClock(context)
+  const housekeeping = openHousekeeping(context, retentionClock)
+  const cleaner = openCleaner(context, retentionClock)
+  bindPurgeHolds(context.metrics, () => context.partitions.leaderships())
+  return logMaintenance({ retentionClock, housekeeping, cleaner }, context.remote?.uploader ?? null, context.settings)
+}
+
+function openRetentionClock(context: MaintenanceContext): RetentionClock {
+  const { clock, disk, log, metrics, settings, directories, peers } = context
+  const paths = directories.map(({ path }) => path)
+  return new RetentionClock({
+    clock,
+    agreedMs: peers.agedMs,
+    limits: () => ({
+      jumpMs: settings()['log.retention.clock.jump.ms'],
+      patienceMs: settings()['log.retention.clock.patience.ms']
+    }),
+    lastTrustedMs: readTrustedTime(disk, paths),
+    probe: bindRetentionClock(metrics, log.named('retention'))
+  })
+}
+
+function openHousekeeping(context: MaintenanceContext, retentionClock: RetentionClock): Housekeeping {
+  const { log, repeated, settings, diskWatch } = context
+  return new Housekeeping({
+    ...context,
+    retentionClock,
+    retentionCheckMs: () => settings()['log.retention.check.interval.ms'],
+    checkpointMs: () => settings()['log.flush.offset.checkpoint.interval.ms'],
+    isStalled: directory => diskWatch.stateOf(directory).isStalled,
+    onShortage: error => {
+      const message = 'the disk is too full for background work, which will be retried'
+      const fields = { event: 'disk_full', err: error }
+      repeated.remind(`shortage ${error.path}`, { log, level: 'warn', message, fields })
+    }
+  })
+}
+
+function openCleaner(context: MaintenanceContext, retentionClock: RetentionClock): LogCleaner {
+  const { clock, log, metrics, settings, diskWatch } = context
+  return new LogCleaner({
+    ...context,
+    isStalled: directory => diskWatch.stateOf(directory).isStalled,
+    isOutOfSpace: directory => diskWatch.stateOf(directory).isOutOfSpace,
+    spareBytes: directory => spareBytesIn(context.disk, directory),
+    runner: context.compaction ?? new WorkerRunner(),
+    ageNowMs: () => retentionClock.nowMs(),
+    settings: () => ({
+      backoffMs: settings()['log.cleaner.backoff.ms'],
+      dedupeBufferBytes: settings()['log.cleaner.dedupe.buffer.size'],
+      ioBufferBytes: settings()['log.cleaner.io.buffer.size'],
+      bytesPerSecond: settings()['log.cleaner.io.max.bytes.per.second']
+    }),
+    probe: bindCleaner(metrics, log.named('cleaner'), clock)
+  })
+}
+
+export function createLogProbe({ instruments, metrics, log, repeated, directories }: StorageContext): LogProbe {
+  const probe = instruments.logs(bindLog(metrics, log.named('log'), repeated))
+  for (const { ignored } of directories) for (const file of ignored) probe.fileIgnored(file)
+  return probe
+}

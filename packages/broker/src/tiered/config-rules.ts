@@ -1,0 +1,19 @@
+// Adds the restrictions of tiered storage to the controller's validation of topic configs.
+import { validateTopicConfigs } from '../config/topic.ts'
+import { refuse } from '../controller/command-queue.ts'
+import type { ControllerOptions } from '../controller/controller.ts'
+import type { TieringPolicy } from './tiering-policy.ts'
+
+export function configRules(
+  options: Pick<ControllerOptions, 'configChanges'>,
+  tiering: TieringPolicy
+): Pick<ControllerOptions, 'configProblem' | 'configChanges'> {
+  return {
+    configProblem: (own, topic) => validateTopicConfigs(own)[0]?.message ?? tiering.topicProblem(topic, own),
+    configChanges(alteration, current) {
+      const changes = options.configChanges(alteration, current)
+      const problem = 'errorCode' in changes ? null : tiering.alterationProblem(alteration, changes)
+      return problem === null ? changes : refuse('INVALID_CONFIG', problem)
+    }
+  }
+}
